@@ -53,6 +53,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/clients/frontend_reclaim.c \
 	broker/links/clients/frontend_scrub.c \
 	broker/links/clients/frontend_status.c \
+	broker/links/clients/frontend_keys.c \
 	broker/links/clients/frontend_write.c \
 	broker/links/clients/login.c broker/links/clients/login.h \
 	broker/links/clients/reads.c broker/links/clients/reads.h \
@@ -61,6 +62,7 @@ broker_libbroker_a_SOURCES = \
 	broker/state/lookup_reclaim.c \
 	broker/state/lookup_job.c \
 	broker/state/mail.c broker/state/mail.h \
+	broker/state/lookup_keys.c \
 	broker/state/lookup_mail.c \
 	broker/state/history_space.c broker/state/history_space.h \
 	broker/state/backups.c \

@@ -55,7 +55,9 @@ extern "C" {
     X (DFS_EEXPIRED, -40, "session has expired", 6)                                    \
     X (DFS_ENOATTR, -41, "no such attribute", 3)                                       \
     X (DFS_EPRUNED, -42, "no longer retained in the history", 3)                       \
-    X (DFS_EELSEWHERE, -43, "path is in another cluster", 1)
+    X (DFS_EELSEWHERE, -43, "path is in another cluster", 1)                           \
+    X (DFS_EXDEV, -44, "source and destination have different encryption keys", 1)     \
+    X (DFS_ENOKEY, -45, "the encryption key is not available", 5)
 
 enum dfs_error_code {
 #define DFS_ERROR_ENUM(name, number, text, status) name = number,

@@ -98,6 +98,10 @@ int dfs_error_errno (int code)
         return ELOOP;
     case DFS_EELSEWHERE:
         return EREMOTE;
+    case DFS_EXDEV:
+        return EXDEV;
+    case DFS_ENOKEY:
+        return ENOKEY;
     default: /* what no program can do anything about */
         return EIO;
     }

@@ -4,6 +4,7 @@
 #include "common/memory.h"
 
 #include <assert.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,23 @@ void *memory_zalloc (size_t size)
     if (!data)
         abort ();
     return data;
+}
+
+char *memory_strdup (const char *text)
+{
+    return memory_printf ("%s", text);
+}
+
+char *memory_printf (const char *format, ...)
+{
+    va_list arguments;
+    char *text;
+
+    va_start (arguments, format);
+    if (vasprintf (&text, format, arguments) < 0)
+        abort ();
+    va_end (arguments);
+    return text;
 }
 
 void *memory_grow (void *data, size_t *cap, size_t n, size_t size)

@@ -9,6 +9,8 @@
 #include <stdint.h>
 
 void *memory_zalloc (size_t size);
+char *memory_strdup (const char *text);
+char *memory_printf (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 /* Returns the array DATA, which has *CAP elements of SIZE bytes, with capacity for at
  * least N + 1 elements. Use it through ARRAY_GROW. */
 void *memory_grow (void *data, size_t *cap, size_t n, size_t size);

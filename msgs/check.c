@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "msgs/check.h"
+#include "msgs/chunk_cipher.h"
 #include "msgs/path.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
@@ -97,9 +98,14 @@ int check_extents (Dfs__Extent *const *extents, size_t n, uint64_t first_offset,
                 return fail (err, DFS_EPROTO,
                              "extent %zu has a missing or invalid digest", i);
             uint64_t from = e->has_chunk_offset ? e->chunk_offset : 0;
+            uint64_t whole =
+                e->encryption ? e->encryption->plain_length : e->chunk_length;
+            chunk_cipher_t cipher;
+            if (e->encryption &&
+                chunk_cipher_parse (e->encryption, e->chunk_length, &cipher, err) < 0)
+                return DFS_EPROTO;
             if (!e->has_chunk_length || e->chunk_length == 0 ||
-                e->chunk_length > CHUNK_MAX || from > e->chunk_length ||
-                e->length > e->chunk_length - from)
+                e->chunk_length > CHUNK_MAX || from > whole || e->length > whole - from)
                 return fail (err, DFS_EPROTO,
                              "extent %zu refers to an invalid range of its chunk", i);
             if (e->has_domain && e->domain != 0)
@@ -269,6 +275,14 @@ static int check_lock (const Dfs__Lock *lock, dfs_error_t *err)
     return DFS_OK;
 }
 
+static int check_dir_key (const Dfs__OpDirKey *d, dfs_error_t *err)
+{
+    if (d->mode > 07777)
+        return fail (err, DFS_EPROTO, "directory mode is greater than 07777");
+    return d->has_like ? check_two_paths (&d->path, d->path_base, &d->like, 0, err)
+                       : check_path (&d->path, d->path_base, err);
+}
+
 int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
 {
     if (!op)
@@ -319,6 +333,8 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
                                 &op->restore->to, op->restore->to_base, err);
     case DFS__OP__OP_ERASE:
         return check_path (&op->erase->path, op->erase->path_base, err);
+    case DFS__OP__OP_DIR_KEY:
+        return check_dir_key (op->dir_key, err);
     case DFS__OP__OP_QUOTA_SET:
         return check_path (&op->quota_set->path, op->quota_set->path_base, err);
     case DFS__OP__OP_SNAPSHOT:

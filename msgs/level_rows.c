@@ -295,6 +295,22 @@ const level_field_t level_fields[] = {
     {&dfs__census__descriptor, "*", LEVEL_FIRST},
     {&dfs__failure__descriptor, "*", LEVEL_FIRST},
     {&dfs__census_reply__descriptor, "*", LEVEL_FIRST},
+
+    /* Encryption. Below level 3 there are no keys, so the hints have no effect. */
+    {&dfs__op__descriptor, "dir_key", 3},
+    {&dfs__extent__descriptor, "encryption", 3},
+    {&dfs__rec_extent__descriptor, "encryption", 3},
+    {&dfs__rec_inode__descriptor, "key_id", 3},
+    {&dfs__rec_upload__descriptor, "key_id", 3},
+    {&dfs__op_write__descriptor, "key", 3},
+    {&dfs__op_commit__descriptor, "key", LEVEL_FIRST},
+    {&dfs__op_stage__descriptor, "key", LEVEL_FIRST},
+    {&dfs__place__descriptor, "keys_checked", LEVEL_FIRST},
+    {&dfs__place__descriptor, "encrypted", LEVEL_FIRST},
+    {&dfs__welcome__descriptor, "encrypted", LEVEL_FIRST},
+    {&dfs__open_result__descriptor, "key", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "key_lookup", LEVEL_PROGRAM | 3},
+    {&dfs__envelope__descriptor, "key_lookup_reply", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

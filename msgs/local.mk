@@ -14,6 +14,7 @@ EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_la_SOURCES = \
 	msgs/check.c msgs/check.h \
+	msgs/chunk_cipher.c msgs/chunk_cipher.h \
 	msgs/copykey.c msgs/copykey.h \
 	msgs/counters.c msgs/counters.h \
 	msgs/level.c msgs/level.h \
@@ -37,6 +38,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/auth/handle.c msgs/auth/handle.h \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
 	msgs/auth/keys.c msgs/auth/keys.h \
+	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \
 	msgs/frames/bundle.c msgs/frames/bundle.h \
@@ -45,6 +47,9 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/frames/redundancy.c msgs/frames/redundancy.h \
 	msgs/frames/stripe.c msgs/frames/stripe.h \
 	msgs/frames/frame_send.c msgs/frames/frame_send.h \
+	msgs/crypto/chunk_crypto.c msgs/crypto/chunk_crypto.h \
+	msgs/crypto/keywrap.c msgs/crypto/keywrap.h \
+	msgs/crypto/segments.c msgs/crypto/segments.h \
 	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
 	msgs/transport/envelope.c msgs/transport/envelope.h \
 	msgs/transport/frame_link.c msgs/transport/frame_link.h \
@@ -55,7 +60,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/backup/backup.c msgs/backup/backup.h \
 	msgs/backup/backup_block.h \
 	msgs/backup/backup_read.c
-msgs_libmsgs_la_LIBADD = $(ZSTD_LIBS) msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
+msgs_libmsgs_la_LIBADD = $(ZSTD_LIBS) $(SODIUM_LIBS) msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
 
 msgs/%.pb-c.c: msgs/%.proto
 	$(AM_V_GEN)$(MKDIR_P) msgs && $(PROTOC_C) --proto_path=$(top_srcdir)/msgs --c_out=msgs $<

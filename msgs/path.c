@@ -107,6 +107,14 @@ static size_t utf8 (const unsigned char *p, size_t left)
     return n;
 }
 
+bool path_is_within (const char *path, const char *dir)
+{
+    size_t len = strlen (dir);
+
+    return len == 0 || strcmp (dir, "/") == 0 ||
+           (strncmp (path, dir, len) == 0 && (path[len] == '/' || path[len] == 0));
+}
+
 int path_order (const char *a, const char *b)
 {
     while (*a && *a == *b)

@@ -43,6 +43,8 @@ size_t path_next (const char *path, size_t len, size_t *pos, const char **name);
 /* Splits a normalised path at its last component; NAME is empty for "/". */
 void path_split (const char *path, size_t len, size_t *parent_len, const char **name,
                  size_t *name_len);
+/* Returns true if the normalized PATH is the directory DIR or lies below it. */
+bool path_is_within (const char *path, const char *dir);
 /* As strcmp, but for '/', which comes before all else: a directory, everything in it,
  * and then what is called like it with more behind. */
 int path_order (const char *a, const char *b);

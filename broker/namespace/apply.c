@@ -77,6 +77,8 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         return op_write (op, what->write, err);
     case DFS__OP__OP_MAKE:
         return op_make (op, what->make, err);
+    case DFS__OP__OP_DIR_KEY:
+        return op_dir_key (op, what->dir_key, err);
     case DFS__OP__OP_RELEASE:
         return op_release (op, what->release, err);
     case DFS__OP__OP_LOCK:

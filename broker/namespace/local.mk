@@ -76,6 +76,11 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/object.c \
 	broker/namespace/ops/ops.h \
 	broker/namespace/ops/rename.c \
+	broker/namespace/ops/dirkey_ops.c \
+	broker/namespace/records/dirkey.c broker/namespace/records/dirkey.h \
+	broker/namespace/access/dirkey_access.c broker/namespace/access/dirkey_access.h \
+	broker/namespace/query/key_lookup.c \
+	broker/namespace/restore/restore_keys.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
 	broker/namespace/ops/write.c \

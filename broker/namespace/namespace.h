@@ -251,6 +251,25 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
                         uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
                         dfs_error_t *err);
 
+#define NAMESPACE_ENCRYPTED_TEXT                                                       \
+    "the directory is encrypted, and this client does not support encryption: "        \
+    "upgrade "                                                                         \
+    "it to dfs 0.3.0 or later"
+enum namespace_encryption {
+    ENCRYPTED_NOWHERE,
+    ENCRYPTED_IN_PLACES,
+    ENCRYPTED_EVERYWHERE, /* the root directory has a key */
+};
+enum namespace_encryption namespace_encryption (namespace_t *self);
+/* Sets *ID to the key that applies at WHERE, which need not exist yet, or to 0.
+ * *COMPRESS says whether the policy there asks for compression. The user of
+ * namespace_ask_as needs read permission. */
+int namespace_key_at (namespace_t *self, const where_t *where, bool follow, bool object,
+                      uint64_t *id, bool *compress, dfs_error_t *err);
+/* Reads the key ID of an inode into ARENA. Returns DFS_ENOKEY if it was shredded. */
+int namespace_key (namespace_t *self, uint64_t id, arena_t *arena, Dfs__DirKey **out,
+                   dfs_error_t *err);
+
 /* Quotas of which 90 % are used, in words for ASKER, at most MAX. */
 #define NAMESPACE_QUOTA_TEXT 320
 size_t namespace_quotas_used (namespace_t *self, uint32_t asker,

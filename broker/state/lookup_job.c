@@ -12,9 +12,8 @@
 #include "msgs/check.h"
 
 #define EXTENT_PAGE  512
-#define ANSWER_ROOM  (900 * 1024) /* packed bytes of variable parts in one answer */
-#define EXTENT_BYTES 80           /* packed, at most */
-#define ATTR_BYTES   230          /* packed, without a symlink's target */
+#define EXTENT_BYTES 200               /* packed, at most */
+#define ATTR_BYTES   240               /* packed, without a symlink's target */
 #define HANDLE_LIFE  (24 * 3600 * SEC) /* its version is kept by history, or gone */
 #define LOCATE_LIMIT 256
 
@@ -55,6 +54,9 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
                                "the reply is full: request the remaining paths again");
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
+        if ((r->code == 0 || r->code == DFS_ENOENT) &&
+            lookup_refuse_old_client (tables, job, &where, ask->follow, err) < 0)
+            r->code = err->code;
         if (r->code < 0) {
             r->attr = NULL;
             /* The code says it all for what is simply not there. */
@@ -183,7 +185,11 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
         return fail (err, DFS_EISDIR, "is a directory");
     if (r->attr->type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail (err, DFS_EINVAL, "not a regular file");
-    size_t fixed = attr_bytes (r->attr) + HANDLE_LEN + 32;
+    if (r->attr->key_id && !job->env->open->verify &&
+        lookup_key_info (tables, job, r->attr->key_id, &r->key, err) < 0)
+        return err->code;
+    size_t fixed = attr_bytes (r->attr) + HANDLE_LEN + 32 +
+                   (r->key ? dfs__key_info__get_packed_size (r->key) : 0);
     if (fixed > *room) {
         *room = 0;
         return fail (err, DFS_EAGAIN,
@@ -450,6 +456,7 @@ static const struct {
     {DFS__ENVELOPE__BODY_LOCATE, do_locate, &dfs__located__descriptor},
     {DFS__ENVELOPE__BODY_VERIFY, do_verify, NULL},
     {DFS__ENVELOPE__BODY_CENSUS, lookup_census, &dfs__census_reply__descriptor},
+    {DFS__ENVELOPE__BODY_KEY_LOOKUP, lookup_keys, &dfs__key_lookup_reply__descriptor},
     {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
     {DFS__ENVELOPE__BODY_MOMENT, do_moment, &dfs__moment_reply__descriptor},
     {DFS__ENVELOPE__BODY_SNAPSHOTS, do_snapshots, &dfs__snapshots_reply__descriptor},

@@ -72,6 +72,7 @@ typedef struct bounds {
     uint64_t inline_max; /* longest content that is taken inline by now */
     bool quotas;         /* there are some */
     bool leads;          /* some names lead to other clusters */
+    enum namespace_encryption encryption;
 } bounds_t;
 
 typedef struct mail_applied {
@@ -129,6 +130,7 @@ typedef struct job {
     uint64_t expires;  /* clock_mono: from then on nobody wants the answer; 0: never */
     uint64_t index;    /* a listing must see this */
     bool stale;        /* whatever this broker has applied will do */
+    bool old_client;   /* the client predates encryption */
     Dfs__Envelope answer;
     /* Verify: the chunks of the page asked for, and where the next one starts; 0: there
      * is none. */

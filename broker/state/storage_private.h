@@ -125,6 +125,16 @@ core_facts_t lookup_facts (tables_t *tables);
 typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *err);
 lookup_f lookup_explain;
 lookup_f lookup_census;
+/* Packed bytes of the variable parts in one reply. */
+#define ANSWER_ROOM (900 * 1024)
+/* lookup_keys.c */
+lookup_f lookup_keys;
+/* Describes the directory key ID to the client of JOB, which may use that key. */
+int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **out,
+                     dfs_error_t *err);
+/* Returns DFS_EVERSION if JOB comes from an old client, and WHERE is encrypted. */
+int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
+                              bool follow, dfs_error_t *err);
 bounds_t lookup_bounds (const tables_t *tables);
 /* Owned; NULL when the namespace is damaged. */
 mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_t *err);

@@ -182,8 +182,13 @@ const tool_verb_t file_verbs[] = {
      .help = "create directories",
      .options = mkdir_options,
      .run = verb_mkdir,
-     .description = "Create each directory PATH in the cluster.",
-     .examples = "dfs-client mkdir -p /projects/bridge/plans\n"},
+     .description =
+         "Create each directory PATH in the cluster. With --encrypt, PATH may "
+         "also be an empty directory, and all content below it is encrypted. "
+         "For an end-to-end directory, the command prints the token that "
+         "holds the key.",
+     .examples = "dfs-client mkdir -p /projects/bridge/plans\n"
+                 "dfs-client mkdir --encrypt end-to-end /vault\n"},
     {.name = "rmdir",
      .args = "PATH…",
      .help = "delete empty directories",

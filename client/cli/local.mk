@@ -16,12 +16,14 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/history/snapshot.c \
 	client/cli/access/audit.c client/cli/access/audit.h \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
+	client/cli/access/encryption.c client/cli/access/encryption.h \
 	client/cli/access/join.c \
 	client/cli/access/key.c \
 	client/cli/access/login.c \
 	client/cli/access/quota.c client/cli/access/quota.h \
 	client/cli/access/rate_limit.c client/cli/access/rate_limit.h \
 	client/cli/access/share.c \
+	client/cli/access/vault.c \
 	client/cli/access/users.c client/cli/access/users.h \
 	client/cli/remote/clusters.c client/cli/remote/clusters.h \
 	client/cli/remote/clusters_health.c \
@@ -70,10 +72,12 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
 	client/cli/admin/admin_commands_access.c \
 	client/cli/admin/admin_commands_mirrors.c \
+	client/cli/admin/admin_encryption.c \
 	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
 	client/cli/admin/policy_storage.c client/cli/admin/policy_storage.h \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/commands_access.c \
+	client/cli/commands_encryption.c \
 	client/cli/commands_files.c \
 	client/cli/commands_history.c \
 	client/cli/commands_mirrors.c \

@@ -25,6 +25,7 @@ static const tool_topic_t topics[] = {
     {"Files and directories", "dfs-client-files(1)", file_verbs},
     {"History and snapshots", "dfs-client-history(1)", history_verbs},
     {"Permissions, quotas and keys", "dfs-client-access(1)", access_verbs},
+    {"Encrypted directories", "dfs-client-encryption(1)", encryption_verbs},
     {"Cluster status", "dfs-client-status(1)", status_verbs},
     {"Mirrors and other clusters", "dfs-client-mirrors(1)", mirror_verbs},
     {"Administration", "dfs-client-admin(1)", admin_verbs},

@@ -10,11 +10,11 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     stat_options[], rm_options[], move_options[], cp_options[], mkdir_options[],
     history_options[], restore_options[], snapshot_create_options[], analyze_options[],
     monitor_options[], login_options[], key_add_options[], quota_options[],
-    share_options[], unshare_options[];
+    share_options[], unshare_options[], rekey_options[], vault_forget_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],
-    mirror_verbs[];
+    mirror_verbs[], encryption_verbs[];
 
 int verb_put (int argc, char **argv);
 int verb_update (int argc, char **argv);
@@ -50,9 +50,13 @@ int verb_share (int argc, char **argv);
 int verb_unshare (int argc, char **argv);
 int verb_join (int argc, char **argv);
 int verb_key (int argc, char **argv);
+int verb_rekey (int argc, char **argv);
+int verb_vault (int argc, char **argv);
 int verb_admin (int argc, char **argv);
 /* admin brokers: list, transfer [NAME], replace NAME. */
 int admin_brokers (char **operands, int n);
+/* Runs "admin encryption" with the N OPERANDS that follow these words. */
+int admin_encryption (char **operands, int n, bool force);
 int admin_upgrade (dfs_t *dfs, bool dry_run);
 /* Puts PATH under POLICY; RECURSIVE: with all in it. Returns the exit status. */
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive);

@@ -4,6 +4,7 @@
 #include "client/lib/file/file.h"
 #include "client/lib/file/lock.h"
 #include "client/lib/get/get.h"
+#include "client/lib/keys/dirkeys.h"
 #include "client/lib/put/store.h"
 #include "client/lib/route/routes.h"
 #include "config.h"
@@ -53,6 +54,8 @@ static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
         return fail (err, DFS_EUSAGE,
                      "invalid user name %s: a user name cannot contain '/'",
                      self->user);
+    /* A gateway must not use the vaults of the user under which it runs. */
+    self->keys = dirkeys_new (self->as ? NULL : self->cluster->keys_dir, self->user);
     self->id.secure = self->cluster->secure;
     int rc = 0;
     if (self->id.secure)
@@ -220,6 +223,7 @@ void dfs_close (dfs_t **dfs_p)
     file_table_destroy (&self->files);
     get_engine_destroy (&self->gets);
     put_engine_destroy (&self->puts);
+    dirkeys_destroy (&self->keys);
     call_table_destroy (&self->calls);
     cluster_destroy (&self->cluster);
     pthread_mutex_destroy (&self->lock);

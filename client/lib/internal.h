@@ -21,7 +21,8 @@
 typedef struct list_extra {
     /* hash of the extended attributes, equal in every cluster; 0: none */
     uint64_t xattrs;
-    bool implicit; /* as in dfs_attr_t */
+    bool implicit;   /* as in dfs_attr_t */
+    uint64_t key_id; /* as in dfs_attr_t */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool denied;     /* the user may not read the directory */

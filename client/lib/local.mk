@@ -3,6 +3,7 @@ libdfs_sources = \
 	client/lib/dfs.c \
 	client/lib/internal.h \
 	client/lib/join.c \
+	client/lib/access/encryption.c \
 	client/lib/access/invitation.h \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \
@@ -23,6 +24,7 @@ libdfs_sources = \
 	client/lib/file/file_append_check.c \
 	client/lib/file/file_commit.c \
 	client/lib/file/file_copy.c \
+	client/lib/file/file_entry.c client/lib/file/file_entry.h \
 	client/lib/file/file_holes.c \
 	client/lib/file/file_merge.c \
 	client/lib/file/file_open.c \
@@ -51,6 +53,9 @@ libdfs_sources = \
 	client/lib/history/restore.c \
 	client/lib/history/snapshot.c \
 	client/lib/history/time_spec.c client/lib/history/time_spec.h \
+	client/lib/keys/dirkeys.c client/lib/keys/dirkeys.h \
+	client/lib/keys/key_lookup.c client/lib/keys/key_lookup.h \
+	client/lib/keys/vaults.c client/lib/keys/vaults.h \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \
 	client/lib/namespace/list.c \
@@ -65,7 +70,9 @@ libdfs_sources = \
 	client/lib/put/put_chunk.c \
 	client/lib/put/put_commit.c \
 	client/lib/put/put_encode.c \
+	client/lib/put/put_encrypt.c \
 	client/lib/put/put_inline.c \
+	client/lib/put/put_keys.c \
 	client/lib/put/put_open.c \
 	client/lib/put/put_place.c \
 	client/lib/put/put_policy.c \
@@ -127,7 +134,7 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
-	client/lib/dfs_people.h
+	client/lib/dfs_encryption.h client/lib/dfs_people.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
 	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h \
 	t/unit/client/lib/fake/lib_fake_data.c t/unit/client/lib/fake/lib_fake_names.c \

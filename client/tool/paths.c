@@ -125,13 +125,6 @@ int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
     return rc < 0 ? rc : dfs_mkdir (dfs, path, mode, true, err);
 }
 
-bool path_is_within (const char *path, const char *top)
-{
-    size_t len = strlen (top);
-    return len == 0 || strcmp (top, "/") == 0 ||
-           (strncmp (path, top, len) == 0 && (path[len] == '/' || path[len] == 0));
-}
-
 char *path_local_name (const char *operand)
 {
     size_t len = strlen (operand);

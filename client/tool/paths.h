@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "client/lib/dfs.h"
+#include "msgs/path.h"
 
 /* Path in the cluster from an operand: one that does not begin with '/' starts at the
  * root, repeated and trailing slashes go. Ends the program with a message when it is no
@@ -36,8 +37,6 @@ char *path_above (const char *path);
 /* mkdir -p: the directory PATH with MODE, and what is missing above it with what the
  * umask leaves. */
 int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err);
-/* PATH is TOP, or below it; "" and "/" have everything below them. */
-bool path_is_within (const char *path, const char *top);
 /* Last component of a local operand: "" for "/", "." and "..", whose content is meant.
  */
 char *path_local_name (const char *operand);

@@ -66,6 +66,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_LIST] = {frontend_list, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_WATCH] = {frontend_watch, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_OPEN] = {frontend_query, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_KEY_LOOKUP] = {frontend_query, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_EXTENTS] = {frontend_lookup, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_LOCATE] = {frontend_lookup, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_VERIFY] = {frontend_lookup, LINK_AUTHENTICATED, false},
@@ -120,6 +121,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
+    job->old_client = session->old_client;
     job->session = session->id;
     job->user = session->acts_for ? session->acts_for : session->user;
     session->trace = job->env->trace;
@@ -186,6 +188,7 @@ static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *h
     session->acts_for = acts_for;
     session->stale = hello->stale;
     session->level = hello->level;
+    session->old_client = hello->level < 3;
     session->has_key = conn->has_key;
     memcpy (session->key, conn->key, sizeof session->key);
     session_t *abandoned = conn->session != session ? conn->session : NULL;
@@ -223,6 +226,7 @@ static void send_welcome (links_t *self, session_t *session, job_t *job)
     w->has_policies = w->policies = (self->registry->directory->n_policies > 1);
     w->has_quotas = w->quotas = self->bounds.quotas;
     w->has_leads = w->leads = self->bounds.leads;
+    message_tell (w, encrypted, self->bounds.encryption != ENCRYPTED_NOWHERE);
     message_set (&job->answer, session, session->id);
     envelope_put (&job->answer, &w->base);
     /* The client has disconnected, and its monitor event was handled before its

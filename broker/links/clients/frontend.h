@@ -42,4 +42,12 @@ typedef int (frontend_totals_f) (links_t *self, job_t *job, const mail_totals_t 
 frontend_totals_f frontend_reclaim_undo_round, frontend_worker_remove_checked,
     frontend_policy_remove_round;
 
+/* frontend_keys.c: Refuses data that may be plaintext for an encrypted directory.
+ * CHECKED says that the client has looked up the key of the destination. */
+int frontend_keys_check_data (const links_t *self, const job_t *job, bool checked,
+                              bool encrypted, dfs_error_t *err);
+/* Applies that check to the content of OP, and completes a request for a managed key.
+ */
+int frontend_keys_prepare_op (links_t *self, job_t *job, Dfs__Op *op, dfs_error_t *err);
+
 #endif

@@ -90,6 +90,13 @@ static const char *validate_query (const Dfs__Envelope *env, uint64_t *at)
                    ? NULL
                    : "invalid Open request: wrong number of paths, or a path is too "
                      "long";
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
+        return paths_valid (env->key_lookup->paths, env->key_lookup->n_paths,
+                            env->key_lookup->n_path_bases, OPEN_MAX)
+                   ? NULL
+                   : "invalid KeyLookup request: wrong number of paths, or a path is "
+                     "too "
+                     "long";
     case DFS__ENVELOPE__BODY_MOMENT:
         *at = env->moment->index;
         return NULL;

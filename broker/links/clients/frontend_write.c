@@ -57,6 +57,8 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
         else
             rc = check_session (self, conn->session, request->op, &err);
         if (rc == DFS_OK)
+            rc = frontend_keys_prepare_op (self, job, request->op, &err);
+        if (rc == DFS_OK)
             pending_request (self, conn->session, job, request, done_below);
         else
             pending_refuse (self, conn->session, job, request->request, &err);
@@ -90,6 +92,9 @@ int frontend_place (links_t *self, conn_t *conn, job_t *job)
     if (message->n_items == 0 || message->n_items > CORE_PLACE_ITEMS)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Place request: the number of items is out of range");
+    if (frontend_keys_check_data (self, job, message->keys_checked, message->encrypted,
+                                  &job->err) < 0)
+        return job->err.code;
     items = links_alloc (self, message->n_items * sizeof *items);
     for (size_t i = 0; i < message->n_items; i++)
         if (parse_item (message->items[i], &items[i], &job->err) < 0)

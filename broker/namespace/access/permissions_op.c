@@ -51,6 +51,21 @@ static enum use use_for_create (bool is_object)
     return is_object ? USE_ADD : USE_ENSURE;
 }
 
+static need_t need_of_dir_key (const Dfs__OpDirKey *request)
+{
+    need_t need = AT (request, USE_ADMIN);
+
+    if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_CREATE)
+        need.use = USE_PUT;
+    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REUSE)
+        need.use = USE_ADD;
+    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REKEY) {
+        need.use = USE_MANAGE;
+        need.flags = WALK_FOLLOW;
+    }
+    return need;
+}
+
 /* The build fails if an operation has no case in this switch. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic error "-Wswitch"
@@ -117,6 +132,8 @@ static need_t need_of (const Dfs__Op *op)
         need = AT (op->share, USE_MANAGE);
         need.flags = WALK_FOLLOW;
         return need;
+    case DFS__OP__OP_DIR_KEY:
+        return need_of_dir_key (op->dir_key);
     case DFS__OP__OP_QUOTA_SET:
         if (op->quota_set->who)
             return need;

@@ -127,6 +127,22 @@ static void append_limit (char *out, const Dfs__OpLimitSet *set)
         append (out, " --priority %s", priority_name (limit->priority));
 }
 
+static void append_dir_key (char *out, const Dfs__OpDirKey *request)
+{
+    if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_CREATE)
+        append (out, "mkdir --encrypt %s",
+                request->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED
+                    ? "managed"
+                    : "end-to-end");
+    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REKEY)
+        append (out, "rekey");
+    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_SHRED)
+        append (out, "admin encryption shred");
+    else
+        return;
+    append_path (out, &request->path, request->path_base);
+}
+
 /* Writes the audit text of WHAT to OUT, which stays empty for an operation that is not
  * audited. The text is stored and hashed, so it must never change: see reword.h. */
 static void describe (const op_t *op, const Dfs__Op *what, char *out)
@@ -154,6 +170,9 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
         break;
     case DFS__OP__OP_SHARE:
         append_share (out, what->share);
+        break;
+    case DFS__OP__OP_DIR_KEY:
+        append_dir_key (out, what->dir_key);
         break;
     case DFS__OP__OP_QUOTA_SET:
         append_quota (out, what->quota_set);

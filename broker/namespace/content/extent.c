@@ -3,6 +3,7 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
+#include "msgs/chunk_cipher.h"
 
 Dfs__ExtentKind extent_kind (const Dfs__RecExtent *rec)
 {
@@ -63,10 +64,27 @@ static int check_shape (const Dfs__Extent *e, uint64_t offset, dfs_error_t *err)
     if (!e->has_digest || e->digest.len != 32)
         return fail (err, DFS_EINVAL, "extent has no digest");
     uint64_t whole = e->has_chunk_length ? e->chunk_length : e->length;
+    if (e->encryption)
+        whole = e->encryption->plain_length;
     if (whole > CHUNK_MAX || e->length > whole || e->chunk_offset > whole - e->length)
         return fail (err, DFS_EINVAL, "extent is not within its chunk");
     if (e->kind == DFS__EXTENT_KIND__EXTENT_INLINE && e->domain != 0)
         return fail (err, DFS_EINVAL, "inline extent in a domain");
+    return 0;
+}
+
+/* The data of an encrypted file must be ciphertext under an existing generation. */
+static int check_encryption (const op_t *op, const Dfs__Extent *e, dfs_error_t *err)
+{
+    chunk_cipher_t cipher;
+
+    if (e->kind == DFS__EXTENT_KIND__EXTENT_HOLE ||
+        (!e->encryption && !op->generations))
+        return 0;
+    if (!e->encryption || e->encryption->generation > op->generations ||
+        chunk_cipher_parse (e->encryption, e->chunk_length, &cipher, NULL) < 0)
+        return fail (err, DFS_EINVAL,
+                     "an extent does not match the encryption of its file");
     return 0;
 }
 
@@ -111,7 +129,7 @@ static int check_inline (op_t *op, const Dfs__Extent *e, uint64_t *came, bool *u
         return missing (op, &e->digest, err);
     if (inl->data.len != whole)
         return fail (err, DFS_EINVAL, "inline length differs");
-    if (inl->data.len > op->ns->seed->inline_max)
+    if (inl->data.len > op->ns->seed->inline_max + (e->encryption ? SEGMENT_TAG : 0))
         return fail (err, DFS_ETOOBIG, "content is too large to be inlined");
     size_t i = 0;
     while (op->inl[i] != inl)
@@ -164,6 +182,8 @@ int extents_check (op_t *op, Dfs__Extent *const *extents, size_t n, uint64_t *en
     for (size_t i = 0; i < n; i++) {
         const Dfs__Extent *e = extents[i];
         int rc = check_shape (e, *end, err);
+        if (rc == 0)
+            rc = check_encryption (op, e, err);
         if (rc == 0 && i > 0 && e->kind == DFS__EXTENT_KIND__EXTENT_HOLE &&
             extents[i - 1]->kind == e->kind)
             rc = fail (err, DFS_EINVAL, "two holes side by side");
@@ -198,6 +218,7 @@ int extents_pack (op_t *op, Dfs__Extent *const *extents, size_t n,
             set_field (rec, kind, e->kind);
         if (e->kind != DFS__EXTENT_KIND__EXTENT_HOLE) {
             set_field (rec, digest, e->digest);
+            rec->encryption = e->encryption;
             if (e->domain)
                 set_field (rec, domain, e->domain);
             if (e->chunk_offset)
@@ -219,6 +240,7 @@ void extent_unpack (const Dfs__RecExtent *rec, uint64_t offset, Dfs__Extent *out
     if (out->kind == DFS__EXTENT_KIND__EXTENT_HOLE)
         return;
     set_field (out, digest, rec->digest);
+    out->encryption = rec->encryption;
     if (rec->domain)
         set_field (out, domain, rec->domain);
     if (rec->chunk_offset)

@@ -56,6 +56,7 @@ enum table {
     T_USAGE,    /* user u32 */
     T_COPIED,   /* root of a tree that is restored, inode of then */
     T_SUCCESSOR, /* inode of a directory */
+    T_DIRKEY,    /* ID of a directory key */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -257,6 +258,7 @@ typedef struct op {
     bool untold;   /* nobody can have the inodes that are changed */
     bool detached; /* what goes hangs nowhere: no directory above counts it */
     bool uncounted; /* the name that went last was not counted yet (dirstat.h) */
+    uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
     bool proves;    /* who asks may not read all: what is there already is no content */
 } op_t;
 

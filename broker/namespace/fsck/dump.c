@@ -9,6 +9,7 @@
 static const ProtobufCMessageDescriptor *const types[T_COUNT] = {
     [T_ACL] = &dfs__rec_acl__descriptor,
     [T_AUDIT] = &dfs__rec_audit__descriptor,
+    [T_DIRKEY] = &dfs__dir_key__descriptor,
     [T_INODE] = &dfs__rec_inode__descriptor,
     [T_DENTRY] = &dfs__rec_dentry__descriptor,
     [T_PAGE] = &dfs__rec_page__descriptor,

@@ -6,6 +6,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/xattrs.h"
@@ -118,6 +119,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = remake_pages (op, rec, setattr->policy, err);
     else if (rec->root)
         rc = page_share (op, rec->root, 1, err); /* the past record keeps its own */
+    if (rc == 0 && setattr->has_policy)
+        rc = dirkey_add_policy (op, rec->key_id, setattr->policy, err);
     if (rc < 0)
         return rc;
     if (setattr->has_policy)

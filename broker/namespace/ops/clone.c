@@ -8,6 +8,7 @@
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
@@ -110,6 +111,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return clone->at
                    ? file_go_back (op, to.inode, rec, err)
                    : fail (err, DFS_EINVAL, "source and target are the same file");
+    if ((rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
+        return rc;
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR &&

@@ -12,6 +12,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/usage.h"
@@ -26,6 +27,7 @@ typedef struct plan {
     bool append;        /* to OLD */
     bool new_inode;     /* there is no OLD, or OLD stays for its other names */
     uint32_t policy;
+    uint64_t key_id;
     bool has_upload;
     bool remake; /* staged pages are under another policy */
     staged_t staged;
@@ -108,6 +110,14 @@ static int plan_policy (op_t *op, plan_t *plan, dfs_error_t *err)
     return check_placed (op, content ? placed : plan->policy, plan->policy, err);
 }
 
+static int plan_key (op_t *op, plan_t *plan, dfs_error_t *err)
+{
+    const Dfs__OpCommit *c = plan->commit;
+    int rc = dirkey_of_place (op->view, op->scratch, &plan->at, &plan->key_id, err);
+
+    return rc < 0 ? rc : dirkey_check_use (op, plan->key_id, c->key, err);
+}
+
 static int plan_content (op_t *op, plan_t *plan, dfs_error_t *err)
 {
     const Dfs__OpCommit *c = plan->commit;
@@ -119,6 +129,9 @@ static int plan_content (op_t *op, plan_t *plan, dfs_error_t *err)
         rc = upload_load (op, c->upload, &plan->staged, err);
         if (rc < 0)
             return rc;
+        if (plan->staged.rec->key_id != plan->key_id)
+            return fail (err, DFS_EPOLICY,
+                         "the upload was staged under another encryption key");
         plan->remake = plan->staged.n && plan->staged.rec->policy != plan->policy;
         if (plan->remake && plan->staged.extents + c->n_extents > REMAKE_EXTENTS)
             return fail (err, DFS_EINVAL, "upload was staged under policy %u, not %u",
@@ -308,6 +321,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     if (rc == 0)
         rc = plan_policy (op, &plan, err);
     if (rc == 0)
+        rc = plan_key (op, &plan, err);
+    if (rc == 0)
         rc = plan_content (op, &plan, err);
     if (rc == 0)
         rc = plan_hash (op, &plan, err);
@@ -326,6 +341,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
         rc = make_pages (op, &plan, leaves, n_old, &root, err);
     if (rc == 0 && plan.has_upload)
         rc = upload_commit (op, &plan.staged, err);
+    if (rc == 0 && commit->policy)
+        rc = dirkey_add_policy (op, plan.key_id, plan.policy, err);
     if (rc < 0)
         return rc;
     Dfs__RecInode *rec = plan.new_inode ? &fresh : plan.old;

@@ -37,9 +37,11 @@ int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec, dfs_error
         return 0;
     int rc =
         at->dir ? 0 : inode_must (op->view, op->scratch, at->parent, &at->dir, err);
-    if (rc == 0)
-        inherit_group (at->dir, rec);
-    return rc;
+    if (rc < 0)
+        return rc;
+    inherit_group (at->dir, rec);
+    message_tell (rec, key_id, at->dir->key_id);
+    return 0;
 }
 
 void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_mode,
@@ -50,6 +52,7 @@ void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_
     if (!rules_apply (op))
         return;
     inode_part_owner (op, &before);
+    message_tell (rec, key_id, old->key_id);
     set_field (rec, user, before.user);
     rec->has_uid = before.has_uid;
     rec->uid = before.uid;

@@ -11,6 +11,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "msgs/transport/envelope.h"
 
 static int check_kind (const Dfs__OpMake *make, dfs_error_t *err)
 {
@@ -101,6 +102,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     if (rc == 0)
         rc = renew_attributes (op, make->set, &rec, err);
     inherit_group (at.dir, &rec);
+    message_tell (&rec, key_id, at.dir->key_id);
     answer (op, id, &rec);
     if (rc == 0 && make->elsewhere)
         rc = mirror_enable_remote_links (op, err);

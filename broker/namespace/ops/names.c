@@ -7,6 +7,7 @@
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
@@ -268,7 +269,9 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     if (to.inode)
         return refuse (err, DFS_EEXIST);
     const sums_t its = sums_of (rec); /* it may count there one day */
-    rc = quota_check (op, to.parent, rec->parent, &its, err);
+    rc = dirkey_check_name (op, rec, 0, &to, err);
+    if (rc == 0)
+        rc = quota_check (op, to.parent, rec->parent, &its, err);
     if (rc < 0)
         return rc;
     rc = open_files_adopt (op, from.inode, rec, err);

@@ -116,7 +116,8 @@ int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
 }
 
 /* Returns 1 if the directory AT, whose record is REC, has permissions, a quota, a
- * policy of its own or an access key. Otherwise returns 0 or a negative code. */
+ * policy or encryption key of its own, or an access key. Otherwise returns 0 or a
+ * negative code. */
 static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
                          dfs_error_t *err)
 {
@@ -132,7 +133,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->dir == at->inode && !catalog->users[i]->removed)
             return 1;
-    return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || rec->policy != policy;
+    return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || rec->policy != policy ||
+           rec->key_id != at->dir->key_id;
 }
 
 /* Undoes object_lift: the file INSIDE takes the place of its directory AT. */

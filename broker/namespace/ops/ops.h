@@ -19,6 +19,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err);
 int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err);
 int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err);
 int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err);
+int op_dir_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err);
 
 /* Gives REC, in memory, the content of THEN as a new version, under its own policy. */
 int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,

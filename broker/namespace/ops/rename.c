@@ -4,6 +4,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 
@@ -84,7 +85,8 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
         return 0;
     if (to.inode && (rc = check_target (op, &from, &to, err)) < 0)
         return rc;
-    if ((rc = check_quota (op, &from, rec, &to, err)) < 0)
+    if ((rc = dirkey_check_name (op, rec, from.parent, &to, err)) < 0 ||
+        (rc = check_quota (op, &from, rec, &to, err)) < 0)
         return rc;
 
     op->keep = rename->keep;

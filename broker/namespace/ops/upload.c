@@ -8,6 +8,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dentry.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/job.h"
 #include "msgs/transport/envelope.h"
 
@@ -77,7 +78,11 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     op->inl = stage->inline_;
     op->n_inl = stage->n_inline_;
     uint32_t policy = stage->policy ? stage->policy : 1;
+    const uint64_t key_of_pages =
+        stage->key && namespace_level (op->ns) >= 3 ? stage->key->id : 0;
     int rc = catalog_assign (&op->ns->catalog, policy, err);
+    if (rc == 0)
+        rc = dirkey_check_use (op, key_of_pages, stage->key, err);
     if (rc < 0)
         return rc;
     Dfs__RecUpload *old;
@@ -86,6 +91,9 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
         return rc;
     if (rc > 0 && old->policy != policy)
         return fail (err, DFS_EINVAL, "upload is under policy %u", old->policy);
+    if (rc > 0 && old->key_id != key_of_pages)
+        return fail (err, DFS_EINVAL,
+                     "the upload was staged under another encryption key");
     Dfs__RecExtent **extents;
     int rc2 = extents_pack (op, stage->extents, stage->n_extents, &extents, err);
     if (rc2 < 0)
@@ -112,6 +120,7 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     upload.created_ns = rc ? old->created_ns : op->time;
     upload.seen_ns = op->time;
     set_field (&upload, policy, policy);
+    message_tell (&upload, key_id, key_of_pages);
     if (op->user)
         set_field (&upload, user, op->user);
     op->ns->counters[C_UPLOADS] += rc ? 0 : 1;

@@ -10,6 +10,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "msgs/transport/envelope.h"
 
@@ -49,7 +50,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
 
 /* Validates the ranges, and converts their extents into *PACKED. The extents of all
  * ranges are checked as one contiguous list, so that each content counts only once. */
-static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
+static int check_ranges (op_t *op, const Dfs__OpWrite *w, const Dfs__RecInode *rec,
                          Dfs__RecExtent ***packed, dfs_error_t *err)
 {
     size_t n = 0;
@@ -90,7 +91,9 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, uint32_t policy,
     end = 0;
     op->inl = w->inline_;
     op->n_inl = w->n_inline_;
-    int rc = n ? check_placed (op, w->placed_policy, policy, err) : 0;
+    int rc = n ? check_placed (op, w->placed_policy, rec->policy, err) : 0;
+    if (rc == 0 && n)
+        rc = dirkey_check_use (op, rec->key_id, w->key, err);
     if (rc == 0)
         rc = extents_check (op, list, n, &end, w->placed_index, err);
     return rc < 0 ? rc : extents_pack (op, list, n, packed, err);
@@ -133,7 +136,7 @@ static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
 {
     const Dfs__OpWrite *w = plan->write;
     Dfs__RecExtent **packed;
-    int rc = check_ranges (op, w, plan->rec->policy, &packed, err);
+    int rc = check_ranges (op, w, plan->rec, &packed, err);
     uint64_t size = plan->rec->size, base = w->append ? size : 0;
     plan->end = size;
     plan->edits = arena_alloc (op->scratch, (w->n_ranges + 1) * sizeof *plan->edits);

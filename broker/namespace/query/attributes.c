@@ -78,6 +78,7 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
     out->atime_ns = rec->atime_ns;
     out->has_rdev = rec->has_rdev;
     out->rdev = rec->rdev;
+    message_tell (out, key_id, rec->key_id);
     message_tell (out, generation, rec->generation);
     message_tell (out, layout, rec->layout > rec->version ? rec->layout : 0);
     message_tell (out, hole_bytes, rec->hole_bytes);

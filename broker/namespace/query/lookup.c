@@ -127,6 +127,19 @@ int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t gener
     return rc;
 }
 
+/* Returns a deep copy of FROM, or NULL if ARENA is full. */
+static Dfs__Encryption *copy_encryption (arena_t *arena, const Dfs__Encryption *from)
+{
+    Dfs__Encryption *to = arena_dup (arena, from, sizeof *from);
+
+    if (!to || !(to->salt.data = arena_dup (arena, from->salt.data, from->salt.len)))
+        return NULL;
+    if (from->n_parts && !(to->parts = arena_dup (arena, from->parts,
+                                                  from->n_parts * sizeof *from->parts)))
+        return NULL;
+    return to;
+}
+
 /* Copies N records from file offset OFFSET on to ARENA; those that reach past SIZE are
  * of a later version and do not occur in a tree of this one. */
 static int copy_extents (arena_t *arena, Dfs__RecExtent *const *recs, size_t n,
@@ -141,6 +154,8 @@ static int copy_extents (arena_t *arena, Dfs__RecExtent *const *recs, size_t n,
         extent_unpack (recs[i], offset, e);
         offset += e->length;
         if (e->has_digest && !(e->digest.data = arena_dup (arena, e->digest.data, 32)))
+            return refuse (err, DFS_ENOMEM);
+        if (e->encryption && !(e->encryption = copy_encryption (arena, e->encryption)))
             return refuse (err, DFS_ENOMEM);
     }
     return 0;

@@ -147,7 +147,9 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
         return refuse_present (err);
     if (state->first_code && !request->partial)
         return fail (err, state->first_code, "%s", state->first_text);
-    rc = restore_check_totals (r, to, err);
+    rc = restore_check_target_key (r, WHERE (request), to, err);
+    if (rc == 0)
+        rc = restore_check_totals (r, to, err);
     return rc < 0 ? rc : 1;
 }
 

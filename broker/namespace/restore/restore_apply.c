@@ -118,6 +118,7 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
     pair_t revived = *pair;
 
     inode_part_owner (r->op, latest);
+    message_tell (latest, key_id, pair->want.rec->key_id);
     revived.have = (side_t){id, latest->type, latest};
     int rc = copy_from_source (r, &revived, err);
     if (rc == 0)
@@ -331,9 +332,10 @@ const pass_t restore_add_pass = {visit_to_add, NULL};
 
 /* --- missing parents --- */
 
-/* Finds the directory that had the path of TO's first missing parent, or 0. */
-static uint64_t find_parent (restore_t *r, const where_t *path, const place_t *to)
+uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t *to)
 {
+    if (!to->rest_len || !r->state->in_place)
+        return 0;
     char *normal = arena_need (r->arena, PATH_MAX_LEN + 1);
     int len = path->base ? path_below (path->path, path->len, normal, NULL)
                          : path_normalise (path->path, path->len, normal, NULL);
@@ -350,8 +352,7 @@ static uint64_t find_parent (restore_t *r, const where_t *path, const place_t *t
 
 int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
 {
-    uint64_t source =
-        to->rest_len && r->state->in_place ? find_parent (r, path, to) : 0;
+    uint64_t source = restore_first_parent (r, path, to);
 
     while (source && to->rest_len) {
         pair_t pair = {.dir = to->parent,

@@ -136,7 +136,7 @@ static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
     const bool directory = side_is_directory (want);
 
     if (!want->id || !have->id || want->type != have->type ||
-        pair->flags & DIR_TO_REMOVE)
+        want->rec->key_id != have->rec->key_id || pair->flags & DIR_TO_REMOVE)
         return 0;
     if (want->id == have->id)
         return directory || pair->top || have->rec->nlink == 1 ||
@@ -178,6 +178,8 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
     }
     if (rc == 0 && pair->want.id)
         rc = read_source (r, pair, err);
+    if (rc == 0 && pair->want.id)
+        rc = restore_check_pair_keys (r, pair, err);
     if (rc == 0)
         rc = is_kept (r, pair, err);
     if (rc < 0)
@@ -190,7 +192,8 @@ int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     int rc = decide (r, pair, &pair->why);
 
-    if (rc == DFS_EPRUNED || rc == DFS_EPERM || rc == DFS_ETOOBIG) {
+    if (rc == DFS_EPRUNED || rc == DFS_EPERM || rc == DFS_ETOOBIG || rc == DFS_EXDEV ||
+        rc == DFS_ENOKEY) {
         pair->decision = DECISION_FAIL;
         return 0;
     }

@@ -109,5 +109,14 @@ int restore_check_totals (restore_t *r, const place_t *to, dfs_error_t *err);
 /* Creates the missing parents of TO. If the source PATH is also the target, the parents
  * come back from the history with their settings. */
 int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err);
+/* Returns the directory that restore_parents will bring back as the first missing
+ * parent of TO, or 0. */
+uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t *to);
+
+/* restore_keys.c: Checks that restoring PAIR keeps the rules of records/dirkey.h. */
+int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Checks that the source may get the name TO. PATH is the path of the source. */
+int restore_check_target_key (restore_t *r, const where_t *path, const place_t *to,
+                              dfs_error_t *err);
 
 #endif

@@ -434,6 +434,8 @@ int verb_admin (int argc, char **argv)
     if (strcmp (argv[optind], "backup") == 0)
         return admin_backup (argv + optind + 1, argc - optind - 1, wish.add,
                              wish.follow);
+    if (strcmp (argv[optind], "encryption") == 0)
+        return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force);
     if (strcmp (argv[optind], "user") == 0)
         return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "limit") == 0) {

@@ -293,6 +293,27 @@ static const tool_verb_t space_commands[] = {
     {0},
 };
 
+/* --- encryption --- */
+
+static const tool_option_t shred_options[] = {
+    {ADMIN_FORCE, "force", NULL, "confirm that the data is to be destroyed"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_verb_t encryption_commands[] = {
+    {.name = "encryption shred",
+     .args = "PATH",
+     .help = "destroy a directory, its history and its key",
+     .options = shred_options,
+     .description =
+         "Destroy the key of the encrypted directory PATH, and then delete the "
+         "directory and its history. PATH may already be deleted. The command "
+         "fails while a history lock or a locked snapshot applies. If it is "
+         "interrupted, run it again.",
+     .examples = "dfs-client admin encryption shred --force /acme\n"},
+    {0},
+};
+
 /* --- metadata backups --- */
 
 static const tool_option_t backup_options[] = {
@@ -331,6 +352,7 @@ const tool_topic_t admin_topics[] = {
     {"Workers and brokers", "dfs-client-admin(1)", node_commands},
     {"Policies", "dfs-client-admin(1)", policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},
+    {"Encryption", "dfs-client-encryption(1)", encryption_commands},
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
     {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_commands},

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/access/encryption.h"
 #include "client/cli/history/history_lock.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
@@ -17,7 +18,7 @@
 
 #define RM_BATCH 512
 
-enum { KEY_NOW = 256 };
+enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS };
 
 const tool_option_t rm_options[] = {
     {'r', "recursive", NULL, "delete directories and their contents atomically"},
@@ -37,6 +38,13 @@ const tool_option_t move_options[] = {
 const tool_option_t mkdir_options[] = {
     {'p', "parents", NULL, "create missing parents, and accept existing directories"},
     {'m', "mode", "MODE", "set the mode bits, in octal (default: 777 minus umask)"},
+    {KEY_ENCRYPT, "encrypt", "KIND",
+     "give the directory its own key: 'managed' by the cluster, or 'end-to-end' on "
+     "this "
+     "machine"},
+    {KEY_COMPRESS, "compress", NULL,
+     "allow compression in an end-to-end directory; it reveals how compressible the "
+     "files are"},
     {0, NULL, NULL, NULL},
 };
 
@@ -165,8 +173,12 @@ static void move_done (const dfs_change_t *change, void *arg)
     if (change->err.code < 0)
         tool_worst (&move->status, error_path_report (move->dfs, change->path,
                                                       change->other, &change->err));
-    else
+    else {
+        dfs_error_t err = {0};
         claims_take (&move->claims, change->other);
+        if (dfs_vault_move (move->dfs, change->path, change->other, &err) < 0)
+            tool_worst (&move->status, tool_fail (change->other, &err));
+    }
 }
 
 /* The operand, which is FROM, gets the name TO. */
@@ -240,11 +252,16 @@ int verb_mkdir (int argc, char **argv)
 {
     bool parents = false;
     uint32_t mode = 0777 & ~io_umask ();
+    dfs_encrypt_options_t encrypt = {.kind = DFS_KEY_NONE};
     const char *value;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == 'p')
             parents = true;
+        else if (key == KEY_ENCRYPT)
+            encrypt.kind = encryption_parse_kind (value);
+        else if (key == KEY_COMPRESS)
+            encrypt.compress = true;
         else {
             char *end;
             unsigned long number = strtoul (value, &end, 8);
@@ -253,13 +270,21 @@ int verb_mkdir (int argc, char **argv)
             mode = (uint32_t)number;
         }
     tool_operands (argc, 1, INT32_MAX);
+    if (encrypt.compress && encrypt.kind != DFS_KEY_END_TO_END)
+        tool_usage (
+            "--compress applies only with '--encrypt end-to-end'; elsewhere the "
+            "policy decides");
+    encrypt.mode = mode;
+    encrypt.parents = parents;
     int n = argc - optind;
     char **paths = path_remotes (argv + optind, n);
     run_t make = {.dfs = tool_open ()};
     change_batch_t batch = {.dfs = make.dfs, .done = make_done, .arg = &make};
     for (int i = 0; i < n; i++) {
         dfs_error_t err = {0};
-        if (!parents)
+        if (encrypt.kind != DFS_KEY_NONE)
+            tool_worst (&make.status, encryption_mkdir (make.dfs, paths[i], &encrypt));
+        else if (!parents)
             change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
                                                       .path = paths[i],
                                                       .mode = mode});

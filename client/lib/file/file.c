@@ -29,6 +29,11 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
         return fail (err, DFS_EPROTO, "the broker's reply has no valid file handle");
     if (result->attr->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         return fail (err, DFS_EISDIR, "is a directory");
+    if (self->opened && self->key_id != result->attr->key_id)
+        return fail (err, DFS_EPROTO, "the broker has changed the key of an open file");
+    if (dirkeys_accept (self->dfs->keys, self->inode ? NULL : self->path,
+                        result->attr->key_id, result->key, err) < 0)
+        return err->code;
     int rc = extents_add (&extents, result->extents, result->n_extents, result->inline_,
                           result->n_inline_, result->has_more && result->more, err);
     pthread_mutex_lock (&self->lock);
@@ -55,8 +60,10 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation,
-                            take_open, self, err);
+    rc = dirkeys_refresh (self->dfs->keys, err);
+    if (rc == 0)
+        rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation,
+                                take_open, self, err);
     call_end (&call);
     return rc;
 }
@@ -67,6 +74,12 @@ int file_reload (dfs_file_t *self, dfs_error_t *err)
     uint64_t generation = self->attr.generation;
     pthread_mutex_unlock (&self->lock);
     return file_load (self, self->inode != 0 ? &generation : NULL, err);
+}
+
+void file_fix_key (dfs_file_t *self)
+{
+    self->key_id = self->attr.key_id;
+    self->opened = true;
 }
 
 uint64_t file_base_size (const dfs_file_t *self)
@@ -80,6 +93,7 @@ void file_version (const dfs_file_t *self, file_version_t *version)
     version->handle_len = self->handle_len;
     version->size = self->attr.size;
     version->layout = self->attr.layout;
+    version->key_id = self->key_id;
 }
 
 /* --- its life --- */
@@ -130,6 +144,8 @@ dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
         rc = file_reload (self, err);
         if (rc < 0)
             file_free (&self);
+        else
+            file_fix_key (self);
     } while (route_retry (&route, &rc, err));
     return self;
 }

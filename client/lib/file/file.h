@@ -44,6 +44,8 @@ struct dfs_file {
     char *path;     /* the path that was opened; "" if INODE is set */
     uint64_t inode; /* 0 for a file of dfs_file_open, which stays at one version */
     bool writable;
+    bool opened;            /* the first version is loaded */
+    uint64_t key_id;        /* later replies of a broker cannot change the key */
     uint64_t chunk_size;    /* runs of written data end at multiples of this size */
     atomic_bool locks_lost; /* the file must be reopened before it can be written */
     /* The lock of the file table guards these members. */
@@ -88,12 +90,15 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err);
  * the content of a replacement. */
 int file_reload (dfs_file_t *self, dfs_error_t *err);
 
+/* Ends the opening of the file, by fixing its key to that of the loaded attributes. */
+void file_fix_key (dfs_file_t *self);
+
 /* A copy of the state that is needed to read one version. It stays usable while the
  * file changes. */
 typedef struct file_version {
     uint8_t handle[256];
     size_t handle_len;     /* 0 if file_reload must be called first */
-    uint64_t size, layout; /* LAYOUT is as in dfs_attr_t */
+    uint64_t size, layout, key_id; /* as in dfs_attr_t */
 } file_version_t;
 /* Returns the size of the committed content under SENDING. The caller holds the
  * lock. */
@@ -152,6 +157,10 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 void file_account_memory (dfs_file_t *self);
 
 /* file_store.c */
+/* Fills PLACEMENT with the policy of ATTR and the key for new data. Unless FRESH is
+ * set, the key may come from a cache. The caller does not hold the lock. */
+int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,
+                         put_placement_t *placement, dfs_error_t *err);
 /* Starts to upload the file's full chunks in the background, so that the commit finds
  * them already stored. The caller holds the lock. */
 void file_store_early (dfs_file_t *self);

@@ -12,45 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/file/file.h"
-#include "client/lib/file/pending_change.h"
+#include "client/lib/file/file_entry.h"
 #include "client/lib/session/at.h"
-#include "client/lib/util/attr.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define RANGES_MAX       512 /* limits the ranges, and the extents, of one entry */
-#define INLINE_BYTES_MAX (256 * KIB)
 #define POLL_INTERVAL    (100 * MS) /* between checks for an interruption */
 #define EXPIRED_MAX      8          /* sessions that may expire during one commit */
-
-/* The request for one log entry. */
-typedef struct entry {
-    pending_change_t pending;
-    bool in_flight; /* the request was sent, and its result is unknown */
-    Dfs__Op op;
-    Dfs__OpWrite body;
-    Dfs__OpSetattr set;
-    size_t n_extents, n_runs; /* the entry covers the first N_RUNS runs of SENDING */
-    uint64_t inlined;
-    uint64_t base_size; /* a lower bound for the file's size before the entry */
-    bool rewrites;      /* the entry replaces all previous content */
-    /* Only the used elements of these arrays are initialized. */
-    Dfs__WriteRange ranges[RANGES_MAX], *range_list[RANGES_MAX];
-    Dfs__Extent extents[RANGES_MAX], *extent_list[RANGES_MAX];
-    Dfs__InlineData data[RANGES_MAX], *data_list[RANGES_MAX];
-} entry_t;
-
-struct file_commit {
-    dfs_file_t *file;
-    overlay_t *runs; /* the file's SENDING */
-    put_placement_t placement;
-    uint64_t if_version; /* 0 accepts any version */
-    bool merge;          /* with IF_VERSION: the cluster hides the change */
-    int set_fields;
-    dfs_attr_t set;
-    entry_t entry;
-};
 
 /* --- the entry --- */
 
@@ -66,121 +34,11 @@ static void mark_unstored (file_commit_t *self, bool only_inline)
     }
 }
 
-static void entry_add_extent (entry_t *entry, const run_t *run)
+static void commit_free (file_commit_t *self)
 {
-    Dfs__Extent *to = &entry->extents[entry->n_extents];
-    const extent_t *from = &run->extent;
-
-    dfs__extent__init (to);
-    to->offset = run->offset;
-    to->length = run->length;
-    to->kind = (Dfs__ExtentKind)from->kind;
-    to->has_digest = to->has_chunk_length = to->has_chunk_offset = true;
-    to->digest.data = (uint8_t *)(uintptr_t)from->digest;
-    to->digest.len = 32;
-    to->has_domain = from->domain != 0;
-    to->domain = from->domain;
-    to->chunk_offset = from->chunk_offset;
-    to->chunk_length = from->chunk_length;
-    entry->extent_list[entry->n_extents++] = to;
-    if (run->kind != RUN_DATA || from->kind != EXTENT_INLINE)
-        return; /* the cluster already has the data */
-    size_t at = entry->body.n_inline_++;
-    Dfs__InlineData *data = entry->data_list[at] = &entry->data[at];
-    dfs__inline_data__init (data);
-    data->digest = to->digest;
-    data->data.data = run->data;
-    data->data.len = from->chunk_length;
-    entry->inlined += from->chunk_length;
-}
-
-/* Adds RUN, clipped to the file size SIZE. Returns false if the entry is full. */
-static bool entry_add_run (entry_t *entry, const run_t *run, uint64_t size)
-{
-    size_t at = entry->body.n_ranges;
-    Dfs__WriteRange *last = at > 0 ? entry->range_list[at - 1] : NULL;
-    uint64_t length = run->length;
-
-    if (entry->n_extents == RANGES_MAX || at == RANGES_MAX ||
-        entry->inlined > INLINE_BYTES_MAX)
-        return false;
-    if (run->offset >= size)
-        return true; /* a hole beyond the end of the file */
-    if (length > size - run->offset)
-        length = size - run->offset;
-    bool joins = last && last->n_extents > 0 && run->kind != RUN_HOLE &&
-                 last->offset + last->length == run->offset;
-    if (!joins) {
-        last = entry->range_list[entry->body.n_ranges++] = &entry->ranges[at];
-        dfs__write_range__init (last);
-        last->offset = run->offset;
-        last->extents = &entry->extent_list[entry->n_extents];
-    }
-    last->length += length;
-    if (run->kind != RUN_HOLE) {
-        entry_add_extent (entry, run);
-        last->n_extents++;
-    }
-    return true;
-}
-
-/* Returns the size of the file after only the first N runs are committed. If the
- * remaining runs rewrite the whole rest of the file, the file ends where they start.
- * Readers then never see a new beginning with an old end. */
-static uint64_t interim_size (const overlay_t *runs, size_t n)
-{
-    uint64_t start = n < runs->n ? runs->runs[n].offset : runs->size, end = start;
-
-    for (size_t i = n; i < runs->n && runs->runs[i].offset == end; i++)
-        end += runs->runs[i].length;
-    return end >= runs->size && start < runs->size ? start : runs->size;
-}
-
-static void build_entry (file_commit_t *self)
-{
-    entry_t *entry = &self->entry;
-    const overlay_t *runs = self->runs;
-    uint64_t index = UINT64_MAX;
-
-    memset (entry, 0, offsetof (entry_t, ranges));
-    pthread_mutex_lock (&self->file->lock);
-    entry->base_size = self->file->attr.size;
-    uint64_t generation = self->file->attr.generation;
-    pthread_mutex_unlock (&self->file->lock);
-    dfs__op__init (&entry->op);
-    entry->op.op_case = DFS__OP__OP_WRITE;
-    entry->op.write = &entry->body;
-    entry->pending.request = &entry->op;
-    entry->pending.locks_lost = &self->file->locks_lost;
-    dfs__op_write__init (&entry->body);
-    AT_PUT (entry->body, path, ((dfs_at_t){self->file->inode, ""}));
-    for (; entry->n_runs < runs->n; entry->n_runs++) {
-        const run_t *run = &runs->runs[entry->n_runs];
-        if (!entry_add_run (entry, run, runs->truncated ? runs->size : OVERLAY_END))
-            break;
-        if (run->kind != RUN_HOLE && run->index < index)
-            index = run->index;
-    }
-    entry->body.ranges = entry->range_list;
-    entry->body.inline_ = entry->data_list;
-    entry->body.has_append = entry->body.append = runs->append;
-    entry->body.has_size = runs->truncated;
-    entry->body.size = interim_size (runs, entry->n_runs);
-    entry->body.has_expected_version = self->if_version != 0;
-    entry->body.expected_version = self->if_version;
-    entry->body.has_merge = entry->body.merge = self->merge;
-    /* Bytes at an offset would corrupt content that has replaced the file meanwhile. */
-    entry->rewrites = overlay_rewrites (runs);
-    entry->body.has_expected_generation = !runs->append && !entry->rewrites;
-    entry->body.expected_generation = generation;
-    entry->body.has_placed_index = index != UINT64_MAX;
-    entry->body.placed_index = index;
-    entry->body.has_placed_policy = self->placement.policy.id != 0;
-    entry->body.placed_policy = self->placement.policy.id;
-    dfs__op_setattr__init (&entry->set);
-    attr_set (&self->set, self->set_fields, &entry->set);
-    if (self->set_fields && !self->merge)
-        entry->body.set = &entry->set;
+    file_entry_clear (&self->entry);
+    explicit_bzero (&self->placement, sizeof self->placement);
+    free (self);
 }
 
 /* Updates the file after the entry has been applied, and drops the committed runs. */
@@ -220,7 +78,7 @@ static int commit_entry (file_commit_t *self, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (!entry->in_flight)
-        build_entry (self);
+        file_entry_build (self);
     rc = pending_change_run (&call, &entry->pending, &entry->in_flight, err);
     call_end (&call);
     if (rc == 0)
@@ -228,29 +86,27 @@ static int commit_entry (file_commit_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* Prepares another attempt after the error CODE. Returns false if the error is
- * final. */
-static bool recover (file_commit_t *self, int code)
+/* Prepares another attempt after the error CODE. Returns 0, or the final error. */
+static int recover (file_commit_t *self, int code, dfs_error_t *err)
 {
     dfs_attr_t attr;
 
     /* Below format level 3, a merge is a plain write. */
     if (code == DFS_EVERSION && self->merge) {
         self->merge = false;
-        return true;
+        return 0;
     }
     enum put_remedy remedy =
         put_recover (&self->placement, code, self->entry.body.n_inline_ > 0);
     if (remedy == PUT_REMEDY_NONE)
-        return false;
+        return code;
     mark_unstored (self, remedy == PUT_REMEDY_NO_INLINE);
     if (remedy != PUT_REMEDY_NEW_POLICY)
-        return true;
+        return 0;
     if (dfs_at_stat (self->file->dfs, (dfs_at_t){self->file->inode, ""}, false, &attr,
                      NULL) < 0)
-        return false;
-    self->placement.policy = (put_policy_t){attr.policy, attr.replicas};
-    return true;
+        return code;
+    return file_find_placement (self->file, &attr, true, &self->placement, err);
 }
 
 /* Handles an entry whose session has expired, so that the brokers no longer remember
@@ -275,6 +131,10 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
     int rc;
 
     self->placement.missing_retries = self->placement.policy_retries = 0;
+    if (!self->placement.key.checked &&
+        (rc = file_find_placement (self->file, &self->start, false, &self->placement,
+                                   err)) < 0)
+        return rc;
     do {
         rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
         if (rc == 0)
@@ -284,8 +144,8 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
             rc = check_after_expiry (self, err);
             done = rc > 0;
         }
-        if (rc < 0 && !self->entry.in_flight && recover (self, rc))
-            rc = 0;
+        if (rc < 0 && !self->entry.in_flight)
+            rc = recover (self, rc, err);
         if (done && self->runs->n == 0)
             return 0;
     } while (rc >= 0);
@@ -350,7 +210,7 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
         if (rc < 0)
             restore_dirty (self, commit, fallback);
         overlay_clear (&self->sending);
-        free (commit);
+        commit_free (commit);
     }
     file_account_memory (self);
     self->committing = false;
@@ -367,7 +227,7 @@ int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_vers
     memset (commit, 0, offsetof (file_commit_t, entry.ranges));
     commit->file = self;
     commit->runs = &self->sending;
-    commit->placement.policy = (put_policy_t){self->attr.policy, self->attr.replicas};
+    commit->start = self->attr;
     commit->if_version = if_version;
     if (if_version != 0) { /* a merge must keep the mtime */
         commit->merge = true;
@@ -401,7 +261,7 @@ void file_discard_changes (dfs_file_t *self)
         pthread_mutex_lock (&self->lock);
         self->committing = false;
         pthread_cond_broadcast (&self->io_done);
-        free (commit);
+        commit_free (commit);
     }
     overlay_clear (&self->sending);
     overlay_clear (&self->dirty);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Copies a range between open files without moving data: the destination refers to the
- * chunks of the source. If the cluster refuses these references, the data is read and
- * written instead. One call copies from a single version of another file. Any thread
- * may call these functions. */
+ * chunks of the source. If the cluster refuses these references, or if the files have
+ * different keys, the data is read and written instead. One call copies from a single
+ * version of another file. Any thread may call these functions. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -185,8 +185,10 @@ int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
     while (rc == 0 && (uint64_t)done < length) {
         uint64_t at = from_offset + (uint64_t)done, to_at = to_offset + (uint64_t)done;
         uint64_t left = length - (uint64_t)done;
-        int64_t n = copy_page (&version, at, to, to_at, left, err);
-        if (n == DFS_EMISSING)
+        int64_t n = from->key_id == to->key_id || at >= version.size
+                        ? copy_page (&version, at, to, to_at, left, err)
+                        : DFS_EXDEV;
+        if (n == DFS_EMISSING || n == DFS_EXDEV)
             n = copy_bytes (from, &version, at, to, to_at, left, err);
         if (n == DFS_ESTALE && from->inode != 0 && reloads++ < RELOADS_MAX) {
             uint64_t layout = version.layout; /* this version has expired */

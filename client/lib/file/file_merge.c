@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Defragments a file. Adjacent small extents are rewritten as one chunk, which a reader
- * can fetch with one request. The content does not change. Each commit is conditional
- * on the version that was read, so a concurrent writer always wins. Any thread may call
- * dfs_file_merge. */
+/* Rewrites extents of a file, to defragment it or to encrypt it under a new generation
+ * of its key. Adjacent small extents become one chunk, which a reader can fetch with
+ * one request. The content does not change. Each commit is conditional on the version
+ * that was read, so a concurrent writer always wins. Any thread may call these
+ * functions. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
 #include "common/units.h"
 
@@ -15,6 +18,7 @@
 typedef struct span {
     uint64_t offset, length;
     size_t n;
+    uint32_t generation; /* the oldest key generation of its extents */
 } span_t;
 
 static bool is_fragmented (const span_t *span)
@@ -32,7 +36,8 @@ static bool span_add (const dfs_file_t *self, span_t *span, const extent_t *exte
         (extent->kind == EXTENT_HOLE || end - span->offset > self->chunk_size))
         return false;
     span->length = end - span->offset;
-    span->n++;
+    if (span->n++ == 0 || extent->cipher.generation < span->generation)
+        span->generation = extent->cipher.generation;
     if (extent->kind == EXTENT_HOLE)
         *span = (span_t){.offset = end};
     return true;
@@ -87,7 +92,9 @@ static int next_span (dfs_file_t *self, const file_version_t *version, span_t *s
     return rc;
 }
 
-int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
+/* Rewrites the spans that are older than the key GENERATION, or the fragmented spans if
+ * GENERATION is 0. Returns their number. */
+static int64_t rewrite_spans (dfs_file_t *self, uint32_t generation, dfs_error_t *err)
 {
     file_version_t version = {.size = UINT64_MAX};
     span_t span = {0};
@@ -108,7 +115,8 @@ int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
         }
         if (rc == 0)
             rc = next_span (self, &version, &span, err);
-        if (rc == 0 && is_fragmented (&span)) {
+        if (rc == 0 && (generation ? span.n > 0 && span.generation < generation
+                                   : is_fragmented (&span))) {
             rc = merge_span (self, &version, &span, err);
             merged += rc == 0;
             version.handle_len = 0;
@@ -116,4 +124,22 @@ int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
     }
     call_end (&outer);
     return rc < 0 ? rc : merged;
+}
+
+int64_t dfs_file_merge (dfs_file_t *self, dfs_error_t *err)
+{
+    return rewrite_spans (self, 0, err);
+}
+
+int64_t dfs_file_reencrypt (dfs_file_t *self, dfs_error_t *err)
+{
+    put_placement_t placement = {0};
+    dfs_attr_t attr;
+    int rc = dfs_file_sync (self, &attr, err);
+
+    if (rc == 0)
+        rc = file_find_placement (self, &attr, true, &placement, err);
+    const uint32_t generation = placement.key.generation;
+    explicit_bzero (&placement, sizeof placement);
+    return rc < 0 || generation <= 1 ? rc : rewrite_spans (self, generation, err);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
 #include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
@@ -160,15 +161,40 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
                     err);
 }
 
+/* Gets the key of a file that was just created. Without the key, the file could never
+ * be written, so an empty file is removed again. */
+static int check_created (dfs_file_t *self, dfs_at_t at, dfs_error_t *err)
+{
+    put_placement_t placement = {0};
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpUnlink unlink = DFS__OP_UNLINK__INIT;
+
+    file_fix_key (self);
+    int rc = file_find_placement (self, &self->attr, false, &placement, err);
+    explicit_bzero (&placement, sizeof placement);
+    if (rc != DFS_ENOKEY || self->attr.size > 0)
+        return rc;
+    AT_PUT (unlink, path, at);
+    unlink.has_expected_version = true;
+    unlink.expected_version = self->attr.version;
+    op.op_case = DFS__OP__OP_UNLINK;
+    op.unlink = &unlink;
+    at_change (self->dfs, &op, at, NULL, NULL);
+    return rc;
+}
+
 static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags,
                            const dfs_attr_t *attr, dfs_error_t *err)
 {
     bool may_create = (flags & O_CREAT) != 0;
     int rc = may_create && (flags & O_EXCL) ? DFS_ENOENT : file_load (self, NULL, err);
 
-    if (rc == DFS_ENOENT && may_create)
-        rc = create (self, at, flags, attr, err);
-    return rc;
+    if (rc != DFS_ENOENT || !may_create)
+        return rc;
+    rc = create (self, at, flags, attr, err);
+    if (rc == 0 && !at.inode && (rc = dirkeys_refresh (self->dfs->keys, err)) == 0)
+        rc = dirkeys_check_path (self->dfs->keys, at.path, self->attr.key_id, err);
+    return rc < 0 || !self->attr.key_id ? rc : check_created (self, at, err);
 }
 
 /* Finishes opening SELF, whose attributes are loaded, and adds it to the file table. */
@@ -182,6 +208,8 @@ static void finish_open (dfs_file_t *self, bool writable)
                                             : client_facts (self->dfs).chunk_size;
     if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
         self->chunk_size = CHUNK_SIZE_MIN;
+    file_fix_key (self);
+    self->chunk_size = put_chunk_capacity (self->key_id, self->chunk_size);
     self->writable = writable;
     add_to_table (self);
 }
@@ -242,6 +270,15 @@ void dfs_file_close (dfs_file_t **self_p)
         dfs_file_discard (self);
     }
     file_unref (self_p);
+}
+
+int dfs_file_check_key (dfs_file_t *self, const char *path, dfs_error_t *err)
+{
+    int rc = client_check (self->dfs, err);
+
+    if (rc == 0)
+        rc = dirkeys_refresh (self->dfs->keys, err);
+    return rc < 0 ? rc : dirkeys_check_path (self->dfs->keys, path, self->key_id, err);
 }
 
 /* --- attributes --- */

@@ -94,6 +94,7 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
     file->inode = inode;
     file->layout = version->layout;
     file->size = version->size;
+    file->key_id = version->key_id;
     file->begin = file->next = offset;
     file->end = offset + len;
     file->target.kind = to.take ? TARGET_STREAM : TARGET_MEMORY;
@@ -195,10 +196,31 @@ static size_t copy_read_ahead (dfs_file_t *self, const view_t *view, uint8_t *bu
     return got;
 }
 
-/* Fills the start of the range from holes and inline extents, whose data was verified
- * on arrival. Returns the number of bytes filled. */
-static size_t copy_from_extents (const extents_t *cached, uint8_t *buf, size_t len,
-                                 uint64_t offset)
+/* Copies LEN bytes from offset FROM of an inline chunk, whose data was verified on
+ * arrival. After a failure, the download engine reports the reason. */
+static bool copy_inline (const dfs_file_t *self, const extent_t *extent, uint64_t from,
+                         size_t len, uint8_t *out)
+{
+    const struct iovec in = {extent->data, extent->chunk_length};
+    content_keys_t keys;
+
+    if (dirkeys_for_extent (self->dfs->keys, self->key_id, extent, &keys, NULL) < 0 ||
+        (self->key_id && extent->chunk_length > SEGMENT_SIZE))
+        return false;
+    if (!self->key_id) {
+        memcpy (out, extent->data + from, len);
+        return true;
+    }
+    int rc = chunk_crypto_decrypt (&extent->cipher, &keys, from, from + len, &in, 1,
+                                   out, NULL);
+    explicit_bzero (&keys, sizeof keys);
+    return rc == 0;
+}
+
+/* Fills the start of the range from holes and inline extents. Returns the number of
+ * bytes filled. */
+static size_t copy_from_extents (const dfs_file_t *self, const extents_t *cached,
+                                 uint8_t *buf, size_t len, uint64_t offset)
 {
     const extent_t *extent;
     size_t got = 0;
@@ -207,10 +229,10 @@ static size_t copy_from_extents (const extents_t *cached, uint8_t *buf, size_t l
            (extent->data || extent->kind == EXTENT_HOLE)) {
         uint64_t skip = offset + got - extent->offset;
         size_t n = min_u64 (len - got, extent->length - skip);
-        if (extent->data)
-            memcpy (buf + got, extent->data + extent->chunk_offset + skip, n);
-        else
+        if (!extent->data)
             memset (buf + got, 0, n);
+        else if (!copy_inline (self, extent, extent->chunk_offset + skip, n, buf + got))
+            break;
         got += n;
     }
     return got;
@@ -222,7 +244,8 @@ static int read_part (dfs_file_t *self, call_t *call, const view_t *view, part_t
     buf += part->at;
     offset += part->at;
     size_t got = copy_read_ahead (self, view, buf, part->len, offset);
-    got += copy_from_extents (&part->extents, buf + got, part->len - got, offset + got);
+    got += copy_from_extents (self, &part->extents, buf + got, part->len - got,
+                              offset + got);
     if (got == part->len)
         return 0;
     extents_trim (&part->extents, offset + got);

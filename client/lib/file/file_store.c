@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/keys/key_lookup.h"
 #include "client/lib/session/async.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -22,13 +23,32 @@ typedef struct store_batch {
     put_content_t *contents;
 } store_batch_t;
 
+int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,
+                         put_placement_t *placement, dfs_error_t *err)
+{
+    dirkeys_t *keys = self->dfs->keys;
+    write_key_t *key = &placement->key;
+
+    placement->policy = (put_policy_t){attr->policy, attr->replicas};
+    *key = (write_key_t){.checked = true};
+    if (!self->key_id ||
+        (!fresh && dirkeys_recall (keys, self->key_id, attr->policy, key)))
+        return 0;
+    int rc =
+        key_lookup_for_writing (self->dfs, (dfs_at_t){attr->inode, ""}, 0, key, err);
+    if (rc == 0 && key->id != self->key_id)
+        rc = fail (err, DFS_EPROTO, "the broker has changed the key of an open file");
+    if (rc == 0)
+        dirkeys_remember (keys, key, attr->policy);
+    else
+        *key = (write_key_t){0};
+    return rc;
+}
+
 static void mark_stored (run_t *run, const put_content_t *content, uint32_t policy)
 {
-    run->extent = (extent_t){.kind = content->is_inline ? EXTENT_INLINE : EXTENT_CHUNK,
-                             .offset = run->offset,
-                             .length = run->length,
-                             .chunk_length = run->length};
-    memcpy (run->extent.digest, content->digest, 32);
+    run->extent = content->extent;
+    run->extent.offset = run->offset;
     run->index = content->index;
     run->policy = policy;
     run->stored = true;
@@ -87,20 +107,26 @@ static bool is_full_chunk (const dfs_file_t *self, const run_t *run)
 static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     dfs_file_t *self = arg;
+    put_placement_t placement = {0};
+
     (void)dfs;
     pthread_mutex_lock (&self->lock);
-    const put_placement_t placement = {
-        .policy = {self->attr.policy, self->attr.replicas}};
+    const dfs_attr_t attr = self->attr;
+    pthread_mutex_unlock (&self->lock);
+    int rc = file_find_placement (self, &attr, false, &placement, err);
+    pthread_mutex_lock (&self->lock);
     store_batch_t batch = batch_new (&self->dirty);
     self->store_queued = false;
-    for (size_t i = 0; i < self->dirty.n; i++)
+    for (size_t i = 0; rc == 0 && i < self->dirty.n; i++)
         if (is_full_chunk (self, &self->dirty.runs[i]))
             batch_add (&batch, &self->dirty.runs[i]);
     pthread_mutex_unlock (&self->lock);
-    int rc = put_store_chunks (self->dfs, batch.contents, batch.n, &placement, err);
+    if (rc == 0)
+        rc = put_store_chunks (self->dfs, batch.contents, batch.n, &placement, err);
     pthread_mutex_lock (&self->lock);
     batch_finish (self, &batch, placement.policy.id);
     pthread_mutex_unlock (&self->lock);
+    explicit_bzero (&placement, sizeof placement);
     file_unref (&self);
     return rc;
 }
@@ -147,7 +173,8 @@ int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t 
     for (size_t i = 0; i < self->sending.n; i++) {
         run_t *run = &self->sending.runs[i];
         if (run->kind == RUN_DATA &&
-            !(run->stored && run->policy == placement->policy.id))
+            !(run->stored && run->policy == placement->policy.id &&
+              run->extent.cipher.generation == placement->key.generation))
             batch_add (&batch, run);
     }
     rc = put_store_chunks (self->dfs, batch.contents, batch.n, placement, err);

@@ -280,6 +280,18 @@ static void get_turn (op_t *op, uint64_t now)
         get_end (get);
 }
 
+/* A failure that precedes the work on any item is the result of each item. */
+static int fail_items (get_t *get, const dfs_error_t *why, dfs_error_t *err)
+{
+    bool told = false;
+
+    for (size_t i = 0; i < get->n_items; i++)
+        told = told || get->items[i].code < 0;
+    for (size_t i = 0; i < get->n_items && !told; i++)
+        get->items[i].code = fail (&get->items[i].error, why->code, "%s", why->text);
+    return fail (err, why->code, "%s", why->text);
+}
+
 int get_run (get_t *get, call_t *call, dfs_error_t *err)
 {
     static const op_kind_t kind = {
@@ -292,17 +304,9 @@ int get_run (get_t *get, call_t *call, dfs_error_t *err)
     };
 
     dfs_error_t why = {0};
-    bool told = false;
-    int rc = call_run (call, &get->op, &kind, &why);
 
-    if (rc == 0)
-        return 0;
-    /* What failed before it looked at any item is the result of each. */
-    for (size_t i = 0; i < get->n_items; i++)
-        told = told || get->items[i].code < 0;
-    for (size_t i = 0; i < get->n_items && !told; i++)
-        get->items[i].code = fail (&get->items[i].error, rc, "%s", why.text);
-    return fail (err, rc, "%s", why.text);
+    why.code = call_run (call, &get->op, &kind, &why);
+    return why.code == 0 ? 0 : fail_items (get, &why, err);
 }
 
 get_t *get_new (dfs_t *dfs, dfs_get_item_t *items, size_t n,
@@ -405,7 +409,9 @@ int dfs_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
     if (rc < 0)
         return rc;
     get_t *get = get_new (dfs, items, n, options);
-    rc = get_run (get, &call, err);
+    dfs_error_t why = {0};
+    rc = dirkeys_refresh (dfs->keys, &why) < 0 ? fail_items (get, &why, err)
+                                               : get_run (get, &call, err);
     get_destroy (&get);
     call_end (&call);
     if (rc == 0 || route_items (dfs, &elsewhere) == 0)

@@ -8,6 +8,7 @@
 #include <sys/queue.h>
 
 #include "client/lib/get/verify_write.h"
+#include "client/lib/keys/dirkeys.h"
 #include "client/lib/session/client.h"
 #include "client/lib/session/history_hold.h"
 #include "client/lib/util/extents.h"
@@ -88,6 +89,11 @@ struct get_piece {
     uint64_t extent_offset; /* of its extent, in the file */
     uint64_t lo, hi;        /* wanted bytes of the chunk */
     uint64_t begin, end;    /* those, in whole blocks: what is asked for */
+    /* Of an encrypted chunk. LO and HI then count plaintext, and all other offsets
+     * count ciphertext. Its tags authenticate the piece, so it is never WHOLE. */
+    chunk_cipher_t cipher;
+    content_keys_t keys;
+    uint64_t flight;        /* its share of the window */
     uint64_t to;            /* where byte LO goes in the target */
     bool whole;             /* the whole chunk: checked by SHA-256 */
     bool ordered;           /* in get->order */
@@ -148,6 +154,7 @@ struct get_file {
     uint64_t seq;   /* of the Open */
     uint64_t inode; /* not 0: its source is a path from there */
     uint64_t layout; /* of its extents: a new handle must have the same */
+    uint64_t key_id; /* its directory key, which the handle has accepted; 0: none */
     uint8_t handle[256];
     size_t handle_len;
     uint32_t mode;
@@ -309,6 +316,9 @@ int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err);
 /* Forgets the state of decompression. This must precede the loss of a frame in work or
  * in the inbox. */
 void get_decode_reset (get_piece_t *piece);
+/* Replaces the kept frames of a complete encrypted piece with one frame of plaintext.
+ */
+int get_decode_decrypt (get_piece_t *piece, dfs_error_t *err);
 /* Verifies a whole chunk, after DIGEST has been fed all its bytes. */
 int get_decode_verify (const get_piece_t *piece, digest_t *digest, dfs_error_t *err);
 

@@ -30,25 +30,19 @@ static void restart (get_piece_t *piece)
         digest_start (piece->digest);
 }
 
-/* Decodes FRAME, and delivers its bytes from the piece's NEXT offset on to the
- * target. */
-static int deliver_frame (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
+/* Delivers the wanted bytes of FRAME from the offset START on to the target. */
+static int deliver_bytes (get_piece_t *piece, get_frame_t *frame, uint64_t start,
+                          dfs_error_t *err)
 {
     get_file_t *file = piece->file;
     uint64_t end = frame->offset + frame->length;
     const uint8_t *data = zmq_msg_data (&frame->bytes);
-    int rc = get_decode_frame (piece, frame, err);
-
-    if (rc < 0) {
-        get_piece_remember (piece, rc, false, err->text);
-        piece->by_second = frame->second;
-        return rc;
-    }
-    data += piece->next - frame->offset;
-    uint64_t from = piece->next > piece->lo ? piece->next : piece->lo;
+    uint64_t from = start > piece->lo ? start : piece->lo;
     uint64_t to = end < piece->hi ? end : piece->hi;
+    int rc = 0;
+
     if (from < to && file->frames) {
-        frame->data = data + (from - piece->next);
+        frame->data = data + (from - frame->offset);
         frame->len = to - from;
         frame->at = piece->to + (from - piece->lo);
     } else if (from < to && file->target.kind != TARGET_STREAM) {
@@ -57,15 +51,30 @@ static int deliver_frame (get_piece_t *piece, get_frame_t *frame, dfs_error_t *e
             file->ready = rc == 0;
         }
         if (rc == 0)
-            rc = target_write (&file->target, data + (from - piece->next), to - from,
+            rc = target_write (&file->target, data + (from - frame->offset), to - from,
                                piece->to + (from - piece->lo), err);
-        if (rc < 0) {
+        if (rc < 0)
             get_piece_remember (piece, rc, true, err->text);
-            return rc;
-        }
     }
-    piece->next = end;
-    return 0;
+    return rc;
+}
+
+/* Decodes FRAME, and delivers its bytes from the piece's NEXT offset on. Ciphertext is
+ * delivered only when the piece is complete. */
+static int deliver_frame (get_piece_t *piece, get_frame_t *frame, dfs_error_t *err)
+{
+    int rc = get_decode_frame (piece, frame, err);
+
+    if (rc < 0) {
+        get_piece_remember (piece, rc, false, err->text);
+        piece->by_second = frame->second;
+        return rc;
+    }
+    if (!piece->cipher.generation)
+        rc = deliver_bytes (piece, frame, piece->next, err);
+    if (rc == 0)
+        piece->next = frame->offset + frame->length;
+    return rc;
 }
 
 static void keep_frame (get_piece_t *piece, get_frame_t *frame)
@@ -172,7 +181,8 @@ static void release_frame (check_t *self)
 {
     const get_file_t *file = self->piece->file;
 
-    if (self->frame && (file->frames || file->target.kind == TARGET_STREAM))
+    if (self->frame && (file->frames || file->target.kind == TARGET_STREAM ||
+                        self->piece->cipher.generation))
         keep_frame (self->piece, self->frame);
     else
         get_frames_free (&self->frame);
@@ -254,11 +264,15 @@ static void finish (check_t *self)
 
     if (piece->code != 0 || piece->next < piece->end)
         return;
-    if (piece->whole && get_decode_verify (piece, self->digest, &self->err) < 0) {
+    if ((piece->whole && get_decode_verify (piece, self->digest, &self->err) < 0) ||
+        (piece->cipher.generation && get_decode_decrypt (piece, &self->err) < 0)) {
         get_piece_remember (piece, self->err.code, false, self->err.text);
         restart (piece);
         return;
     }
+    if (piece->cipher.generation &&
+        deliver_bytes (piece, piece->kept, piece->lo, &self->err) < 0)
+        return;
     if (piece->alone)
         finish_file (piece, &self->err);
 }

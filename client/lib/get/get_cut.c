@@ -69,14 +69,15 @@ void get_piece_free (get_piece_t *piece)
     get_frames_free (&piece->work);
     get_frames_free (&piece->held);
     get_frames_free (&piece->kept);
-    get->flight -= piece->end - piece->begin;
-    get->dfs->gets->pieces_flight -= piece->end - piece->begin;
+    get->flight -= piece->flight;
+    get->dfs->gets->pieces_flight -= piece->flight;
     get->n_pieces--;
     piece->file->pieces--;
     if (piece->digest && get->n_spare < sizeof get->spare / sizeof *get->spare)
         get->spare[get->n_spare++] = piece->digest;
     else
         digest_destroy (&piece->digest);
+    explicit_bzero (&piece->keys, sizeof piece->keys);
     free (piece->why);
     free (piece);
 }
@@ -131,6 +132,27 @@ static bool room (const get_t *get, const get_file_t *file, uint64_t length)
     return get->n_pieces < 2 && file->target.kind != TARGET_STREAM;
 }
 
+/* Sets the range of the chunk that PIECE must obtain. */
+static void set_range (get_piece_t *piece)
+{
+    if (piece->cipher.generation)
+        chunk_cipher_range (&piece->cipher, piece->lo, piece->hi, &piece->begin,
+                            &piece->end);
+    else if (piece->kind == EXTENT_INLINE) /* it was verified when it arrived */
+        piece->end = piece->chunk_length;
+    else if (piece->kind == EXTENT_CHUNK) {
+        piece->begin = piece->lo / DIGEST_BLOCK * DIGEST_BLOCK;
+        piece->end = (piece->hi + DIGEST_BLOCK - 1) / DIGEST_BLOCK * DIGEST_BLOCK;
+        if (piece->end > piece->chunk_length)
+            piece->end = piece->chunk_length;
+        piece->whole = piece->begin == 0 && piece->end == piece->chunk_length;
+    }
+    piece->next = piece->begin;
+    piece->flight = piece->end - piece->begin;
+    if (piece->cipher.n_parts && piece->flight < piece->hi - piece->lo)
+        piece->flight = piece->hi - piece->lo;
+}
+
 static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
                                uint64_t length)
 {
@@ -151,14 +173,8 @@ static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
     piece->lo = extent->chunk_offset + (file->next - extent->offset);
     piece->hi = piece->lo + length;
     piece->to = file->next - file->begin;
-    if (extent->kind != EXTENT_HOLE) {
-        piece->begin = piece->lo / DIGEST_BLOCK * DIGEST_BLOCK;
-        piece->end = (piece->hi + DIGEST_BLOCK - 1) / DIGEST_BLOCK * DIGEST_BLOCK;
-        if (piece->end > piece->chunk_length)
-            piece->end = piece->chunk_length;
-        piece->whole = piece->begin == 0 && piece->end == piece->chunk_length;
-    }
-    piece->next = piece->begin;
+    piece->cipher = extent->cipher;
+    set_range (piece);
     piece->alone = file->next == file->begin && file->next + length == file->end &&
                    file->target.kind == TARGET_FILE;
     TAILQ_INSERT_TAIL (&get->pieces[PIECE_WANT], piece, link);
@@ -166,8 +182,8 @@ static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
         piece->ordered = true;
         TAILQ_INSERT_TAIL (&get->order, piece, order);
     }
-    get->flight += piece->end - piece->begin;
-    get->dfs->gets->pieces_flight += piece->end - piece->begin;
+    get->flight += piece->flight;
+    get->dfs->gets->pieces_flight += piece->flight;
     get->dfs->gets->pieces_beside += is_awaited (piece);
     get->n_pieces++;
     file->pieces++;
@@ -184,13 +200,6 @@ static void inline_piece (get_piece_t *piece, const extent_t *extent)
     memcpy (zmq_msg_data (&frame->bytes), extent->data, extent->chunk_length);
     frame->offset = 0;
     frame->length = (uint32_t)extent->chunk_length;
-    piece->whole = false; /* checked when it came */
-    piece->get->flight -= piece->end - piece->begin;
-    piece->get->dfs->gets->pieces_flight -= piece->end - piece->begin;
-    piece->begin = piece->next = 0;
-    piece->end = extent->chunk_length;
-    piece->get->flight += piece->end;
-    piece->get->dfs->gets->pieces_flight += piece->end;
     piece->inbox = frame;
     piece->inbox_tail = &frame->next;
 }
@@ -202,13 +211,19 @@ static bool too_many_open (const get_file_t *file, bool alone)
 }
 
 /* How much of a chunk, from LO on, FILE is to get at once. */
-static uint64_t most_of (const get_file_t *file, uint64_t lo)
+static uint64_t most_of (const get_file_t *file, const extent_t *extent, uint64_t lo)
 {
     uint64_t all = flight_all (file->get->dfs);
     bool crowded = file->get->dfs->gets->pieces_flight > all || all < 4 * PASSED_MAX;
-    uint64_t most = crowded ? PASSED_MIN : PASSED_MAX;
+    uint64_t most = crowded && file->target.take ? PASSED_MIN : PASSED_MAX;
 
-    return file->target.take ? most - lo % most : UINT64_MAX;
+    /* An encrypted piece stays in memory until it is complete, and takes whole parts.
+     */
+    if (extent->cipher.n_parts &&
+        most < chunk_cipher_part_size (extent->cipher.plain_length))
+        most = PASSED_MAX;
+    return file->target.take || extent->cipher.generation ? most - lo % most
+                                                          : UINT64_MAX;
 }
 
 /* One more piece of FILE; false when there is no room, or it waits for its extents. */
@@ -236,7 +251,7 @@ static bool cut_one (get_file_t *file)
         length = file->end - file->next;
     bool hole = extent->kind == EXTENT_HOLE;
     uint64_t most =
-        most_of (file, extent->chunk_offset + (file->next - extent->offset));
+        most_of (file, extent, extent->chunk_offset + (file->next - extent->offset));
     if (extent->kind == EXTENT_CHUNK && length > most)
         length = most;
     if (hole && file->target.kind == TARGET_FILE) {
@@ -258,7 +273,15 @@ static bool cut_one (get_file_t *file)
         file->ready = file->counted = true;
         file->get->n_open++;
     }
+    content_keys_t keys = {0};
+    if (dirkeys_for_extent (file->get->dfs->keys, file->key_id, extent, &keys, &err) <
+        0) {
+        get_file_failed (file, err.code, err.text);
+        return false;
+    }
     get_piece_t *piece = new_piece (file, extent, length);
+    piece->keys = keys;
+    explicit_bzero (&keys, sizeof keys);
     file->next += length;
     if (extent->kind == EXTENT_INLINE)
         inline_piece (piece, extent);

@@ -4,9 +4,10 @@
  * the counterpart. These functions run in the job pool.
  *
  * A whole chunk is verified by its SHA-256, and a part of a chunk by the CRC32C of each
- * block. Workers send only whole chunks compressed. Those are turned into one
- * uncompressed frame for each cell, so the rest of the engine sees only such frames.
- * The frames of one attempt may come from several workers, so early ones are held. */
+ * block. An encrypted chunk is verified by the tags of its segments. Workers send only
+ * whole chunks compressed. Those are turned into one uncompressed frame for each cell,
+ * so the rest of the engine sees only such frames. The frames of one attempt may come
+ * from several workers, so early ones are held. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -151,6 +152,35 @@ int get_decode_cell (get_piece_t *piece, get_frame_t **frame, dfs_error_t *err)
         stream_clear (stream);
     else if (is_next)
         resume_stream (piece, stream);
+    return rc;
+}
+
+/* --- encrypted chunks --- */
+
+int get_decode_decrypt (get_piece_t *piece, dfs_error_t *err)
+{
+    get_frame_t *plain = memory_zalloc (sizeof *plain);
+    uint64_t at = piece->begin;
+    size_t n = 0;
+
+    for (const get_frame_t *frame = piece->kept; frame; frame = frame->next)
+        n++;
+    struct iovec *in = memory_zalloc ((n + 1) * sizeof *in), *next = in;
+    for (get_frame_t *frame = piece->kept; frame; frame = frame->next) {
+        uint64_t skip = at - frame->offset; /* frames of two attempts may overlap */
+        *next++ = (struct iovec){(uint8_t *)zmq_msg_data (&frame->bytes) + skip,
+                                 frame->length - skip};
+        at = frame->offset + frame->length;
+    }
+    plain->offset = piece->lo;
+    plain->length = (uint32_t)(piece->hi - piece->lo);
+    if (zmq_msg_init_size (&plain->bytes, plain->length) != 0)
+        abort ();
+    int rc = chunk_crypto_decrypt (&piece->cipher, &piece->keys, piece->lo, piece->hi,
+                                   in, n, zmq_msg_data (&plain->bytes), err);
+    free (in);
+    get_frames_free (&piece->kept);
+    piece->kept = plain;
     return rc;
 }
 

@@ -220,7 +220,7 @@ static void end_turn (const get_piece_t *piece)
 static int write_piece (get_piece_t *piece, dfs_error_t *err)
 {
     target_t *target = &piece->file->target;
-    uint64_t at = piece->begin;
+    uint64_t at = 0;
     int rc = 0;
 
     if (piece->kind == EXTENT_HOLE)

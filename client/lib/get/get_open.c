@@ -14,6 +14,7 @@ static void take_attr (get_file_t *file, const Dfs__Attr *attr)
     const dfs_get_item_t *item = file->item;
 
     file->size = attr->size;
+    file->key_id = attr->key_id;
     file->mode = attr->mode;
     file->mtime_ns = attr->mtime_ns;
     file->item->version = attr->version;
@@ -44,6 +45,9 @@ static int take_result (get_file_t *file, const Dfs__OpenResult *result,
     if (file->stale)
         return 0;
     take_attr (file, result->attr);
+    if (dirkeys_accept (file->get->dfs->keys, file->item->source, file->key_id,
+                        result->key, err) < 0)
+        return err->code;
     return extents_add (&file->extents, result->extents, result->n_extents,
                         result->inline_, result->n_inline_,
                         result->has_more && result->more, err);

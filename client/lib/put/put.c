@@ -146,9 +146,10 @@ void put_file_step (put_file_t *file)
 
 /* Memory for a chunk of LENGTH bytes; false: not now. One that takes it as it comes may
  * need all there is: nothing else has a share while it is read. */
-static bool afford (put_t *put, uint64_t length, uint64_t *reserved)
+static bool afford (const put_file_t *file, uint64_t length, uint64_t *reserved)
 {
-    uint64_t cost = slice_cost (length);
+    put_t *put = file->put;
+    uint64_t cost = slice_cost (put_encrypted_size (file, length));
 
     *reserved = 0;
     if (put->dfs->puts->greedy > 0)
@@ -165,15 +166,11 @@ static bool afford (put_t *put, uint64_t length, uint64_t *reserved)
 static void cut_known (put_file_t *file, uint64_t length)
 {
     const extent_t *extent = extents_find (file->source.known->extents, file->offset);
-    put_chunk_t *chunk = put_chunk_new (file->put, file);
+    put_page_t *page = put_page_extent (file, file->offset, length, false);
 
-    chunk->offset = file->offset;
-    chunk->length = length;
-    chunk->page = put_page_extent (file, file->offset, length, false);
-    chunk->slot = (uint32_t)chunk->page->n - 1;
-    memcpy (chunk->key.digest, extent->digest, 32);
+    page->extents[page->n - 1] = *extent;
     file->offset += length;
-    put_chunk_hashed (chunk);
+    put_chunk_of_extent (page, page->n - 1);
 }
 
 enum cut { CUT_FULL, CUT_MORE, CUT_END };
@@ -188,7 +185,11 @@ static enum cut cut (put_t *put, put_file_t *file)
         file->n_pages > PAGES_MAX)
         return CUT_FULL;
     enum split_kind kind =
-        split_next (&file->source, file->offset, put->chunk_size, &length);
+        split_next (&file->source, file->offset, file->chunk_size, &length);
+    if (file->key->id && kind != SPLIT_HOLE && kind != SPLIT_END) {
+        kind = SPLIT_CHUNK; /* a known digest is not that of the ciphertext */
+        length = length < file->chunk_size ? length : file->chunk_size;
+    }
     if (kind == SPLIT_HOLE) {
         put_page_extent (file, file->offset, length, true);
         put_file_read (file, file->offset, length, NULL);
@@ -197,7 +198,7 @@ static enum cut cut (put_t *put, put_file_t *file)
     } else if (kind == SPLIT_KNOWN)
         cut_known (file, length);
     else if (kind == SPLIT_CHUNK) {
-        if (!afford (put, length, &reserved))
+        if (!afford (file, length, &reserved))
             return CUT_FULL;
         put_chunk_t *chunk = put_chunk_new (put, file);
         chunk->offset = file->offset;
@@ -232,7 +233,7 @@ static void admit (put_t *put)
 
     for (chunk = TAILQ_FIRST (&put->queues[CHUNK_MEMORY]); chunk; chunk = next) {
         next = TAILQ_NEXT (chunk, link);
-        if (!afford (put, chunk->length, &chunk->reserved))
+        if (!afford (chunk->file, chunk->length, &chunk->reserved))
             return;
         chunk->greedy = chunk->reserved == 0;
         put->dfs->puts->greedy += chunk->greedy;

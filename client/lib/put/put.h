@@ -59,7 +59,9 @@ struct put_chunk {
     put_chunk_t *follow;
     put_chunk_t *leader; /* that it follows */
     uint64_t offset;     /* in the source */
-    uint64_t length;
+    uint64_t length;     /* in the source */
+    uint64_t size;       /* as the cluster sees it: LENGTH, or that of the ciphertext */
+    chunk_cipher_t cipher;
     copykey_t key;
     uint8_t sha[32]; /* of what a job has just read */
     uint32_t *crcs;  /* one per DIGEST_BLOCK */
@@ -68,7 +70,7 @@ struct put_chunk {
     bool held;         /* there are bytes in slices */
     bool compress;     /* the broker has asked for that with the grant */
     bool encoded;      /* the form of the slices is final */
-    uint64_t stored_len; /* of the slices, once they are ENCODED; below LENGTH if
+    uint64_t stored_len; /* of the slices, once they are ENCODED; below SIZE if
                             compressed */
     bool unhashed;     /* of a stream: one job reads them, another hashes them */
     bool greedy;       /* its job waits for memory instead of having it reserved */
@@ -90,12 +92,6 @@ struct put_chunk {
     dfs_error_t *why; /* of the job that failed, or the last refusal; owned */
 };
 
-typedef struct put_extent {
-    uint64_t offset, length;
-    bool hole;
-    uint8_t digest[32];
-} put_extent_t;
-
 enum page_state { PAGE_OPEN, PAGE_STAGING, PAGE_STAGED };
 
 struct put_page {
@@ -106,7 +102,7 @@ struct put_page {
     uint32_t number;
     size_t n, cap, open; /* extents, of which open are not durable */
     uint64_t index;
-    put_extent_t *extents;
+    extent_t *extents;
 };
 
 /* What was read of a file that grew meanwhile: when it is never seen shorter, and the
@@ -130,10 +126,10 @@ typedef struct put_task {
 
     int code;
     dfs_error_t *error; /* borrowed; may hold a warning if CODE is 0 */
-    /* The reason not to read the source at all: a quota has no space for it, or the
-     * destination is in another cluster. Owned, or NULL. */
+    /* The reason not to read the source at all: a quota has no space for it, its key is
+     * not available, or the destination is in another cluster. Owned, or NULL. */
     dfs_error_t *refused;
-    bool unread;     /* the first run was refused */
+    bool unread;     /* the last run was refused */
     put_seen_t seen; /* by the previous run, and then by this one */
 } put_task_t;
 
@@ -145,6 +141,8 @@ struct put_file {
     put_t *put;
     put_task_t *task;
     put_policy_t policy;         /* that of the task */
+    const write_key_t *key;      /* that of the task */
+    uint64_t chunk_size;         /* the bytes of the source in a full chunk */
     TAILQ_ENTRY (put_file) link; /* in files or big */
     source_t source;
     uint64_t sum; /* as in put_seen_t */
@@ -235,6 +233,8 @@ bool put_open (put_t *put);
 /* Reads and hashes LENGTH bytes at OFFSET into slices; returns bytes read. For jobs. */
 int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *digest,
                         dfs_error_t *err);
+/* Takes memory for a slice of CHUNK, or returns NULL if the upload was canceled. */
+slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity);
 /* Makes the job of CHUNK one that reads it, or hashes what was read. */
 void put_read_job (put_chunk_t *chunk);
 
@@ -249,6 +249,10 @@ void put_chunk_rewind (put_chunk_t *chunk);
 void put_chunk_remember (put_chunk_t *chunk, int code, const char *text);
 /* Starts the job that reads a chunk of a big file. */
 void put_chunk_start (put_chunk_t *chunk);
+/* Creates the chunk of extent SLOT of PAGE, whose digest is known, and places it. */
+void put_chunk_of_extent (put_page_t *page, size_t slot);
+/* Records the digest and the encryption of CHUNK in its extent. */
+void put_chunk_record (const put_chunk_t *chunk);
 /* CHUNK has its key: finds its twin, or asks about it. */
 void put_chunk_hashed (put_chunk_t *chunk);
 /* The one of PUT with that key that is asked about or sent. */
@@ -268,6 +272,16 @@ void put_encode_slice (put_chunk_t *chunk, const slice_t *slice, uint64_t offset
 void put_encode_job (put_chunk_t *chunk);
 /* Describes the next frame of CHUNK in FRAME, and returns the slice with its bytes. */
 slice_t *put_encode_frame (const put_chunk_t *chunk, frame_t *frame);
+
+/* put_encrypt.c: for jobs */
+/* Returns the bytes that LENGTH bytes of FILE take in memory and in the cluster, at
+ * most. */
+uint64_t put_encrypted_size (const put_file_t *file, uint64_t length);
+/* Replaces the plaintext in the slices of N CHUNKS with ciphertext, and sets their
+ * sizes, ciphers, CRCs and SHA-256. Each chunk's cipher must have its plain_length. A
+ * chunk whose upload was canceled gets the size 0. */
+void put_encrypt_chunks (put_chunk_t *const *chunks, digest_t *const *digests,
+                         size_t n);
 
 /* put_inline.c */
 /* FILE, of LENGTH bytes, may go with its commit. */
@@ -319,6 +333,11 @@ int put_first_failure (put_task_t *const *tasks, size_t n, dfs_error_t *err);
  * again. */
 int put_policies (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
                   const dfs_put_options_t *options, dfs_error_t *err);
+
+/* put_keys.c: sets the key of N tasks, and refuses those whose key is not available.
+ * The result and REPEATABLE work as in put_policies. */
+int put_keys (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
+              const dfs_put_options_t *options, dfs_error_t *err);
 
 /* put_quota.c: marks the tasks that exceed a quota, or belong in another cluster. */
 void put_quotas (dfs_t *dfs, put_task_t *const *tasks, size_t n,

@@ -62,7 +62,14 @@ static int run_items (dfs_t *dfs, put_task_t *const *tasks, size_t n,
     }
     int rc = put_policies (dfs, tasks, n, repeatable, options, &why);
     if (rc == 0)
+        rc = put_keys (dfs, tasks, n, repeatable, options, &why);
+    if (rc == 0)
         rc = put_run (dfs, tasks, n, options, &why);
+    for (size_t i = 0; i < n; i++) {
+        tasks[i]->unread = tasks[i]->refused != NULL;
+        free (tasks[i]->refused);
+        tasks[i]->refused = NULL;
+    }
     if (rc < 0 && put_first_failure (tasks, n, NULL) == 0)
         for (size_t i = 0; i < n; i++)
             tasks[i]->code = fail (tasks[i]->error, rc, "%s", why.text);
@@ -108,13 +115,9 @@ int put_with_retries (dfs_t *dfs, put_task_t *const *tasks, size_t n,
     }
     put_quotas (dfs, tasks, n, &own);
     int rc = run_items (dfs, tasks, n, &own, err);
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         if (tasks[i]->code == DFS_EQUOTA)
             client_ask_quotas (dfs);
-        tasks[i]->unread = tasks[i]->refused != NULL;
-        free (tasks[i]->refused);
-        tasks[i]->refused = NULL;
-    }
     report.again = true;
     for (int round = 1; rc < 0; round++) {
         report.sent = report.last.bytes_sent;

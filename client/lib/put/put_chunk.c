@@ -176,7 +176,7 @@ static bool stream_goes_on (put_chunk_t *chunk)
 {
     put_file_t *file = chunk->file;
 
-    if (chunk->length < chunk->put->chunk_size)
+    if (chunk->length < file->chunk_size)
         file->ended = true;
     if (chunk->length == 0) { /* it ended between two chunks */
         file->hashing--;
@@ -275,11 +275,35 @@ put_chunk_t *put_chunk_find (const put_t *put, const copykey_t *key)
     return chunk && chunk->put == put ? chunk : NULL;
 }
 
+void put_chunk_record (const put_chunk_t *chunk)
+{
+    extent_t *extent = &chunk->page->extents[chunk->slot];
+
+    memcpy (extent->digest, chunk->key.digest, 32);
+    extent->chunk_length = chunk->size;
+    extent->cipher = chunk->cipher;
+}
+
+void put_chunk_of_extent (put_page_t *page, size_t slot)
+{
+    const extent_t *extent = &page->extents[slot];
+    put_chunk_t *chunk = put_chunk_new (page->file->put, page->file);
+
+    chunk->page = page;
+    chunk->slot = (uint32_t)slot;
+    chunk->offset = extent->offset;
+    chunk->length = extent->length;
+    chunk->size = extent->chunk_length;
+    chunk->cipher = extent->cipher;
+    memcpy (chunk->key.digest, extent->digest, 32);
+    put_chunk_hashed (chunk);
+}
+
 void put_chunk_hashed (put_chunk_t *chunk)
 {
     put_chunk_t *twin = find_any (chunk->put, &chunk->key);
 
-    memcpy (chunk->page->extents[chunk->slot].digest, chunk->key.digest, 32);
+    put_chunk_record (chunk);
     if (twin) {
         /* a stream keeps its bytes: it could be the one to send them yet */
         if (!chunk->file->source.stream)

@@ -47,37 +47,31 @@ put_page_t *put_page_extent (put_file_t *file, uint64_t offset, uint64_t length,
         page->extents = realloc (page->extents, page->cap * sizeof *page->extents);
         assert (page->extents);
     }
-    page->extents[page->n++] =
-        (put_extent_t){.offset = offset, .length = length, .hole = hole};
+    page->extents[page->n++] = (extent_t){
+        .offset = offset, .length = length, .kind = hole ? EXTENT_HOLE : EXTENT_CHUNK};
     if (!hole)
         page->open++;
     return page;
 }
 
-static Dfs__Extent **build_extents (const put_page_t *page, arena_t *arena,
-                                    bool inlined)
+static Dfs__Extent **build_extents (const put_page_t *page, arena_t *arena)
 {
-    Dfs__Extent **list = arena_alloc (arena, (page->n + 1) * sizeof *list);
-    Dfs__Extent *extents = arena_alloc (arena, (page->n + 1) * sizeof *extents);
+    Dfs__Extent **list = arena_need (arena, (page->n + 1) * sizeof *list);
+    Dfs__Extent *extents = arena_need (arena, (page->n + 1) * sizeof *extents);
+    Dfs__Encryption *encryptions =
+        arena_need (arena, (page->n + 1) * sizeof *encryptions);
 
-    assert (list && extents);
     for (size_t i = 0; i < page->n; i++) {
-        put_extent_t *from = &page->extents[i];
-        Dfs__Extent *to = list[i] = &extents[i];
-        dfs__extent__init (to);
-        to->offset = from->offset;
-        to->length = from->length;
-        to->kind = from->hole ? DFS__EXTENT_KIND__EXTENT_HOLE
-                   : inlined  ? DFS__EXTENT_KIND__EXTENT_INLINE
-                              : DFS__EXTENT_KIND__EXTENT_CHUNK;
-        if (from->hole)
-            continue;
-        to->has_digest = to->has_chunk_length = true;
-        to->digest.data = from->digest;
-        to->digest.len = 32;
-        to->chunk_length = from->length;
+        list[i] = &extents[i];
+        extent_describe (&page->extents[i], page->extents[i].offset, list[i],
+                         &encryptions[i]);
     }
     return list;
+}
+
+static Dfs__KeyUse *build_key (const put_file_t *file, arena_t *arena)
+{
+    return write_key_describe (file->key, arena_need (arena, sizeof (Dfs__KeyUse)));
 }
 
 static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op)
@@ -89,7 +83,8 @@ static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op)
     dfs__op_stage__init (stage);
     stage->upload = page->file->upload;
     stage->page = page->number;
-    stage->extents = build_extents (page, arena, false);
+    stage->extents = build_extents (page, arena);
+    stage->key = build_key (page->file, arena);
     stage->n_extents = page->n;
     stage->has_placed_index = page->index != UINT64_MAX;
     stage->placed_index = page->index;
@@ -144,6 +139,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
                      file->source.mode | (has_own ? 0 : DFS_MODE_IF_NEW),
                      file->source.mtime_ns);
     commit->size = file->source.size;
+    commit->key = build_key (file, arena);
     commit->has_upload = file->upload != 0;
     commit->upload = file->upload;
     commit->has_placed_policy = file->policy.id != 0;
@@ -153,7 +149,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
         commit->set = task->attributes;
     if (!page)
         return (void)(op->op_case = DFS__OP__OP_COMMIT, op->commit = commit);
-    commit->extents = build_extents (page, arena, file->inline_data != NULL);
+    commit->extents = build_extents (page, arena);
     commit->n_extents = page->n;
     commit->has_placed_index = page->index != UINT64_MAX;
     commit->placed_index = page->index;
@@ -164,7 +160,7 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
         dfs__inline_data__init (data);
         data->digest = commit->extents[0]->digest;
         data->data.data = file->inline_data;
-        data->data.len = page->extents[0].length;
+        data->data.len = page->extents[0].chunk_length;
         commit->inline_[0] = data;
         commit->n_inline_ = 1;
     }
@@ -182,24 +178,17 @@ static bool place_again (put_page_t *page, const Dfs__OpResult *result)
         return false;
     page->index = UINT64_MAX;
     for (size_t i = 0; i < page->n; i++) {
-        put_extent_t *extent = &page->extents[i];
-        if (extent->hole)
+        if (page->extents[i].kind == EXTENT_HOLE)
             continue;
-        put_chunk_t *chunk = put_chunk_new (file->put, file);
-        chunk->page = page;
-        chunk->slot = (uint32_t)i;
-        chunk->offset = extent->offset;
-        chunk->length = extent->length;
-        memcpy (chunk->key.digest, extent->digest, 32);
         page->open++;
-        file->put->progress.bytes -= extent->length;
-        put_chunk_hashed (chunk);
+        file->put->progress.bytes -= page->extents[i].length;
+        put_chunk_of_extent (page, i);
     }
     return true;
 }
 
 /* Returns true if the refusal of PAGE, or of the commit that ends with it, is being
- * repaired in this run. A new policy needs a new run (put_again.c). */
+ * repaired in this run. A new policy or key needs a new run (put_again.c). */
 static bool recover (put_page_t *page, int code, const Dfs__OpResult *result)
 {
     put_file_t *file = page->file;
@@ -287,7 +276,7 @@ static void commit (put_file_t *file)
     put_content_t *content = file->task->content;
 
     if (content) { /* the caller commits it */
-        memcpy (content->digest, page->extents[0].digest, 32);
+        content->extent = page->extents[0];
         content->index = page->index;
         content->stored = page->index > 0;
         file->finished = true;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Turns the bytes of a source into the bytes that workers store. A transformation of
- * chunks belongs here, and get/get_decode.c is the counterpart.
+ * chunks belongs here or in put_encrypt.c, and get/get_decode.c is the counterpart.
  *
  * put_encode_slice runs in the job pool, before the chunk is hashed. Its output defines
  * the chunk's SHA-256, and must be the same each time that a source is read again.
@@ -80,9 +80,8 @@ slice_t *put_encode_frame (const put_chunk_t *chunk, frame_t *frame)
     frame->key = chunk->key;
     frame->offset = chunk->sent;
     frame->length = slice->len;
-    frame->encoding =
-        chunk->stored_len < chunk->length ? ENCODING_CELLS : ENCODING_PLAIN;
-    frame->true_len = chunk->length;
+    frame->encoding = chunk->stored_len < chunk->size ? ENCODING_CELLS : ENCODING_PLAIN;
+    frame->true_len = chunk->size;
     frame->stored_len = chunk->stored_len;
     if (chunk->sent + slice->len == chunk->stored_len)
         frame->flags |= FRAME_LAST;

@@ -18,13 +18,13 @@ bool put_inline_fits (const put_file_t *file, uint64_t length)
 
 void put_inline_keep (put_file_t *file, put_chunk_t *chunk)
 {
-    put_page_t *page = put_page_extent (file, 0, chunk->length, true);
-
-    page->extents[0].hole = false;
-    memcpy (page->extents[0].digest, chunk->sha, 32);
-    file->inline_data = malloc (chunk->length);
+    chunk->page = put_page_extent (file, 0, chunk->length, true);
+    chunk->page->extents[0].kind = EXTENT_INLINE;
+    memcpy (chunk->key.digest, chunk->sha, 32);
+    put_chunk_record (chunk);
+    file->inline_data = malloc (chunk->size);
     assert (file->inline_data);
-    memcpy (file->inline_data, chunk->slices[0]->data, chunk->length);
+    memcpy (file->inline_data, chunk->slices[0]->data, chunk->size);
     file->put->progress.bytes += chunk->length;
     put_chunk_free (chunk);
 }
@@ -37,11 +37,8 @@ void put_inline_refused (put_file_t *file)
     put->inline_full = true; /* no need to be told so for each of the others */
     free (file->inline_data);
     file->inline_data = NULL;
-    put_chunk_t *chunk = put_chunk_new (put, file);
-    chunk->page = page;
-    chunk->length = page->extents[0].length;
-    memcpy (chunk->key.digest, page->extents[0].digest, 32);
+    page->extents[0].kind = EXTENT_CHUNK;
     page->open++;
-    put->progress.bytes -= chunk->length;
-    put_chunk_hashed (chunk);
+    put->progress.bytes -= page->extents[0].length;
+    put_chunk_of_extent (page, 0);
 }

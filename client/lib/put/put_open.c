@@ -11,7 +11,6 @@
 static void open_run (job_t *job, digest_t *digest)
 {
     put_file_t *file = (put_file_t *)job;
-    put_t *put = file->put;
     put_task_t *task = file->task;
     put_chunk_t *chunk = file->first;
     dfs_error_t *err = task->error;
@@ -29,8 +28,8 @@ static void open_run (job_t *job, digest_t *digest)
     if (file->part)
         file->source.size = task->seen.size;
     if (task->code < 0 || file->source.stream || file->source.known ||
-        file->source.size > PUT_SMALL || file->source.size > put->chunk_size ||
-        file->source.size == 0)
+        put_encrypted_size (file, file->source.size) > PUT_SMALL ||
+        file->source.size > file->chunk_size || file->source.size == 0)
         return;
     chunk->length = file->source.size;
     int64_t n = put_chunk_read (chunk, &file->source, digest, err);
@@ -94,6 +93,8 @@ bool put_open (put_t *put)
     file->task = put->tasks[put->next_item++];
     file->task->placement.missing_retries = 0;
     file->policy = file->task->placement.policy;
+    file->key = &file->task->placement.key;
+    file->chunk_size = put_chunk_capacity (file->key->id, put->chunk_size);
     file->source.fd = -1;
     file->index = UINT64_MAX;
     file->copies = UINT32_MAX;

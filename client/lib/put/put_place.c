@@ -36,16 +36,18 @@ static void place_batch (put_t *put, size_t max, uint64_t now)
 
     const put_chunk_t *first = TAILQ_FIRST (&put->queues[CHUNK_PLACE]);
     uint32_t policy = first->file->policy.id;
+    const write_key_t *key = first->file->key;
     bool look = only_looks (first);
 
     TAILQ_FOREACH (chunk, &put->queues[CHUNK_PLACE], link)
     {
-        if (n == max || chunk->file->policy.id != policy || only_looks (chunk) != look)
+        if (n == max || chunk->file->policy.id != policy ||
+            only_looks (chunk) != look || !chunk->file->key->id != !key->id)
             break;
         check_put_copykey (&chunk->key, &keys[n]);
         dfs__place_item__init (&items[n]);
         items[n].key = &keys[n];
-        items[n].length = chunk->length;
+        items[n].length = chunk->size;
         items[n].avoid = chunk->avoid;
         items[n].n_avoid = chunk->n_avoid;
         list[n] = &items[n];
@@ -55,6 +57,8 @@ static void place_batch (put_t *put, size_t max, uint64_t now)
     body.has_policy = policy != 0;
     body.policy = policy;
     body.has_look = body.look = look;
+    body.has_keys_checked = body.keys_checked = key->checked;
+    body.has_encrypted = body.encrypted = key->id != 0;
     body.items = list;
     body.n_items = n;
     env.body_case = DFS__ENVELOPE__BODY_PLACE;
@@ -159,8 +163,8 @@ static void placed_item (put_t *put, const Dfs__PlacedItem *item)
     chunk->grant_len = item->grant.len;
     chunk->n_targets = item->n_targets < PUT_TARGETS ? item->n_targets : PUT_TARGETS;
     memcpy (chunk->targets, item->targets, chunk->n_targets * sizeof *chunk->targets);
-    chunk->credit = item->has_credit && item->credit < chunk->length ? item->credit : 0;
-    chunk->compress = item->compress;
+    chunk->credit = item->has_credit && item->credit < chunk->size ? item->credit : 0;
+    chunk->compress = item->compress && !chunk->file->key->id;
     chunk->consumed = chunk->sent = 0;
     put_send_start (chunk);
 }

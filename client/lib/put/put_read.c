@@ -12,26 +12,42 @@
 _Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK,
                "a slice has what a block of a stream has");
 
+slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity)
+{
+    uint64_t cost = slice_cost (capacity);
+    bool reserved = chunk->reserved >= cost;
+    slice_t *slice =
+        slice_new (chunk->put->dfs->slices, capacity, reserved, &chunk->put->cancel);
+
+    if (slice && reserved)
+        chunk->reserved -= cost;
+    return slice;
+}
+
+static bool is_encrypted (const put_chunk_t *chunk)
+{
+    return chunk->file->key->id != 0;
+}
+
 /* Reads LEN bytes of CHUNK, starting GOT bytes into it. The slice is shorter if a
  * stream ends. */
 static slice_t *read_slice (put_chunk_t *chunk, const source_t *source, uint32_t len,
                             uint64_t got, dfs_error_t *err)
 {
     slice_pool_t *pool = chunk->put->dfs->slices;
-    uint64_t cost = slice_cost (len), offset = chunk->offset + got;
+    uint64_t offset = chunk->offset + got;
+    uint64_t left = put_encrypted_size (chunk->file, chunk->length) - got;
 
-    if (source->sharing)
+    if (source->sharing && !is_encrypted (chunk))
         return slice_borrow (pool, source->memory + (offset - source->base), len,
                              source->sharing->release,
                              source->sharing->retain (source->memory));
-    bool reserved = chunk->reserved >= cost;
-    slice_t *slice = slice_new (pool, len, reserved, &chunk->put->cancel);
+    slice_t *slice =
+        put_chunk_slice (chunk, left < SLICE_MAX ? (uint32_t)left : SLICE_MAX);
     if (!slice) {
         fail (err, DFS_ECANCELED, "canceled");
         return NULL;
     }
-    if (reserved)
-        chunk->reserved -= cost;
     ssize_t n = source->feed ? stream_pipe_read (source->feed, &slice->data, len,
                                                  &chunk->put->cancel, err)
                              : source_read (source, slice->data, len, offset,
@@ -60,11 +76,12 @@ typedef struct reading {
 static void alloc_slices (reading_t *self)
 {
     put_chunk_t *chunk = self->chunk;
-    size_t max_slices = (chunk->length + SLICE_MAX - 1) / SLICE_MAX;
+    uint64_t size = put_encrypted_size (chunk->file, chunk->length);
+    size_t max_slices = (size + SLICE_MAX - 1) / SLICE_MAX;
 
     chunk->slices = calloc (max_slices ? max_slices : 1, sizeof *chunk->slices);
     chunk->crcs =
-        realloc (chunk->crcs, (chunk->length / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
+        realloc (chunk->crcs, (size / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
     assert (chunk->slices && chunk->crcs);
 }
 
@@ -93,10 +110,33 @@ static const slice_t *next_slice (reading_t *self)
         return NULL;
     }
     chunk->slices[chunk->n_slices++] = slice;
-    put_encode_slice (chunk, slice, self->got);
+    if (!is_encrypted (chunk))
+        put_encode_slice (chunk, slice, self->got);
     self->got += slice->len;
     self->ended = slice->len < len;
     return slice;
+}
+
+/* Reads the chunks that are to be encrypted, and encrypts them together. */
+static void read_and_encrypt (reading_t *readings, size_t n)
+{
+    put_chunk_t *chunks[DIGEST_LANES];
+    digest_t *digests[DIGEST_LANES];
+    size_t used = 0;
+
+    for (reading_t *reading = readings; reading < readings + n; reading++) {
+        put_chunk_t *chunk = reading->chunk;
+        while (is_encrypted (chunk) && next_slice (reading))
+            ;
+        if (!is_encrypted (chunk) || reading->code < 0 || reading->got == 0)
+            continue;
+        chunk->cipher = (chunk_cipher_t){.generation = chunk->file->key->generation,
+                                         .plain_length = (uint32_t)reading->got};
+        digests[used] = reading->digest;
+        chunks[used++] = chunk;
+    }
+    if (used > 0)
+        put_encrypt_chunks (chunks, digests, used);
 }
 
 /* Reads N chunks, and hashes them in parallel. */
@@ -104,6 +144,7 @@ static void read_and_hash (reading_t *readings, size_t n)
 {
     size_t used;
 
+    read_and_encrypt (readings, n);
     do {
         digest_input_t inputs[DIGEST_LANES];
 
@@ -120,9 +161,15 @@ static void read_and_hash (reading_t *readings, size_t n)
 
 static void finish (reading_t *self)
 {
+    if (self->code == 0 && is_encrypted (self->chunk) && self->got > 0 &&
+        self->chunk->size == 0)
+        self->code = fail (&self->err, DFS_ECANCELED, "canceled");
     if (self->code < 0)
         return;
-    digest_finish (self->digest, self->chunk->sha);
+    if (!is_encrypted (self->chunk)) {
+        digest_finish (self->digest, self->chunk->sha);
+        self->chunk->size = self->got;
+    }
     self->chunk->unhashed = false;
     self->chunk->held = true;
 }
@@ -229,8 +276,9 @@ void put_read_job (put_chunk_t *chunk)
     /* A stream yields one chunk at a time. If more chunks are expected, this job only
      * reads, and a later job hashes several chunks together. */
     if (source->stream && !chunk->held)
-        chunk->unhashed = batched && (put->n_chunks > 1 ||
-                                      loop_transfers (put->dfs, TRANSFER_PUT) > 1);
+        chunk->unhashed =
+            batched && !is_encrypted (chunk) &&
+            (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
     chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
     chunk->job.waits = waits;
     chunk->job.together = batched && !waits ? read_batch : NULL;

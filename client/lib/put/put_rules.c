@@ -11,8 +11,14 @@ bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placemen
                       uint64_t length)
 {
     return !placement->no_inline && length <= facts->inline_max &&
+           (!placement->key.id || length <= SEGMENT_PLAIN) &&
            placement->policy.replicas > 0 &&
            placement->policy.replicas <= facts->replicas;
+}
+
+uint64_t put_chunk_capacity (uint64_t key_id, uint64_t chunk_size)
+{
+    return key_id ? segments_capacity (chunk_size) : chunk_size;
 }
 
 enum put_remedy put_recover (put_placement_t *placement, int code, bool had_inline)
@@ -26,7 +32,7 @@ enum put_remedy put_recover (put_placement_t *placement, int code, bool had_inli
     /* Reclaim has marked a chunk for deletion since it was placed. */
     if (code == DFS_EMISSING && placement->missing_retries++ < RETRIES_MAX)
         return PUT_REMEDY_STORE_AGAIN;
-    /* The policy of the file needs more replicas than were stored. */
+    /* The file needs more replicas than were stored, or another key. */
     if (code == DFS_EPOLICY && placement->policy_retries++ < RETRIES_MAX)
         return PUT_REMEDY_NEW_POLICY;
     return PUT_REMEDY_NONE;

@@ -57,7 +57,7 @@ static void encode_done (job_t *job)
 static void encode (put_chunk_t *chunk)
 {
     chunk->encoded = true;
-    chunk->stored_len = chunk->length;
+    chunk->stored_len = chunk->size;
     put_chunk_move (chunk, chunk->compress ? CHUNK_ENCODE : CHUNK_SEND);
     if (!chunk->compress)
         return;

@@ -190,7 +190,7 @@ static enum split_kind next_known (const extents_t *extents, uint64_t offset,
     if (extent->kind == EXTENT_HOLE)
         return SPLIT_HOLE;
     return extent->kind == EXTENT_CHUNK && extent->chunk_offset == 0 &&
-                   extent->chunk_length == *length
+                   extent->chunk_length == *length && !extent->cipher.generation
                ? SPLIT_KNOWN
                : SPLIT_CHUNK;
 }

@@ -3,6 +3,7 @@
  * task in another cluster if its destination turns out to be there. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/lib/put/put.h"
 #include "client/lib/put/store.h"
@@ -21,7 +22,16 @@ static bool keep_inline (put_content_t *content, const conn_facts_t *facts,
     if (source->kind != PUT_SOURCE_MEMORY ||
         !put_fits_inline (facts, placement, source->size))
         return false;
-    digest_sha256 (source->memory.data, source->size, content->digest);
+    extent_t *extent = &content->extent;
+    *extent = (extent_t){.kind = EXTENT_INLINE, .length = source->size};
+    uint8_t *ciphertext =
+        placement->key.id ? put_encrypt_inline (&placement->key, source->memory.data,
+                                                source->size, &extent->cipher)
+                          : NULL;
+    extent->chunk_length = ciphertext ? segments_length (source->size) : source->size;
+    digest_sha256 (ciphertext ? ciphertext : source->memory.data, extent->chunk_length,
+                   extent->digest);
+    free (ciphertext);
     content->index = UINT64_MAX;
     return true;
 }
@@ -34,8 +44,10 @@ int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
     size_t n_tasks = 0;
 
     for (put_content_t *content = contents; content < contents + n; content++) {
-        assert (content->source.size > 0 && content->source.size <= CHUNK_SIZE_MAX);
-        content->stored = content->is_inline = keep_inline (content, &facts, placement);
+        assert (content->source.size > 0 &&
+                content->source.size <=
+                    put_chunk_capacity (placement->key.id, CHUNK_SIZE_MAX));
+        content->stored = keep_inline (content, &facts, placement);
         n_tasks += !content->stored;
     }
     if (n_tasks == 0)
@@ -56,6 +68,7 @@ int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
     int rc = put_run (dfs, list, n_tasks, &options, err);
     free (errors);
     free (list);
+    explicit_bzero (tasks, n_tasks * sizeof *tasks);
     free (tasks);
     return rc;
 }
@@ -164,6 +177,7 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
     for (size_t i = 0; i < n; i++)
         requests[i].item->code = tasks[i].code;
     free (list);
+    explicit_bzero (tasks, n * sizeof *tasks);
     free (tasks);
     return rc;
 }

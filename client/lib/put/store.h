@@ -13,6 +13,7 @@
 #define CLIENT_LIB_PUT_STORE_H
 
 #include "client/lib/dfs.h"
+#include "client/lib/keys/dirkeys.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/conn.h"
 
@@ -65,10 +66,11 @@ typedef struct put_policy {
     uint32_t replicas; /* 0 if the number is not known */
 } put_policy_t;
 
-/* Says how to store the content of one file. Only POLICY needs an initial value, and
- * put_recover maintains the other members. */
+/* Says how to store the content of one file. Only POLICY and KEY need an initial value,
+ * and put_recover maintains the other members. */
 typedef struct put_placement {
     put_policy_t policy;
+    write_key_t key;
     bool no_inline; /* the brokers have refused inline data */
     unsigned missing_retries, policy_retries;
 } put_placement_t;
@@ -78,11 +80,15 @@ typedef struct put_placement {
 bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placement,
                       uint64_t length);
 
+/* Returns how many bytes of a file make a chunk of CHUNK_SIZE bytes, under the key with
+ * the ID KEY_ID. */
+uint64_t put_chunk_capacity (uint64_t key_id, uint64_t chunk_size);
+
 enum put_remedy {
     PUT_REMEDY_NONE,        /* the refusal is final */
     PUT_REMEDY_NO_INLINE,   /* store the inline data on workers */
     PUT_REMEDY_STORE_AGAIN, /* store the chunks again; only the missing ones are sent */
-    PUT_REMEDY_NEW_POLICY, /* look up the policy again, and store the chunks under it */
+    PUT_REMEDY_NEW_POLICY,  /* look up the policy and the key, and store again */
 };
 
 /* Decides how to recover from a commit that was refused with CODE, and counts the retry
@@ -99,10 +105,15 @@ typedef struct put_content {
     put_source_t source; /* becomes one chunk: its size is 1 to CHUNK_SIZE_MAX bytes */
     /* The results: */
     bool stored;
-    bool is_inline; /* the caller must send the bytes with its commit */
-    uint8_t digest[32];
+    extent_t
+        extent; /* if it is inline, the caller must send the bytes with its commit */
     uint64_t index; /* the chunk is known to exist since this log index */
 } put_content_t;
+
+/* Returns the owned ciphertext of LEN bytes of inline DATA, and describes it in
+ * *CIPHER. The same arguments always give the same result. */
+uint8_t *put_encrypt_inline (const write_key_t *key, const void *data, size_t len,
+                             chunk_cipher_t *cipher);
 
 /* Stores N chunks. Returns 0 or the first failure; the other chunks are still stored.
  */

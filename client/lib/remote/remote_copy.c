@@ -49,7 +49,7 @@ static void version_clear (version_t *self)
     extents_clear (&self->extents);
 }
 
-static int parse_version (version_t *self, const Dfs__OpenResult *result,
+static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *result,
                           dfs_error_t *err)
 {
     const Dfs__Attr *attr = result->attr;
@@ -63,6 +63,9 @@ static int parse_version (version_t *self, const Dfs__OpenResult *result,
         return fail (err, DFS_EINVAL, "no longer a regular file");
     memcpy (self->at.handle, result->handle.data, result->handle.len);
     self->at.handle_len = result->handle.len;
+    if (dirkeys_accept (dfs->keys, self->path, attr->key_id, result->key, err) < 0)
+        return err->code;
+    self->at.key_id = attr->key_id;
     self->at.size = attr->size;
     self->at.layout = attr_layout (attr);
     self->mode = attr->mode;
@@ -78,6 +81,7 @@ static int parse_version (version_t *self, const Dfs__OpenResult *result,
 }
 
 typedef struct open_request {
+    dfs_t *dfs;
     version_t *versions;
     size_t n, received;
 } open_request_t;
@@ -91,8 +95,8 @@ static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
     for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
         version_t *version = &self->versions[self->received++];
-        version->code =
-            parse_version (version, reply->opened->results[i], &version->error);
+        version->code = parse_version (self->dfs, version, reply->opened->results[i],
+                                       &version->error);
     }
     return self->received > had
                ? 0
@@ -123,7 +127,7 @@ static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
     ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
-    open_request_t request = {.versions = versions, .n = n};
+    open_request_t request = {.dfs = dfs, .versions = versions, .n = n};
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
@@ -137,6 +141,7 @@ static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     body.has_xattrs = body.xattrs = true;
+    rc = dirkeys_refresh (dfs->keys, err);
     /* A reply may cover only some of the paths. */
     while (rc == 0 && request.received < n) {
         body.paths = paths + request.received;
@@ -314,7 +319,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
     source->set.n_xattrs = source->xattrs.n;
     put_request_t request = {.item = item, .attributes = &source->set};
     if (!first || (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
-                   first->chunk_offset == 0))
+                   first->chunk_offset == 0 && !first->cipher.generation))
         request.source =
             put_source_memory (first ? first->data : NULL, source->at.size);
     else

@@ -451,6 +451,6 @@ void client_ask_leads (dfs_t *dfs)
 void client_ask_policies (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
-    dfs->calls->facts.policies = true;
+    dfs->calls->facts.policies = dfs->calls->facts.encrypted = true;
     pthread_mutex_unlock (&dfs->lock);
 }

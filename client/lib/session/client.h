@@ -98,6 +98,7 @@ struct dfs {
     struct async *async;        /* session/async.c; made when first needed */
     struct lookup_batch *looks; /* session/lookup_batch.c */
     struct routes *routes;      /* route/routes.c */
+    struct dirkeys *keys;       /* keys/dirkeys.c */
     struct put_engine *puts;    /* put/put.h */
     struct get_engine *gets;    /* get/get.h */
     struct file_table *files;   /* file/file.h */
@@ -158,7 +159,8 @@ void client_hold (dfs_t *dfs);
 /* What the last welcome said. */
 conn_facts_t client_facts (dfs_t *dfs);
 void client_set_facts (dfs_t *dfs, const conn_facts_t *facts);
-/* Policies were made since the welcome: client_facts says so from now on. */
+/* Policies or directory keys were made since the welcome: client_facts says so from now
+ * on. */
 void client_ask_policies (dfs_t *dfs);
 /* There are quotas, whatever the broker said at the start. */
 void client_ask_quotas (dfs_t *dfs);

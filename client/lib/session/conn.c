@@ -441,6 +441,7 @@ static enum conn_news welcome (conn_t *self, const Dfs__Envelope *env)
     }
     self->facts.inline_max = body->has_inline_max ? body->inline_max : 0;
     self->facts.policies = body->has_policies && body->policies;
+    self->facts.encrypted = body->encrypted;
     self->facts.quotas = body->has_quotas && body->quotas;
     self->facts.leads = body->has_leads && body->leads;
     self->facts.max_place =

@@ -27,6 +27,7 @@ typedef struct conn_facts {
     bool policies; /* there are several */
     bool quotas;   /* there are some */
     bool leads;    /* some names lead to other clusters */
+    bool encrypted; /* some directories have keys */
     /* Highest that the broker's program knows: what is of a higher one it would pass
      * over; what the level in force lacks it refuses itself. */
     uint32_t level_max;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/keys/key_lookup.h"
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
 #include "common/io.h"
@@ -16,7 +17,8 @@
 /* The page of extents that is being filled. */
 typedef struct page {
     Dfs__Extent extents[PUT_PAGE], *list[PUT_PAGE];
-    uint8_t digests[PUT_PAGE][32];
+    Dfs__Encryption encryptions[PUT_PAGE];
+    extent_t copies[PUT_PAGE]; /* the messages borrow from these */
     size_t n;
     uint64_t index; /* all its chunks are known to exist since this log index */
 } page_t;
@@ -39,6 +41,7 @@ static int stage_page (dfs_upload_t *self, page_t *page, dfs_error_t *err)
     body.placed_index = page->index;
     body.has_policy = composed->target != 0;
     body.policy = composed->target;
+    body.key = &composed->key;
     op.op_case = DFS__OP__OP_STAGE;
     op.stage = &body;
     int rc = at_change (self->dfs, &op, (dfs_at_t){0, ""}, NULL, err);
@@ -65,21 +68,10 @@ static int append_extent (dfs_upload_t *self, page_t *page, const extent_t *from
         return rc;
     if (page->n == 0 || index < page->index)
         page->index = index;
-    Dfs__Extent *to = page->list[page->n] = &page->extents[page->n];
-    dfs__extent__init (to);
-    to->offset = offset;
-    to->length = from->length;
-    to->kind = (Dfs__ExtentKind)from->kind;
-    if (from->kind != EXTENT_HOLE) {
-        memcpy (page->digests[page->n], from->digest, 32);
-        to->has_digest = to->has_chunk_offset = to->has_chunk_length = true;
-        to->digest.data = page->digests[page->n];
-        to->digest.len = 32;
-        to->has_domain = from->domain != 0;
-        to->domain = from->domain;
-        to->chunk_offset = from->chunk_offset;
-        to->chunk_length = from->chunk_length;
-    }
+    page->list[page->n] = &page->extents[page->n];
+    page->copies[page->n] = *from;
+    extent_describe (&page->copies[page->n], offset, page->list[page->n],
+                     &page->encryptions[page->n]);
     page->n++;
     return 0;
 }
@@ -99,6 +91,9 @@ static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
         policy = (put_policy_t){file->attr.policy, file->attr.replicas};
         pthread_mutex_unlock (&file->lock);
     }
+    if (rc == 0 && version.size > 0 && version.key_id != self->composed.key.id)
+        rc = fail (err, DFS_EXDEV,
+                   "a part and the destination are not under the same encryption key");
     while (rc == 0 && at < version.size) {
         extents_t extents = {0};
         rc = file_fetch_extents (self->dfs, &version, at, &extents, err);
@@ -118,12 +113,20 @@ static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
     return rc;
 }
 
-static int find_target_policy (dfs_upload_t *self, dfs_error_t *err)
+static int find_target (dfs_upload_t *self, dfs_error_t *err)
 {
     put_policy_t policy;
+    write_key_t key = {0};
     int rc = put_find_policy (self->dfs, self->item.dest, &self->options, &policy, err);
 
+    if (rc == 0)
+        rc = key_lookup_for_writing (
+            self->dfs, (dfs_at_t){0, self->item.dest},
+            self->options.flags & DFS_PUT_OBJECT ? KEY_LOOKUP_OBJECT : 0, &key, err);
     self->composed.target = policy.id;
+    dfs__key_use__init (&self->composed.key);
+    self->composed.key.id = key.id;
+    explicit_bzero (&key, sizeof key);
     return rc;
 }
 
@@ -140,7 +143,7 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
     page_t *page = calloc (1, sizeof *page);
     assert (page);
     if (!self->compose)
-        rc = find_target_policy (self, &local);
+        rc = find_target (self, &local);
     self->compose = true;
     for (size_t i = 0; rc == 0 && i < n; i++)
         rc = append_file (self, page, parts[i], &local);
@@ -166,6 +169,7 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
     put_commit_init (&body, item->dest, item, &self->options,
                      (0666 & ~io_umask ()) | DFS_MODE_IF_NEW, UINT64_MAX);
     body.size = self->composed.size;
+    body.key = &self->composed.key;
     body.has_upload = self->composed.id != 0;
     body.upload = self->composed.id;
     body.has_placed_policy = true;

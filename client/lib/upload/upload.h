@@ -14,6 +14,7 @@ typedef struct composed {
     uint32_t pages;
     uint64_t size;
     uint32_t target;      /* the policy of the new file; 0 selects the default */
+    Dfs__KeyUse key;      /* the key of the new file, which all parts must have */
     put_policy_t weakest; /* the policy of the part with the fewest replicas */
 } composed_t;
 

@@ -101,6 +101,7 @@ void attr_take (const Dfs__Attr *from, dfs_attr_t *to)
     to->chunk_size = from->chunk_size;
     to->policy = from->policy;
     to->replicas = from->replicas;
+    to->key_id = from->key_id;
     to->generation = from->generation;
     to->layout = attr_layout (from);
     to->hole_bytes = from->hole_bytes;
@@ -126,6 +127,7 @@ void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to)
 list_extra_t attr_to_extra (const Dfs__Attr *attr)
 {
     return (list_extra_t){.xattrs = attr->xattrs_hash,
+                          .key_id = attr->key_id,
                           .implicit = is_implicit (attr),
                           .is_private = attr->closed,
                           .denied = attr->denied,

@@ -8,6 +8,25 @@
 #include "common/hash/digest.h"
 #include "msgs/check.h"
 
+void extent_describe (const extent_t *self, uint64_t offset, Dfs__Extent *to,
+                      Dfs__Encryption *encryption)
+{
+    dfs__extent__init (to);
+    to->offset = offset;
+    to->length = self->length;
+    to->kind = (Dfs__ExtentKind)self->kind;
+    if (self->kind == EXTENT_HOLE)
+        return;
+    to->has_digest = to->has_chunk_length = true;
+    to->digest = (ProtobufCBinaryData){32, (uint8_t *)(uintptr_t)self->digest};
+    to->has_domain = self->domain != 0;
+    to->domain = self->domain;
+    to->has_chunk_offset = self->chunk_offset != 0;
+    to->chunk_offset = self->chunk_offset;
+    to->chunk_length = self->chunk_length;
+    to->encryption = chunk_cipher_describe (&self->cipher, encryption);
+}
+
 void extents_clear (extents_t *self)
 {
     for (size_t i = 0; i < self->n; i++)
@@ -63,7 +82,12 @@ static int add_one (extents_t *self, const Dfs__Extent *from,
         to->chunk_offset = from->chunk_offset;
         to->chunk_length = from->chunk_length;
     }
-    int rc = to->kind == EXTENT_INLINE ? take_data (to, data, n_data, err) : 0;
+    int rc =
+        to->kind != EXTENT_HOLE && from->encryption
+            ? chunk_cipher_parse (from->encryption, to->chunk_length, &to->cipher, err)
+            : 0;
+    if (rc == 0 && to->kind == EXTENT_INLINE)
+        rc = take_data (to, data, n_data, err);
     if (rc == 0)
         self->n++;
     return rc;

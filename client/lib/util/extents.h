@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "common/error.h"
+#include "msgs/chunk_cipher.h"
 #include "msgs/control.pb-c.h"
 
 enum extent_kind { EXTENT_CHUNK = 1, EXTENT_HOLE = 2, EXTENT_INLINE = 3 };
@@ -18,8 +19,15 @@ typedef struct extent {
     uint32_t domain;
     uint8_t digest[32];
     uint64_t chunk_offset, chunk_length;
+    /* Of an encrypted chunk. DIGEST, CHUNK_LENGTH and DATA then refer to the
+     * ciphertext, and the other members to the plaintext. */
+    chunk_cipher_t cipher;
     uint8_t *data; /* inline: chunk_length bytes, owned */
 } extent_t;
+
+/* Describes SELF at the file offset OFFSET. TO and ENCRYPTION borrow from SELF. */
+void extent_describe (const extent_t *self, uint64_t offset, Dfs__Extent *to,
+                      Dfs__Encryption *encryption);
 
 typedef struct extents {
     extent_t *list; /* in order, without gaps */

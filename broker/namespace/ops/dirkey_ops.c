@@ -1,0 +1,339 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements OpDirKey, which creates, replaces and destroys directory keys. The
+ * operation runs on the storage thread, and never sees a key in plaintext. Only
+ * shredding removes a generation, so no other step can make the history unreadable. */
+#include <string.h>
+
+#include "broker/namespace/access/dirkey_access.h"
+#include "broker/namespace/access/mirror.h"
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/snapshot_table.h"
+#include "broker/namespace/ops/ops.h"
+#include "broker/namespace/records/dirkey.h"
+#include "broker/namespace/records/last_name.h"
+#include "common/units.h"
+#include "msgs/crypto/keywrap.h"
+
+static bool is_managed (const Dfs__DirKey *key)
+{
+    return key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+}
+
+/* Checks the shape of KEY, whose first generation has the number FIRST. */
+static int check_key (const Dfs__DirKey *key, size_t first, size_t most,
+                      dfs_error_t *err)
+{
+    bool valid =
+        key && key->id && key->n_generations > 0 && key->n_generations <= most &&
+        (is_managed (key) || key->kind == DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END);
+
+    for (size_t i = 0; valid && i < key->n_generations; i++) {
+        const Dfs__KeyGeneration *generation = key->generations[i];
+        const bool chained = !is_managed (key) && first + i > 1;
+        valid = generation->fingerprint.len == FINGERPRINT_LEN &&
+                generation->previous.len == (chained ? WRAPPED_LEN : 0) &&
+                !generation->master == !is_managed (key) &&
+                !generation->recovery == !is_managed (key);
+    }
+    return valid ? 0 : fail (err, DFS_EINVAL, "the directory key is malformed");
+}
+
+/* --- setting the key of a directory --- */
+
+/* Checks that the directory at AT, which may not exist yet, can get the key ID. */
+static int check_new_root (op_t *op, const place_t *at, uint64_t id, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t current, outer;
+    int rc = dirkey_of_place (op->view, op->scratch, at, &current, err);
+
+    if (rc < 0 || !at->inode)
+        return rc < 0
+                   ? rc
+                   : dirkey_check_entry (op->view, op->scratch, id, true, current, err);
+    if (at->type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return refuse (err, DFS_EEXIST);
+    rc = inode_must (op->view, op->scratch, at->inode, &rec, err);
+    if (rc == 0)
+        rc = dirkey_of_inode (op->view, op->scratch, rec->parent, &outer, err);
+    if (rc == 0 && current && (current != outer || at->inode == ROOT_INODE))
+        return fail (err, DFS_EEXIST, "the directory already has an encryption key");
+    if (rc == 0 && (rc = dentry_none (op->view, at->inode, err)) == 0)
+        return fail (
+            err, DFS_ENOTEMPTY,
+            "only a new or empty directory can get a key: create one, and move "
+            "the files into it");
+    return rc < 0 ? rc
+                  : dirkey_check_entry (op->view, op->scratch, id, true, outer, err);
+}
+
+static int make_directory (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    Dfs__OpMkdir mkdir = DFS__OP_MKDIR__INIT;
+
+    mkdir.path = request->path;
+    mkdir.path_base = request->path_base;
+    mkdir.parents = request->parents;
+    mkdir.has_mode = request->has_mode;
+    mkdir.mode = request->mode;
+    return op_mkdir (op, &mkdir, err);
+}
+
+/* Gives the key ID to the directory of REQUEST, and creates the directory if necessary.
+ * NEW_KEY is the record to store for a new key, or NULL. */
+static int set_key (op_t *op, const Dfs__OpDirKey *request, uint64_t id,
+                    const Dfs__DirKey *new_key, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    place_t at;
+    int rc = walk (op->view, op->scratch, WHERE (request),
+                   request->parents ? WALK_PARENTS : 0, &at, err);
+
+    if (rc == 0)
+        rc = check_new_root (op, &at, id, err);
+    if (rc == 0 && !at.inode)
+        rc = make_directory (op, request, err);
+    const uint64_t dir = rc == 0 && at.inode ? at.inode : op->result->inode;
+    if (rc == 0)
+        rc = inode_must (op->view, op->scratch, dir, &rec, err);
+    if (rc == 0 && new_key)
+        rc = dirkey_add (op, new_key, dir, err);
+    if (rc == 0)
+        rc = dirkey_add_policy (op, id, rec->policy, err);
+    if (rc < 0)
+        return rc;
+    set_field (rec, key_id, id);
+    answer (op, dir, rec);
+    return at.inode ? inode_replace (op, dir, rec, err)
+                    : inode_amend (op, dir, rec, err);
+}
+
+static int create_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    Dfs__DirKey *other;
+    int rc = check_key (request->key, 1, 1, err);
+
+    if (rc == 0 &&
+        (rc = dirkey_read (op->view, op->scratch, request->key->id, &other, err)) > 0)
+        return fail (err, DFS_EEXIST, "another directory key has the same ID");
+    return rc < 0 ? rc : set_key (op, request, request->key->id, request->key, err);
+}
+
+/* Other users may not reuse a key, because a directory of their own would give them its
+ * future generations after their permissions have been revoked. */
+static int reuse_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    const where_t like = {0, request->like.data, request->like.len};
+    Dfs__RecInode *rec;
+    uint64_t inherited;
+    place_t at;
+    int rc = dirkey_access (op->view, op->scratch, op->user, &like,
+                            request->object ? WALK_LIFT : 0, &rec, err);
+
+    if (rc == 0)
+        rc = walk (op->view, op->scratch, WHERE (request), WALK_PARENTS, &at, err);
+    if (rc == 0)
+        rc = at.inode ? refuse (err, DFS_EEXIST)
+                      : dirkey_of_place (op->view, op->scratch, &at, &inherited, err);
+    if (rc != 0 || !rec->key_id || rec->key_id == inherited)
+        return rc < 0 ? rc : make_directory (op, request, err);
+    if (!principal_is_gateway (&op->ns->catalog, op->asker) &&
+        !principal_is_admin (&op->ns->catalog, op->asker))
+        return fail (err, DFS_EPERM,
+                     "only gateways and administrators can reuse a directory key");
+    return set_key (op, request, rec->key_id, NULL, err);
+}
+
+/* Returns true if the generations of one key are the first generations of the other. */
+static bool same_lineage (const Dfs__DirKey *a, const Dfs__DirKey *b)
+{
+    for (size_t i = 0; i < a->n_generations && i < b->n_generations; i++)
+        if (memcmp (a->generations[i]->fingerprint.data,
+                    b->generations[i]->fingerprint.data, FINGERPRINT_LEN) != 0)
+            return false;
+    return a->kind == b->kind;
+}
+
+static int import_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    const Dfs__DirKey *key = request->key;
+    Dfs__DirKey *own;
+    uint64_t current;
+    place_t at;
+    int rc = check_key (key, 1, KEY_GENERATIONS_MAX, err);
+
+    if (rc == 0 && is_managed (key))
+        rc = fail (err, DFS_EINVAL, "only an end-to-end key can be imported");
+    if (rc == 0 && (rc = dirkey_read (op->view, op->scratch, key->id, &own, err)) == 0)
+        return set_key (op, request, key->id, key, err);
+    if (rc > 0)
+        rc = dirkey_read_usable (op->view, op->scratch, key->id, &own, err);
+    if (rc == 0 && !same_lineage (own, key))
+        rc = fail (err, DFS_ECONFLICT,
+                   "the encryption key was replaced independently in both clusters");
+    if (rc == 0)
+        rc = walk (op->view, op->scratch, WHERE (request), WALK_PARENTS, &at, err);
+    if (rc == 0)
+        rc = dirkey_of_place (op->view, op->scratch, &at, &current, err);
+    if (rc == 0 && (!at.inode || current != key->id))
+        rc = set_key (op, request, key->id, NULL, err);
+    if (rc < 0 || own->n_generations >= key->n_generations)
+        return rc;
+    rc = dirkey_read_usable (op->view, op->scratch, key->id, &own, err);
+    if (rc < 0)
+        return rc;
+    Dfs__KeyGeneration **all =
+        arena_need (op->scratch, key->n_generations * sizeof (Dfs__KeyGeneration *));
+    for (size_t i = 0; i < key->n_generations; i++)
+        all[i] = i < own->n_generations ? own->generations[i] : key->generations[i];
+    own->generations = all;
+    own->n_generations = key->n_generations;
+    return dirkey_write (op, own, err);
+}
+
+/* --- changing a key --- */
+
+/* Reads the key of INODE as VIEW sees it, and refuses unless INODE is a key root. */
+static int read_root_key (op_t *op, view_t *view, uint64_t inode, Dfs__DirKey **key,
+                          dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t outer = 0;
+    int rc = inode_must (view, op->scratch, inode, &rec, err);
+
+    if (rc == 0 && !rec->key_id)
+        return fail (err, DFS_EINVAL, "the path is not encrypted");
+    if (rc == 0 && inode != ROOT_INODE)
+        rc = rec->parent ? dirkey_of_inode (view, op->scratch, rec->parent, &outer, err)
+                         : refuse (err, DFS_ENOTDIR);
+    if (rc == 0 &&
+        (outer == rec->key_id || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY))
+        return fail (err, DFS_EINVAL,
+                     "the path has no key of its own: name the directory that was "
+                     "created with --encrypt");
+    if (rc == 0 &&
+        (rc = dirkey_read (op->view, op->scratch, rec->key_id, key, err)) == 0)
+        return broken (op->view, err, DFS_EDAMAGED, "a directory key is missing",
+                       rec->key_id);
+    return rc < 0 ? rc : 0;
+}
+
+static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    Dfs__DirKey *key;
+    place_t at;
+    int rc = check_key (request->key, request->generation, 1, err);
+
+    if (rc == 0)
+        rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, USE_CHANGE, err);
+    if (rc == 0)
+        rc = walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at,
+                            err);
+    if (rc == 0)
+        rc = read_root_key (op, op->view, at.inode, &key, err);
+    if (rc == 0)
+        rc = dirkey_read_usable (op->view, op->scratch, key->id, &key, err);
+    if (rc != 0)
+        return rc;
+    if (at.inode != key->root && !principal_is_admin (&op->ns->catalog, op->user))
+        return fail (err, DFS_EPERM,
+                     "this directory is a restored copy that shares its key with the "
+                     "original, so only an administrator can replace the key here");
+    if (request->key->id != key->id || request->key->kind != key->kind ||
+        request->generation != key->n_generations + 1)
+        return fail (err, DFS_ECONFLICT, "another client has just replaced the key");
+    if (key->n_generations == KEY_GENERATIONS_MAX)
+        return fail (err, DFS_ETOOBIG,
+                     "a key can have at most %d generations: move the files into a new "
+                     "encrypted directory",
+                     KEY_GENERATIONS_MAX);
+    Dfs__KeyGeneration **all =
+        arena_need (op->scratch, request->generation * sizeof (Dfs__KeyGeneration *));
+    memcpy (all, key->generations, key->n_generations * sizeof (Dfs__KeyGeneration *));
+    all[key->n_generations++] = request->key->generations[0];
+    key->generations = all;
+    return dirkey_write (op, key, err);
+}
+
+static bool snapshot_needs (const op_t *op, const snapshot_row_t *row,
+                            const Dfs__DirKey *key)
+{
+    for (size_t i = 0; i < key->n_policies; i++)
+        if (snapshot_has_policy (row->rec,
+                                 catalog_base (&op->ns->catalog, key->policies[i])))
+            return true;
+    return false;
+}
+
+/* Refuses if a history lock or a locked snapshot may protect files under KEY. */
+static int check_locks (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    snapshot_row_t row = {.index = key->created};
+    char time[32];
+    int rc;
+
+    for (size_t i = 0; i < key->n_policies; i++) {
+        const Dfs__Policy *policy =
+            catalog_policy (catalog, catalog_base (catalog, key->policies[i]));
+        if (policy && policy->lock_ns)
+            return fail (err, DFS_EPERM,
+                         "cannot shred the key: policy %s has a history lock of %s",
+                         policy->name ? policy->name : "default",
+                         units_format_duration (time, sizeof time, policy->lock_ns));
+    }
+    do {
+        arena_reset (op->ns->leaf);
+        rc = snapshot_next (op->view, op->ns->leaf, row.index, row.name, &row, err);
+        if (rc > 0 && row.rec->locked > op->ns->counters[C_RUNNING] &&
+            snapshot_needs (op, &row, key))
+            return fail (err, DFS_EPERM, "cannot shred the key: snapshot %s is locked",
+                         row.name);
+    } while (rc > 0);
+    return rc;
+}
+
+/* The step can be repeated, so that a client can finish an interrupted shred. */
+static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    view_t then = *op->view;
+    Dfs__DirKey *key;
+    last_name_t last;
+    place_t at;
+
+    if (walk (op->view, op->scratch, WHERE (request), 0, &at, NULL) == 0 &&
+        at.inode == ROOT_INODE)
+        return fail (err, DFS_EINVAL, "cannot shred the key of the root directory");
+    int rc =
+        last_name_of_path (op->view, op->scratch, WHERE (request), 0, true, &last, err);
+    if (rc < 0)
+        return rc;
+    then.at = last.at;
+    rc = read_root_key (op, &then, last.dentry->inode, &key, err);
+    if (rc == 0 && key->n_generations > 0)
+        rc = check_locks (op, key, err);
+    if (rc != 0)
+        return rc;
+    key->n_generations = 0;
+    return dirkey_write (op, key, err);
+}
+
+int op_dir_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    switch (request->step) {
+    case DFS__DIR_KEY_STEP__DIR_KEY_CREATE:
+        return create_key (op, request, err);
+    case DFS__DIR_KEY_STEP__DIR_KEY_REKEY:
+        return add_generation (op, request, err);
+    case DFS__DIR_KEY_STEP__DIR_KEY_SHRED:
+        return shred_key (op, request, err);
+    case DFS__DIR_KEY_STEP__DIR_KEY_REUSE:
+        return reuse_key (op, request, err);
+    case DFS__DIR_KEY_STEP__DIR_KEY_IMPORT:
+        return import_key (op, request, err);
+    default:
+        return fail (err, DFS_EINVAL, "unknown operation on a directory key");
+    }
+}

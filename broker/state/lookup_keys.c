@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Gives directory keys to clients, on the storage thread. A reply never contains a
+ * wrapped key, and contains the secrets of a managed key only for a user who may read
+ * the directory. */
+#include "broker/namespace/db/reword.h"
+#include "broker/state/storage_private.h"
+
+static void add_secrets (job_t *job, Dfs__KeyInfo *info)
+{
+    static const char text[] = "the cluster has no master key";
+
+    info->unavailable = arena_dup (job->out, text, sizeof text);
+}
+
+int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **out,
+                     dfs_error_t *err)
+{
+    if (job->old_client)
+        return fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT);
+    Dfs__KeyInfo *info = message_new (job->out, key_info);
+    int rc = namespace_key (tables->ns, id, job->out, &info->key, err);
+    if (rc < 0)
+        return rc;
+    if (info->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED)
+        add_secrets (job, info);
+    for (size_t i = 0; i < info->key->n_generations; i++)
+        info->key->generations[i]->master = info->key->generations[i]->recovery = NULL;
+    info->key->n_policies = 0;
+    *out = info;
+    return 0;
+}
+
+/* An old client looks up its destination before it uploads, so this refusal usually
+ * comes before it has sent any plaintext. */
+int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
+                              bool follow, dfs_error_t *err)
+{
+    uint64_t id;
+    bool compress;
+
+    return job->old_client &&
+                   namespace_key_at (tables->ns, where, follow, false, &id, &compress,
+                                     NULL) == 0 &&
+                   id
+               ? fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT)
+               : 0;
+}
+
+int lookup_keys (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    const Dfs__KeyLookup *request = job->env->key_lookup;
+    Dfs__KeyLookupReply *reply = out;
+
+    for (size_t i = 0, used = 0; i < request->n_paths && used < ANSWER_ROOM; i++) {
+        const where_t where = {request->n_path_bases ? request->path_bases[i] : 0,
+                               request->paths[i].data, request->paths[i].len};
+        Dfs__KeyLookupResult *result = message_add (
+            job->out, reply, results, message_new (job->out, key_lookup_result));
+        uint64_t id;
+        bool compress;
+        result->code = namespace_key_at (tables->ns, &where, request->follow,
+                                         request->object, &id, &compress, err);
+        if (result->code == DFS_EAGAIN) /* clients repeat only a whole request */
+            return DFS_EAGAIN;
+        if (result->code == 0 && id)
+            result->code = lookup_key_info (tables, job, id, &result->key, err);
+        if (result->code < 0)
+            result->text = reword_error (job->out, err->text);
+        message_tell (result, compress, compress);
+        used += dfs__key_lookup_result__get_packed_size (result);
+    }
+    return DFS_OK;
+}

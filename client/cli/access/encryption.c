@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "mkdir --encrypt" and "rekey". A token goes to standard output, and all
+ * explanations go to standard error, so that a script can capture the token. */
+#include "client/cli/access/encryption.h"
+
+#include <fcntl.h>
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "client/cli/verbs.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "common/memory.h"
+
+enum { KEY_REWRITE = 256, KEY_RESUME };
+enum { REWRITE_ATTEMPTS = 3 }; /* of a file that is being written */
+
+const tool_option_t rekey_options[] = {
+    {KEY_REWRITE, "rewrite", NULL, "also encrypt all existing files with the new key"},
+    {KEY_RESUME, "resume", NULL, "finish an interrupted --rewrite, without a new key"},
+    {0, NULL, NULL, NULL},
+};
+
+const char *encryption_kind_name (enum dfs_key_kind kind)
+{
+    return kind == DFS_KEY_MANAGED      ? "managed"
+           : kind == DFS_KEY_END_TO_END ? "end-to-end"
+                                        : "none";
+}
+
+enum dfs_key_kind encryption_parse_kind (const char *text)
+{
+    if (strcasecmp (text, "managed") == 0)
+        return DFS_KEY_MANAGED;
+    if (strcasecmp (text, "end-to-end") != 0 && strcasecmp (text, "e2e") != 0)
+        tool_usage ("--encrypt: '%s' is neither 'managed' nor 'end-to-end'", text);
+    return DFS_KEY_END_TO_END;
+}
+
+static void free_token (char *token)
+{
+    if (token)
+        explicit_bzero (token, strlen (token));
+    free (token);
+}
+
+static void print_token (const char *path, const char *token, const char *advice)
+{
+    char *shown = tool_shown (path);
+
+    if (!tool_common.quiet)
+        fprintf (
+            stderr,
+            "The key of %s is stored on this machine only. Keep this token in a safe "
+            "place:\nno administrator can recover the files without it.%s\n",
+            shown, advice);
+    printf ("%s\n", token);
+    fflush (stdout);
+    free (shown);
+}
+
+int encryption_mkdir (dfs_t *dfs, const char *path,
+                      const dfs_encrypt_options_t *options)
+{
+    dfs_error_t err = {0};
+    char *token;
+
+    if (dfs_mkdir_encrypted (dfs, path, options, &token, &err) < 0)
+        return tool_fail (path, &err);
+    if (token)
+        print_token (path, token, "");
+    free_token (token);
+    return 0;
+}
+
+typedef struct rewrite {
+    dfs_t *dfs;
+    const char *root;
+    uint64_t key_id;
+    uint64_t files;
+    int status;
+} rewrite_t;
+
+/* Returns the number of rewritten extents, or an error. */
+static int64_t rewrite_file (const rewrite_t *self, const char *path, dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    int64_t rc = dfs_at_stat (self->dfs, (dfs_at_t){0, path}, false, &attr, err);
+
+    if (rc < 0 || attr.key_id != self->key_id) /* a nested directory has its own key */
+        return rc;
+    dfs_file_t *file =
+        dfs_file_open_at (self->dfs, (dfs_at_t){0, path}, O_RDWR, NULL, err);
+    rc = file ? dfs_file_reencrypt (file, err) : err->code;
+    dfs_file_close (&file);
+    return rc;
+}
+
+static int rewrite_entry (const char *name, const dfs_stat_t *st, void *arg)
+{
+    rewrite_t *self = arg;
+    dfs_error_t err = {0};
+    int64_t rc = DFS_ECONFLICT;
+
+    if (st->type != DFS_FILE)
+        return 0;
+    char *path = memory_printf ("%s/%s", self->root[1] ? self->root : "", name);
+    for (int i = 0; i < REWRITE_ATTEMPTS && (rc == DFS_ECONFLICT || rc == DFS_ESTALE);
+         i++)
+        rc = rewrite_file (self, path, &err);
+    self->files += rc > 0;
+    if (rc < 0 && rc != DFS_ENOENT)
+        tool_worst (&self->status, tool_fail (path, &err));
+    free (path);
+    return rc < 0 && dfs_error_status ((int)rc) == dfs_error_status (DFS_EUNAVAIL);
+}
+
+static void rewrite_tree (rewrite_t *self)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    dfs_error_t err = {0};
+
+    if (dfs_list (self->dfs, self->root, &options, rewrite_entry, self, &err) < 0 &&
+        self->status == 0)
+        self->status = tool_fail (self->root, &err);
+    if (self->status != 0)
+        tool_error (self->root, "some files are still encrypted with an old key: run "
+                                "'dfs-client rekey --resume' to finish");
+}
+
+static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)
+{
+    dfs_error_t err = {0};
+    dfs_key_info_t info;
+    char *token = NULL;
+
+    if ((new_key && dfs_rekey (dfs, path, &token, &err) < 0) ||
+        dfs_key_info (dfs, (dfs_at_t){0, path}, &info, &err) < 0) {
+        free_token (token);
+        return tool_fail (path, &err);
+    }
+    if (info.kind == DFS_KEY_NONE) {
+        tool_error (path, "the path is not encrypted");
+        return TOOL_EXIT_USAGE;
+    }
+    if (token && !tool_common.json)
+        print_token (path, token, " Every other machine must import it.");
+    rewrite_t progress = {.dfs = dfs, .root = path, .key_id = info.id};
+    if (rewrite)
+        rewrite_tree (&progress);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:s, s:o, s:s?, s:o}", "path", out_text (path),
+                             "encryption", encryption_kind_name (info.kind),
+                             "generation", out_number (info.generation), "token", token,
+                             "rewritten", out_number (progress.files)));
+    else if (!tool_common.quiet && progress.status == 0)
+        fprintf (stderr, "The key is at generation %u; %" PRIu64 " file%s rewritten.\n",
+                 info.generation, progress.files,
+                 progress.files == 1 ? " was" : "s were");
+    free_token (token);
+    return progress.status;
+}
+
+int verb_rekey (int argc, char **argv)
+{
+    bool rewrite = false, resume = false;
+    int key;
+
+    while ((key = tool_next (argc, argv, NULL)) != -1) {
+        rewrite = true;
+        resume |= key == KEY_RESUME;
+    }
+    tool_operands (argc, 1, 1);
+    char *path = path_remote (argv[optind]);
+    dfs_t *dfs = tool_open ();
+    int status = rekey (dfs, path, !resume, rewrite);
+    dfs_close (&dfs);
+    free (path);
+    return status;
+}

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* This constant table defines the dfs-client commands for encrypted directories, with
+ * their help text. */
+#include "client/cli/verbs.h"
+
+static const tool_verb_t vault_commands[] = {
+    {.name = "export",
+     .args = "PATH",
+     .help = "print the token of a vault",
+     .description =
+         "Print the token of the vault that contains PATH. The token holds "
+         "the key, so pass it on as you would a password. Its recipient also "
+         "needs a permission from 'dfs-client share'.",
+     .examples = "dfs-client vault export /vault\n"},
+    {.name = "import",
+     .args = "TOKEN [PATH]",
+     .help = "store the key of a vault on this machine",
+     .description =
+         "Store the key in TOKEN with your other keys. If TOKEN is '-', the command "
+         "reads it from standard input, which keeps it out of the shell's history. "
+         "Name "
+         "PATH if the vault has moved, or to read a mirror of it.",
+     .examples = "dfs-client vault import - <token.txt\n"},
+    {.name = "list",
+     .args = "",
+     .help = "list the vault keys on this machine",
+     .description = "List the vault keys that you have on this machine.",
+     .examples = "dfs-client vault list\n"},
+    {.name = "move",
+     .args = "OLD NEW",
+     .help = "record that another machine has renamed a vault",
+     .description =
+         "Change the paths of your keys for all vaults at or below OLD. This machine "
+         "refuses unencrypted data below the path of each of its keys, so the keys "
+         "must "
+         "follow a rename. 'dfs-client mv' does this on the machine where it runs.",
+     .examples = "dfs-client vault move /vault /archive/vault\n"},
+    {.name = "forget",
+     .args = "PATH",
+     .help = "delete the keys of a vault from this machine",
+     .options = vault_forget_options,
+     .description =
+         "Delete your keys of the vault PATH from this machine. Without another "
+         "copy of the token, the vault and its history are then lost.",
+     .examples = "dfs-client vault forget /vault\n"},
+    {0},
+};
+
+static const tool_topic_t vault_topics[] = {
+    {"Subcommands", "dfs-client-encryption(1)", vault_commands},
+    {0},
+};
+
+const tool_verb_t encryption_verbs[] = {
+    {.name = "vault",
+     .args = TOOL_SUBCOMMAND,
+     .help = "manage the keys of end-to-end encrypted directories",
+     .json = true,
+     .run = verb_vault,
+     .description =
+         "Manage the keys of vaults, which are directories that were created "
+         "with 'dfs-client mkdir --encrypt end-to-end'. The servers never have "
+         "these keys.",
+     .examples = "dfs-client vault export /vault\n"
+                 "dfs-client vault import dfsvault1_…\n",
+     .subcommands = vault_topics},
+    {.name = "rekey",
+     .args = "PATH",
+     .help = "replace the key of an encrypted directory",
+     .options = rekey_options,
+     .json = true,
+     .run = verb_rekey,
+     .description =
+         "Start a new generation of the key of the directory PATH. New data is "
+         "encrypted "
+         "with it, and existing data stays readable. For a vault, the command prints a "
+         "new token, which every other machine must import.\n\n"
+         "The old key still decrypts existing data, until --rewrite has encrypted the "
+         "files again and their history has expired.",
+     .examples = "dfs-client rekey --rewrite /vault\n"},
+    {0},
+};

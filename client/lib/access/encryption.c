@@ -1,0 +1,465 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the management of directory keys (dfs_encryption.h). The calls block the
+ * calling thread. A new key of a vault is durable on this machine before the cluster
+ * learns of it, so no crash leaves a vault whose key does not exist. */
+#include "client/lib/dfs_encryption.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_past.h"
+#include "client/lib/keys/key_lookup.h"
+#include "client/lib/route/routes.h"
+#include "client/lib/session/at.h"
+#include "common/memory.h"
+#include "common/rng.h"
+#include "msgs/crypto/keywrap.h"
+#include "msgs/path.h"
+
+static int normalize (const char *path, char out[PATH_MAX_LEN + 1], dfs_error_t *err)
+{
+    int rc = path_normalise (path, strlen (path), out, err);
+
+    return rc < 0 ? rc : 0;
+}
+
+/* --- describing a key --- */
+
+typedef struct described {
+    dfs_t *dfs;
+    const char *path; /* for the rule of dirkeys_check_path, or NULL */
+    dfs_key_info_t info;
+    uint8_t fingerprints[KEY_GENERATIONS_MAX][FINGERPRINT_LEN];
+    dfs_error_t failure;     /* of the lookup */
+    dfs_error_t unavailable; /* the reason unless info.available is set */
+} described_t;
+
+static void describe_result (size_t i, const Dfs__KeyLookupResult *result, void *arg)
+{
+    described_t *self = arg;
+    const Dfs__DirKey *key = result->key ? result->key->key : NULL;
+    write_key_t newest = {0};
+
+    (void)i;
+    if (key_lookup_error (result, &self->failure) < 0)
+        return;
+    self->info.available = key_lookup_accept (self->dfs, self->path, result, &newest,
+                                              &self->unavailable) == 0;
+    self->info.compress = newest.compress;
+    explicit_bzero (&newest, sizeof newest);
+    if (!key || key->n_generations > KEY_GENERATIONS_MAX)
+        return;
+    self->info.kind = key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED
+                          ? DFS_KEY_MANAGED
+                          : DFS_KEY_END_TO_END;
+    self->info.id = key->id;
+    self->info.root = key->root;
+    self->info.generation = (uint32_t)key->n_generations;
+    for (size_t k = 0; k < key->n_generations; k++)
+        if (key->generations[k]->fingerprint.len == FINGERPRINT_LEN)
+            memcpy (self->fingerprints[k], key->generations[k]->fingerprint.data,
+                    FINGERPRINT_LEN);
+}
+
+static int describe (dfs_t *dfs, dfs_at_t at, described_t *out, dfs_error_t *err)
+{
+    *out = (described_t){.dfs = dfs, .path = at.inode ? NULL : at.path};
+    int rc = key_lookup (dfs, &at, 1, KEY_LOOKUP_FOLLOW, describe_result, out, err);
+
+    return rc == 0 && out->failure.code < 0
+               ? fail (err, out->failure.code, "%s", out->failure.text)
+               : rc;
+}
+
+int dfs_key_info (dfs_t *dfs, dfs_at_t at, dfs_key_info_t *info, dfs_error_t *err)
+{
+    described_t described = {0};
+    int rc;
+
+    if (at.inode)
+        rc = describe (dfs, at, &described, err);
+    else
+        ROUTE (dfs, at.path, true, rc, err, describe (dfs, at, &described, err));
+    *info = described.info;
+    return rc;
+}
+
+static bool is_generation_of (const vault_t *vault, const described_t *key)
+{
+    return vault->id == key->info.id && vault->generation <= key->info.generation &&
+           keywrap_matches (
+               vault->secret,
+               &(ProtobufCBinaryData){
+                   FINGERPRINT_LEN,
+                   (uint8_t *)(uintptr_t)key->fingerprints[vault->generation - 1]});
+}
+
+/* Copies the key file of the newest generation of KEY to OUT, and prefers one whose
+ * path contains PATH. A pending key is confirmed, because the cluster evidently has it.
+ */
+static int find_newest (const described_t *key, const char *path, vault_t *out,
+                        dfs_error_t *err)
+{
+    if (key->info.kind != DFS_KEY_END_TO_END)
+        return fail (err, DFS_EINVAL, "the path is not end-to-end encrypted");
+    if (!key->info.available)
+        return fail (err, key->unavailable.code, "%s", key->unavailable.text);
+    vaults_t *vaults = dirkeys_lock (key->dfs->keys);
+    const vault_t *found = NULL;
+    for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
+        if (vault->generation == key->info.generation &&
+            is_generation_of (vault, key) &&
+            (!found || path_is_within (path, vault->path)))
+            found = vault;
+    int rc =
+        found ? 0 : fail (err, DFS_ENOKEY, "the key file of the vault was removed");
+    if (found) {
+        *out = *found;
+        out->path = memory_strdup (found->path);
+        out->file = NULL;
+        out->pending = false;
+        rc = found->pending ? vaults_save (vaults, out, err) : 0;
+    }
+    dirkeys_unlock (key->dfs->keys);
+    return rc;
+}
+
+/* --- changing keys --- */
+
+static int submit (dfs_t *dfs, Dfs__OpDirKey *request, const char *path, bool *unsure,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    request->path = at_path ((dfs_at_t){0, path});
+    op.op_case = DFS__OP__OP_DIR_KEY;
+    op.dir_key = request;
+    rc = call_change (&call, &op, NULL, NULL, err);
+    if (unsure)
+        *unsure = call.unsure;
+    call_end (&call);
+    if (rc == 0)
+        client_ask_policies (dfs);
+    return rc;
+}
+
+static int store_vault (dfs_t *dfs, const vault_t *vault, dfs_error_t *err)
+{
+    int rc = vaults_save (dirkeys_lock (dfs->keys), vault, err);
+
+    dirkeys_unlock (dfs->keys);
+    return rc;
+}
+
+/* Gives VAULT a new random secret, and submits it as the one generation of REQUEST. The
+ * old secret of VAULT is the preceding generation, if there is one. */
+static int submit_generation (dfs_t *dfs, Dfs__OpDirKey *request, const char *path,
+                              vault_t *vault, char **token, dfs_error_t *err)
+{
+    Dfs__KeyGeneration generation = DFS__KEY_GENERATION__INIT, *list = &generation;
+    uint8_t old[SECRET_LEN], fingerprint[FINGERPRINT_LEN], previous[WRAPPED_LEN];
+    bool unsure = false;
+
+    memcpy (old, vault->secret, sizeof old);
+    rng_secret (vault->secret, sizeof vault->secret);
+    keywrap_fingerprint (vault->secret, fingerprint);
+    keywrap_wrap (vault->secret, old, previous);
+    explicit_bzero (old, sizeof old);
+    generation.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    generation.previous = (ProtobufCBinaryData){sizeof previous, previous};
+    generation.has_previous = vault->generation++ > 0;
+    request->key->generations = &list;
+    request->key->n_generations = 1;
+    vault->pending = true;
+    int rc = store_vault (dfs, vault, err);
+    if (rc == 0 && (rc = submit (dfs, request, path, &unsure, err)) < 0 && !unsure &&
+        dfs_error_status (rc) != dfs_error_status (DFS_EUNAVAIL) &&
+        rc != DFS_ECANCELED) {
+        vaults_remove (dirkeys_lock (dfs->keys), vault, NULL); /* it was refused */
+        dirkeys_unlock (dfs->keys);
+    }
+    request->key->generations = NULL;
+    vault->pending = false;
+    if (rc == 0)
+        rc = store_vault (dfs, vault, err);
+    if (rc == 0 && token)
+        *token = vault_encode (vault);
+    return rc;
+}
+
+static int mkdir_encrypted (dfs_t *dfs, const char *path,
+                            const dfs_encrypt_options_t *options, char **token,
+                            dfs_error_t *err)
+{
+    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
+    Dfs__DirKey key = DFS__DIR_KEY__INIT;
+    char normal[PATH_MAX_LEN + 1];
+    int rc = client_check (dfs, err);
+
+    if (rc < 0 || (rc = normalize (path, normal, err)) < 0)
+        return rc;
+    while (!key.id)
+        key.id = rng_secret_u64 ();
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE;
+    request.key = &key;
+    request.has_mode = true;
+    request.mode = options->mode & 03777;
+    request.has_parents = request.parents = options->parents;
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+    if (options->kind == DFS_KEY_MANAGED)
+        return submit (dfs, &request, normal, NULL, err);
+    if (options->kind != DFS_KEY_END_TO_END)
+        return fail (err, DFS_EINVAL, "unknown kind of directory key");
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
+    key.has_compress = key.compress = options->compress;
+    vault_t vault = {
+        .id = key.id, .compress = options->compress, .path = memory_strdup (normal)};
+    rc = submit_generation (dfs, &request, normal, &vault, token, err);
+    vault_clear (&vault);
+    return rc;
+}
+
+int dfs_mkdir_encrypted (dfs_t *dfs, const char *path,
+                         const dfs_encrypt_options_t *options, char **token,
+                         dfs_error_t *err)
+{
+    int rc;
+
+    if (token)
+        *token = NULL;
+    ROUTE (dfs, path, false, rc, err, mkdir_encrypted (dfs, path, options, token, err));
+    return rc;
+}
+
+int dfs_mkdir_with_key_of (dfs_t *dfs, const char *path, uint32_t mode,
+                           const char *like, bool object, dfs_error_t *err)
+{
+    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
+    write_key_t key = {0};
+    int rc = key_lookup_for_writing (dfs, (dfs_at_t){0, like},
+                                     object ? KEY_LOOKUP_OBJECT : 0, &key, err);
+    const bool encrypted = key.id != 0;
+
+    explicit_bzero (&key, sizeof key);
+    if (rc < 0 || !encrypted)
+        return rc < 0 ? rc : dfs_mkdir (dfs, path, mode, false, err);
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_REUSE;
+    request.has_mode = request.has_like = true;
+    request.mode = mode & 03777;
+    request.like = at_path ((dfs_at_t){0, like});
+    request.has_object = request.object = object;
+    return submit (dfs, &request, path, NULL, err);
+}
+
+static int rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
+{
+    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
+    Dfs__DirKey key = DFS__DIR_KEY__INIT;
+    char normal[PATH_MAX_LEN + 1];
+    described_t current;
+    vault_t vault = {0};
+    int rc = normalize (path, normal, err);
+
+    if (rc < 0 || (rc = describe (dfs, (dfs_at_t){0, normal}, &current, err)) < 0)
+        return rc;
+    if (current.info.kind == DFS_KEY_NONE)
+        return fail (err, DFS_EINVAL, "the path is not encrypted");
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_REKEY;
+    request.key = &key;
+    request.has_generation = true;
+    request.generation = current.info.generation + 1;
+    key.id = current.info.id;
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+    if (current.info.kind == DFS_KEY_MANAGED)
+        return submit (dfs, &request, normal, NULL, err);
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
+    rc = find_newest (&current, normal, &vault, err);
+    if (rc == 0 && vault.generation == KEY_GENERATIONS_MAX)
+        rc = fail (err, DFS_ETOOBIG,
+                   "a key can have at most %d generations: move the files into a new "
+                   "encrypted directory",
+                   KEY_GENERATIONS_MAX);
+    if (rc == 0)
+        rc = submit_generation (dfs, &request, normal, &vault, token, err);
+    vault_clear (&vault);
+    return rc;
+}
+
+int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
+{
+    int rc;
+
+    if (token)
+        *token = NULL;
+    ROUTE (dfs, path, false, rc, err, rekey (dfs, path, token, err));
+    return rc;
+}
+
+int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
+
+    request.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
+    int rc = submit (dfs, &request, path, NULL, err);
+    if (rc < 0)
+        return rc;
+    rc = dfs_unlink (dfs, path, true, err);
+    if (rc == 0 || rc == DFS_ENOENT)
+        rc = dfs_erase (dfs, path, 0, err);
+    /* If a parent was deleted too, the names stay until the history expires. */
+    return rc == 0 || rc == DFS_ENOENT
+               ? 0
+               : wrap (err, "the key is destroyed, but the names remain");
+}
+
+/* --- key files --- */
+
+static int export_vault (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
+{
+    char normal[PATH_MAX_LEN + 1];
+    described_t key;
+    vault_t vault = {0};
+    int rc = normalize (path, normal, err);
+
+    if (rc == 0)
+        rc = describe (dfs, (dfs_at_t){0, normal}, &key, err);
+    if (rc == 0)
+        rc = find_newest (&key, normal, &vault, err);
+    if (rc == 0)
+        *token = vault_encode (&vault);
+    vault_clear (&vault);
+    return rc;
+}
+
+char *dfs_vault_export (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    char *token = NULL;
+    int rc;
+
+    ROUTE (dfs, path, false, rc, err, export_vault (dfs, path, &token, err));
+    return token;
+}
+
+/* A deleted vault can be imported, so that its history can be read. An existing
+ * directory must have the key of the token, because a key for the wrong path would make
+ * that path unusable. */
+static int import_vault (dfs_t *dfs, const char *path, vault_t *vault, dfs_error_t *err)
+{
+    char normal[PATH_MAX_LEN + 1];
+    described_t key;
+    dfs_attr_t attr;
+    int rc = normalize (path, normal, err);
+
+    if (rc == 0)
+        rc = describe (dfs, (dfs_at_t){0, normal}, &key, err);
+    if (rc != 0)
+        return rc;
+    const bool is_newer =
+        vault->id == key.info.id && vault->generation > key.info.generation;
+    if (!is_newer && !is_generation_of (vault, &key) &&
+        (rc = dfs_at_stat (dfs, (dfs_at_t){0, normal}, true, &attr, err)) != DFS_ENOENT)
+        return rc < 0
+                   ? rc
+                   : fail (
+                         err, DFS_ENOKEY,
+                         "the token is not the key of this directory; if the vault was "
+                         "moved, name its current path after the token");
+    vault_t stored = *vault;
+    stored.path = normal;
+    rc = store_vault (dfs, &stored, err);
+    explicit_bzero (&stored, sizeof stored);
+    return rc;
+}
+
+int dfs_vault_import (dfs_t *dfs, const char *token, const char *path,
+                      char **stored_path, dfs_error_t *err)
+{
+    vault_t vault = {0};
+    int rc = vault_decode (token, &vault, err);
+
+    if (stored_path)
+        *stored_path = rc == 0 ? memory_strdup (path ? path : vault.path) : NULL;
+    if (rc < 0)
+        return rc;
+    path = path ? path : vault.path;
+    ROUTE (dfs, path, false, rc, err, import_vault (dfs, path, &vault, err));
+    vault_clear (&vault);
+    return rc;
+}
+
+/* Loads a private copy of the key files, so that a caller needs no lock. */
+static int load_vaults (dfs_t *dfs, vaults_t *out, dfs_error_t *err)
+{
+    int rc = client_check (dfs, err);
+
+    *out = (vaults_t){0};
+    if (rc < 0)
+        return rc;
+    const vaults_t *shared = dirkeys_lock (dfs->keys);
+    *out = (vaults_t){.dir = shared->dir, .user = shared->user};
+    dirkeys_unlock (dfs->keys);
+    return vaults_refresh (out, err);
+}
+
+int dfs_vaults (dfs_t *dfs, dfs_vault_f *each, void *arg, dfs_error_t *err)
+{
+    vaults_t vaults;
+    int rc = load_vaults (dfs, &vaults, err);
+
+    for (size_t i = 0; rc == 0 && i < vaults.n; i++)
+        if (each (vaults.all[i].path, vaults.all[i].id, vaults.all[i].generation, arg))
+            break;
+    vaults_clear (&vaults);
+    return rc;
+}
+
+int dfs_vault_move (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
+{
+    char old[PATH_MAX_LEN + 1], new[PATH_MAX_LEN + 1];
+    vaults_t vaults;
+    int rc = load_vaults (dfs, &vaults, err), moved = 0;
+
+    if (rc == 0 && vaults.n > 0 && (rc = normalize (from, old, err)) == 0 &&
+        (rc = normalize (to, new, err)) == 0 && (!old[1] || !new[1]))
+        rc = fail (err, DFS_EINVAL, "the root directory cannot be moved or replaced");
+    for (size_t i = 0; rc == 0 && i < vaults.n && strcmp (old, new) != 0; i++) {
+        vault_t *vault = &vaults.all[i];
+        char *before = vault->path;
+        if (!path_is_within (before, old))
+            continue;
+        vault->path = memory_printf ("%s%s", new, before + strlen (old));
+        free (before);
+        rc = strlen (vault->path) > PATH_MAX_LEN
+                 ? fail (err, DFS_ENAMETOOLONG, "the new path of the vault is too long")
+                 : vaults_save (&vaults, vault, err);
+        if (rc == 0)
+            rc = vaults_remove (&vaults, vault, err);
+        moved++;
+    }
+    vaults_clear (&vaults);
+    return rc < 0 ? rc : moved;
+}
+
+int dfs_vault_forget (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    char normal[PATH_MAX_LEN + 1];
+    vaults_t vaults;
+    bool found = false;
+    int rc = load_vaults (dfs, &vaults, err);
+
+    if (rc == 0)
+        rc = normalize (path, normal, err);
+    for (size_t i = 0; rc == 0 && i < vaults.n; i++)
+        if (strcmp (vaults.all[i].path, normal) == 0) {
+            rc = vaults_remove (&vaults, &vaults.all[i], err);
+            found = true;
+        }
+    vaults_clear (&vaults);
+    return rc < 0 || found ? rc
+                           : fail (err, DFS_ENOENT,
+                                   "this machine has no key for a vault at this path");
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The key files of a user's vaults (end-to-end encrypted directories).
+ *
+ * Each file, vault-USER-HASH in the keys directory, holds the token of one generation
+ * at one path, and never changes. A new key is stored with the suffix ".pending" before
+ * the cluster knows it, so that a crash cannot lose it. Such a pending key decrypts
+ * data, but protects no path. The caller serializes all calls on one vaults_t. */
+#ifndef CLIENT_LIB_KEYS_VAULTS_H
+#define CLIENT_LIB_KEYS_VAULTS_H
+
+#include <time.h>
+
+#include "common/error.h"
+#include "msgs/crypto/segments.h"
+
+typedef struct vault {
+    uint64_t id;
+    uint32_t generation;
+    uint8_t secret[SECRET_LEN];
+    bool compress;
+    bool pending;
+    char *path; /* normalized; owned */
+    char *file; /* of a loaded key, or NULL; owned */
+} vault_t;
+
+typedef struct vaults {
+    const char *dir, *user; /* borrowed; DIR is NULL if the handle has no vaults */
+    vault_t *all;
+    size_t n, cap;
+    struct timespec loaded; /* the modification time of DIR; zero forces a reload */
+} vaults_t;
+
+void vault_clear (vault_t *self);
+/* Returns an owned token. */
+char *vault_encode (const vault_t *self);
+int vault_decode (const char *token, vault_t *out, dfs_error_t *err);
+
+void vaults_clear (vaults_t *self);
+/* Loads the key files again if the directory has changed. An unreadable key file is an
+ * error, because its path would otherwise lose its protection. */
+int vaults_refresh (vaults_t *self, dfs_error_t *err);
+/* Writes the file of VAULT durably. A confirmed key replaces its pending file. */
+int vaults_save (vaults_t *self, const vault_t *vault, dfs_error_t *err);
+int vaults_remove (vaults_t *self, const vault_t *vault, dfs_error_t *err);
+
+#endif
