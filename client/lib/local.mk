@@ -53,6 +53,7 @@ libdfs_sources = \
 	client/lib/history/restore.c \
 	client/lib/history/snapshot.c \
 	client/lib/history/time_spec.c client/lib/history/time_spec.h \
+	client/lib/keys/content_xattrs.c client/lib/keys/content_xattrs.h \
 	client/lib/keys/dirkeys.c client/lib/keys/dirkeys.h \
 	client/lib/keys/key_lookup.c client/lib/keys/key_lookup.h \
 	client/lib/keys/vaults.c client/lib/keys/vaults.h \
