@@ -17,7 +17,7 @@ test_expect_success 'a step that fails ends it, and is named with its reason' '
 
 test_expect_success 'the benchmark of rate limits prints all of its ratios' '
     TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/limits" "$builddir" 0.3 2 >out 2>err && cat out err && test ! -s err &&
-    test "$(grep -c " ratio [0-9.]*  goal " out)" -eq 12
+    test "$(grep -c " ratio [0-9.]*  goal " out)" -eq 15
 '
 
 test_done

@@ -34,6 +34,7 @@ typedef struct core_session {
     uint32_t timeout_factor; /* multiplies the timeouts of its grants; 1 to 64 */
     uint64_t load;           /* of its grants (credit_load) */
     uint32_t user, weight;   /* as in its last Place request */
+    uint64_t notice_at;      /* it gets no empty Placed before this time */
     core_uploader_t *uploader; /* set while it is counted in core->uploading */
     /* The results for its chunks, to be sent at the end of this step (grants.c). */
     core_durable_t *durables;

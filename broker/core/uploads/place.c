@@ -11,6 +11,7 @@
 
 #define CHUNK_MAX       (64 * MIB)
 #define CONGESTED_DELAY (50 * MS)
+#define NOTICE_INTERVAL (500 * MS)
 
 /* A Place request that is not yet completely answered. */
 typedef struct place_request {
@@ -21,6 +22,7 @@ typedef struct place_request {
     core_placed_t *ready; /* replies to send in this step */
     size_t n_ready;
     size_t cap_ready;
+    bool notice; /* send a reply in this step even if it is empty */
     list_t in_session;
     list_t dirty; /* linked while the request has something to send */
 } place_request_t;
@@ -147,8 +149,9 @@ void place_flush (core_t *core)
 {
     LIST_EACH (place_request_t, request, &core->place->dirty, dirty) {
         list_remove (&request->dirty);
-        if (request->n_ready > 0 || request->waiting == 0)
+        if (request->n_ready > 0 || request->waiting == 0 || request->notice)
             flush_request (core, request);
+        request->notice = false;
         if (request->waiting == 0)
             free_request (core, request);
     }
@@ -237,6 +240,21 @@ static bool wait (core_t *core, pin_t *pin, core_session_t *session, bool worker
     return false;
 }
 
+/* Queues PIN because its user has its share of the credit. With a low priority that can
+ * take long, so the session gets empty replies, which it counts as progress. */
+static bool wait_for_turn (core_t *core, pin_t *pin, core_session_t *session)
+{
+    if (core->now >= pin->since + NOTICE_INTERVAL && core->now >= session->notice_at) {
+        session->notice_at = core->now + NOTICE_INTERVAL;
+        LIST_EACH (place_request_t, request, &session->requests, in_session) {
+            request->notice = true;
+            make_dirty (core, request);
+        }
+    }
+    core_alarm (core, TIMER_PLACE, core->now + NOTICE_INTERVAL);
+    return wait (core, pin, session, false);
+}
+
 bool place_try (core_t *core, pin_t *pin, core_session_t *session)
 {
     const core_policy_t *policy = uploads_policy (core, pin);
@@ -288,11 +306,11 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         core_alarm (core, TIMER_PLACE, core->now + CONGESTED_DELAY);
         return wait (core, pin, session, false);
     }
-    if (session->n_grants > 0 &&
-        session->outstanding + placement.credit > credit_session_cap (core, active))
-        return wait (core, pin, session, false);
     if (!wait_queue_user_fits (core, session,
                                credit_load (pin->length, policy->replicas)))
+        return wait_for_turn (core, pin, session);
+    if (session->n_grants > 0 &&
+        session->outstanding + placement.credit > credit_session_cap (core, active))
         return wait (core, pin, session, false);
     placement.n_taken = health_replicas (core, &found, FOR_ANY, holders);
     for (size_t i = 0; i < placement.n_taken; i++)

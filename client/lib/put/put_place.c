@@ -180,6 +180,10 @@ void put_placed (put_t *put, const Dfs__Placed *placed)
 
     if (!is_ours (put, placed->upload))
         return;
+    if (placed->n_items == 0) { /* the chunks wait for other users */
+        op_progress (&put->op);
+        put->op.busy_at = put->op.progress_at;
+    }
     for (size_t i = 0; i < placed->n_workers; i++)
         if (uplinks_learn (put->dfs->uplinks, placed->workers[i], &err) < 0)
             client_log (put->dfs, LOG_WARN, "bad_target err=\"%s\"", err.text);

@@ -248,6 +248,9 @@ static uint64_t upload_time (uint64_t seed, size_t greedy, uint32_t weight)
     const uint64_t time = world_stats (world)->first_user_done - begun;
     assert_int_equal (world_stats (world)->committed, 1 + greedy);
     assert_int_equal (world_stats (world)->refusals, 0);
+    /* The first user then waits for long, and must learn that it is not forgotten. */
+    if (weight == WEIGHT_HIGH)
+        assert_true (world_stats (world)->notices > 0);
     cases_settle (world, 2);
     world_destroy (&world);
     return time;

@@ -133,6 +133,7 @@ typedef struct world_stats {
     uint64_t events;
     uint64_t trace; /* hash of all actions */
     uint64_t placed;
+    uint64_t notices; /* Placed without items */
     uint64_t durable;
     uint64_t again;    /* Durables with a code */
     uint64_t refusals; /* Placed with a code */

@@ -252,6 +252,7 @@ static void placed (world_t *self, const action_placed_t *action)
     sim_client_t *client = &self->clients[c];
 
     CHECK (self, !client->vanished);
+    self->stats.notices += action->n == 0 && !action->last;
     for (size_t i = 0; i < action->n; i++) {
         const core_placed_t *item = &action->items[i];
         size_t at = index_of (self, client, &item->key);
