@@ -42,6 +42,7 @@ struct broker {
     zap_t *zap;
     uint8_t grant_key[32];
     uint8_t handle_key[32];
+    master_keys_t *master_keys;
     mailbox_t *mail; /* the reactor's */
     storage_t *storage;
     journal_t *journal;
@@ -265,6 +266,7 @@ static int start_node (void *ctx, dfs_error_t *err)
             return err->code;
     }
     self->mail = mailbox_new ();
+    self->master_keys = master_keys_new (cluster);
     return DFS_OK;
 }
 
@@ -273,6 +275,7 @@ static void stop_node (void *ctx)
     broker_t *self = ctx;
 
     mailbox_destroy (&self->mail, mail_free);
+    master_keys_destroy (&self->master_keys);
     zap_destroy (&self->zap);
     if (self->lock_fd >= 0)
         close (self->lock_fd);
@@ -286,6 +289,7 @@ static int start_storage (void *ctx, dfs_error_t *err)
     storage_config_t config = {
         .dir = self->node->data[0],
         .out = self->mail,
+        .master_keys = self->master_keys,
         .core = {.seed = rng_secret_u64 (),
                  .now = clock_mono (),
                  .heartbeat_ns = cluster->heartbeat_ns,
@@ -322,6 +326,7 @@ static int start_links (void *ctx, dfs_error_t *err)
                              .zap = self->zap,
                              .directory = storage_directory (self->storage),
                              .mail = self->mail,
+                             .master_keys = self->master_keys,
                              .fatal_fd = fatal_fd (self->fatal)};
 
     memcpy (config.grant_key, self->grant_key, sizeof config.grant_key);
@@ -485,14 +490,15 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
 }
 
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, restore_result_t *found, dfs_error_t *err)
+                    const char *file, const key_list_t *keys, restore_result_t *found,
+                    dfs_error_t *err)
 {
     mark_t mark;
 
     int lock_fd = take_directory (cluster, node, &mark, err);
     if (lock_fd < 0)
         return lock_fd;
-    int rc = restore_into (fd, file, node->data[0], &mark, found, err);
+    int rc = restore_into (fd, file, keys, node->data[0], &mark, found, err);
     close (lock_fd);
     return rc;
 }

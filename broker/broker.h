@@ -38,6 +38,7 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node,
                  dfs_error_t *err);
 /* Puts the names of the backup FILE, open as FD, into its new data directory. */
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, restore_result_t *found, dfs_error_t *err);
+                    const char *file, const key_list_t *keys, restore_result_t *found,
+                    dfs_error_t *err);
 
 #endif

@@ -26,6 +26,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/limits/throttle_notice.c broker/links/limits/throttle_private.h \
 	broker/links/limits/throttle_queue.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
+	broker/links/health/key_check.c broker/links/health/key_check.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
 	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \
@@ -64,6 +65,8 @@ broker_libbroker_a_SOURCES = \
 	broker/state/mail.c broker/state/mail.h \
 	broker/state/lookup_keys.c \
 	broker/state/lookup_mail.c \
+	broker/state/lookup_master_key.c \
+	broker/state/master_keys.c broker/state/master_keys.h \
 	broker/state/history_space.c broker/state/history_space.h \
 	broker/state/backups.c \
 	broker/state/selfcheck.c \

@@ -12,9 +12,11 @@
 #include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/metrics/metrics_server.h"
 #include "common/units.h"
 #include "config.h"
+#include "msgs/crypto/key_source.h"
 
 const char *argp_program_version = "dfs-broker " PACKAGE_VERSION;
 
@@ -23,9 +25,11 @@ typedef struct options {
     bool dump;
     bool fsck;
     const char *restore;
+    const char *check_backup;
+    const char *recovery_key;
 } options_t;
 
-enum { OPT_DUMP = 256, OPT_FSCK, OPT_RESTORE, OPT_CHECK_BACKUP };
+enum { OPT_DUMP = 256, OPT_FSCK, OPT_RESTORE, OPT_CHECK_BACKUP, OPT_RECOVERY_KEY };
 
 static const struct argp_option option_table[] = {
     {"dump", OPT_DUMP, NULL, 0, "Print every record of the broker's metadata and exit",
@@ -36,6 +40,10 @@ static const struct argp_option option_table[] = {
      "Restore the metadata backup FILE into a new data directory and exit", 0},
     {"check-backup", OPT_CHECK_BACKUP, "FILE", 0,
      "Verify the metadata backup FILE, print a summary and exit", 0},
+    {"recovery-key", OPT_RECOVERY_KEY, "FILE", 0,
+     "Open an encrypted backup with the recovery key, or an earlier master key, in "
+     "FILE",
+     0},
     {0},
 };
 
@@ -45,21 +53,65 @@ static int failure (const dfs_error_t *err)
     return dfs_error_status (err->code);
 }
 
-/* For programs: dfs-client and dfs-cluster tell it in words. */
-static int check_backup (const char *file)
+/* Loads the keys for a backup: those in the file RECOVERY_KEY, or else the master keys
+ * of CLUSTER. Both may be NULL. A missing master key is only noted in WHY, because the
+ * backup may not need it. */
+static int load_keys (const char *recovery_key, const cluster_t *cluster,
+                      key_list_t *keys, dfs_error_t *why)
 {
-    restore_result_t found;
-    dfs_error_t err;
+    key_source_t source;
+    int rc = DFS_OK;
 
-    if (restore_check (file, &found, &err) < 0)
-        return failure (&err);
+    if (recovery_key)
+        rc = key_list_read (keys, recovery_key, why);
+    else if (cluster) {
+        key_source_init (&source, cluster);
+        key_source_load (&source, NULL, keys, why);
+        key_source_clear (&source);
+    }
+    if (keys->n > 0)
+        memory_disable_core_dumps ();
+    return rc;
+}
+
+static int backup_failure (const dfs_error_t *err, const dfs_error_t *why)
+{
+    int status = failure (err);
+
+    if (err->code == DFS_ENOKEY)
+        fprintf (stderr,
+                 "dfs-broker: %s%sname a file with one of these keys with "
+                 "--recovery-key\n",
+                 why->code ? why->text : "", why->code ? "; " : "");
+    return status;
+}
+
+/* For programs: dfs-client and dfs-cluster tell it in words. The master key is used
+ * only if the configuration is named explicitly. */
+static int check_backup (const options_t *options)
+{
+    const char *config = options->common.config;
+    cluster_t *cluster = config ? cluster_load_client (config, NULL) : NULL;
+    restore_result_t found;
+    dfs_error_t err, why = {0};
+    key_list_t keys = {0};
+
+    int rc = load_keys (options->recovery_key, cluster, &keys, &why);
+    cluster_destroy (&cluster);
+    if (rc < 0)
+        return failure (&why);
+    rc = restore_check (options->check_backup, keys.n ? &keys : NULL, &found, &err);
+    key_list_clear (&keys);
+    if (rc < 0)
+        return backup_failure (&err, &why);
     printf ("version=%llu time_ns=%llu files=%llu directories=%llu bytes=%llu "
-            "entries=%llu cut=%llu\n",
+            "entries=%llu cut=%llu%s%s\n",
             (unsigned long long)found.index, (unsigned long long)found.time_ns,
             (unsigned long long)found.totals.files,
             (unsigned long long)found.totals.directories,
             (unsigned long long)found.totals.bytes_logical,
-            (unsigned long long)found.entries, (unsigned long long)found.cut);
+            (unsigned long long)found.entries, (unsigned long long)found.cut,
+            found.encrypted ? " encrypted=1" : "", found.locked ? " locked=1" : "");
     return fflush (stdout) == 0 ? 0 : 1;
 }
 
@@ -78,7 +130,12 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
         o->restore = arg;
         break;
     case OPT_CHECK_BACKUP: /* needs no cluster */
-        exit (check_backup (arg));
+        o->check_backup = arg;
+        o->common.without_node = true;
+        break;
+    case OPT_RECOVERY_KEY:
+        o->recovery_key = arg;
+        break;
     default:
         return ARGP_ERR_UNKNOWN;
     }
@@ -114,21 +171,27 @@ static int fsck (const cluster_t *cluster, const cluster_node_t *node)
 }
 
 static int restore (const cluster_t *cluster, const cluster_node_t *node,
-                    const char *file)
+                    const char *file, const char *recovery_key)
 {
     char when[64] = "";
     restore_result_t found;
-    dfs_error_t err;
+    dfs_error_t err, why = {0};
+    key_list_t keys = {0};
 
     log_setup (node->name, cluster->log_level);
     int fd = io_open (file, O_RDONLY, 0, &err); /* which may be root's alone */
     if (fd < 0)
         return failure (&err);
+    int rc = load_keys (recovery_key, cluster, &keys, &why);
     daemon_as_owner (node->data[0]);
-    int rc = broker_restore (cluster, node, fd, file, &found, &err);
+    if (rc == DFS_OK)
+        rc = broker_restore (cluster, node, fd, file, &keys, &found, &err);
+    else
+        err = why;
+    key_list_clear (&keys);
     io_close (fd);
     if (rc < 0)
-        return failure (&err);
+        return recovery_key ? failure (&err) : backup_failure (&err, &why);
     time_t seconds = (time_t)(found.time_ns / SEC);
     struct tm tm;
     strftime (when, sizeof when, "%F %T %z", localtime_r (&seconds, &tm));
@@ -197,9 +260,10 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     if (!options->dump && !options->fsck && !options->restore)
         return run (cluster, node, options->common.level, signal_fd);
     daemon_is_none ();
-    return options->dump   ? dump (node)
-           : options->fsck ? fsck (cluster, node)
-                           : restore (cluster, node, options->restore);
+    return options->dump ? dump (node)
+           : options->fsck
+               ? fsck (cluster, node)
+               : restore (cluster, node, options->restore, options->recovery_key);
 }
 
 int main (int argc, char **argv)
@@ -209,6 +273,8 @@ int main (int argc, char **argv)
 
     io_standard ();
     daemon_options_parse (&options.common, &argp, &options, argc, argv);
+    if (options.check_backup)
+        return check_backup (&options);
     int signal_fd = daemon_signals ();
     char *path = cluster_find (options.common.config, &err);
     if (!path)

@@ -125,10 +125,10 @@ static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err
 
 /* Builds DIR/namespace from the backup FILE, which is open as FD. On success, LOAD->ns
  * is open. */
-static int load_backup (load_t *load, int fd, const char *file, const char *dir,
-                        restore_result_t *out, dfs_error_t *err)
+static int load_backup (load_t *load, int fd, const char *file, const key_list_t *keys,
+                        const char *dir, restore_result_t *out, dfs_error_t *err)
 {
-    const backup_visitor_t use = {begin_state, write_state, apply_entry, load};
+    const backup_visitor_t use = {begin_state, write_state, apply_entry, load, keys};
     uint32_t incarnation;
     backup_summary_t found;
 
@@ -152,7 +152,8 @@ static int load_backup (load_t *load, int fd, const char *file, const char *dir,
     *out = (restore_result_t){.index = found.index,
                               .time_ns = namespace_time (load->ns),
                               .entries = load->entries,
-                              .cut = found.cut};
+                              .cut = found.cut,
+                              .encrypted = found.encrypted};
     namespace_identity (load->ns, out->cluster_id, &incarnation);
     namespace_totals (load->ns, &out->totals);
     return DFS_OK;
@@ -174,22 +175,61 @@ static void print_fault (const char *text, void *arg)
     printf ("%s\n", text);
 }
 
-int restore_check (const char *file, restore_result_t *out, dfs_error_t *err)
+/* Returns 1 if the backup is encrypted and its checksums are right, 0 if it is not
+ * encrypted, or a negative code. */
+static int check_encrypted (int fd, const char *file, restore_result_t *out,
+                            dfs_error_t *err)
+{
+    static const backup_visitor_t none = {0};
+    backup_summary_t found;
+    int rc = backup_read (fd, &none, &found, err);
+
+    if (!found.encrypted)
+        return 0;
+    if (rc == DFS_OK && (found.damaged || found.index == 0))
+        rc = fail (err, DFS_EDAMAGED, "the backup is damaged or truncated at byte %llu",
+                   (unsigned long long)found.end);
+    *out = (restore_result_t){
+        .index = found.index, .cut = found.cut, .encrypted = true, .locked = true};
+    return rc < 0 ? wrap (err, "%s", file) : 1;
+}
+
+/* Decrypted metadata must not be written to the medium that holds the backup. */
+static int make_scratch (const char *file, bool encrypted, char dir[PATH_MAX],
+                         dfs_error_t *err)
+{
+    const char *tmp = getenv ("TMPDIR");
+
+    if (!tmp || !*tmp)
+        tmp = "/var/tmp";
+    if (snprintf (dir, PATH_MAX, "%s%s.XXXXXX", encrypted ? tmp : file,
+                  encrypted ? "/dfs-backup" : "") >= PATH_MAX)
+        return fail (err, DFS_ENAMETOOLONG, "%s: path too long", file);
+    if (mkdtemp (dir))
+        return DFS_OK;
+    return fail_errno (err, "cannot create a temporary directory %s %s",
+                       encrypted ? "in" : "next to", encrypted ? tmp : file);
+}
+
+int restore_check (const char *file, const key_list_t *keys, restore_result_t *out,
+                   dfs_error_t *err)
 {
     char dir[PATH_MAX];
     load_t load;
     dfs_error_t ignored;
 
-    if (snprintf (dir, sizeof dir, "%s.XXXXXX", file) >= (int)sizeof dir)
-        return fail (err, DFS_ENAMETOOLONG, "%s: path too long", file);
     int fd = io_open (file, O_RDONLY, 0, err);
     if (fd < 0)
         return fd;
-    if (!mkdtemp (dir)) {
+    int rc = check_encrypted (fd, file, out, err);
+    const bool locked = rc > 0 && !keys;
+    if (rc >= 0 && !locked)
+        rc = make_scratch (file, rc > 0, dir, err);
+    if (rc < 0 || locked) {
         io_close (fd);
-        return fail_errno (err, "cannot create a temporary directory next to %s", file);
+        return rc < 0 ? rc : DFS_OK;
     }
-    int rc = load_backup (&load, fd, file, dir, out, err);
+    rc = load_backup (&load, fd, file, keys, dir, out, err);
     unload (&load);
     io_close (fd);
     if (rc == DFS_OK)
@@ -278,8 +318,8 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
     return rc;
 }
 
-int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
-                  restore_result_t *out, dfs_error_t *err)
+int restore_into (int fd, const char *file, const key_list_t *keys, const char *dir,
+                  const mark_t *mark, restore_result_t *out, dfs_error_t *err)
 {
     char part[PATH_MAX];
     uint64_t index = 0;
@@ -292,7 +332,7 @@ int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
     if (rc < 0)
         return rc;
     log_info ("restore_begins", "file=%s dir=%s", file, dir);
-    rc = load_backup (&load, fd, file, part, out, err);
+    rc = load_backup (&load, fd, file, keys, part, out, err);
     if (rc == DFS_OK && memcmp (out->cluster_id, mark->cluster_id, 16) != 0)
         rc =
             fail (err, DFS_ECLUSTER, "%s: the backup belongs to another cluster", file);

@@ -15,18 +15,22 @@ typedef struct restore_result {
     uint64_t time_ns;
     uint64_t entries; /* log entries after the copy of the namespace */
     uint64_t cut;     /* ignored bytes at the end, left by a crash */
+    bool encrypted;
+    bool locked; /* no key was given, so only INDEX and CUT are known */
     namespace_totals_t totals;
 } restore_result_t;
 
 /* Loads the backup FILE into a temporary directory next to it, compares the namespace
  * with the hashes in its log entries, and checks every record. Prints each fault, and
- * returns DFS_EDAMAGED if the backup is damaged or inconsistent. */
-int restore_check (const char *file, restore_result_t *out, dfs_error_t *err);
+ * returns DFS_EDAMAGED if the backup is damaged or inconsistent. An encrypted backup is
+ * loaded below $TMPDIR instead. Without KEYS, only its checksums are verified. */
+int restore_check (const char *file, const key_list_t *keys, restore_result_t *out,
+                   dfs_error_t *err);
 /* Restores the backup FILE, which is open as FD, into the data directory DIR, and
  * starts a new metadata log there. DIR must hold nothing but its disk label MARK, which
  * must belong to the same cluster as the backup. An interrupted restore can be
- * repeated. */
-int restore_into (int fd, const char *file, const char *dir, const mark_t *mark,
-                  restore_result_t *out, dfs_error_t *err);
+ * repeated. KEYS may be NULL. */
+int restore_into (int fd, const char *file, const key_list_t *keys, const char *dir,
+                  const mark_t *mark, restore_result_t *out, dfs_error_t *err);
 
 #endif

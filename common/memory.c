@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 void *memory_zalloc (size_t size)
@@ -62,4 +63,18 @@ uint64_t memory_resident (void)
         resident = 0;
     fclose (file);
     return resident * (uint64_t)sysconf (_SC_PAGESIZE);
+}
+
+/* The kernel ignores the limit if it pipes core dumps to a program, but it applies the
+ * filter. PR_SET_DUMPABLE would also hide /proc/PID, which dfs-cluster reads. */
+void memory_disable_core_dumps (void)
+{
+    const struct rlimit none = {0, 0};
+    FILE *filter = fopen ("/proc/self/coredump_filter", "we");
+
+    setrlimit (RLIMIT_CORE, &none);
+    if (filter) {
+        fputs ("0", filter);
+        fclose (filter);
+    }
 }

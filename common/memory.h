@@ -17,6 +17,9 @@ void *memory_grow (void *data, size_t *cap, size_t n, size_t size);
 
 /* Returns the resident size of this process in bytes, or 0 if it is unknown. */
 uint64_t memory_resident (void);
+/* Keeps the memory of this process out of core dumps, because it may hold keys. Only
+ * programs may call this function, and libdfs must not. */
+void memory_disable_core_dumps (void);
 
 /* Ensures that the heap array ITEMS has capacity for one more element. CAP is its
  * capacity, and N elements are in use. */

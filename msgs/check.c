@@ -353,6 +353,7 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
     case DFS__OP__OP_SHARE:
         return check_path (&op->share->path, op->share->path_base, err);
     case DFS__OP__OP_SEED:
+    case DFS__OP__OP_CLUSTER_KEYS:
     case DFS__OP__OP_POLICY_SET:
     case DFS__OP__OP_POLICY_REMOVE:
     case DFS__OP__OP_MEMBER_SET:

@@ -311,6 +311,16 @@ const level_field_t level_fields[] = {
     {&dfs__open_result__descriptor, "key", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "key_lookup", LEVEL_PROGRAM | 3},
     {&dfs__envelope__descriptor, "key_lookup_reply", LEVEL_FIRST},
+
+    /* Master keys. An older client gets no encrypted backup. */
+    {&dfs__op__descriptor, "cluster_keys", 3},
+    {&dfs__op_seed__descriptor, "keys", 3},
+    {&dfs__op_seed__descriptor, "root_key", 3},
+    {&dfs__rec_seed__descriptor, "keys", 3},
+    {&dfs__backup_reply__descriptor, "key", 3},
+    {&dfs__backup_reply__descriptor, "after", 3},
+    {&dfs__envelope__descriptor, "master_key", 3},
+    {&dfs__envelope__descriptor, "master_key_reply", 3},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

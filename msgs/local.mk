@@ -49,6 +49,8 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/frames/frame_send.c msgs/frames/frame_send.h \
 	msgs/crypto/chunk_crypto.c msgs/crypto/chunk_crypto.h \
 	msgs/crypto/keywrap.c msgs/crypto/keywrap.h \
+	msgs/crypto/key_list.c msgs/crypto/key_list.h \
+	msgs/crypto/key_source.c msgs/crypto/key_source.h \
 	msgs/crypto/segments.c msgs/crypto/segments.h \
 	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
 	msgs/transport/envelope.c msgs/transport/envelope.h \
@@ -59,7 +61,8 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/transport/zap.c msgs/transport/zap.h \
 	msgs/backup/backup.c msgs/backup/backup.h \
 	msgs/backup/backup_block.h \
-	msgs/backup/backup_read.c
+	msgs/backup/backup_read.c \
+	msgs/backup/backup_cipher.c msgs/backup/backup_cipher.h
 msgs_libmsgs_la_LIBADD = $(ZSTD_LIBS) $(SODIUM_LIBS) msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
 
 msgs/%.pb-c.c: msgs/%.proto

@@ -144,6 +144,7 @@ items
 throttle
 state
 stall
+key
 upgrade
 backend
 keyring

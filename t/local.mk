@@ -106,6 +106,7 @@ SHELL_TESTS += \
 	t/5150-sharing.t \
 	t/5160-mount-model.t \
 	t/5450-vault.t \
+	t/5500-managed-keys.t \
 	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \

@@ -176,6 +176,7 @@ typedef struct journal_word {
     bool unfit;       /* it is not to be believed: this broker does not lead */
     bool hangs;       /* nor while it does not go on */
     bool full;        /* no room: it leads only where nobody else has some */
+    uint8_t master_key; /* 7 bits, which only the reactor interprets */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
  * somebody to take it. */

@@ -78,10 +78,13 @@ struct links {
     bool corrupt;   /* namespace records are corrupt on disk */
     bool stalled;   /* the metadata disk is not responding (stall.h) */
     bool disk_full; /* the metadata disk is full or nearly full */
+    uint8_t key_word;         /* the state of the master keys (key_check.h) */
+    uint64_t key_handover_at; /* monotonic: earliest time of the next handover */
 
     map_t *workers; /* member ID → conn_t of the newest connection */
     /* when a worker last had a nearly current metadata backup */
     uint64_t backup_confirmed_at;
+    uint64_t backup_confirmed_index; /* the end of that backup */
     map_t *worker_versions;  /* member ID → software version (upgrade.c) */
     Dfs__Worker **directory; /* the workers, as last reported by the core */
     size_t n_directory;

@@ -25,6 +25,7 @@ typedef struct links_config {
     zap_t *zap;                   /* borrowed; NULL without security */
     uint8_t grant_key[32];        /* seals grants; workers get it */
     uint8_t handle_key[32];       /* seals handles */
+    master_keys_t *master_keys;   /* borrowed; may be NULL */
     mail_directory_t *directory;  /* as storage found it (taken); NULL: not known */
     mailbox_t *mail; /* the reactor's own (borrowed): storage and journal push here */
     int fatal_fd;    /* eventfd: a thread gave up, links_start must not wait; or -1 */

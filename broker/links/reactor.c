@@ -9,6 +9,7 @@
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/health/key_check.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
 #include "broker/links/limits/throttle.h"
@@ -47,7 +48,10 @@ static void applied (links_t *self, const mail_applied_t *mail)
 {
     self->log_index = mail->index;
     links_advance_log_time (self, mail->time_ns);
+    const bool keys_changed = self->bounds.keys.serial != mail->bounds.keys.serial;
     self->bounds = mail->bounds;
+    if (keys_changed)
+        key_check_update (self);
     if (pending_applied (self, mail))
         maintenance_scan (self);
     feed_applied (self, mail);
@@ -135,6 +139,8 @@ static void reload (links_t *self, mail_reload_t *mail)
     self->config.broker = broker;
     log_info ("reloaded", "workers=%zu", mail->cluster->n_workers);
     keyring_reload (self);
+    if (self->config.master_keys)
+        master_keys_reload (self->config.master_keys, mail->cluster);
     registry_refresh (self);
 }
 
@@ -180,6 +186,7 @@ static void take_mail (links_t *self, mail_t *mail)
         break;
     case MAIL_DIRECTORY:
         maintenance_directory_received (self, (mail_directory_t *)mail);
+        key_check_update (self);
         check_serving (self);
         return;
     case MAIL_ROLE:
@@ -262,6 +269,7 @@ static void tick (links_t *self)
     forget_sessions (self);
     stall_tick (self);
     state_check_tick (self);
+    key_check_update (self);
     maintenance_scan (self);
     reads_tick (self);
     lost_files_tick (self);

@@ -8,6 +8,7 @@
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
+#include "broker/namespace/admin/cluster_keys.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
 #include "broker/namespace/apply.h"
@@ -79,6 +80,8 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
         return op_make (op, what->make, err);
     case DFS__OP__OP_DIR_KEY:
         return op_dir_key (op, what->dir_key, err);
+    case DFS__OP__OP_CLUSTER_KEYS:
+        return op_cluster_keys (op, what->cluster_keys, err);
     case DFS__OP__OP_RELEASE:
         return op_release (op, what->release, err);
     case DFS__OP__OP_LOCK:

@@ -266,6 +266,12 @@ enum namespace_encryption namespace_encryption (namespace_t *self);
  * namespace_ask_as needs read permission. */
 int namespace_key_at (namespace_t *self, const where_t *where, bool follow, bool object,
                       uint64_t *id, bool *compress, dfs_error_t *err);
+/* Returns the master key and recovery key in force, borrowed until the next change. */
+const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
+/* Reads the directory key with the lowest ID above AFTER, which is borrowed until the
+ * next lookup. Returns 1, 0 if there is none, or a negative code. */
+int namespace_next_key (namespace_t *self, uint64_t after, Dfs__DirKey **out,
+                        dfs_error_t *err);
 /* Reads the key ID of an inode into ARENA. Returns DFS_ENOKEY if it was shredded. */
 int namespace_key (namespace_t *self, uint64_t id, arena_t *arena, Dfs__DirKey **out,
                    dfs_error_t *err);

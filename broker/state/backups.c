@@ -2,7 +2,8 @@
 /* Serves Backup requests on its own thread. A backup consists of a copy of the
  * namespace, which is sent in pieces, and the log entries that follow it. At most one
  * copy exists at a time. All clients share it, and it is deleted after a minute without
- * use. */
+ * use. In a cluster with a master key, every piece is encrypted here, so that no
+ * receiver needs a key. */
 #include "broker/state/storage_private.h"
 
 #include <fcntl.h>
@@ -18,6 +19,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
+#include "msgs/backup/backup_cipher.h"
 
 #define KEEP_NS (60 * SEC) /* how long an unused copy is kept */
 #define POLL_MS 5000
@@ -33,7 +35,59 @@ typedef struct backups {
     pthread_t thread;
     char path[4200];
     state_copy_t copy;
+    arena_t *key_arena;      /* holds KEY */
+    Dfs__KeyGeneration *key; /* SECRET in its wrapped forms; NULL: no encryption */
+    uint8_t secret[SECRET_LEN];
 } backups_t;
+
+/* --- encryption --- */
+
+/* Creates a new random key if the master key has changed since the last request. */
+static int prepare_key (backups_t *self, const job_t *job, dfs_error_t *err)
+{
+    const uint64_t master = job->in_force.master;
+
+    if (master && job->old_client)
+        return fail (err, DFS_EVERSION,
+                     "backups of this cluster are encrypted, and this client does not "
+                     "support encryption: upgrade it to dfs 0.3.0 or later");
+    if (self->key && self->key->master->wrapping_key == master)
+        return DFS_OK;
+    self->key = NULL;
+    arena_reset (self->key_arena);
+    return master ? master_keys_generate (self->storage->config.master_keys,
+                                          &job->in_force, self->secret, self->key_arena,
+                                          &self->key, err)
+                  : DFS_OK;
+}
+
+/* Replaces PIECE with its ciphertext in ARENA, if the cluster has a master key. */
+static void encrypt_piece (const backups_t *self, uint64_t index, uint64_t offset,
+                           arena_t *arena, ProtobufCBinaryData *piece)
+{
+    const backup_place_t place = {self->storage->config.cluster_id, index, offset};
+
+    if (!self->key || piece->len == 0)
+        return;
+    const size_t len = backup_cipher_length (piece->len);
+    uint8_t *out = arena_need (arena, len);
+    backup_cipher_encrypt (self->secret, &place, piece->data, piece->len, out);
+    *piece = (ProtobufCBinaryData){len, out};
+}
+
+static Dfs__KeyGeneration *copy_key (const backups_t *self, arena_t *arena)
+{
+    if (!self->key)
+        return NULL;
+    uint8_t *packed =
+        arena_need (arena, dfs__key_generation__get_packed_size (self->key));
+    const size_t len = dfs__key_generation__pack (self->key, packed);
+    Dfs__KeyGeneration *copy =
+        dfs__key_generation__unpack (arena_allocator (arena), len, packed);
+    if (!copy)
+        abort ();
+    return copy;
+}
 
 /* --- the copy of the namespace --- */
 
@@ -87,7 +141,10 @@ static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *ar
     reply->index = copy->index;
     reply->size = copy->size;
     self->copy.used = clock_mono ();
-    return io_pread (copy->fd, reply->piece.data, reply->piece.len, reply->offset, err);
+    rc = io_pread (copy->fd, reply->piece.data, reply->piece.len, reply->offset, err);
+    if (rc == DFS_OK)
+        encrypt_piece (self, copy->index, reply->offset, arena, &reply->piece);
+    return rc;
 }
 
 /* --- log entries --- */
@@ -117,7 +174,7 @@ static void pack_entry (const journal_entry_t *entry, void *arg)
 
 /* Puts the packed entries from OFFSET into REPLY. An entry that is too long for one
  * reply is sent alone, in several pieces. */
-static int set_piece (const packing_t *all, uint64_t offset, arena_t *arena,
+static int set_piece (const ProtobufCBinaryData *all, uint64_t offset, arena_t *arena,
                       Dfs__BackupReply *reply, dfs_error_t *err)
 {
     if (offset > all->len)
@@ -128,7 +185,6 @@ static int set_piece (const packing_t *all, uint64_t offset, arena_t *arena,
         len = BACKUP_PIECE;
     reply->offset = offset;
     reply->size = all->len;
-    reply->index = all->index;
     reply->piece.len = len;
     reply->piece.data = arena_need (arena, len);
     memcpy (reply->piece.data, all->data + offset, len);
@@ -154,8 +210,12 @@ static int serve_entries (backups_t *self, const Dfs__Backup *request, arena_t *
                    "full backup",
                    (unsigned long long)request->after);
     }
-    if (rc == DFS_OK)
-        rc = set_piece (&all, request->offset, arena, reply, err);
+    if (rc == DFS_OK) {
+        ProtobufCBinaryData entries = {all.len, all.data};
+        encrypt_piece (self, all.index, BACKUP_PLACE_ENTRIES, arena, &entries);
+        reply->index = all.index;
+        rc = set_piece (&entries, request->offset, arena, reply, err);
+    }
     free (all.data);
     return rc;
 }
@@ -172,8 +232,19 @@ static void answer (backups_t *self, job_t *job)
     reply->cluster_id.data = config->cluster_id;
     reply->cluster_id.len = sizeof config->cluster_id;
     reply->last = reply->index = job->index;
-    int rc = request->after ? serve_entries (self, request, job->out, reply, &err)
+    /* A backup must not depend on keys that a rotation has replaced. */
+    if (self->copy.index < job->in_force.changed)
+        discard_copy (self);
+    int rc = prepare_key (self, job, &err);
+    if (rc == DFS_OK && request->after && request->after < job->in_force.changed)
+        rc = fail (&err, DFS_EPRUNED,
+                   "the master key has changed since this backup was written: make a "
+                   "new full backup");
+    if (rc == DFS_OK)
+        rc = request->after ? serve_entries (self, request, job->out, reply, &err)
                             : serve_state (self, request, job->out, reply, &err);
+    reply->key = copy_key (self, job->out);
+    message_tell (reply, after, self->key ? request->after : 0);
     if (rc < 0)
         job_refuse (job, rc, err.text);
     else
@@ -210,6 +281,7 @@ backups_t *backups_new (storage_t *storage)
 
     self->storage = storage;
     self->copy.fd = -1;
+    self->key_arena = arena_new (MIB);
     snprintf (self->path, sizeof self->path, "%s/backup.copy", storage->config.dir);
     io_unlink (self->path, NULL);
     self->in = mailbox_new ();
@@ -228,6 +300,8 @@ void backups_destroy (backups_t **self_p)
     pthread_join (self->thread, NULL);
     discard_copy (self);
     mailbox_destroy (&self->in, mail_free);
+    arena_destroy (&self->key_arena);
+    explicit_bzero (self->secret, sizeof self->secret);
     free (self);
     *self_p = NULL;
 }

@@ -457,6 +457,8 @@ static const struct {
     {DFS__ENVELOPE__BODY_VERIFY, do_verify, NULL},
     {DFS__ENVELOPE__BODY_CENSUS, lookup_census, &dfs__census_reply__descriptor},
     {DFS__ENVELOPE__BODY_KEY_LOOKUP, lookup_keys, &dfs__key_lookup_reply__descriptor},
+    {DFS__ENVELOPE__BODY_MASTER_KEY, lookup_master_key,
+     &dfs__master_key_reply__descriptor},
     {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
     {DFS__ENVELOPE__BODY_MOMENT, do_moment, &dfs__moment_reply__descriptor},
     {DFS__ENVELOPE__BODY_SNAPSHOTS, do_snapshots, &dfs__snapshots_reply__descriptor},

@@ -2,14 +2,30 @@
 /* Gives directory keys to clients, on the storage thread. A reply never contains a
  * wrapped key, and contains the secrets of a managed key only for a user who may read
  * the directory. */
+#include <string.h>
+
 #include "broker/namespace/db/reword.h"
 #include "broker/state/storage_private.h"
 
-static void add_secrets (job_t *job, Dfs__KeyInfo *info)
+/* Returns DFS_EAGAIN if the client should repeat its request, and 0 otherwise. */
+static int add_secrets (tables_t *tables, job_t *job, Dfs__KeyInfo *info,
+                        dfs_error_t *err)
 {
-    static const char text[] = "the cluster has no master key";
+    const size_t n = info->key->n_generations;
+    uint8_t *secrets = arena_need (job->out, n * SECRET_LEN);
+    int rc = DFS_OK;
 
-    info->unavailable = arena_dup (job->out, text, sizeof text);
+    info->secrets = arena_need (job->out, n * sizeof *info->secrets);
+    for (size_t i = 0; rc == DFS_OK && i < n; i++) {
+        info->secrets[i] = (ProtobufCBinaryData){SECRET_LEN, secrets + i * SECRET_LEN};
+        rc = master_keys_unwrap (tables->master_keys, info->key->generations[i],
+                                 info->secrets[i].data, err);
+    }
+    if (rc == DFS_OK)
+        info->n_secrets = n;
+    else
+        info->unavailable = arena_dup (job->out, err->text, strlen (err->text) + 1);
+    return rc == DFS_EAGAIN ? rc : 0;
 }
 
 int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **out,
@@ -21,8 +37,9 @@ int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **o
     int rc = namespace_key (tables->ns, id, job->out, &info->key, err);
     if (rc < 0)
         return rc;
-    if (info->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED)
-        add_secrets (job, info);
+    if (info->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED &&
+        add_secrets (tables, job, info, err) < 0)
+        return DFS_EAGAIN;
     for (size_t i = 0; i < info->key->n_generations; i++)
         info->key->generations[i]->master = info->key->generations[i]->recovery = NULL;
     info->key->n_policies = 0;
@@ -60,10 +77,10 @@ int lookup_keys (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
         bool compress;
         result->code = namespace_key_at (tables->ns, &where, request->follow,
                                          request->object, &id, &compress, err);
-        if (result->code == DFS_EAGAIN) /* clients repeat only a whole request */
-            return DFS_EAGAIN;
         if (result->code == 0 && id)
             result->code = lookup_key_info (tables, job, id, &result->key, err);
+        if (result->code == DFS_EAGAIN) /* clients repeat only a whole request */
+            return DFS_EAGAIN;
         if (result->code < 0)
             result->text = reword_error (job->out, err->text);
         message_tell (result, compress, compress);

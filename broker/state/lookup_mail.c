@@ -50,7 +50,8 @@ bounds_t lookup_bounds (const tables_t *tables)
     return (bounds_t){.inline_max = namespace_inline_max (tables->ns),
                       .quotas = namespace_has_quotas (tables->ns),
                       .leads = namespace_leads (tables->ns),
-                      .encryption = namespace_encryption (tables->ns)};
+                      .encryption = namespace_encryption (tables->ns),
+                      .keys = lookup_keys_in_force (tables)};
 }
 
 mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_t *err)

@@ -15,6 +15,7 @@
 #include "broker/namespace/namespace.h"
 #include "broker/namespace/replicas/locations.h"
 #include "broker/state/history_space.h"
+#include "broker/state/master_keys.h"
 #include "common/arena.h"
 #include "common/list.h"
 #include "msgs/transport/envelope.h"
@@ -73,6 +74,7 @@ typedef struct bounds {
     bool quotas;         /* there are some */
     bool leads;          /* some names lead to other clusters */
     enum namespace_encryption encryption;
+    keys_in_force_t keys;
 } bounds_t;
 
 typedef struct mail_applied {
@@ -142,6 +144,8 @@ typedef struct job {
     size_t n_lost;
     uint64_t grace_ns; /* of condemned chunks */
     uint32_t round;    /* of what an administrator asked for; 0: one entry will do */
+    keys_in_force_t in_force;       /* Backup: the keys at INDEX */
+    Dfs__OpClusterKeys *key_change; /* MasterKey: the entry to propose, or NULL */
 } job_t;
 
 #define LOST_CHUNKS 65536 /* files are looked through for the first so many */

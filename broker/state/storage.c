@@ -244,6 +244,9 @@ static void do_job (storage_t *self, job_t *job)
         return;
     }
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
+        job->in_force = lookup_keys_in_force (&self->tables);
+        if (namespace_durable (self->tables.ns) < job->in_force.changed)
+            commit (self); /* a backup copies only what is durable */
         job->index = namespace_applied (self->tables.ns);
         backups_push (self->backups, job);
         return;
@@ -437,6 +440,7 @@ storage_t *storage_open (const storage_config_t *config, dfs_error_t *err)
 
     self->config = *config;
     self->tables.handle_key = self->config.handle_key;
+    self->tables.master_keys = self->config.master_keys;
     self->config.core.facts = lookup_facts (&self->tables);
     self->tables.core = core_new (&self->config.core);
     self->actions = actions_new ();

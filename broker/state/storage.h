@@ -16,6 +16,7 @@ typedef struct storage_config {
     const char *dir; /* marked data directory */
     uint8_t cluster_id[16];
     uint8_t handle_key[32];
+    master_keys_t *master_keys; /* borrowed; may be NULL */
     mailbox_t *out; /* the reactor's: answers (borrowed) */
     core_config_t core;
     /* Before what was applied is made durable: the log comes first. On the storage

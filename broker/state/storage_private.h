@@ -15,6 +15,7 @@ typedef struct tables {
     namespace_t *ns;
     locations_t *locations;
     const uint8_t *handle_key;
+    master_keys_t *master_keys;
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
 } tables_t;
@@ -135,6 +136,9 @@ int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **o
 /* Returns DFS_EVERSION if JOB comes from an old client, and WHERE is encrypted. */
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err);
+/* lookup_master_key.c */
+lookup_f lookup_master_key;
+keys_in_force_t lookup_keys_in_force (const tables_t *tables);
 bounds_t lookup_bounds (const tables_t *tables);
 /* Owned; NULL when the namespace is damaged. */
 mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_t *err);

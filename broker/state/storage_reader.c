@@ -67,7 +67,8 @@ static void read_listing (storage_t *self, job_t *job)
 /* What is asked about a moment. */
 static void read_moment (storage_t *self, job_t *job)
 {
-    tables_t tables = {.handle_key = self->tables.handle_key};
+    tables_t tables = {.handle_key = self->tables.handle_key,
+                       .master_keys = self->tables.master_keys};
     dfs_error_t err;
 
     tables.ns = namespace_reader_begin (self->reader, &err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* deploy: each host gets the config file, everybody's public keys and the secret ones
- * of its own nodes, brokers' hosts also the key that signs grants, links' hosts the other
+ * of its own nodes, brokers' hosts also the key that signs grants and the master key,
+ * links' hosts the other
  * clusters that are known here; then it marks its data directories itself. tar through
  * ssh; the config comes last, by rename. */
 #include <assert.h>
@@ -19,6 +20,7 @@
 #include "client/tool/tool.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
+#include "msgs/crypto/key_source.h"
 
 #define COPY_MS 600000
 #define MARK_MS 30000
@@ -67,16 +69,34 @@ static void name_key (const node_t *node, char out[160])
     snprintf (out, 160, "%s-%s_secret", role, name);
 }
 
-bool deploy_is_secret (const char *name)
+/* Returns true if NAME, in the keys directory, is the master key file. */
+static bool is_master_key (const cluster_t *cluster, const char *name)
 {
-    return ends_with (name, "_secret") || strcmp (name, "cluster-hmac") == 0;
+    char *path = node_path (cluster->keys_dir, name, "");
+    key_source_t source;
+    struct stat a, b;
+
+    key_source_init (&source, cluster);
+    bool same = source.file && stat (source.file, &a) == 0 && stat (path, &b) == 0 &&
+                a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+    key_source_clear (&source);
+    free (path);
+    return same;
 }
 
-bool deploy_needs_key (const node_t *node, const char *name)
+bool deploy_is_secret (const cluster_t *cluster, const char *name)
+{
+    return ends_with (name, "_secret") || strcmp (name, "cluster-hmac") == 0 ||
+           strncmp (name, "vault-", 6) == 0 || is_master_key (cluster, name);
+}
+
+bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char *name)
 {
     char own[160];
 
-    if (!deploy_is_secret (name))
+    if (strcmp (name, KEY_SOURCE_SEED) == 0 || is_master_key (cluster, name))
+        return strcmp (node->role, "broker") == 0;
+    if (!deploy_is_secret (cluster, name))
         return strncmp (name, "broker-", 7) == 0 || strncmp (name, "worker-", 7) == 0 ||
                strncmp (name, "user-", 5) == 0;
     name_key (node, own);
@@ -88,7 +108,8 @@ bool deploy_needs_key (const node_t *node, const char *name)
 static bool is_key_of (const nodes_t *nodes, const char *host, const char *name)
 {
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        if (strcmp (node->config->host, host) == 0 && deploy_needs_key (node, name))
+        if (strcmp (node->config->host, host) == 0 &&
+            deploy_needs_key (nodes->cluster, node, name))
             return true;
     return false;
 }
@@ -120,7 +141,11 @@ static char *pack (const nodes_t *nodes, const char *host, dfs_error_t *err)
     size_t len;
     FILE *file = open_memstream (&text, &len);
     assert (file);
-    fprintf (file, "tar -C %s -c -f - -- %s", dir, config);
+    /* The keys of another cluster may include a user's vault keys. */
+    fprintf (file,
+             "tar -C %s -c -f - --exclude='" CLUSTERS "/*/vault-*' --exclude='" CLUSTERS
+             "/*/master-key' -- %s",
+             dir, config);
     for (const struct dirent *e; (e = readdir (keys));)
         if (is_key_of (nodes, host, e->d_name)) {
             char *path = node_path (keys_name (cluster), e->d_name, "");

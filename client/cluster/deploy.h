@@ -11,7 +11,7 @@
 int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree);
 /* NAME is a file in the keys directory. A node needs all public keys and its own secret
  * one, and a broker also the key that signs grants. */
-bool deploy_is_secret (const char *name);
-bool deploy_needs_key (const node_t *node, const char *name);
+bool deploy_is_secret (const cluster_t *cluster, const char *name);
+bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char *name);
 
 #endif

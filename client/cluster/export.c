@@ -35,7 +35,7 @@ static bool is_needed (const nodes_t *nodes, const char *name, const char *path)
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
         const cluster_gateway_t *gateway = &node->config->gateway;
         if (node->chosen &&
-            (deploy_needs_key (node, name) ||
+            (deploy_needs_key (nodes->cluster, node, name) ||
              (gateway->certificate && (strcmp (path, gateway->certificate) == 0 ||
                                        strcmp (path, gateway->certificate_key) == 0))))
             return true;
@@ -67,7 +67,8 @@ static int check_leftovers (const nodes_t *nodes, const char *dir, dfs_error_t *
     int rc = keys ? 0 : fail_errno (err, "%s", dir);
 
     for (const struct dirent *entry; rc == 0 && (entry = readdir (keys));)
-        if (deploy_is_secret (entry->d_name) && !is_needed (nodes, entry->d_name, ""))
+        if (deploy_is_secret (nodes->cluster, entry->d_name) &&
+            !is_needed (nodes, entry->d_name, ""))
             rc = fail (err, DFS_EEXIST,
                        "%s contains the secret key %s, which these nodes must not "
                        "have: export to a new directory",

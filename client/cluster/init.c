@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cluster/init_encryption.h"
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
@@ -42,7 +43,9 @@ enum {
     KEY_WORKERS_ON,
     KEY_BROKERS_ON,
     KEY_GATEWAYS,
-    KEY_FROM
+    KEY_FROM,
+    KEY_ENCRYPT,
+    KEY_MASTER_KEY
 };
 
 const tool_option_t init_options[] = {
@@ -50,7 +53,7 @@ const tool_option_t init_options[] = {
      "name the cluster NAME (default: the last component of DIR)"},
     {KEY_FROM, "from", "FILE",
      "copy the configuration from FILE with a new cluster ID, ignoring the other "
-     "options"},
+     "options except for those of encryption"},
     {KEY_HOST, "host", "HOST", "run all nodes on HOST (default: 127.0.0.1)"},
     {KEY_WORKERS_ON, "workers-on", "HOST,…",
      "assign the workers to these hosts, round-robin (default: --host)"},
@@ -76,6 +79,11 @@ const tool_option_t init_options[] = {
      "store files up to SIZE inline on the brokers (default: 4KiB)"},
     {KEY_HISTORY, "history", "TIME",
      "retain overwritten and deleted versions for TIME (default: 24h)"},
+    {KEY_ENCRYPT, "encrypt", NULL,
+     "encrypt all file content and metadata backups, and print the recovery key"},
+    {KEY_MASTER_KEY, "master-key", NULL,
+     "create the master key and the recovery key, but leave the root directory "
+     "unencrypted"},
     {0, NULL, NULL, NULL},
 };
 
@@ -83,6 +91,7 @@ typedef struct plan {
     const char *from, *name, *host, *workers_on, *brokers_on, *chunk_size, *security,
         *inline_max, *history;
     unsigned brokers, workers, gateways, replicas, base_port;
+    bool master_key, encrypt;
 } plan_t;
 
 /* The hosts between the commas of TEXT. */
@@ -153,6 +162,11 @@ static void read_options (plan_t *plan, int argc, char **argv)
             break;
         case KEY_HISTORY:
             plan->history = value;
+            break;
+        case KEY_ENCRYPT:
+        case KEY_MASTER_KEY:
+            plan->master_key = true;
+            plan->encrypt |= key == KEY_ENCRYPT;
             break;
         default:
             break;
@@ -432,7 +446,8 @@ int verb_init (int argc, char **argv)
     if (!cluster)
         status = tool_fail (
             plan.from && strstr (err.text, plan.from) ? NULL : plan.from, &err);
-    else if (make_all (cluster, text, &err) < 0)
+    else if (init_encryption (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
+             make_all (cluster, text, &err) < 0)
         status = tool_fail (given, &err);
     else
         say_made (cluster, given);

@@ -20,6 +20,7 @@
 #include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "config.h"
 #include "msgs/auth/keys.h"
@@ -193,6 +194,7 @@ int main (int argc, char **argv)
     daemon_options_t options = {0};
     dfs_error_t err = {0};
 
+    memory_disable_core_dumps ();
     io_standard ();
     daemon_options_parse (&options, &argp, NULL, argc, argv);
     int signal_fd = daemon_signals ();

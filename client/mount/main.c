@@ -23,6 +23,7 @@
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/watchdog.h"
 #include "common/daemon/daemon.h"
+#include "common/memory.h"
 
 #define THREADS 64
 
@@ -188,6 +189,7 @@ int main (int argc, char **argv)
     options_t options;
     dfs_error_t err = {0};
     dfs_attr_t attr;
+    memory_disable_core_dumps ();
     options_parse (&options, argc, argv);
     /* Write buffers are as large as a chunk, and the mmap threshold returns each of
      * them to the kernel when it is freed. The threshold is above 1 MiB, because

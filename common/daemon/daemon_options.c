@@ -72,7 +72,7 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
         usage_line ();
         break;
     case ARGP_KEY_END:
-        if (!o->node && !o->dump_config) {
+        if (!o->node && !o->dump_config && !o->without_node) {
             fprintf (stderr, "%s: --node is required\n", program_invocation_short_name);
             usage_line ();
         }

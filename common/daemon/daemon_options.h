@@ -9,7 +9,8 @@
 
 typedef struct daemon_options {
     const char *config;
-    const char *node; /* set, unless dump_config is */
+    const char *node;  /* set, unless dump_config or without_node is */
+    bool without_node; /* one of the daemon's own options needs no node */
     bool check;
     bool dump_config;
     int level; /* enum log_level; -1: as the config says */

@@ -11,6 +11,7 @@
 #include "common/hash/digest.h"
 #include "common/memory.h"
 #include "msgs/backup/backup_block.h"
+#include "msgs/backup/backup_cipher.h"
 
 struct backup {
     int fd;
@@ -21,6 +22,9 @@ struct backup {
     uint8_t *partial_entry; /* owned buffer for an entry that spans replies */
     uint8_t cluster_id[16];
     uint8_t chain[DIGEST_LEN];
+    bool encrypted;
+    uint8_t key[BACKUP_KEY_MAX]; /* the data of this writer's last BLOCK_KEY */
+    size_t key_len;
 };
 
 size_t backup_entry_size (size_t len)
@@ -74,6 +78,7 @@ backup_t *backup_resume (int fd, dfs_error_t *err)
     backup_t *self = backup_new (fd);
     self->index = found.index;
     self->written = found.end;
+    self->encrypted = found.encrypted;
     memcpy (self->chain, found.chain, sizeof self->chain);
     memcpy (self->cluster_id, found.head.cluster_id, sizeof self->cluster_id);
     return self;
@@ -118,6 +123,8 @@ bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply)
                reply->offset == (reply->copy == self->copy ? self->offset : 0);
     if (reply->copy || piece->len == 0)
         return !reply->copy;
+    if (reply->key) /* the first index is encrypted */
+        return reply->offset == self->offset && reply->after == self->index;
     return reply->offset == self->offset &&
            (self->offset || (piece->len >= BACKUP_ENTRY_HEAD &&
                              get_le64 (piece->data) == self->index + 1));
@@ -140,18 +147,42 @@ static int write_all (backup_t *self, const void *data, size_t len, dfs_error_t 
     return DFS_OK;
 }
 
-static int put_block (backup_t *self, enum block_kind kind, const void *data,
-                      size_t len, dfs_error_t *err)
+static int put_block (backup_t *self, enum block_kind kind, uint64_t index,
+                      const void *data, size_t len, dfs_error_t *err)
 {
     uint8_t head[BLOCK_HEAD];
 
-    block_put (head, kind, self->chain, data, len);
+    block_put (head, kind, self->chain, index, data, len);
     int rc = write_all (self, head, sizeof head, err);
     if (rc == DFS_OK)
         rc = write_all (self, data, len, err);
     if (rc == DFS_OK)
         digest_sha256 (head, sizeof head, self->chain);
     return rc;
+}
+
+/* Writes the key of REPLY, unless it is the key of the previous piece. Returns 1 if it
+ * has written a block, 0 if not, or a negative code. */
+static int put_key (backup_t *self, const Dfs__BackupReply *reply, dfs_error_t *err)
+{
+    uint8_t packed[BACKUP_KEY_MAX];
+
+    if (self->encrypted != (reply->key != NULL))
+        return fail (
+            err, DFS_EPRUNED,
+            "the backup and the cluster differ in their encryption: make a new "
+            "full backup");
+    if (!reply->key)
+        return 0;
+    if (dfs__key_generation__get_packed_size (reply->key) > sizeof packed)
+        return fail (err, DFS_EPROTO, "invalid key in the broker's backup reply");
+    const size_t len = dfs__key_generation__pack (reply->key, packed);
+    if (len == self->key_len && memcmp (packed, self->key, len) == 0)
+        return 0;
+    memcpy (self->key, packed, len);
+    self->key_len = len;
+    int rc = put_block (self, BLOCK_KEY, 0, packed, len, err);
+    return rc < 0 ? rc : 1;
 }
 
 /* --- the state --- */
@@ -176,23 +207,29 @@ static int begin_state (backup_t *self, const Dfs__BackupReply *reply, dfs_error
     put_le64 (head + 24, reply->size);
     self->copy = reply->copy;
     self->offset = 0;
-    return put_block (self, BLOCK_HEADER, head, sizeof head, err);
+    self->encrypted = reply->key != NULL;
+    self->key_len = 0;
+    return put_block (self, BLOCK_HEADER, 0, head, sizeof head, err);
 }
 
 static int append_state (backup_t *self, const Dfs__BackupReply *reply,
                          dfs_error_t *err)
 {
+    const size_t len =
+        reply->key ? backup_cipher_plain_length (reply->piece.len) : reply->piece.len;
     int rc = reply->copy == self->copy ? DFS_OK : begin_state (self, reply, err);
 
     if (rc < 0)
         return rc;
-    if (reply->offset != self->offset || reply->piece.len == 0)
+    if (reply->offset != self->offset || len == 0)
         return fail (err, DFS_EPROTO,
                      "the broker sent a different part of the metadata than requested");
-    rc = put_block (self, BLOCK_STATE, reply->piece.data, reply->piece.len, err);
+    rc = put_key (self, reply, err);
+    if (rc >= 0)
+        rc = put_block (self, BLOCK_STATE, 0, reply->piece.data, reply->piece.len, err);
     if (rc < 0)
         return rc;
-    self->offset += reply->piece.len;
+    self->offset += len;
     if (self->offset == reply->size) {
         self->index = reply->index;
         self->copy = self->offset = 0;
@@ -233,6 +270,13 @@ static int append_entries (backup_t *self, const Dfs__BackupReply *reply,
         len > reply->size - self->offset)
         return fail (err, DFS_EPROTO,
                      "the broker sent a different part of a log entry than requested");
+    int rc = put_key (self, reply, err);
+    if (rc < 0)
+        return rc;
+    if (rc > 0 && self->offset > 0) { /* another broker encrypted the first part */
+        self->offset = 0;
+        return 1;
+    }
     if (len < reply->size) { /* a single entry that spans several replies */
         if (!self->partial_entry)
             self->partial_entry = memory_zalloc (BLOCK_MAX);
@@ -243,9 +287,13 @@ static int append_entries (backup_t *self, const Dfs__BackupReply *reply,
         data = self->partial_entry;
         len = reply->size;
     }
-    int rc = check_entries (self, data, len, reply->index, err);
-    if (rc == DFS_OK)
-        rc = put_block (self, BLOCK_ENTRIES, data, len, err);
+    if (!reply->key)
+        rc = check_entries (self, data, len, reply->index, err);
+    else if (reply->after != self->index || reply->index <= self->index)
+        rc = fail (err, DFS_EPROTO, "the broker sent other log entries than requested");
+    if (rc >= 0)
+        rc = put_block (self, BLOCK_ENTRIES, reply->key ? reply->index : 0, data, len,
+                        err);
     if (rc < 0)
         return rc;
     self->offset = 0;

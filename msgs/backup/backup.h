@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Writes and reads metadata backups. A backup holds a base copy of the namespace (the
  * state), followed by the log entries since that copy. Administrators and workers write
- * the same format, and a restore reads it (doc/format/backup.md). A backup_t belongs to
- * one thread. */
+ * the same format, and a restore reads it (doc/format/backup.md). In a cluster with
+ * a master key, the broker encrypts the pieces, so a writer needs no key. A backup_t
+ * belongs to one thread. */
 #ifndef MSGS_BACKUP_BACKUP_H
 #define MSGS_BACKUP_BACKUP_H
 
@@ -12,6 +13,7 @@
 
 #include "common/error.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/crypto/key_list.h"
 
 #define BACKUP_PIECE (512 * 1024) /* bytes of state or entries per reply */
 
@@ -65,6 +67,7 @@ typedef struct backup_summary {
     uint64_t end;      /* file offset after the last valid block */
     uint64_t cut;      /* bytes after END, normally from an interrupted write */
     bool damaged;      /* more bytes follow END than one write explains */
+    bool encrypted;
     uint8_t chain[32]; /* SHA-256 of the last block's header */
 } backup_summary_t;
 
@@ -76,9 +79,13 @@ typedef struct backup_visitor {
     int (*state) (const void *data, size_t len, void *arg, dfs_error_t *err);
     int (*entry) (const backup_entry_t *entry, void *arg, dfs_error_t *err);
     void *arg;
+    /* Master keys or recovery keys for an encrypted backup. If this is NULL, only the
+     * checksums and the order of its blocks are checked. */
+    const key_list_t *keys;
 } backup_visitor_t;
 
-/* Reads FD from its start. Returns DFS_EINVAL if the file is not a backup. */
+/* Reads FD from its start. Returns DFS_EINVAL if the file is not a backup, and
+ * DFS_ENOKEY if the callbacks need a key that the visitor lacks. */
 int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *found,
                  dfs_error_t *err);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Encodes and decodes the blocks of a backup, and reads a backup file. */
+#include <inttypes.h>
 #include <string.h>
 
 #include "common/bytes.h"
@@ -7,18 +8,19 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/backup/backup_block.h"
+#include "msgs/backup/backup_cipher.h"
 
 static const char magic[8] = {'d', 'f', 's', '-', 'b', 'a', 'c', 'k'};
 
 /* The CRC of the header covers the CRC of the data, and thus the entire block. */
 void block_put (uint8_t head[BLOCK_HEAD], enum block_kind kind, const uint8_t chain[32],
-                const void *data, size_t len)
+                uint64_t index, const void *data, size_t len)
 {
     memcpy (head, magic, sizeof magic);
     put_le32 (head + 8, kind);
     put_le32 (head + 12, (uint32_t)len);
     put_le32 (head + 16, digest_crc32c (0, data, len));
-    put_le64 (head + 20, 0);
+    put_le64 (head + 20, index);
     memcpy (head + 28, chain, 32);
     put_le32 (head + 60, digest_crc32c (0, head, 60));
 }
@@ -31,6 +33,7 @@ bool block_get (const uint8_t head[BLOCK_HEAD], block_t *out)
     out->kind = (enum block_kind)get_le32 (head + 8);
     out->len = get_le32 (head + 12);
     out->crc = get_le32 (head + 16);
+    out->index = get_le64 (head + 20);
     memcpy (out->prev_hash, head + 28, 32);
     return out->len <= BLOCK_MAX;
 }
@@ -50,6 +53,8 @@ typedef struct scan {
     const backup_visitor_t *visitor;
     backup_summary_t *found;
     uint64_t state; /* bytes of the state that have been read */
+    uint8_t key[SECRET_LEN];
+    uint8_t *plain; /* owned buffer for a decrypted block; NULL without a key */
 } scan_t;
 
 static int visit_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
@@ -60,6 +65,7 @@ static int visit_header (scan_t *s, const uint8_t *data, dfs_error_t *err)
     head->index = get_le64 (data + 16);
     head->size = get_le64 (data + 24);
     s->found->index = s->state = 0;
+    s->found->encrypted = false;
     return s->visitor->head ? s->visitor->head (head, s->visitor->arg, err) : 0;
 }
 
@@ -91,6 +97,62 @@ static int visit_entries (scan_t *s, const uint8_t *data, size_t len, dfs_error_
     return rc;
 }
 
+static int unexpected_block (dfs_error_t *err)
+{
+    return fail (err, DFS_EDAMAGED, "the backup contains an unexpected block");
+}
+
+static int visit_key (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *err)
+{
+    const backup_visitor_t *visitor = s->visitor;
+    Dfs__KeyGeneration *key = dfs__key_generation__unpack (NULL, len, data);
+    int rc = 0;
+
+    if (!key || !key->master || !key->recovery)
+        rc = unexpected_block (err);
+    else if (visitor->keys && key_list_unwrap (visitor->keys, key, s->key))
+        s->plain = s->plain ? s->plain : memory_zalloc (BLOCK_MAX);
+    else if (visitor->keys || visitor->state || visitor->entry)
+        rc = fail (err, DFS_ENOKEY,
+                   "the backup is encrypted, and needs master key %016" PRIx64
+                   " or recovery key %016" PRIx64,
+                   key->master->wrapping_key, key->recovery->wrapping_key);
+    s->found->encrypted = true;
+    if (key)
+        dfs__key_generation__free_unpacked (key, NULL);
+    return rc;
+}
+
+/* Visits a piece of the state or of the log. */
+static int visit_piece (scan_t *s, const block_t *block, const uint8_t *data,
+                        dfs_error_t *err)
+{
+    backup_summary_t *found = s->found;
+    const bool is_state = block->kind == BLOCK_STATE;
+    const size_t len =
+        found->encrypted ? backup_cipher_plain_length (block->len) : block->len;
+    const backup_place_t place = {found->head.cluster_id,
+                                  is_state ? found->head.index : block->index,
+                                  is_state ? s->state : BACKUP_PLACE_ENTRIES};
+
+    if (is_state ? found->index || len > found->head.size - s->state : !found->index)
+        return unexpected_block (err);
+    if (!found->encrypted)
+        return is_state ? visit_state (s, data, len, err)
+                        : visit_entries (s, data, len, err);
+    if (len == 0 || (!is_state && block->index <= found->index))
+        return unexpected_block (err);
+    if (s->plain && !backup_cipher_decrypt (s->key, &place, data, block->len, s->plain))
+        return fail (err, DFS_EDAMAGED, "the block at byte %" PRIu64 " was altered",
+                     found->end);
+    if (is_state)
+        return visit_state (s, s->plain, len, err);
+    if (s->plain)
+        return visit_entries (s, s->plain, len, err);
+    found->index = block->index;
+    return 0;
+}
+
 static int visit_block (scan_t *s, const block_t *block, const uint8_t *data,
                         dfs_error_t *err)
 {
@@ -99,16 +161,15 @@ static int visit_block (scan_t *s, const block_t *block, const uint8_t *data,
         if (block->len != BACKUP_HEAD)
             break;
         return visit_header (s, data, err);
+    case BLOCK_KEY: /* a backup is encrypted entirely, or not at all */
+        if (s->found->end == 0 || (s->state > 0 && !s->found->encrypted))
+            break;
+        return visit_key (s, data, block->len, err);
     case BLOCK_STATE:
-        if (s->found->index || block->len > s->found->head.size - s->state)
-            break;
-        return visit_state (s, data, block->len, err);
     case BLOCK_ENTRIES:
-        if (!s->found->index)
-            break;
-        return visit_entries (s, data, block->len, err);
+        return visit_piece (s, block, data, err);
     }
-    return fail (err, DFS_EDAMAGED, "the backup contains an unexpected block");
+    return unexpected_block (err);
 }
 
 /* Reads the block at offset AT. Returns false if the block is incomplete or damaged, or
@@ -148,6 +209,8 @@ int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *foun
         }
     }
     free (data);
+    free (scan.plain);
+    explicit_bzero (scan.key, sizeof scan.key);
     if (rc == 0 && err->code < 0) /* a read error is not the end of the file */
         rc = err->code;
     if (rc == 0 && found->end == 0)

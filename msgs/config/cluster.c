@@ -35,6 +35,13 @@ static const schema_key_t cluster_keys[] = {
      "none|curve"},
     {"keys", SCHEMA_TEXT, offsetof (draft_t, c.keys_dir), "keys", 0, 0, NULL},
     {"user", SCHEMA_TEXT, offsetof (draft_t, c.user), "admin", 0, 0, NULL},
+    {"master-key-file", SCHEMA_TEXT, offsetof (draft_t, c.master_key_file), NULL, 0, 0,
+     NULL},
+    {"master-key-command", SCHEMA_TEXT, offsetof (draft_t, c.master_key_command), NULL,
+     0, 0, NULL},
+    /* This key is the last one, because cluster_dump omits it unless it is set. */
+    {"master-key-timeout", SCHEMA_DURATION, offsetof (draft_t, c.master_key_timeout_ns),
+     NULL, 100 * MS, 600 * SEC, NULL},
 };
 
 static const schema_key_t policy_keys[] = {
@@ -163,6 +170,8 @@ static void cluster_clear (cluster_t *self)
     free (self->name);
     free (self->user);
     free (self->keys_dir);
+    free (self->master_key_file);
+    free (self->master_key_command);
     free (self->run_dir);
     free (self->log_dir);
 }
@@ -276,6 +285,11 @@ static void derive (cluster_t *c)
     char *keys = cluster_absolute (c->dir, c->keys_dir);
     free (c->keys_dir);
     c->keys_dir = keys;
+    if (c->master_key_file) {
+        char *file = cluster_absolute (c->dir, c->master_key_file);
+        free (c->master_key_file);
+        c->master_key_file = file;
+    }
     c->run_dir = cluster_absolute (c->dir, "run");
     c->log_dir = cluster_absolute (c->dir, "logs");
 }
@@ -304,6 +318,10 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
     if ((rc = schema_read (cluster_keys, COUNT (cluster_keys), zpl,
                            zpl_child (root, "cluster"), draft, err)) < 0)
         return rc;
+    if (c->master_key_file && c->master_key_command)
+        return zpl_fail (zpl, zpl_child (root, "cluster")->line, err,
+                         "set either 'master-key-file' or 'master-key-command', but "
+                         "not both");
     for (size_t i = 0; i < COUNT (sections); i++) {
         schema_defaults (sections[i].keys, sections[i].n, c);
         if ((rc = schema_read (sections[i].keys, sections[i].n, zpl,
@@ -393,7 +411,8 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     digest_hex (self->id, sizeof self->id, id);
     draft_t draft = {.c = *self, .id = id};
     fprintf (file, "cluster\n");
-    schema_print (cluster_keys, COUNT (cluster_keys), &draft, 4, file);
+    schema_print (cluster_keys, COUNT (cluster_keys) - !self->master_key_timeout_ns,
+                  &draft, 4, file);
     for (size_t i = 0; i < COUNT (sections); i++) {
         fprintf (file, "%s\n", sections[i].name);
         schema_print (sections[i].keys, sections[i].n, self, 4, file);

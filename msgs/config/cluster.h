@@ -63,6 +63,10 @@ typedef struct cluster {
     char *keys_dir; /* absolute */
     char *run_dir;  /* absolute: ready files, pids */
     char *log_dir;
+    /* The source of the master key, for brokers. All three are unset by default. */
+    char *master_key_file; /* absolute */
+    char *master_key_command;
+    uint64_t master_key_timeout_ns;
     uint32_t replicas;
     uint32_t min_replicas;
     uint64_t chunk_size;

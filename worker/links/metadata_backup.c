@@ -155,6 +155,8 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
     rc = backup_append_reply (self->backup, reply, err);
     if (rc > 0)
         return 0;
+    if (rc == DFS_EPRUNED) /* the file and the cluster differ in their encryption */
+        return begin_file (self, err) < 0 ? FAILED : 0;
     const bool first = !self->complete;
     if (rc == 0)
         rc = commit_file (self, err);

@@ -265,6 +265,7 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
     known->word.index = get_le64 (note->bytes + 64);
     memcpy (known->word.hash, note->bytes + 72, sizeof known->word.hash);
     known->word.unfit = flags & HELLO_UNFIT;
+    known->word.master_key = flags >> HELLO_MASTER_KEY & 0x7f;
     known->keys = flags & HELLO_KEYS;
     known->last = last;
     note_program (known, flags, note);
@@ -343,6 +344,7 @@ void brokers_tick (journal_t *self, uint64_t now)
         (empty ? HELLO_EMPTY : 0) | (self->stuck ? HELLO_STUCK : 0) |
         (self->hangs ? HELLO_HANGS : 0) | (self->refused[0] ? HELLO_REFUSES : 0) |
         (word.unfit ? HELLO_UNFIT : 0) | (word.full ? HELLO_FULL : 0) |
+        (uint32_t)word.master_key << HELLO_MASTER_KEY |
         (self->datagrams ? HELLO_KEYS : 0) | (uint32_t)word.level << HELLO_LEVEL |
         (uint32_t)self->level << HELLO_LEVEL_MAX;
     for (size_t i = 0; i < self->n_known; i++) {

@@ -38,6 +38,7 @@
 #define HELLO_HANGS   64  /* my state machine does not go on */
 #define HELLO_FULL    128 /* … has no room */
 #define HELLO_KEYS    256 /* I know PEERS_KEY */
+#define HELLO_MASTER_KEY 9   /* the lowest bit of journal_word_t.master_key */
 /* Two bytes of the flags are levels: the one in force (0: not known), and the highest
  * that the program knows (0: release 1, which leaves both out). */
 #define HELLO_LEVEL     16

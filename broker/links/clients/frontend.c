@@ -78,6 +78,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_BACKUP] = {frontend_lookup, LINK_ADMINS, true},
     [DFS__ENVELOPE__BODY_ADMIN] = {frontend_admin, LINK_ADMINS, false},
     [DFS__ENVELOPE__BODY_SCRUB] = {frontend_scrub, LINK_ADMINS, false},
+    [DFS__ENVELOPE__BODY_MASTER_KEY] = {frontend_master_key, LINK_ADMINS, false},
 };
 
 const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)

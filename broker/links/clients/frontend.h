@@ -18,12 +18,14 @@ void frontend_reap_closed (links_t *self);
 const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body);
 link_handler_f frontend_hello, frontend_ping, frontend_query, frontend_lookup,
     frontend_list, frontend_fetch, frontend_cancel, frontend_change, frontend_place,
-    frontend_status, frontend_admin, frontend_scrub, frontend_watch;
+    frontend_status, frontend_admin, frontend_scrub, frontend_watch,
+    frontend_master_key;
 /* Checks a request again that was held by a rate limit, and calls its handler. */
 link_handler_f frontend_serve_held;
 /* These functions continue a request when the storage thread returns a lookup, a
  * listing or the totals. */
 void frontend_lookup_done (links_t *self, job_t *job);
+void frontend_master_key_done (links_t *self, job_t *job);
 void frontend_totals_done (links_t *self, mail_totals_t *mail);
 /* frontend_broker_op_done records the outcome of a leadership transfer or a broker
  * replacement. frontend_broker_ops_clear discards all such operations. */

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks the write requests of clients against the directory keys, on the reactor
  * thread. The namespace refuses plaintext in an encrypted file, but by then the workers
- * or the metadata log would have stored it. These checks come before that. */
+ * or the metadata log would have stored it. These checks come before that. The file
+ * also generates managed keys, and handles MasterKey requests. */
+#include <string.h>
+
 #include "broker/links/clients/frontend.h"
+#include "broker/links/clients/reads.h"
+#include "broker/links/health/key_check.h"
+#include "broker/links/proposals/pending.h"
+#include "broker/links/transport/reply.h"
 
 int frontend_keys_check_data (const links_t *self, const job_t *job, bool checked,
                               bool encrypted, dfs_error_t *err)
@@ -27,12 +34,32 @@ static int check_content (const links_t *self, const job_t *job, const Dfs__KeyU
     return frontend_keys_check_data (self, job, key != NULL, key && key->id, err);
 }
 
-/* Only the leader may supply the generation of a managed key. */
-static int prepare_dir_key (Dfs__OpDirKey *request, dfs_error_t *err)
+static int check_secure (const links_t *self, dfs_error_t *err)
 {
-    if (!request->key || request->key->kind != DFS__DIR_KEY_KIND__DIR_KEY_MANAGED)
+    return self->config.cluster->secure
+               ? DFS_OK
+               : fail (err, DFS_EINVAL,
+                       "cannot use managed keys: the cluster has 'security = none', so "
+                       "keys would cross the network unencrypted");
+}
+
+/* Only the leader may supply the generation of a managed key. */
+static int prepare_dir_key (links_t *self, job_t *job, Dfs__OpDirKey *request,
+                            dfs_error_t *err)
+{
+    Dfs__DirKey *key = request->key;
+    uint8_t secret[SECRET_LEN];
+
+    if (!key || key->kind != DFS__DIR_KEY_KIND__DIR_KEY_MANAGED)
         return DFS_OK;
-    return fail (err, DFS_ENOKEY, "the cluster has no master key");
+    key->generations = arena_need (job->out, sizeof (Dfs__KeyGeneration *));
+    key->n_generations = 1;
+    int rc = check_secure (self, err);
+    if (rc == DFS_OK)
+        rc = master_keys_generate (self->config.master_keys, &self->bounds.keys, secret,
+                                   job->out, key->generations, err);
+    explicit_bzero (secret, sizeof secret);
+    return rc;
 }
 
 int frontend_keys_prepare_op (links_t *self, job_t *job, Dfs__Op *op, dfs_error_t *err)
@@ -48,8 +75,73 @@ int frontend_keys_prepare_op (links_t *self, job_t *job, Dfs__Op *op, dfs_error_
                                                err)
                    : DFS_OK;
     case DFS__OP__OP_DIR_KEY:
-        return prepare_dir_key (op->dir_key, err);
+        return prepare_dir_key (self, job, op->dir_key, err);
     default:
         return DFS_OK;
     }
+}
+
+/* --- the master key --- */
+
+int frontend_master_key (links_t *self, conn_t *conn, job_t *job)
+{
+    const Dfs__MasterKeyStep step = job->env->master_key->step;
+
+    if (step != DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS &&
+        check_secure (self, &job->err) < 0)
+        return job->err.code;
+    if (step == DFS__MASTER_KEY_STEP__MASTER_KEY_RELOAD && self->config.master_keys)
+        master_keys_reload (self->config.master_keys, NULL);
+    (void)conn;
+    reads_submit_linearizable (self, job);
+    return DFS_OK;
+}
+
+static void describe_brokers (links_t *self, job_t *job, Dfs__MasterKeyReply *reply)
+{
+    master_keys_status_t source;
+
+    key_check_fill_brokers (self, job->out, reply);
+    master_keys_status (self->config.master_keys, &source);
+    message_tell (reply, root, self->bounds.encryption == ENCRYPTED_EVERYWHERE);
+    message_tell (reply, copied,
+                  self->backup_confirmed_index > 0 &&
+                      self->backup_confirmed_index >= reply->keys->changed);
+    message_tell (reply, command, self->config.cluster->master_key_command != NULL);
+    message_tell (reply, loading, source.loading);
+    reply->loaded = arena_dup (job->out, source.ids, sizeof source.ids);
+    reply->n_loaded = source.n;
+    if (source.trouble.code < 0)
+        reply->trouble =
+            arena_dup (job->out, source.trouble.text, strlen (source.trouble.text));
+}
+
+/* A recovery does not wait for the other brokers, because they have no key to lose. */
+static int propose_key_change (links_t *self, job_t *job,
+                               const Dfs__MasterKeyReply *reply)
+{
+    const Dfs__MasterKey *request = job->env->master_key;
+
+    if (!self->leads)
+        return reply_not_leader (self, job);
+    if (request->step == DFS__MASTER_KEY_STEP__MASTER_KEY_SWITCH && !request->n_secrets)
+        for (size_t i = 0; i < reply->n_brokers; i++)
+            if (!reply->brokers[i]->holds_next)
+                return fail (&job->err, DFS_ENOKEY,
+                             "broker %s has not confirmed the new master key",
+                             reply->brokers[i]->name);
+    log_info ("admin_master_key", "step=%d rewrapped=%zu", (int)request->step,
+              job->key_change->n_rewrapped);
+    return pending_propose_internal (self, &job->key_change->base, job, true);
+}
+
+void frontend_master_key_done (links_t *self, job_t *job)
+{
+    Dfs__MasterKeyReply *reply = job->answer.master_key_reply;
+
+    describe_brokers (self, job, reply);
+    if (!job->key_change)
+        reply_send (self, job);
+    else if (propose_key_change (self, job, reply) < 0)
+        reply_error (self, job, job->err.code, job->err.text);
 }

@@ -334,6 +334,8 @@ void frontend_lookup_done (links_t *self, job_t *job)
         log_debug ("request_expired", "session=%016" PRIx64, job->session);
     else if (job->env->body_case == DFS__ENVELOPE__BODY_VERIFY && !job->answer.status)
         start_verify (self, job);
+    else if (job->answer.body_case == DFS__ENVELOPE__BODY_MASTER_KEY_REPLY)
+        frontend_master_key_done (self, job);
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);

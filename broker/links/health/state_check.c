@@ -19,7 +19,8 @@ void state_check_publish (links_t *links)
     journal_word_t word = {.level = (uint8_t)links->level,
                            .unfit = links->unfit,
                            .hangs = links->stalled,
-                           .full = links->disk_full};
+                           .full = links->disk_full,
+                           .master_key = links->key_word};
 
     if (self->votes.n_own > 0) {
         const hash_vote_t *own =

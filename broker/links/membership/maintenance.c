@@ -85,7 +85,15 @@ static void propose_seed (links_t *links)
 
     Dfs__OpSeed *seed =
         seed_op (links->config.cluster, upgrade_initial_level (links), arena, &err);
-    if (seed) {
+    if (seed && seed_encryption (links->config.cluster, links->config.master_keys, seed,
+                                 arena, &err) < 0) {
+        log_error ("seed_failed", "err=\"%s\"", err.text);
+        if (err.code == DFS_ENOKEY && links->config.master_keys &&
+            !links->config.cluster
+                 ->master_key_command) /* a command is retried anyway */
+            master_keys_reload (links->config.master_keys, NULL);
+        links->pending->members_dropped = true; /* the next scan tries again */
+    } else if (seed) {
         log_info ("seed", "cluster=%s", links->config.cluster->name);
         pending_propose_internal (links, &seed->base, NULL, false);
     } else

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/rng.h"
 #include "msgs/auth/keys.h"
 #include "msgs/transport/envelope.h"
 
@@ -177,4 +178,40 @@ Dfs__OpSeed *seed_op (const cluster_t *cluster, uint32_t level, arena_t *arena,
         message_add (arena, seed, users, user);
     }
     return seed;
+}
+
+int seed_encryption (const cluster_t *cluster, master_keys_t *held, Dfs__OpSeed *seed,
+                     arena_t *arena, dfs_error_t *err)
+{
+    master_keys_status_t source;
+    uint8_t secret[SECRET_LEN];
+    key_seed_t choice;
+    int rc = key_seed_read (cluster, &choice, err);
+
+    if (rc <= 0)
+        return rc;
+    if (seed->feature_level < 3)
+        return fail (err, DFS_EVERSION,
+                     "encryption needs dfs 0.3.0 or later on all brokers");
+    master_keys_status (held, &source);
+    if (source.n == 0)
+        return fail (err, DFS_ENOKEY, "the new cluster needs its master key: %.300s",
+                     source.tried ? source.trouble.text : "it is still being loaded");
+    keys_in_force_t keys = {.master = source.ids[0]};
+    memcpy (keys.recovery, choice.recovery, SECRET_LEN);
+    seed->keys = message_new (arena, cluster_keys);
+    message_set (seed->keys, master, keys.master);
+    seed->keys->has_recovery = true;
+    seed->keys->recovery =
+        (ProtobufCBinaryData){SECRET_LEN, arena_dup (arena, keys.recovery, SECRET_LEN)};
+    if (!choice.encrypt_root)
+        return DFS_OK;
+    Dfs__DirKey *root = seed->root_key = message_new (arena, dir_key);
+    root->id = rng_secret_u64 () | 1;
+    root->kind = DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+    root->n_generations = 1;
+    root->generations = arena_need (arena, sizeof (Dfs__KeyGeneration *));
+    rc = master_keys_generate (held, &keys, secret, arena, root->generations, err);
+    explicit_bzero (secret, sizeof secret);
+    return rc;
 }

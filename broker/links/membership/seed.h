@@ -5,6 +5,7 @@
 #ifndef BROKER_LINKS_MEMBERSHIP_SEED_H
 #define BROKER_LINKS_MEMBERSHIP_SEED_H
 
+#include "broker/state/master_keys.h"
 #include "common/arena.h"
 #include "common/error.h"
 #include "msgs/config/cluster.h"
@@ -30,5 +31,9 @@ Dfs__User *seed_user (const cluster_t *cluster, const char *name, uint32_t id,
  * of names or an error code. */
 int seed_users (const cluster_t *cluster, arena_t *arena, char ***names,
                 dfs_error_t *err);
+/* Adds the keys that "dfs-cluster init" has asked for to SEED. Returns DFS_ENOKEY if
+ * they need a master key that HELD does not have yet. */
+int seed_encryption (const cluster_t *cluster, master_keys_t *held, Dfs__OpSeed *seed,
+                     arena_t *arena, dfs_error_t *err);
 
 #endif

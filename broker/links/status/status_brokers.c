@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "broker/links/health/key_check.h"
 #include "broker/links/health/state_check.h"
 
 #define DOWN_NS (2 * SEC) /* a broker is down after this silence */
@@ -127,6 +128,9 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
 
+        char *lacks_key = key_check_broker_note (self, m);
+        status_add_note (self, out, lacks_key);
+        healthy &= !lacks_key;
         if (m->self || m->trouble == JOURNAL_WELL || m->heard_ns > DOWN_NS)
             continue;
         status_note (

@@ -195,6 +195,11 @@ static void note_metadata (links_t *self, Dfs__ClusterStatusReply *out)
             "replicas = %u: write these files again to store them on workers",
             self->voters, plural (self->voters), replicas);
     status_add_note (self, out, backend_backup_warning (self));
+    if (self->bounds.keys.rewrapping)
+        status_note (self, out,
+                     "a rotation of the master key is not finished: keep the old keys, "
+                     "and run 'dfs-client admin encryption %s' again",
+                     self->bounds.keys.previous ? "rotate" : "recover");
 }
 
 /* Adds the faults that workers report, and warns if too few workers are up. */

@@ -62,8 +62,10 @@ int backend_backup (links_t *self, conn_t *conn, job_t *job)
         return refuse (self, job, DFS_ENOTLEADER);
     if (!is_backup_worker (self, conn->worker))
         return refuse (self, job, DFS_EEXIST);
-    if (request->after)
+    if (request->after && request->after >= self->bounds.keys.changed) {
         self->backup_confirmed_at = self->now;
+        self->backup_confirmed_index = request->after;
+    }
     job->worker = conn->worker;
     reads_submit (self, job);
     return DFS_OK;
@@ -83,7 +85,8 @@ char *backend_backup_warning (const links_t *self)
 {
     if (!self->leads || !self->registry->sorted_workers[0])
         return NULL;
-    if (self->backup_confirmed_at < self->role_at || !self->backup_confirmed_at)
+    if (self->backup_confirmed_at < self->role_at || !self->backup_confirmed_at ||
+        self->backup_confirmed_index < self->bounds.keys.changed)
         return links_printf (self,
                              "no worker has confirmed a copy of the metadata yet: if "
                              "all brokers are lost now, the metadata may be lost");

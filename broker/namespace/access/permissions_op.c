@@ -159,6 +159,7 @@ static need_t need_of (const Dfs__Op *op)
     case DFS__OP__OP_GROUP_EDIT:
     case DFS__OP__OP_LIMIT_SET:
     case DFS__OP__OP_SEED:
+    case DFS__OP__OP_CLUSTER_KEYS:
     case DFS__OP__OP_POLICY_SET:
     case DFS__OP__OP_MEMBER_SET:
     case DFS__OP__OP_USER_SET:

@@ -171,6 +171,13 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
     case DFS__OP__OP_SHARE:
         append_share (out, what->share);
         break;
+    case DFS__OP__OP_CLUSTER_KEYS: /* only the step that switches is audited */
+        if (namespace_cluster_keys (op->ns)->changed == op->index &&
+            (what->cluster_keys->keys->rewrapping ||
+             !what->cluster_keys->keys->n_retired))
+            append (out, "admin encryption: new master key %016llx",
+                    (unsigned long long)what->cluster_keys->keys->master);
+        break;
     case DFS__OP__OP_DIR_KEY:
         append_dir_key (out, what->dir_key);
         break;

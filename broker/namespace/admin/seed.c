@@ -6,6 +6,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
 
 #define SEED_MAX 1024 /* members, users, policies; more are added later */
@@ -33,6 +34,7 @@ static int write_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err)
     rec.inline_max = seed->has_inline_max ? seed->inline_max : 4096;
     rec.inline_budget = seed->has_inline_budget ? seed->inline_budget : 1ULL << 30;
     rec.index = op->index;
+    rec.keys = seed->keys;
     set_field (&rec, raised_ns, op->time);
     int rc = table_write (op, T_META, "seed", 4, &rec.base, PUT_NEW, err);
     return rc < 0 ? rc : state_load_seed (op->ns, err);
@@ -102,5 +104,11 @@ int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err)
     uint64_t id;
     inode_init (op, &root, DFS__FILE_TYPE__FILE_DIRECTORY, 0755, 1, &id);
     set_field (&root, parent, id);
-    return inode_add (op, id, &root, err);
+    if (seed->root_key) {
+        set_field (&root, key_id, seed->root_key->id);
+        rc = dirkey_add (op, seed->root_key, id, err);
+    }
+    if (rc == 0)
+        rc = dirkey_add_policy (op, root.key_id, root.policy, err);
+    return rc < 0 ? rc : inode_add (op, id, &root, err);
 }

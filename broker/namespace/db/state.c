@@ -68,3 +68,10 @@ int refuse (dfs_error_t *err, int code)
 {
     return fail (err, code, "%s", reword_stored_code (code));
 }
+
+const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self)
+{
+    static const Dfs__ClusterKeys none = DFS__CLUSTER_KEYS__INIT;
+
+    return self->seeded && self->seed->keys ? self->seed->keys : &none;
+}

@@ -40,6 +40,19 @@ static int check_key (const Dfs__DirKey *key, size_t first, size_t most,
     return valid ? 0 : fail (err, DFS_EINVAL, "the directory key is malformed");
 }
 
+/* A rotation would miss a new generation that is wrapped with the earlier master key.
+ */
+static int check_master (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
+{
+    const uint64_t master = namespace_cluster_keys (op->ns)->master;
+
+    if (master && is_managed (key) &&
+        key->generations[0]->master->wrapping_key != master)
+        return fail (err, DFS_EAGAIN,
+                     "the master key has just been rotated: try again");
+    return 0;
+}
+
 /* --- setting the key of a directory --- */
 
 /* Checks that the directory at AT, which may not exist yet, can get the key ID. */
@@ -115,6 +128,8 @@ static int create_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
     Dfs__DirKey *other;
     int rc = check_key (request->key, 1, 1, err);
 
+    if (rc == 0)
+        rc = check_master (op, request->key, err);
     if (rc == 0 &&
         (rc = dirkey_read (op->view, op->scratch, request->key->id, &other, err)) > 0)
         return fail (err, DFS_EEXIST, "another directory key has the same ID");
@@ -226,6 +241,8 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     place_t at;
     int rc = check_key (request->key, request->generation, 1, err);
 
+    if (rc == 0)
+        rc = check_master (op, request->key, err);
     if (rc == 0)
         rc = mirror_check_writable (op, WHERE (request), WALK_FOLLOW, USE_CHANGE, err);
     if (rc == 0)

@@ -52,3 +52,19 @@ int namespace_key (namespace_t *self, uint64_t id, arena_t *arena, Dfs__DirKey *
 
     return rc < 0 ? rc : dirkey_read_usable (&self->view, arena, id, out, err);
 }
+
+int namespace_next_key (namespace_t *self, uint64_t after, Dfs__DirKey **out,
+                        dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val found, value;
+    int rc = begin_lookup (self, err);
+
+    if (rc < 0 || after == UINT64_MAX)
+        return rc;
+    rc = table_seek (&self->view, T_DIRKEY, key, key_id (key, after + 1), &found,
+                     &value, err);
+    return rc <= 0 ? rc
+                   : dirkey_read (&self->view, self->scratch, get_be64 (found.mv_data),
+                                  out, err);
+}

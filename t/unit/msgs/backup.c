@@ -119,7 +119,7 @@ static int see_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
 
 static backup_summary_t look (int fd, seen_t *seen)
 {
-    const backup_visitor_t use = {see_head, see_state, see_entry, seen};
+    const backup_visitor_t use = {see_head, see_state, see_entry, seen, NULL};
     backup_summary_t found;
     dfs_error_t err;
 

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Tracks which brokers have the master keys. A broker without them still votes and
+ * serves unencrypted directories, but it hands the leadership to a broker that has
+ * them. Only the reactor thread uses this module. */
+#ifndef BROKER_LINKS_HEALTH_KEY_CHECK_H
+#define BROKER_LINKS_HEALTH_KEY_CHECK_H
+
+#include "broker/links/context.h"
+
+/* Requests the keys in force from the key source, and reports the result to the other
+ * brokers. The reactor calls this function once a second, and when the keys or the
+ * leader may have changed. */
+void key_check_update (links_t *links);
+/* Describes the keys of each broker in cluster.cfg, in ARENA. */
+void key_check_fill_brokers (links_t *links, arena_t *arena, Dfs__MasterKeyReply *out);
+/* Returns a status note if broker M lacks a master key that is in use, or NULL. */
+char *key_check_broker_note (const links_t *links, const journal_member_t *m);
+
+#endif

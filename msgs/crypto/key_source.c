@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the master key file, or runs the master key command in its own process group.
+ * Errors never quote the output of the command, because it may contain a key. */
+#include "msgs/crypto/key_source.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+#include "common/hash/digest.h"
+#include "common/io.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define DEFAULT_TIMEOUT (30 * SEC)
+#define POLL_MS         10
+#define PLAIN_ROOT      "root = plain"
+
+void key_source_init (key_source_t *self, const cluster_t *cluster)
+{
+    *self = (key_source_t){.dir = memory_strdup (cluster->dir),
+                           .timeout_ns = cluster->master_key_timeout_ns
+                                             ? cluster->master_key_timeout_ns
+                                             : DEFAULT_TIMEOUT};
+    if (cluster->master_key_command)
+        self->command = memory_strdup (cluster->master_key_command);
+    else if (cluster->master_key_file)
+        self->file = memory_strdup (cluster->master_key_file);
+    else
+        self->file = memory_printf ("%s/master-key", cluster->keys_dir);
+}
+
+void key_source_clear (key_source_t *self)
+{
+    free (self->file);
+    free (self->command);
+    free (self->dir);
+    *self = (key_source_t){0};
+}
+
+/* --- the command --- */
+
+/* Returns 0 or an errno value. The command inherits stderr, which is the log. */
+static int spawn (const key_source_t *self, int out, pid_t *pid)
+{
+    char *const argv[] = {(char *)"sh", (char *)"-c", self->command, NULL};
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    sigset_t none, all;
+
+    sigemptyset (&none);
+    sigfillset (&all);
+    posix_spawn_file_actions_init (&actions);
+    posix_spawn_file_actions_addopen (&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_adddup2 (&actions, out, STDOUT_FILENO);
+    posix_spawn_file_actions_addchdir_np (&actions, self->dir);
+    posix_spawnattr_init (&attributes);
+    posix_spawnattr_setsigmask (&attributes, &none);
+    posix_spawnattr_setsigdefault (&attributes, &all);
+    posix_spawnattr_setflags (&attributes, POSIX_SPAWN_SETPGROUP |
+                                               POSIX_SPAWN_SETSIGMASK |
+                                               POSIX_SPAWN_SETSIGDEF);
+    int rc = posix_spawn (pid, "/bin/sh", &actions, &attributes, argv, environ);
+    posix_spawnattr_destroy (&attributes);
+    posix_spawn_file_actions_destroy (&actions);
+    return rc;
+}
+
+/* Reads the output of PID from FD until the process exits. A daemon that the command
+ * has started may keep the pipe open, so the end of the pipe is not awaited. */
+static int collect (const key_source_t *self, const atomic_bool *cancel, pid_t pid,
+                    int fd, char text[KEY_LIST_TEXT_MAX], size_t *len, dfs_error_t *err)
+{
+    const uint64_t deadline = clock_mono () + self->timeout_ns;
+    struct pollfd output = {.fd = fd, .events = POLLIN};
+    char limit[32];
+    int status = 0;
+
+    for (bool exited = false; *len < KEY_LIST_TEXT_MAX;) {
+        if (poll (&output, 1, exited ? 0 : POLL_MS) > 0) {
+            const ssize_t n = read (fd, text + *len, KEY_LIST_TEXT_MAX - *len);
+            if (n > 0)
+                *len += (size_t)n;
+            else
+                output.fd = -1;
+        } else if (exited && WIFSIGNALED (status))
+            return fail (err, DFS_ENOKEY, "master-key-command was killed by signal %d",
+                         WTERMSIG (status));
+        else if (exited && WEXITSTATUS (status) != 0)
+            return fail (err, DFS_ENOKEY, "master-key-command failed with status %d",
+                         WEXITSTATUS (status));
+        else if (exited)
+            return DFS_OK;
+        else if (waitpid (pid, &status, WNOHANG) != 0)
+            exited = true;
+        else if (clock_mono () >= deadline || (cancel && atomic_load (cancel)))
+            break;
+    }
+    if (waitpid (pid, NULL, WNOHANG) == 0) {
+        kill (-pid, SIGKILL);
+        waitpid (pid, NULL, 0);
+    }
+    if (*len == KEY_LIST_TEXT_MAX)
+        return fail (err, DFS_ENOKEY, "master-key-command printed too much for a key");
+    return fail (err, DFS_ENOKEY, "master-key-command did not finish within %s",
+                 units_format_duration (limit, sizeof limit, self->timeout_ns));
+}
+
+static int run_command (const key_source_t *self, const atomic_bool *cancel,
+                        key_list_t *keys, dfs_error_t *err)
+{
+    char text[KEY_LIST_TEXT_MAX];
+    size_t len = 0;
+    int ends[2];
+    pid_t pid;
+
+    if (pipe2 (ends, O_CLOEXEC) < 0)
+        return fail_errno (err, "cannot run master-key-command");
+    int rc = spawn (self, ends[1], &pid);
+    close (ends[1]);
+    rc = rc ? fail (err, DFS_ENOKEY, "cannot run master-key-command: %s", strerror (rc))
+            : collect (self, cancel, pid, ends[0], text, &len, err);
+    close (ends[0]);
+    if (rc == DFS_OK)
+        rc = key_list_parse (keys, text, len, "the output of master-key-command", err);
+    explicit_bzero (text, len);
+    return rc;
+}
+
+int key_source_load (const key_source_t *self, const atomic_bool *cancel,
+                     key_list_t *keys, dfs_error_t *err)
+{
+    struct stat st;
+
+    if (self->command)
+        return run_command (self, cancel, keys, err);
+    if (stat (self->file, &st) < 0)
+        return fail_errno (err, "cannot read the key file %s", self->file);
+    if (!S_ISREG (st.st_mode))
+        return fail (err, DFS_ENOKEY, "key file %s is not a regular file", self->file);
+    if (st.st_mode & 077)
+        return fail (
+            err, DFS_ENOKEY,
+            "key file %s is accessible to other users: restrict it with 'chmod 600'",
+            self->file);
+    return key_list_read (keys, self->file, err);
+}
+
+/* --- the seed --- */
+
+int key_seed_write (const cluster_t *cluster, const key_seed_t *seed, dfs_error_t *err)
+{
+    char hex[2 * SECRET_LEN + 1];
+
+    digest_hex (seed->recovery, SECRET_LEN, hex);
+    char *path = memory_printf ("%s/" KEY_SOURCE_SEED, cluster->keys_dir);
+    char *text = memory_printf (
+        "# The brokers read this file when they create the cluster's metadata.\n"
+        "recovery-public-key = %s\n%s\n",
+        hex, seed->encrypt_root ? "root = managed" : PLAIN_ROOT);
+    int rc = io_replace (path, text, strlen (text), 0600, err);
+    free (text);
+    free (path);
+    return rc;
+}
+
+int key_seed_read (const cluster_t *cluster, key_seed_t *seed, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/" KEY_SOURCE_SEED, cluster->keys_dir);
+    key_list_t keys = {0};
+    void *text = NULL;
+    size_t len;
+    int rc = io_slurp (path, KEY_LIST_TEXT_MAX, &text, &len, err);
+
+    if (rc == DFS_OK)
+        rc = key_list_parse (&keys, text, len, path, err);
+    if (rc == DFS_OK) {
+        memcpy (seed->recovery, keys.keys[0], SECRET_LEN);
+        seed->encrypt_root = !strstr (text, PLAIN_ROOT);
+    }
+    free (text);
+    free (path);
+    return rc == DFS_OK ? 1 : rc == DFS_ENOENT ? 0 : rc;
+}
