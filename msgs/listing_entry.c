@@ -7,7 +7,8 @@
 #include "common/bytes.h"
 
 /* Offsets in the fixed part of an entry. The path and the extended attributes follow
- * it. Each attribute starts with the lengths of its name and its value. */
+ * it. Each attribute starts with the lengths of its name and its value. The
+ * attributes of an encrypted entry start with its key ID, under an empty name. */
 enum {
     AT_INODE = 0,
     AT_SIZE = 8,
@@ -21,11 +22,17 @@ enum {
     AT_PATH_LEN = 48,
     FIXED = 50,
     XATTR_FIXED = 6,
+    KEY_XATTR = XATTR_FIXED + 8,
 };
+
+static bool has_key_xattr (const Dfs__Attr *attr)
+{
+    return attr->key_id && attr->n_xattrs > 0;
+}
 
 static size_t xattrs_size (const Dfs__Attr *attr)
 {
-    size_t size = 0;
+    size_t size = has_key_xattr (attr) ? KEY_XATTR : 0;
 
     for (size_t i = 0; i < attr->n_xattrs; i++)
         size += XATTR_FIXED + attr->xattrs[i]->name.len + attr->xattrs[i]->value.len;
@@ -51,6 +58,12 @@ void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *att
     put_le32 (out + AT_XATTRS_LEN, (uint32_t)xattrs_size (attr));
     put_le16 (out + AT_PATH_LEN, (uint16_t)path_len);
     out = mempcpy (out + FIXED, path, path_len);
+    if (has_key_xattr (attr)) {
+        put_le16 (out, 0);
+        put_le32 (out + 2, sizeof attr->key_id);
+        put_le64 (out + XATTR_FIXED, attr->key_id);
+        out += KEY_XATTR;
+    }
     for (size_t i = 0; i < attr->n_xattrs; i++) {
         const Dfs__Xattr *xattr = attr->xattrs[i];
 
@@ -90,28 +103,46 @@ bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at,
         entry->attr.has_special = p[AT_SPECIAL] != 0;
         entry->attr.special = p[AT_SPECIAL];
     }
+    if (xattrs_len >= KEY_XATTR && get_le16 (entry->xattrs.data) == 0) {
+        entry->attr.has_key_id = true;
+        entry->attr.key_id = get_le64 (entry->xattrs.data + XATTR_FIXED);
+        entry->xattrs.data += KEY_XATTR;
+        entry->xattrs.len -= KEY_XATTR;
+    }
     *at += FIXED + path_len + xattrs_len;
+    return true;
+}
+
+bool listing_entry_next_xattr (const listing_entry_t *entry, size_t *at,
+                               Dfs__Xattr *out)
+{
+    size_t left = entry->xattrs.len - *at;
+
+    if (left < XATTR_FIXED)
+        return false;
+    uint8_t *p = entry->xattrs.data + *at;
+    const size_t name_len = get_le16 (p), value_len = get_le32 (p + 2);
+    left -= XATTR_FIXED;
+    if (name_len > left || value_len > left - name_len)
+        return false;
+    dfs__xattr__init (out);
+    out->name = (ProtobufCBinaryData){name_len, p + XATTR_FIXED};
+    out->value = (ProtobufCBinaryData){value_len, p + XATTR_FIXED + name_len};
+    out->has_value = true;
+    *at += XATTR_FIXED + name_len + value_len;
     return true;
 }
 
 const void *listing_entry_xattr (const listing_entry_t *entry, const char *name,
                                  size_t *size)
 {
-    const uint8_t *p = entry->xattrs.data;
+    Dfs__Xattr xattr;
 
-    for (size_t left = entry->xattrs.len; left >= XATTR_FIXED;) {
-        size_t name_len = get_le16 (p), value_len = get_le32 (p + 2);
-
-        p += XATTR_FIXED;
-        left -= XATTR_FIXED;
-        if (name_len > left || value_len > left - name_len)
-            break;
-        if (name_len == strlen (name) && memcmp (p, name, name_len) == 0) {
-            *size = value_len;
-            return p + name_len;
+    for (size_t at = 0; listing_entry_next_xattr (entry, &at, &xattr);)
+        if (xattr.name.len == strlen (name) &&
+            memcmp (xattr.name.data, name, xattr.name.len) == 0) {
+            *size = xattr.value.len;
+            return xattr.value.data;
         }
-        p += name_len + value_len;
-        left -= name_len + value_len;
-    }
     return NULL;
 }

@@ -13,7 +13,9 @@
 /* An unpacked entry, which borrows from the listing. */
 typedef struct listing_entry {
     ProtobufCBinaryData path;
-    Dfs__Attr attr; /* only the required fields, ctime_ns, special and setuid */
+    /* It has only the required fields, ctime_ns, special and setuid. An entry with
+     * extended attributes also has key_id. */
+    Dfs__Attr attr;
     ProtobufCBinaryData xattrs;
 } listing_entry_t;
 
@@ -26,6 +28,10 @@ void listing_entry_pack (const void *path, size_t path_len, const Dfs__Attr *att
  * is truncated. */
 bool listing_entry_unpack (const ProtobufCBinaryData *rows, size_t *at,
                            listing_entry_t *entry);
+/* Unpacks the extended attribute at offset *AT, which starts at 0, and advances *AT.
+ * Returns false at the end. OUT borrows from the listing. */
+bool listing_entry_next_xattr (const listing_entry_t *entry, size_t *at,
+                               Dfs__Xattr *out);
 /* Returns the value of the extended attribute NAME and stores its length in *SIZE.
  * Returns NULL if the entry has no such attribute. */
 const void *listing_entry_xattr (const listing_entry_t *entry, const char *name,

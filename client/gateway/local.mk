@@ -37,6 +37,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/request/path.c client/gateway/s3/request/path.h \
 	client/gateway/s3/storage/acl.c client/gateway/s3/storage/acl.h \
 	client/gateway/s3/storage/assemble.c client/gateway/s3/storage/assemble.h \
+	client/gateway/s3/storage/encryption.c client/gateway/s3/storage/encryption.h \
 	client/gateway/s3/storage/headers.c client/gateway/s3/storage/headers.h \
 	client/gateway/s3/storage/ingest.c client/gateway/s3/storage/ingest.h \
 	client/gateway/s3/storage/metadata.c client/gateway/s3/storage/metadata.h \

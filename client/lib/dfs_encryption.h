@@ -29,6 +29,13 @@ typedef struct dfs_key_info {
 
 /* Describes the key that applies at AT, which need not exist yet. */
 int dfs_key_info (dfs_t *dfs, dfs_at_t at, dfs_key_info_t *info, dfs_error_t *err);
+/* Works like dfs_key_info for the path of an object (DFS_PUT_OBJECT). */
+int dfs_object_key_info (dfs_t *dfs, const char *path, dfs_key_info_t *info,
+                         dfs_error_t *err);
+/* Works like dfs_upload_commit, and sets *KEY_ID to the key of the stored file, or to 0
+ * if that file is not encrypted. */
+int dfs_upload_commit_key (dfs_upload_t **upload_p, dfs_put_item_t *result,
+                           uint64_t *key_id, dfs_error_t *err);
 
 typedef struct dfs_encrypt_options {
     enum dfs_key_kind kind;

@@ -56,6 +56,7 @@ libdfs_sources = \
 	client/lib/keys/content_xattrs.c client/lib/keys/content_xattrs.h \
 	client/lib/keys/dirkeys.c client/lib/keys/dirkeys.h \
 	client/lib/keys/key_lookup.c client/lib/keys/key_lookup.h \
+	client/lib/keys/plain_xattrs.c client/lib/keys/plain_xattrs.h \
 	client/lib/keys/vaults.c client/lib/keys/vaults.h \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \

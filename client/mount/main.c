@@ -206,6 +206,8 @@ int main (int argc, char **argv)
                                  .log_arg = &options.foreground,
                                  .timeout_ms = options.wait_ms};
     mount_t mount = {.dfs = dfs_open (&dfs_options, &err),
+                     .dfs_options = &dfs_options,
+                     .source = options.source,
                      .cache_ns = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);

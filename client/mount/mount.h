@@ -36,6 +36,8 @@ typedef struct mount_counters {
 
 typedef struct mount {
     dfs_t *dfs;
+    const dfs_options_t *dfs_options; /* its callback writes the mount's log */
+    const char *source;               /* the path of the mounted directory */
     struct fuse_session *session;
     uint64_t cache_ns; /* how long the kernel may cache names and attributes */
     node_table_t *nodes;
@@ -53,6 +55,7 @@ typedef struct mount {
     watchdog_t *watchdog;
     periodic_task_t *writeback, *change_feed;
     readahead_t readahead;
+    atomic_ullong last_key_error; /* identifies the last one in the log */
 } mount_t;
 
 #endif

@@ -45,6 +45,7 @@ static void fill_basic (const view_t *view, uint64_t id, const Dfs__RecInode *re
     set_field (out, ctime_ns, by_then (view, rec, rec->ctime_ns));
     out->has_special = rec->has_special;
     out->special = rec->special;
+    message_tell (out, key_id, rec->key_id);
 }
 
 /* The rest. OUT borrows from REC and from the view's catalog. */
@@ -78,7 +79,6 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
     out->atime_ns = rec->atime_ns;
     out->has_rdev = rec->has_rdev;
     out->rdev = rec->rdev;
-    message_tell (out, key_id, rec->key_id);
     message_tell (out, generation, rec->generation);
     message_tell (out, layout, rec->layout > rec->version ? rec->layout : 0);
     message_tell (out, hole_bytes, rec->hole_bytes);

@@ -2,7 +2,7 @@
 /* The mapping from libdfs error codes to HTTP status codes. */
 #include "client/gateway/http/errors.h"
 
-#include "dfs_error.h"
+#include <string.h>
 
 unsigned errors_http_status (int code)
 {
@@ -17,6 +17,7 @@ unsigned errors_http_status (int code)
     case DFS_ENOTDIR:
     case DFS_EISDIR:
     case DFS_ELOOP:
+    case DFS_EXDEV:
         return 409;
     case DFS_ECONFLICT:
         return 412;
@@ -43,8 +44,16 @@ unsigned errors_http_status (int code)
     case DFS_EEXPIRED:
     case DFS_EMISSING:
     case DFS_EPOLICY:
+    case DFS_ENOKEY:
         return 503;
     default:
         return 500;
     }
+}
+
+unsigned errors_http_status_of (const dfs_error_t *err)
+{
+    return err->code == DFS_ENOKEY && strstr (err->text, "end-to-end encrypted")
+               ? 403
+               : errors_http_status (err->code);
 }

@@ -14,6 +14,7 @@
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/routes.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/subresources/cors.h"
 
 #define QUERY_MAX 64
@@ -111,7 +112,9 @@ static const failure_t *serve (s3_t *s3)
     request_set_operation (s3->request, s3->route->operation);
     dfs_error_t err = {0};
     s3->dfs = backend_dfs (s3->gateway->backend, &err);
-    return s3->dfs ? s3->route->run (s3) : failure_from_error (&err, &FAILURE_INTERNAL);
+    failure = s3->dfs ? encryption_check_request (s3)
+                      : failure_from_error (&err, &FAILURE_INTERNAL);
+    return failure ? failure : s3->route->run (s3);
 }
 
 size_t s3_prefetch (const head_t *head)

@@ -33,6 +33,7 @@
 #define SOURCE                                                                         \
     "x-amz-copy-source-if-match x-amz-copy-source-if-none-match "                      \
     "x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since "
+#define STORING  "x-amz-tagging x-amz-server-side-encryption "
 #define UNLOCKED "x-amz-mfa x-amz-bypass-governance-retention "
 
 #define SERVICE ROUTE_SERVICE
@@ -59,9 +60,9 @@ static const route_t routes[] = {
      .parameters = "uploadId", .headers = SOURCE "x-amz-copy-source-range"},
     {"UploadPart", "PUT", OBJECT, s3_put_part, .query = "partNumber", .parameters = "uploadId"},
     {"CopyObject", "PUT", OBJECT, s3_copy, .header = "x-amz-copy-source",
-     .headers = CONDITIONS SOURCE "x-amz-tagging x-amz-tagging-directive x-amz-object-annotation-directive"},
-    {"PutObject", "PUT", OBJECT, s3_put, .headers = CONDITIONS "x-amz-tagging", .public = PUBLIC_WRITE},
-    {"CreateMultipartUpload", "POST", OBJECT, s3_create_multipart, .query = "uploads", .headers = "x-amz-tagging"},
+     .headers = CONDITIONS SOURCE STORING "x-amz-tagging-directive x-amz-object-annotation-directive"},
+    {"PutObject", "PUT", OBJECT, s3_put, .headers = CONDITIONS STORING, .public = PUBLIC_WRITE},
+    {"CreateMultipartUpload", "POST", OBJECT, s3_create_multipart, .query = "uploads", .headers = STORING},
     {"CompleteMultipartUpload", "POST", OBJECT, s3_complete_multipart, .query = "uploadId",
      .headers = CONDITIONS "x-amz-mp-object-size"},
     {"DeleteObjectTagging", "DELETE", OBJECT, s3_delete_tags, .query = "tagging", .parameters = "versionId"},
@@ -80,7 +81,7 @@ static const route_t routes[] = {
     {"GetBucketCors", "GET", BUCKET, s3_get_cors, .query = "cors"},
     {"GetBucketTagging", "GET", BUCKET, s3_get_tags, .query = "tagging"},
     {"GetBucketAccelerateConfiguration", "GET", BUCKET, s3_get_setting, .query = "accelerate"},
-    {"GetBucketEncryption", "GET", BUCKET, s3_get_setting, .query = "encryption"},
+    {"GetBucketEncryption", "GET", BUCKET, s3_get_encryption, .query = "encryption"},
     {"GetBucketLifecycleConfiguration", "GET", BUCKET, s3_get_setting, .query = "lifecycle"},
     {"GetBucketLocation", "GET", BUCKET, s3_get_setting, .query = "location"},
     {"GetBucketLogging", "GET", BUCKET, s3_get_setting, .query = "logging"},
@@ -118,7 +119,7 @@ static const route_t routes[] = {
 };
 /* A form names its key in the body, and its fields count as headers. */
 static const route_t form_route =
-    {"PostObject", "POST", OBJECT, s3_post, .headers = "x-amz-tagging", .public = PUBLIC_WRITE};
+    {"PostObject", "POST", OBJECT, s3_post, .headers = STORING, .public = PUBLIC_WRITE};
 /* clang-format on */
 
 static bool begins (const char *text, const char *prefix)

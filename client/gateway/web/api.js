@@ -69,7 +69,7 @@ export function lastName(ref) {
  * What is in the directory REF ("list"), or was ("removed"). The API doubles a backslash;
  * here names are as people write them, but for those that cannot be shown.
  * @param {"list" | "removed"} what @param {string} ref
- * @returns {Promise<{entries: any[], more: boolean}>}
+ * @returns {Promise<{entries: any[], more: boolean, encryption?: string}>}
  */
 export async function names(what, ref) {
     const listing = await call("GET", `${what}?path=${query(ref)}`);

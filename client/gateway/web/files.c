@@ -10,6 +10,7 @@
 
 #include "client/gateway/http/send.h"
 #include "client/gateway/web/api.h"
+#include "client/lib/dfs_encryption.h"
 #include "client/tool/output.h"
 
 #define OWN_DIR ".dfs" /* the system directory, which holds no user files */
@@ -69,15 +70,16 @@ static int list_one (const char *name, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
-/* Adds the total size below each folder for which the brokers track it. Both listings
- * are sorted by name. */
-static void add_sizes (dfs_t *dfs, const listing_t *listing)
+/* Adds the total size below each folder for which the brokers track it, and marks the
+ * folders whose key is not KEY_ID. Both listings are sorted by name. */
+static void describe_folders (dfs_t *dfs, const listing_t *listing, uint64_t key_id)
 {
     dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, listing->path}, NULL, NULL);
     const dfs_entry_t *entry;
     size_t at = 0, n = json_array_size (listing->entries);
     while (dir && at < n && dfs_dir_read (dir, &entry, NULL) > 0) {
-        if (!S_ISDIR (entry->attr.mode) || entry->attr.below_bytes == 0)
+        const bool own_key = entry->attr.key_id != key_id;
+        if (!S_ISDIR (entry->attr.mode) || (entry->attr.below_bytes == 0 && !own_key))
             continue;
         char *path = path_in (listing->path, entry->path),
              *ref = url_encode (path, true);
@@ -85,7 +87,10 @@ static void add_sizes (dfs_t *dfs, const listing_t *listing)
             json_t *o = json_array_get (listing->entries, i);
             if (strcmp (json_string_value (json_object_get (o, "ref")), ref) != 0)
                 continue;
-            json_object_set_new (o, "below", out_number (entry->attr.below_bytes));
+            if (entry->attr.below_bytes > 0)
+                json_object_set_new (o, "below", out_number (entry->attr.below_bytes));
+            if (own_key)
+                json_object_set_new (o, "encrypted", json_true ());
             at = i + 1;
             break;
         }
@@ -106,9 +111,19 @@ void files_list (const gateway_t *gateway, request_t *request, const char *path)
         api_reply_error (request, &err);
         return;
     }
+    dfs_key_info_t key;
+    /* A user may list a folder that only leads to shared ones, but not get its key. */
+    dfs_attr_t attr = {0};
+    if (dfs_key_info (dfs, (dfs_at_t){0, path}, &key, NULL) < 0 &&
+        dfs_at_stat (dfs, (dfs_at_t){0, path}, true, &attr, NULL) == 0)
+        key.id = attr.key_id;
     if (listing.folders)
-        add_sizes (dfs, &listing);
+        describe_folders (dfs, &listing, key.id);
     json_t *o = json_object ();
+    if (key.kind != DFS_KEY_NONE)
+        json_object_set_new (
+            o, "encryption",
+            json_string (key.kind == DFS_KEY_MANAGED ? "managed" : "end-to-end"));
     json_object_set_new (o, "entries", listing.entries);
     json_object_set_new (o, "more", json_boolean (listing.more));
     api_reply_json (request, 200, o);
@@ -212,6 +227,10 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
         return;
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
+    if (rc == DFS_EXDEV)
+        fail (&err, rc,
+              "cannot move between folders that have different encryption keys: use "
+              "'dfs-client mv' or a mount, which copy the data");
     api_reply_result (request, rc, &err);
     free (to);
 }

@@ -103,8 +103,9 @@ function row(entry) {
     const large = bytes === undefined ? "" : size(bytes);
     /* What is on the line of the name where there is no room for columns. */
     const facts = [large, moment(when)].filter(Boolean).join(" · ");
+    const mark = entry.encrypted ? make("span", {class: "encrypted"}, icon("key"), "Encrypted") : null;
     return make("tr", {class: entry.type},
-        make("td", {class: "name"}, make("div", {}, icon(entry.type), make("span", {}, link, make("small", {}, facts)))),
+        make("td", {class: "name"}, make("div", {}, icon(entry.type), make("span", {}, link, make("small", {}, facts)), mark)),
         make("td", {class: "size"}, large),
         make("td", {class: "time"}, make("time", {datetime: entry.mtime, title: when.toLocaleString()}, moment(when))),
         make("td", {class: "do"}, menu(entry)));
@@ -147,6 +148,13 @@ function chooser(title, folder, ref) {
     return [make("button", {type: "button", onclick: () => input.click()}, title), input];
 }
 
+/** Explains the encryption of a folder. @param {string} kind */
+function encryptionNote(kind) {
+    return make("p", {class: "note encrypted"}, icon("key"), kind === "end-to-end"
+        ? "This folder is end-to-end encrypted. To read or write its files, use dfs-client or a mount on a machine that has the key."
+        : "The files in this folder are stored encrypted.");
+}
+
 /** @param {string} ref */
 async function makeFolder(ref) {
     const values = await ask("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")});
@@ -160,8 +168,9 @@ async function makeFolder(ref) {
  * @returns {Promise<import("./main.js").View>}
  */
 export async function showFiles(main, ref) {
-    /** @type {{entries: Entry[], more: boolean}} */
+    /** @type {{entries: Entry[], more: boolean, encryption?: string}} */
     let listing = await names("list", ref);
+    const vault = listing.encryption === "end-to-end";
     const search = make("input", {type: "search", placeholder: "Search this folder", "aria-label": "Search this folder"});
     const table = make("table", {class: "files"});
     const note = make("p", {class: "note"});
@@ -185,7 +194,7 @@ export async function showFiles(main, ref) {
         const all = listing.entries.length + removed.entries.length;
         note.textContent = listing.more || removed.more ? `Only the first ${count(all, "item")} of this folder are shown.`
             : wantsDeleted() && removed.entries.length === 0 ? "This folder has no deleted items that can be restored."
-                : all === 0 ? "This folder is empty. Drop files here to upload them."
+                : all === 0 ? `This folder is empty.${vault ? "" : " Drop files here to upload them."}`
                     : table.hidden ? "No items match your search." : "";
     };
     let looks = 0;
@@ -203,8 +212,8 @@ export async function showFiles(main, ref) {
     };
     search.addEventListener("input", draw);
 
-    main.replaceChildren(trail(ref), make("div", {class: "tools"},
-        ...chooser("Upload files", false, ref), ...chooser("Upload folder", true, ref),
+    main.replaceChildren(trail(ref), ...listing.encryption ? [encryptionNote(listing.encryption)] : [], make("div", {class: "tools"},
+        ...vault ? [] : [...chooser("Upload files", false, ref), ...chooser("Upload folder", true, ref)],
         make("button", {type: "button", onclick: () => {
             makeFolder(ref).then((made) => made && reload()).catch(complain);
         }}, "New folder"), deleted, search), table, note);

@@ -8,12 +8,15 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
+#include "client/lib/dfs_encryption.h"
 #include "common/filetime.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 #define NAMES_MAX (64 * 1024 * 1024) /* memory for the listing of one archive */
@@ -103,6 +106,74 @@ static int omit_unreadable (dfs_t *dfs, const char *top, names_t *names,
             return fail (err, rc, "%s", why.text);
     }
     return 0;
+}
+
+/* Returns DFS_ENOKEY if the gateway cannot decrypt the files in the folder AT. */
+static int check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
+{
+    dfs_key_info_t key;
+    int rc = dfs_key_info (dfs, at, &key, err);
+
+    if (rc < 0 || key.kind == DFS_KEY_NONE || key.available)
+        return rc == DFS_EPERM || rc == DFS_ESTALE ? 0 : rc;
+    return fail (err, DFS_ENOKEY, "%s",
+                 key.kind == DFS_KEY_END_TO_END
+                     ? "the folder is end-to-end encrypted: download it with dfs-client "
+                       "on a machine that has the key"
+                     : "the folder is encrypted, and the cluster cannot supply its key: "
+                       "'dfs-client status' shows the reason");
+}
+
+/* Removes the content of FOLDER from the archive. */
+static void drop_members (names_t *names, const char *folder)
+{
+    const size_t len = strlen (folder);
+    size_t kept = 0;
+
+    for (size_t i = 0; i < names->n; i++) {
+        member_t *member = names->all[i];
+        if (strncmp (member->name, folder, len) != 0 || member->name[len] != '/')
+            names->all[kept++] = member;
+        else {
+            free (member->target);
+            free (member);
+        }
+    }
+    names->n = kept;
+}
+
+/* Omits the folders below TOP whose key the gateway cannot get. The archive would
+ * otherwise break off at their first file. */
+static int omit_encrypted (dfs_t *dfs, const char *top, names_t *names,
+                           dfs_error_t *err)
+{
+    const dfs_dir_options_t options = {.recursive = true};
+    dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, top}, &options, err);
+    const dfs_entry_t *entry;
+    uint64_t usable = 0;
+    char *omitted = NULL;
+    int rc = dir ? 1 : err->code;
+
+    while (rc > 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
+        dfs_error_t why = {0};
+        if (!S_ISDIR (entry->attr.mode) || !entry->attr.key_id ||
+            entry->attr.key_id == usable ||
+            (omitted && path_is_within (entry->path, omitted)))
+            continue;
+        const int code = check_key (dfs, (dfs_at_t){entry->attr.inode, ""}, &why);
+        if (code == DFS_ENOKEY) {
+            omit (names, entry->path, why.text);
+            drop_members (names, entry->path);
+            free (omitted);
+            omitted = memory_strdup (entry->path);
+        } else if (code < 0)
+            rc = fail (err, code, "%s", why.text);
+        else
+            usable = entry->attr.key_id;
+    }
+    free (omitted);
+    dfs_dir_close (&dir);
+    return rc;
 }
 
 static void free_names (names_t *names)
@@ -224,9 +295,13 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     names.omitted = open_memstream (&names.omitted_text, &names.omitted_len);
     assert (names.omitted);
-    int rc = dfs ? dfs_list (dfs, path, &options, add_name, &names, &err) : err.code;
+    int rc = dfs ? check_key (dfs, (dfs_at_t){0, path}, &err) : err.code;
+    if (rc == 0)
+        rc = dfs_list (dfs, path, &options, add_name, &names, &err);
     if (rc == 0)
         rc = omit_unreadable (dfs, path, &names, &err);
+    if (rc == 0)
+        rc = omit_encrypted (dfs, path, &names, &err);
     fclose (names.omitted);
     if (rc == DFS_ETOOBIG)
         fail (&err, rc,

@@ -3,9 +3,9 @@
 
 /**
  * A name in a directory. `ref` is its path, percent-encoded byte for byte; `below` the bytes in a folder, where
- * the brokers know them.
+ * the brokers know them. `encrypted` marks a folder that has its own key.
  * @typedef {{name: string, path: string, ref: string, type: string, size: number,
- *   mtime: string, version: number, target?: string, below?: number}} Entry
+ *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean}} Entry
  *
  * A name that was deleted.
  * @typedef {Entry & {removed: string | null, removed_by: string, removed_version: number}} Removed

@@ -61,14 +61,31 @@ static void describe_result (size_t i, const Dfs__KeyLookupResult *result, void 
                     FINGERPRINT_LEN);
 }
 
-static int describe (dfs_t *dfs, dfs_at_t at, described_t *out, dfs_error_t *err)
+static int describe_with (dfs_t *dfs, dfs_at_t at, unsigned flags, described_t *out,
+                          dfs_error_t *err)
 {
     *out = (described_t){.dfs = dfs, .path = at.inode ? NULL : at.path};
-    int rc = key_lookup (dfs, &at, 1, KEY_LOOKUP_FOLLOW, describe_result, out, err);
+    int rc = key_lookup (dfs, &at, 1, flags, describe_result, out, err);
 
     return rc == 0 && out->failure.code < 0
                ? fail (err, out->failure.code, "%s", out->failure.text)
                : rc;
+}
+
+static int describe (dfs_t *dfs, dfs_at_t at, described_t *out, dfs_error_t *err)
+{
+    return describe_with (dfs, at, KEY_LOOKUP_FOLLOW, out, err);
+}
+
+int dfs_object_key_info (dfs_t *dfs, const char *path, dfs_key_info_t *info,
+                         dfs_error_t *err)
+{
+    described_t described;
+    int rc =
+        describe_with (dfs, (dfs_at_t){0, path}, KEY_LOOKUP_OBJECT, &described, err);
+
+    *info = described.info;
+    return rc;
 }
 
 int dfs_key_info (dfs_t *dfs, dfs_at_t at, dfs_key_info_t *info, dfs_error_t *err)

@@ -19,6 +19,15 @@ static uint64_t least (uint64_t a, uint64_t b)
 
 /* --- the version that the cluster has --- */
 
+static bool has_newest_key (const dfs_file_t *self, const Dfs__KeyInfo *info)
+{
+    write_key_t key;
+    int rc = dirkeys_get_newest (self->dfs->keys, info, false, &key, NULL);
+
+    explicit_bzero (&key, sizeof key);
+    return rc == 0;
+}
+
 static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err)
 {
     dfs_file_t *self = arg;
@@ -34,6 +43,7 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     if (dirkeys_accept (self->dfs->keys, self->inode ? NULL : self->path,
                         result->attr->key_id, result->key, err) < 0)
         return err->code;
+    self->key_outdated = result->attr->key_id && !has_newest_key (self, result->key);
     int rc = extents_add (&extents, result->extents, result->n_extents, result->inline_,
                           result->n_inline_, result->has_more && result->more, err);
     pthread_mutex_lock (&self->lock);

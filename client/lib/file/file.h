@@ -39,7 +39,7 @@ struct file_table {
 };
 
 struct dfs_file {
-    /* These members are constant after the open, except for the atomic flag. */
+    /* These members are constant after the open, except for the atomic flags. */
     dfs_t *dfs;
     char *path;     /* the path that was opened; "" if INODE is set */
     uint64_t inode; /* 0 for a file of dfs_file_open, which stays at one version */
@@ -48,6 +48,7 @@ struct dfs_file {
     uint64_t key_id;        /* later replies of a broker cannot change the key */
     uint64_t chunk_size;    /* runs of written data end at multiples of this size */
     atomic_bool locks_lost; /* the file must be reopened before it can be written */
+    atomic_bool key_outdated; /* the last open lacked the newest key generation */
     /* The lock of the file table guards these members. */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
     unsigned refs;

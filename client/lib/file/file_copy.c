@@ -9,9 +9,7 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/session/at.h"
-#include "common/units.h"
 
-#define COPY_BUFFER (1 * MIB) /* the step size if data must be moved */
 #define RELOADS_MAX 8         /* retries after the source version has expired */
 
 static int on_extents (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
@@ -137,16 +135,17 @@ static int64_t copy_page (const file_version_t *version, uint64_t offset,
     return rc < 0 ? rc : (int64_t)done;
 }
 
-/* Copies a part of the range by reading and writing it, for content that cannot be
+/* Copies up to one chunk of TO by reading and writing it, for content that cannot be
  * shared. Returns the number of bytes copied. */
 static int64_t copy_bytes (dfs_file_t *from, const file_version_t *version,
                            uint64_t offset, dfs_file_t *to, uint64_t to_offset,
                            uint64_t length, dfs_error_t *err)
 {
     uint64_t available = version->size - offset;
+    uint64_t step = to->chunk_size - to_offset % to->chunk_size;
     size_t len = length < available ? length : available;
 
-    len = len < COPY_BUFFER ? len : COPY_BUFFER;
+    len = len < step ? len : step;
     void *buf = malloc (len);
     assert (buf);
     int rc = file_fetch (from, version, (file_sink_t){.buf = buf}, len, offset, err);

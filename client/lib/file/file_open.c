@@ -170,7 +170,9 @@ static int check_created (dfs_file_t *self, dfs_at_t at, dfs_error_t *err)
     Dfs__OpUnlink unlink = DFS__OP_UNLINK__INIT;
 
     file_fix_key (self);
-    int rc = file_find_placement (self, &self->attr, false, &placement, err);
+    int rc = at.inode ? 0 : dfs_file_check_key (self, at.path, err);
+    if (rc == 0)
+        rc = file_find_placement (self, &self->attr, false, &placement, err);
     explicit_bzero (&placement, sizeof placement);
     if (rc != DFS_ENOKEY || self->attr.size > 0)
         return rc;
@@ -192,9 +194,7 @@ static int load_or_create (dfs_file_t *self, dfs_at_t at, int flags,
     if (rc != DFS_ENOENT || !may_create)
         return rc;
     rc = create (self, at, flags, attr, err);
-    if (rc == 0 && !at.inode && (rc = dirkeys_refresh (self->dfs->keys, err)) == 0)
-        rc = dirkeys_check_path (self->dfs->keys, at.path, self->attr.key_id, err);
-    return rc < 0 || !self->attr.key_id ? rc : check_created (self, at, err);
+    return rc < 0 ? rc : check_created (self, at, err);
 }
 
 /* Finishes opening SELF, whose attributes are loaded, and adds it to the file table. */
@@ -238,8 +238,9 @@ dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
         return NULL;
     }
     finish_open (self, (flags & O_ACCMODE) != O_RDONLY);
-    if ((flags & O_TRUNC) && self->writable && self->attr.size > 0)
-        dfs_file_truncate (self, 0, NULL);
+    if ((flags & O_TRUNC) && self->writable && self->attr.size > 0 &&
+        dfs_file_truncate (self, 0, err) < 0)
+        dfs_file_close (&self);
     return self;
 }
 

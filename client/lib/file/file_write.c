@@ -106,6 +106,20 @@ static void start_write_back (dfs_file_t *self)
 
 /* --- the public functions --- */
 
+/* Refuses a change that could never be committed, before it is buffered. */
+static int check_key (dfs_file_t *self, dfs_error_t *err)
+{
+    put_placement_t placement = {0};
+
+    pthread_mutex_lock (&self->lock);
+    const dfs_attr_t attr = self->attr;
+    pthread_mutex_unlock (&self->lock);
+    int rc = file_find_placement (self, &attr, true, &placement, err);
+    explicit_bzero (&placement, sizeof placement);
+    self->key_outdated = rc < 0;
+    return rc;
+}
+
 static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
                         dfs_error_t *err)
 {
@@ -118,7 +132,7 @@ static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
     if (rc == 0 && (offset > OVERLAY_END || length > OVERLAY_END - offset))
         rc = fail (err, DFS_ETOOBIG,
                    "the offset or length exceeds the maximum file size");
-    return rc;
+    return rc == 0 && self->key_outdated ? check_key (self, err) : rc;
 }
 
 /* Locks SELF for an APPEND, or for a write at an offset. It first commits any changes

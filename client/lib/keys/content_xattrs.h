@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Encrypts and decrypts the values of the "content." extended attributes of encrypted
- * regular files. These hold digests of the plaintext, which would identify known
+ * files. These hold digests of the plaintext, which would identify known
  * content. The functions never block, so the I/O thread may call them.
  *
  * A stored value consists of the key generation (4 bytes, little-endian), the salt (32

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
@@ -39,6 +40,8 @@ struct dfs_dir {
     bool has_self; /* SELF is valid */
     dfs_attr_t self;
     dfs_entry_t entry;
+    plain_xattrs_t xattrs; /* of ENTRY, if that is encrypted */
+    uint64_t missing_key;  /* the last key that was not available */
     char path[4096 + 1], target[4096 + 1];
 };
 
@@ -152,6 +155,7 @@ void dfs_dir_close (dfs_dir_t **self_p)
         op_cancel (&self->request.ask.op);
         await_page (self, NULL);
     }
+    plain_xattrs_clear (&self->xattrs);
     arena_destroy (&self->arena);
     free ((char *)(uintptr_t)self->at.path);
     free ((char *)(uintptr_t)self->options.prefix);
@@ -208,6 +212,38 @@ static bool page_is_read (const dfs_dir_t *self)
     return self->next == (page->has_rows ? page->rows.len : page->n_entries);
 }
 
+static void decrypt_xattrs (dfs_dir_t *self, const Dfs__Attr *attr)
+{
+    dirkeys_t *keys = self->dfs->keys;
+    Dfs__Xattr packed;
+
+    plain_xattrs_clear (&self->xattrs);
+    for (size_t i = 0; i < attr->n_xattrs; i++)
+        plain_xattrs_add (&self->xattrs, keys, attr->key_id, attr->xattrs[i]);
+    for (size_t at = 0;
+         self->page->has_rows && listing_entry_next_xattr (&self->row, &at, &packed);)
+        plain_xattrs_add (&self->xattrs, keys, attr->key_id, &packed);
+}
+
+/* Decrypts the extended attributes of the current entry ATTR, as far as its key is
+ * available. The file may have been deleted since the page was read. */
+static int load_xattrs (dfs_dir_t *self, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    dfs_error_t why = {0};
+
+    decrypt_xattrs (self, attr);
+    if (!self->xattrs.lacks_key || attr->key_id == self->missing_key)
+        return 0;
+    int rc = plain_xattrs_load_key (self->dfs, &self->entry.attr, &why);
+    if (rc == 0)
+        decrypt_xattrs (self, attr);
+    if (self->xattrs.lacks_key && rc != DFS_ESTALE)
+        self->missing_key = attr->key_id;
+    return rc < 0 && rc != DFS_ENOKEY && rc != DFS_ESTALE
+               ? fail (err, rc, "%s", why.text)
+               : 0;
+}
+
 int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
 {
     int rc = 0;
@@ -233,6 +269,8 @@ int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)
     self->entry.path = self->path;
     self->entry.target = attr->has_target ? self->target : NULL;
     attr_take (attr, &self->entry.attr);
+    if (attr->key_id && (rc = load_xattrs (self, attr, err)) < 0)
+        return rc;
     *entry = &self->entry;
     return 1;
 }
@@ -250,20 +288,26 @@ int dfs_dir_stat (dfs_dir_t *self, dfs_attr_t *attr, dfs_error_t *err)
     return rc;
 }
 
+static const void *find_xattr (Dfs__Xattr *const *list, size_t n, const char *name,
+                               size_t *size)
+{
+    for (size_t i = 0; i < n; i++)
+        if (list[i]->name.len == strlen (name) &&
+            memcmp (list[i]->name.data, name, list[i]->name.len) == 0) {
+            *size = list[i]->value.len;
+            return list[i]->value.data ? list[i]->value.data : (const uint8_t *)"";
+        }
+    return NULL;
+}
+
 const void *dfs_dir_xattr (const dfs_dir_t *self, const char *name, size_t *size)
 {
     if (self->next == 0)
         return NULL;
+    if (self->entry.attr.key_id)
+        return find_xattr (self->xattrs.list, self->xattrs.n, name, size);
     if (self->page->has_rows)
         return listing_entry_xattr (&self->row, name, size);
     const Dfs__Attr *attr = self->page->entries[self->next - 1]->attr;
-    for (size_t i = 0; i < attr->n_xattrs; i++) {
-        const Dfs__Xattr *xattr = attr->xattrs[i];
-        if (xattr->name.len == strlen (name) &&
-            memcmp (xattr->name.data, name, xattr->name.len) == 0) {
-            *size = xattr->value.len;
-            return xattr->value.data ? xattr->value.data : (const uint8_t *)"";
-        }
-    }
-    return NULL;
+    return find_xattr (attr->xattrs, attr->n_xattrs, name, size);
 }

@@ -7,8 +7,61 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "client/lib/keys/content_xattrs.h"
+#include "client/lib/keys/key_lookup.h"
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "msgs/path.h"
+
+#define KEY_LOADS_MAX 3 /* while the file keeps being replaced */
+
+typedef struct decryption {
+    dfs_t *dfs;
+    at_lookup_f *use;
+    void *arg;
+    bool may_load_key; /* and then USE is not called while the key is unknown */
+    bool needs_key;
+    dfs_attr_t file;
+} decryption_t;
+
+static int use_decrypted (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    decryption_t *self = arg;
+    plain_xattrs_t xattrs = {0};
+    Dfs__Attr plain = *attr;
+
+    if (!attr->key_id)
+        return self->use (self->arg, attr, err);
+    for (size_t i = 0; i < attr->n_xattrs; i++)
+        plain_xattrs_add (&xattrs, self->dfs->keys, attr->key_id, attr->xattrs[i]);
+    plain.xattrs = xattrs.list;
+    plain.n_xattrs = xattrs.n;
+    attr_take (attr, &self->file);
+    self->needs_key = xattrs.lacks_key && self->may_load_key;
+    int rc = self->needs_key ? 0 : self->use (self->arg, &plain, err);
+    plain_xattrs_clear (&xattrs);
+    return rc;
+}
+
+/* Passes the attributes of AT to USE, without those that cannot be decrypted. */
+static int lookup_xattrs (dfs_t *dfs, dfs_at_t at, at_lookup_f *use, void *arg,
+                          dfs_error_t *err)
+{
+    decryption_t self = {.dfs = dfs, .use = use, .arg = arg, .may_load_key = true};
+
+    for (int loads = 1;; loads++) {
+        dfs_error_t why = {0};
+        self.needs_key = false;
+        int rc = at_lookup (dfs, at, false, true, use_decrypted, &self, err);
+        if (rc < 0 || !self.needs_key)
+            return rc;
+        rc = plain_xattrs_load_key (dfs, &self.file, &why);
+        if (rc < 0 && rc != DFS_ENOKEY && rc != DFS_ESTALE)
+            return fail (err, rc, "%s", why.text);
+        self.may_load_key = rc == DFS_ESTALE && loads < KEY_LOADS_MAX;
+    }
+}
 
 typedef struct output {
     const char *name; /* NULL: list all names */
@@ -51,7 +104,7 @@ ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
                        size_t size, dfs_error_t *err)
 {
     output_t output = {name, value, size, 0};
-    int rc = at_lookup (dfs, at, false, true, use_xattrs, &output, err);
+    int rc = lookup_xattrs (dfs, at, use_xattrs, &output, err);
 
     return rc < 0 ? rc : output.len;
 }
@@ -60,7 +113,7 @@ ssize_t dfs_xattr_list (dfs_t *dfs, dfs_at_t at, char *names, size_t size,
                         dfs_error_t *err)
 {
     output_t output = {NULL, names, size, 0};
-    int rc = at_lookup (dfs, at, false, true, use_xattrs, &output, err);
+    int rc = lookup_xattrs (dfs, at, use_xattrs, &output, err);
 
     return rc < 0 ? rc : output.len;
 }
@@ -106,7 +159,23 @@ int dfs_xattr_many (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
         xattrs[i].value = NULL;
         xattrs[i].size = 0;
     }
-    return at_lookup (dfs, at, false, true, copy_xattrs, &query, err);
+    return lookup_xattrs (dfs, at, copy_xattrs, &query, err);
+}
+
+/* Sets *OUT to the owned value to store for XATTR of the file AT. */
+static int encrypt_value (dfs_t *dfs, dfs_at_t at, const Dfs__Xattr *xattr,
+                          ProtobufCBinaryData *out, dfs_error_t *err)
+{
+    write_key_t key = {0};
+    int rc =
+        xattr->has_value && path_xattr_of_content (xattr->name.data, xattr->name.len)
+            ? key_lookup_for_writing (dfs, at, 0, &key, err)
+            : 0;
+
+    if (rc == 0)
+        *out = content_xattr_encrypt (&key, xattr);
+    explicit_bzero (&key, sizeof key);
+    return rc;
 }
 
 int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
@@ -120,7 +189,7 @@ int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
     xattr.name = at_path ((dfs_at_t){0, name});
     xattr.has_value = value != NULL;
     xattr.value.data = (uint8_t *)(uintptr_t)value;
-    xattr.value.len = size;
+    xattr.value.len = value ? size : 0;
     xattr.has_if_absent = xattr.if_absent = (flags & XATTR_CREATE) != 0;
     xattr.has_if_present = xattr.if_present = (flags & XATTR_REPLACE) != 0 || !value;
     AT_PUT (body, path, at);
@@ -128,7 +197,11 @@ int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
     body.n_xattrs = 1;
     op.op_case = DFS__OP__OP_SETATTR;
     op.setattr = &body;
-    int rc = at_change (dfs, &op, at, NULL, err);
+    int rc = encrypt_value (dfs, at, &xattr, &xattr.value, err);
+    if (rc < 0)
+        return rc;
+    rc = at_change (dfs, &op, at, NULL, err);
+    free (xattr.value.data);
     /* DFS_ENOENT can mean that the file or the attribute is missing. */
     if (rc == DFS_ENOENT && xattr.if_present &&
         dfs_at_stat (dfs, at, false, &attr, NULL) == 0)

@@ -123,6 +123,7 @@ typedef struct put_task {
     dfs_put_item_t *item;
     const char *dest; /* the item's destination, as this cluster names it */
     Dfs__OpSetattr *attributes;
+    bool plain_attributes;
 
     int code;
     dfs_error_t *error; /* borrowed; may hold a warning if CODE is 0 */

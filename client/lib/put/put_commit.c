@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/put/put.h"
 #include "common/rng.h"
 
@@ -146,7 +147,9 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
     commit->placed_policy = file->policy.id;
     const Dfs__OpSetattr *set = task->attributes;
     if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid))
-        commit->set = task->attributes;
+        commit->set = task->plain_attributes
+                          ? plain_xattrs_encrypt (task->attributes, file->key, arena)
+                          : task->attributes;
     if (!page)
         return (void)(op->op_case = DFS__OP__OP_COMMIT, op->commit = commit);
     commit->extents = build_extents (page, arena);

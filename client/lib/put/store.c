@@ -169,13 +169,17 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
                                 .item = requests[i].item,
                                 .dest = requests[i].item->dest,
                                 .attributes = requests[i].attributes,
+                                .plain_attributes = requests[i].plain_attributes,
                                 .error = &requests[i].item->error};
         list[i] = &tasks[i];
         requests[i].item->code = 0;
     }
     int rc = commit_tasks (dfs, list, n, options ? options : &defaults, err);
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < n; i++) {
         requests[i].item->code = tasks[i].code;
+        if (requests[i].key_id)
+            *requests[i].key_id = tasks[i].placement.key.id;
+    }
     free (list);
     explicit_bzero (tasks, n * sizeof *tasks);
     free (tasks);

@@ -131,6 +131,8 @@ typedef struct put_request {
     dfs_put_item_t *item;
     /* Further attributes, or NULL. They are not read before the source has ended. */
     Dfs__OpSetattr *attributes;
+    bool plain_attributes; /* the engine must encrypt the "content." attributes */
+    uint64_t *key_id;      /* receives the key of the stored file; may be NULL */
 } put_request_t;
 
 /* Stores and commits N files, as dfs_put describes. OPTIONS may be NULL. */

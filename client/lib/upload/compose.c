@@ -9,6 +9,7 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/keys/key_lookup.h"
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
 #include "common/io.h"
@@ -116,17 +117,16 @@ static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
 static int find_target (dfs_upload_t *self, dfs_error_t *err)
 {
     put_policy_t policy;
-    write_key_t key = {0};
+    write_key_t *key = &self->composed.secrets;
     int rc = put_find_policy (self->dfs, self->item.dest, &self->options, &policy, err);
 
     if (rc == 0)
         rc = key_lookup_for_writing (
             self->dfs, (dfs_at_t){0, self->item.dest},
-            self->options.flags & DFS_PUT_OBJECT ? KEY_LOOKUP_OBJECT : 0, &key, err);
+            self->options.flags & DFS_PUT_OBJECT ? KEY_LOOKUP_OBJECT : 0, key, err);
     self->composed.target = policy.id;
     dfs__key_use__init (&self->composed.key);
-    self->composed.key.id = key.id;
-    explicit_bzero (&key, sizeof key);
+    self->key_id = self->composed.key.id = key->id;
     return rc;
 }
 
@@ -175,10 +175,13 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
     body.has_placed_policy = true;
     body.placed_policy =
         self->composed.weakest.id ? self->composed.weakest.id : self->composed.target;
-    body.set = self->set.n_xattrs > 0 ? &self->set : NULL;
+    arena_t *arena = arena_new (SIZE_MAX);
+    if (self->set.n_xattrs > 0)
+        body.set = plain_xattrs_encrypt (&self->set, &self->composed.secrets, arena);
     op.op_case = DFS__OP__OP_COMMIT;
     op.commit = &body;
     int rc = at_change (self->dfs, &op, at, &attr, err);
+    arena_destroy (&arena);
     if (rc == DFS_EQUOTA)
         client_ask_quotas (self->dfs);
     if (rc < 0)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_encryption.h"
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
 #include "common/thread/thread.h"
@@ -38,7 +39,9 @@ static void *store_thread (void *arg)
     const put_request_t request = {
         .source = {.kind = PUT_SOURCE_STREAM, .stream = self->stream},
         .item = &self->item,
-        .attributes = &self->set};
+        .attributes = &self->set,
+        .plain_attributes = true,
+        .key_id = &self->key_id};
 
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     stream_pipe_close_reader (self->stream);
@@ -131,11 +134,18 @@ static void upload_free (dfs_upload_t **self_p)
     free (self->set.xattrs);
     free (self->buffer);
     free ((char *)(uintptr_t)self->item.dest);
+    explicit_bzero (&self->composed, sizeof self->composed);
     free (self);
     *self_p = NULL;
 }
 
 int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_t *err)
+{
+    return dfs_upload_commit_key (self_p, result, &(uint64_t){0}, err);
+}
+
+int dfs_upload_commit_key (dfs_upload_t **self_p, dfs_put_item_t *result,
+                           uint64_t *key_id, dfs_error_t *err)
 {
     dfs_upload_t *self = *self_p;
 
@@ -147,7 +157,9 @@ int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_
         const put_request_t request = {
             .source = put_source_memory (self->buffer, self->buffered),
             .item = &self->item,
-            .attributes = &self->set};
+            .attributes = &self->set,
+            .plain_attributes = true,
+            .key_id = &self->key_id};
         put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     }
     int rc = self->item.code;
@@ -158,6 +170,7 @@ int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_
         *result = self->item;
         result->dest = dest;
     }
+    *key_id = rc < 0 ? 0 : self->key_id;
     upload_free (self_p);
     return rc;
 }

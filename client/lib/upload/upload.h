@@ -15,6 +15,7 @@ typedef struct composed {
     uint64_t size;
     uint32_t target;      /* the policy of the new file; 0 selects the default */
     Dfs__KeyUse key;      /* the key of the new file, which all parts must have */
+    write_key_t secrets;  /* of KEY, for the extended attributes */
     put_policy_t weakest; /* the policy of the part with the fewest replicas */
 } composed_t;
 
@@ -27,6 +28,7 @@ struct dfs_upload {
     stream_pipe_t *stream; /* feeds THREAD; NULL if there is no thread */
     pthread_t thread;
     Dfs__OpSetattr set; /* extended attributes */
+    uint64_t key_id;    /* of the committed file */
     bool compose;       /* the content is in COMPOSED */
     composed_t composed;
 };

@@ -214,6 +214,14 @@ static void do_lseek (fuse_req_t req, fuse_ino_t id, off_t offset, int whence,
         file_io_seek (&request, file_of (fi)->file, offset, whence);
 }
 
+static uint64_t key_of (const struct fuse_file_info *fi)
+{
+    dfs_attr_t attr = {0};
+
+    dfs_file_stat (file_of (fi)->file, &attr, NULL);
+    return attr.key_id;
+}
+
 static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offset,
                                 struct fuse_file_info *from_fi, fuse_ino_t to,
                                 off_t to_offset, struct fuse_file_info *to_fi,
@@ -223,9 +231,9 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
 
     (void)from;
     (void)flags;
-    /* Sharing the chunks would commit the half-written source. The kernel copies the
-     * bytes instead. */
-    if (file_of (from_fi)->rewriting) {
+    /* Sharing the chunks would commit the half-written source, and is impossible
+     * across keys. The kernel copies the bytes instead. */
+    if (file_of (from_fi)->rewriting || key_of (from_fi) != key_of (to_fi)) {
         fuse_reply_err (req, EXDEV);
         return;
     }

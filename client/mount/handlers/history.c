@@ -17,6 +17,7 @@
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/vaults.h"
 
 struct fuse_lowlevel_ops history_live_ops;
 
@@ -81,7 +82,7 @@ static void history_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         request_reply (&request, absent ? DFS_ENOENT : rc);
         return;
     }
-    entry_fill_history (request.mount, origin, &attr, &entry);
+    entry_fill_history (request.mount, request.node, name, origin, &attr, &entry);
     request_reply_entry (&request, &entry);
 }
 
@@ -155,6 +156,8 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
         rc = self->file ? dfs_file_stat (self->file, &attr, &request.err)
                         : request.err.code;
     }
+    if (rc == 0)
+        rc = vaults_check_file (&request, NULL, self->file);
     if (rc < 0) {
         dfs_file_close (&self->file);
         free (self);

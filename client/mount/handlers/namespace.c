@@ -8,6 +8,7 @@
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/vaults.h"
 #include "common/clock.h"
 
 static void reply_entry (request_t *request, int code, dfs_at_t at,
@@ -134,7 +135,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
         return;
     }
     dfs_at_t from = at_name (request.node, name);
-    dfs_at_t to = at_name (node_of (request.mount, new_parent), new_name);
+    node_t *to_dir = node_of (request.mount, new_parent);
+    dfs_at_t to = at_name (to_dir, new_name);
     int rc = dfs_at_rename (request.mount->dfs, from, to, flags & RENAME_NOREPLACE,
                             &request.err);
     open_files_links_changed (request.mount->open_files);
@@ -144,6 +146,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     name_cache_invalidate (request.mount->name_cache, to.inode);
     name_cache_invalidate_name (request.mount->name_cache, from);
     name_cache_invalidate_name (request.mount->name_cache, to);
+    if (rc == 0 && node_table_may_be_directory (request.mount->nodes, from))
+        vaults_follow_rename (&request, name, to_dir, new_name);
     if (rc == 0)
         node_table_move_name (request.mount->nodes, from, &to);
     /* The paths contain no symlink, so DFS_ELOOP means that a directory would move

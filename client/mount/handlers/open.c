@@ -14,6 +14,7 @@
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
+#include "client/mount/request/vaults.h"
 #include "common/memory.h"
 
 #define CREATE_TRIES 64 /* while other machines create and remove the same name */
@@ -154,6 +155,8 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     int rc = second_walk ? open_node (&request, request.node, &file)
                          : open_path (&request, &file);
     if (rc == 0)
+        rc = vaults_check_file (&request, NULL, file->file);
+    if (rc == 0)
         rc = make_handle (&request, file, fi->flags & O_TRUNC, fi);
     if (rc < 0 && file)
         open_files_put (mount->open_files, file);
@@ -186,12 +189,17 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
         .mode = S_IFREG | (mode & 07777), .uid = caller->uid, .gid = caller->gid};
     dfs_file_t *opened = dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL,
                                            &attr, &request->err);
+    int rc = opened ? vaults_check_file (request, at.path, opened) : request->err.code;
 
+    if (opened && rc < 0) { /* the file could never be written */
+        dfs_file_close (&opened);
+        dfs_at_remove (mount->dfs, at, false, NULL);
+    }
     name_cache_invalidate (mount->name_cache, at.inode);
     name_cache_invalidate_name (mount->name_cache, at);
     if (!opened) {
         dir_attr_cache_invalidate (mount->dir_attr_cache, at.inode);
-        return request->err.code;
+        return rc;
     }
     dfs_file_stat (opened, &attr, NULL);
     dir_attr_cache_note_create (mount->dir_attr_cache, at.inode, &attr);
@@ -224,7 +232,8 @@ static int open_existing (request_t *request, dfs_at_t at, int flags, created_t 
     out->existed = true;
     entry_fill (mount, at, attr, 0, &out->entry);
     out->node = node_of (mount, out->entry.ino);
-    return open_node (request, out->node, &out->file);
+    rc = open_node (request, out->node, &out->file);
+    return rc < 0 ? rc : vaults_check_file (request, at.path, out->file->file);
 }
 
 /* If the name exists after all, DFS_ESTALE makes the kernel walk the path again and

@@ -21,8 +21,9 @@ bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
                  struct fuse_entry_param *entry);
 
-/* Fills ENTRY for ATTR at ORIGIN, and returns a reference to its node. */
-node_t *entry_fill_history (mount_t *mount, node_origin_t origin,
+/* Fills ENTRY for ATTR at ORIGIN, which has NAME in PARENT. Returns a reference to its
+ * node. */
+node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name, node_origin_t origin,
                             const dfs_attr_t *attr, struct fuse_entry_param *entry);
 void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
                               const dfs_attr_t *attr, struct stat *st);

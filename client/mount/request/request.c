@@ -7,6 +7,7 @@
 
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/vaults.h"
 #include "client/mount/request/watchdog.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -67,6 +68,8 @@ void request_reply (request_t *request, int code)
 
     request_end (request);
     request->mount->counters.failures += errnum == EIO;
+    if (code == DFS_ENOKEY)
+        vaults_log_key_error (request);
     if (errnum == ESTALE) /* the kernel will look the name up again */
         name_cache_invalidate (request->mount->name_cache, request->node->inode);
     fuse_reply_err (request->req, errnum);

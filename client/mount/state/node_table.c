@@ -17,13 +17,17 @@
 
 /* The longest expected time between the kernel's use of a name and its next request. */
 #define WALK_SLACK (2 * SEC)
+#define DEPTH_MAX  65536
 
 typedef struct entry {
     node_t node; /* must be first, because callers get a pointer to it */
     uint64_t refs;
     /* The last name that the kernel received. NAME is NULL if there is none. */
     uint64_t parent;
-    char *name;
+    const char *name;
+    /* The same name and its directory, which remain after the name has expired. */
+    char *last_name;
+    node_t last_parent;
     uint64_t named_until;     /* monotonic; the kernel may cache the name until then */
     uint64_t ambiguous_until; /* the kernel may have an earlier name until then */
     /* The last attributes that the kernel received. */
@@ -88,10 +92,8 @@ static entry_t *detach_name (node_table_t *self, dfs_at_t at)
 {
     entry_t *entry = map_take (self->named, hash_name (self, at), &at);
 
-    if (entry) {
-        free (entry->name);
+    if (entry)
         entry->name = NULL;
-    }
     return entry;
 }
 
@@ -112,13 +114,20 @@ static bool expire_name (node_table_t *self, dfs_at_t at)
     return entry != NULL;
 }
 
+static void set_last_name (entry_t *entry, const node_t *parent, const char *name)
+{
+    free (entry->last_name);
+    entry->last_name = memory_strdup (name);
+    entry->last_parent = *parent;
+}
+
 static void set_name (node_table_t *self, entry_t *entry, dfs_at_t at)
 {
     clear_name (self, entry);
     expire_name (self, at);
     entry->parent = at.inode;
-    entry->name = strdup (at.path);
-    assert (entry->name);
+    set_last_name (entry, &(node_t){.inode = at.inode}, at.path);
+    entry->name = entry->last_name;
     map_add (self->named, hash_name (self, at), entry);
 }
 
@@ -153,7 +162,7 @@ static void free_entry (void *arg)
 {
     entry_t *entry = arg;
 
-    free (entry->name);
+    free (entry->last_name);
     free (entry->target);
     free (entry);
 }
@@ -226,10 +235,12 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
 }
 
 node_t *node_table_get_history (node_table_t *self, uint64_t inode,
-                                node_origin_t origin)
+                                node_origin_t origin, const node_t *parent,
+                                const char *name)
 {
     pthread_mutex_lock (&self->lock);
     entry_t *entry = find_or_add (self, &(node_t){inode, origin});
+    set_last_name (entry, parent, name);
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
 }
@@ -305,6 +316,50 @@ bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *pa
     pthread_mutex_unlock (&self->lock);
     path->at.path = start;
     return usable;
+}
+
+/* Returns the directory of ENTRY, or NULL. The caller holds the lock. */
+static const entry_t *last_parent (const node_table_t *self, const entry_t *entry)
+{
+    return entry->last_name ? find (self, &entry->last_parent) : NULL;
+}
+
+char *node_table_path (node_table_t *self, node_t *node, const char *top)
+{
+    const entry_t *entry = entry_of (node);
+    size_t len = strlen (top);
+    char *path = NULL;
+
+    pthread_mutex_lock (&self->lock);
+    /* Outdated names can form a cycle. */
+    for (size_t depth = 0; entry && entry != self->root; depth++) {
+        if (entry->last_name && *entry->last_name)
+            len += 1 + strlen (entry->last_name);
+        entry = depth < DEPTH_MAX ? last_parent (self, entry) : NULL;
+    }
+    if (entry) {
+        path = memory_zalloc (len + 1);
+        memcpy (path, top, strlen (top) + 1);
+        for (entry = entry_of (node); entry != self->root;
+             entry = last_parent (self, entry)) {
+            const size_t n = strlen (entry->last_name);
+            len -= n;
+            memcpy (path + len, entry->last_name, n);
+            if (n > 0)
+                path[--len] = '/';
+        }
+    }
+    pthread_mutex_unlock (&self->lock);
+    return path;
+}
+
+bool node_table_may_be_directory (node_table_t *self, dfs_at_t at)
+{
+    pthread_mutex_lock (&self->lock);
+    const entry_t *entry = map_find (self->named, hash_name (self, at), &at);
+    bool possible = !entry || S_ISDIR (entry->mode);
+    pthread_mutex_unlock (&self->lock);
+    return possible;
 }
 
 uint64_t node_table_directory (node_table_t *self, node_t *node)

@@ -57,8 +57,11 @@ typedef struct rename_effect {
  * NAME. */
 node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t name,
                         rename_effect_t *renamed);
+/* Returns a reference to a node in the history, which has NAME in PARENT. NAME is empty
+ * for .at and its entries, because they are not part of a path in the cluster. */
 node_t *node_table_get_history (node_table_t *self, uint64_t inode,
-                                node_origin_t origin);
+                                node_origin_t origin, const node_t *parent,
+                                const char *name);
 /* Returns a reference to the current node of INODE, or NULL. */
 node_t *node_table_find (node_table_t *self, uint64_t inode);
 void node_table_ref (node_table_t *self, node_t *node);
@@ -72,6 +75,12 @@ bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to
 /* Fills in PATH for NODE. Returns false if the path cannot validate NODE, because the
  * node is retired or the kernel may have cached it under several names. */
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path);
+/* Returns the owned path of NODE, which consists of TOP, the path of the root, and the
+ * last names that the kernel received. Returns NULL if an ancestor is forgotten. */
+char *node_table_path (node_table_t *self, node_t *node, const char *top);
+/* Returns false if the name AT is known to belong to something other than a directory.
+ */
+bool node_table_may_be_directory (node_table_t *self, dfs_at_t at);
 /* Returns the inode of NODE if it is a directory, and otherwise the inode of its last
  * known parent. */
 uint64_t node_table_directory (node_table_t *self, node_t *node);

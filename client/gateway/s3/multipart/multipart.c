@@ -16,10 +16,12 @@
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/metadata.h"
 #include "client/lib/dfs_admin.h"
+#include "client/lib/dfs_encryption.h"
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
@@ -202,15 +204,19 @@ static const failure_t *read_checksum (const head_t *head, multipart_target_t *t
                                          : NULL;
 }
 
-/* Creates the directory of an upload, and MULTIPART_DIR if necessary. An access key
- * cannot read that parent, but may create it. */
-static int make_dir (dfs_t *dfs, const char *dir, dfs_error_t *err)
+/* Creates the directory of an upload with the key of its object, and MULTIPART_DIR if
+ * necessary. An access key cannot read that parent, but may create it. */
+static int make_dir (const s3_t *s3, const char *dir, dfs_error_t *err)
 {
-    int rc = dfs_mkdir (dfs, dir, 0755, false, err);
-    if (rc != DFS_ENOENT && rc != DFS_EPERM)
-        return rc;
-    rc = dfs_mkdir (dfs, MULTIPART_DIR, 0755, true, err);
-    return rc < 0 ? rc : dfs_mkdir (dfs, dir, 0755, false, err);
+    object_t object;
+
+    object_init (s3, s3->bucket, s3->key, &object);
+    int rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0755, object.data_path, true, err);
+    if ((rc == DFS_ENOENT || rc == DFS_EPERM) &&
+        (rc = dfs_mkdir (s3->dfs, MULTIPART_DIR, 0755, true, err)) == 0)
+        rc = dfs_mkdir_with_key_of (s3->dfs, dir, 0755, object.data_path, true, err);
+    object_clear (&object);
+    return rc;
 }
 
 /* Gives the directory DIR of an upload the policy that its object will have, which is
@@ -240,6 +246,7 @@ const failure_t *s3_create_multipart (s3_t *s3)
     uint8_t raw[(UPLOAD_ID_SIZE - 1) / 2];
     char id[UPLOAD_ID_SIZE];
     size_t len;
+    bool encrypted;
     dfs_error_t err = {0};
     backend_put_options_t options = {0};
     multipart_target_t target = {0};
@@ -248,7 +255,8 @@ const failure_t *s3_create_multipart (s3_t *s3)
     const failure_t *failure = read_checksum (s3->head, &target);
     if (!failure && !(failure = metadata_from_request (s3, &metadata)))
         free (body_read_all (s3, BODY_MAX, &len, &failure));
-    if (failure || (failure = object_check_bucket (s3, dfs))) {
+    if (failure || (failure = object_check_bucket (s3, dfs)) ||
+        (failure = encryption_of_target (s3, &encrypted))) {
         metadata_clear (&metadata);
         return failure;
     }
@@ -259,7 +267,7 @@ const failure_t *s3_create_multipart (s3_t *s3)
     char *dir = path_of (id, NULL);
     target.mtime_ns = options.mtime_ns;
     char *to = path_of (id, MULTIPART_LINK), *link_text = format_target (s3, &target);
-    int rc = make_dir (dfs, dir, &err);
+    int rc = make_dir (s3, dir, &err);
     if (rc == 0) {
         inherit_policy (s3, dir);
         rc = dfs_symlink (dfs, link_text, to, false, &err);
@@ -272,6 +280,7 @@ const failure_t *s3_create_multipart (s3_t *s3)
     free (link_text);
     if (rc < 0)
         return failure_from_error (&err, &FAILURE_NO_BUCKET);
+    encryption_add_header (s3, encrypted);
     if (target.kind != CHECKSUM_NONE) {
         reply_field (s3->request, "x-amz-checksum-algorithm", "%s",
                      checksum_element (target.kind) + strlen ("Checksum"));
@@ -399,6 +408,8 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
             else
                 rc = dfs_object_clone (dfs, (dfs_at_t){from.st.inode, ""}, version,
                                        path, NULL, &err);
+            if (rc == DFS_EXDEV && !range)
+                rc = copy_rewrite_part (s3, &from, path, &err);
             if (rc == DFS_ESTALE && ++tries == COPY_TRIES)
                 failure = version ? &FAILURE_PRECONDITION : &FAILURE_SLOW_DOWN;
         }

@@ -12,6 +12,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/assemble.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 #include "common/clock.h"
@@ -283,6 +284,7 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
                             &attr, err);
     if (rc == 0)
         rc = commit_object (self, &assembly, err);
+    encryption_add_header (self->s3, assembly.key_id != 0);
     metadata_clear (&metadata);
     free (sources);
     free (paths);
@@ -334,6 +336,7 @@ static const failure_t *reply_to_retry (s3_t *s3, dfs_t *dfs)
     const failure_t *failure = object_read (s3, dfs, &object, NULL);
     bool same = !failure && *object.content.upload &&
                 strcmp (object.content.upload, s3_query (s3, "uploadId")) == 0;
+    encryption_add_header (s3, same && object.encrypted);
     if (same)
         reply_result (s3, &object.content);
     object_clear (&object);

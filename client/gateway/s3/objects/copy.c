@@ -12,6 +12,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/assemble.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
@@ -66,6 +67,7 @@ void copy_reply (s3_t *s3, const char *element, const object_t *object)
 {
     const content_t *content = &object->content;
     xml_t *xml = xml_new ();
+    encryption_add_header (s3, object->encrypted);
     xml_open (xml, element, XML_S3_NAMESPACE);
     xml_time (xml, "LastModified", object->st.ctime_ns);
     xml_text (xml, "ETag", content->etag);
@@ -165,6 +167,25 @@ static int check_source (void *arg, dfs_error_t *err)
                ? fail (err, DFS_ESTALE,
                        "the source object was replaced during the copy")
                : rc;
+}
+
+int copy_rewrite_part (s3_t *s3, const object_t *from, const char *path,
+                       dfs_error_t *err)
+{
+    const dfs_at_t source = {from->st.inode, ""};
+    object_copy_t copy = {.s3 = s3, .from = *from};
+    assembly_t assembly = {
+        .path = path,
+        .options = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE, .mtime_ns = UINT64_MAX},
+        .metadata = &copy.given,
+        .content = from->content.known ? &from->content : NULL,
+        .sources = &source,
+        .n = 1,
+        .before_commit = check_source,
+        .arg = &copy,
+        .rewrite = true};
+
+    return assemble (s3->gateway->backend, &assembly, err);
 }
 
 static int store_copy (object_copy_t *self, backend_put_options_t options,

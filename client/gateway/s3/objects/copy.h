@@ -17,5 +17,9 @@ uint64_t copy_required_version (const s3_t *s3, const object_t *from);
 /* Replies with the ETag, time and checksum of OBJECT, which must be loaded. ELEMENT is
  * the root element of the reply. */
 void copy_reply (s3_t *s3, const char *element, const object_t *object);
+/* Creates the part PATH from the data of FROM, which has another key. Returns
+ * DFS_ESTALE if FROM has changed since it was loaded. */
+int copy_rewrite_part (s3_t *s3, const object_t *from, const char *path,
+                       dfs_error_t *err);
 
 #endif

@@ -80,6 +80,9 @@ const failure_t *failure_from_error (const dfs_error_t *err, const failure_t *no
     for (size_t i = 0; i < sizeof special / sizeof special[0]; i++)
         if (special[i].code == err->code)
             failure = special[i].failure;
+    if (err->code == DFS_ENOKEY)
+        failure = errors_http_status_of (err) == 403 ? &FAILURE_VAULT
+                                                     : &FAILURE_KEY_UNAVAILABLE;
     /* log the details, because the reply hides hosts and paths */
     if (failure->status >= 500)
         log_warn ("s3_failed", "answer=%s code=%s err=%s", failure->code,

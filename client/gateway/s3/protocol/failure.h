@@ -95,6 +95,9 @@
        "number.")                                                                      \
     X (INVALID_RANGE, "InvalidRange", 416, "The requested range is not satisfiable")   \
     X (INVALID_REQUEST, "InvalidRequest", 400, "Invalid Request")                      \
+    X (KEY_UNAVAILABLE, "ServiceUnavailable", 503,                                     \
+       "The object is encrypted, and the cluster cannot supply its key. The "          \
+       "administrator can find the reason with 'dfs-client status'.")                  \
     X (KEY_TOO_LONG, "KeyTooLongError", 400, "Your key is too long")                   \
     X (LOST, "InternalError", 500,                                                     \
        "No intact replica of the object's data is available. Contact the cluster "     \
@@ -119,6 +122,9 @@
        "The CORS configuration does not exist")                                        \
     X (NO_ENCRYPTION, "ServerSideEncryptionConfigurationNotFoundError", 404,           \
        "The server side encryption configuration was not found")                       \
+    X (NOT_ENCRYPTED, "NotImplemented", 501,                                           \
+       "Server-side encryption is available only with AES256, and only in a "          \
+       "directory that was created with 'dfs-client mkdir --encrypt managed'.")        \
     X (NO_KEY, "NoSuchKey", 404, "The specified key does not exist.")                  \
     X (NO_LIFECYCLE, "NoSuchLifecycleConfiguration", 404,                              \
        "The lifecycle configuration does not exist")                                   \
@@ -184,6 +190,9 @@
     X (UNAVAILABLE, "ServiceUnavailable", 503,                                         \
        "The cluster, or a node that this request needs, is not responding. Please "    \
        "try again.")                                                                   \
+    X (VAULT, "AccessDenied", 403,                                                     \
+       "The directory is end-to-end encrypted, so a gateway cannot read or write its " \
+       "content. Use dfs-client or a mount on a machine that has the key.")            \
     X (UNSURE, "ServiceUnavailable", 503,                                              \
        "The outcome of the request is unknown: it may or may not have taken effect. "  \
        "Please try again.")

@@ -7,6 +7,8 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
+#include "client/lib/dfs_encryption.h"
+
 enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two progress calls */ };
 
 int assemble_read (dfs_t *dfs, dfs_at_t source,
@@ -60,7 +62,7 @@ static int add_sources (dfs_t *dfs, const assembly_t *self, dfs_upload_t *upload
     return rc;
 }
 
-static int assemble_once (backend_t *backend, const assembly_t *self, dfs_error_t *err)
+static int assemble_once (backend_t *backend, assembly_t *self, dfs_error_t *err)
 {
     dfs_upload_t *upload = backend_upload (backend, self->path, &self->options, err);
     int rc = upload ? add_sources (backend_dfs (backend, NULL), self, upload, err)
@@ -71,7 +73,7 @@ static int assemble_once (backend_t *backend, const assembly_t *self, dfs_error_
     if (rc == 0 && self->before_commit)
         rc = self->before_commit (self->arg, err);
     if (rc == 0)
-        rc = dfs_upload_commit (&upload, NULL, err);
+        rc = dfs_upload_commit_key (&upload, NULL, &self->key_id, err);
     dfs_upload_discard (&upload);
     return rc;
 }
@@ -80,7 +82,7 @@ int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err)
 {
     int rc = assemble_once (backend, self, err);
 
-    if ((rc != DFS_EPOLICY && rc != DFS_EMISSING) || self->rewrite)
+    if ((rc != DFS_EPOLICY && rc != DFS_EMISSING && rc != DFS_EXDEV) || self->rewrite)
         return rc;
     self->rewrite = true;
     *err = (dfs_error_t){0};

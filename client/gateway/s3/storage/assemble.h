@@ -22,8 +22,9 @@ typedef struct assembly {
     void *arg;
     /* If true, the data is read and uploaded again; otherwise the object shares the
      * chunks of the sources. assemble sets this flag if the object's policy needs more
-     * replicas than the sources have. */
+     * replicas than the sources have, or if the object has another key. */
     bool rewrite;
+    uint64_t key_id; /* receives the key of the object, or 0 */
 } assembly_t;
 
 int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);

@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "common/filetime.h"
 
 void headers_format_time (uint64_t ns, char out[40])
@@ -65,6 +66,7 @@ void headers_describe_object (s3_t *s3, const object_t *object)
     headers_format_time (object->st.ctime_ns, when);
     reply_field (s3->request, "ETag", "%s", object->content.etag);
     reply_field (s3->request, "Last-Modified", "%s", when);
+    encryption_add_header (s3, object->encrypted);
     add_mtime (s3, object);
     metadata_add_headers (s3, &object->metadata);
 }

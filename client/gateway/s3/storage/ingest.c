@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/lib/dfs_encryption.h"
 
 #define PIECE (256 * 1024)
 /* a body up to this size is stored without a prior lookup */
@@ -16,12 +18,13 @@
 
 /* Writes BODY to the upload, and commits it with its metadata. The ETag and the
  * checksum are known only at the end. */
-static const failure_t *stream_body (body_t *body, dfs_upload_t **upload,
+static const failure_t *stream_body (const s3_t *s3, body_t *body, dfs_upload_t **upload,
                                      const ingest_options_t *options,
                                      content_t *content)
 {
     const failure_t *failure = NULL;
     dfs_error_t err = {0};
+    uint64_t key_id = 0;
     ssize_t n = 1;
     while (n > 0 && err.code == 0) {
         uint8_t *piece;
@@ -34,7 +37,8 @@ static const failure_t *stream_body (body_t *body, dfs_upload_t **upload,
         metadata_store (*upload, options->metadata, content, &err);
     }
     if (n == 0 && err.code == 0)
-        dfs_upload_commit (upload, NULL, &err);
+        dfs_upload_commit_key (upload, NULL, &key_id, &err);
+    encryption_add_header (s3, key_id != 0);
     dfs_upload_discard (upload);
     if (err.code == DFS_EEXIST)
         return &FAILURE_PRECONDITION;
@@ -73,7 +77,7 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
     body_enable_checksums (body, options->kind);
     dfs_error_t err = {0};
     dfs_upload_t *upload = start (s3, path, body, &options->upload, &err);
-    failure = upload ? stream_body (body, &upload, options, content)
+    failure = upload ? stream_body (s3, body, &upload, options, content)
                      : failure_from_error (&err, &FAILURE_NO_BUCKET);
     body_destroy (&body);
     return failure;

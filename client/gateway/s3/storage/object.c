@@ -11,6 +11,7 @@
 
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
 #include "msgs/path.h"
 
@@ -138,6 +139,24 @@ static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
                        .ctime_ns = (uint64_t)attr->ctime_ns};
 }
 
+/* Sets OBJECT->encrypted for the file ATTR. A gateway can decrypt only under a managed
+ * key, so it needs no lookup if it has DECRYPTED something. If that key is unavailable,
+ * the object would get a wrong ETag. */
+static int find_key (dfs_t *dfs, const dfs_attr_t *attr, bool decrypted,
+                     object_t *object, dfs_error_t *err)
+{
+    dfs_key_info_t key;
+
+    object->encrypted = attr->key_id != 0;
+    if (!object->encrypted || decrypted)
+        return 0;
+    int rc = dfs_key_info (dfs, (dfs_at_t){attr->inode, ""}, &key, err);
+    object->encrypted = key.kind == DFS_KEY_MANAGED;
+    return rc == 0 && object->encrypted && !key.available
+               ? fail (err, DFS_ENOKEY, "the brokers cannot supply the directory key")
+               : rc;
+}
+
 /* Reads the extended attributes of the file AT into OBJECT, and opens the file unless
  * FILE is NULL. Sets *SAME if all results belong to one version, and that version
  * matches any earlier lookup in OBJECT. */
@@ -156,6 +175,10 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **fil
         *file = dfs_file_open_at (dfs, (dfs_at_t){attr.inode, ""}, O_RDONLY, NULL, err);
         rc = *file ? dfs_file_stat (*file, &now, err) : err->code;
         *same = rc == 0 && now.version == attr.version;
+    }
+    if (*same) {
+        rc = find_key (dfs, &attr, *content || file, object, err);
+        *same = rc == 0;
     }
     if (*same) {
         content_parse (content, attr.size, attr.version, &object->content);

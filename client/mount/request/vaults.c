@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Builds cluster paths from the node table, and passes them to libdfs. */
+#include "client/mount/request/vaults.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_encryption.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/units.h"
+#include "msgs/path.h"
+
+#define REPEAT_INTERVAL (60 * SEC) /* for the same error in the log */
+
+/* Returns the owned path of NAME in NODE, or of NODE if NAME is NULL. Returns NULL if
+ * the path is unknown. */
+static char *path_of (const mount_t *mount, node_t *node, const char *name)
+{
+    const char *top = strcmp (mount->source, "/") == 0 ? "" : mount->source;
+    char *path = node_table_path (mount->nodes, node, top);
+
+    if (!path || !name)
+        return path;
+    char *child = memory_printf ("%s/%s", path, name);
+    free (path);
+    return child;
+}
+
+static void log_error (const mount_t *mount, const char *event, const char *path,
+                       const dfs_error_t *err)
+{
+    char quoted_path[512], quoted_text[600];
+    char *line = memory_printf (
+        "%s path=%s err=%s", event,
+        log_quote (quoted_path, sizeof quoted_path, path ? path : "unknown"),
+        log_quote (quoted_text, sizeof quoted_text, err->text));
+
+    mount->dfs_options->log (LOG_WARN, line, mount->dfs_options->log_arg);
+    free (line);
+}
+
+static int note_vault (const char *path, uint64_t id, uint32_t generation, void *found)
+{
+    (void)path;
+    (void)id;
+    (void)generation;
+    *(bool *)found = true;
+    return 1;
+}
+
+/* A file without a known path may lie in any vault. DFS_ESTALE makes the kernel look up
+ * the path again. */
+static int check_without_path (request_t *request)
+{
+    bool has_vaults = false;
+    int rc = dfs_vaults (request->mount->dfs, note_vault, &has_vaults, &request->err);
+
+    return rc == 0 && has_vaults ? DFS_ESTALE : rc;
+}
+
+int vaults_check_file (request_t *request, const char *name, dfs_file_t *file)
+{
+    char *path = path_of (request->mount, request->node, name);
+
+    if (!path)
+        return check_without_path (request);
+    /* A mount has no limit on the depth, but the path of a vault has one. */
+    char *end = strlen (path) > PATH_MAX_LEN ? memrchr (path, '/', PATH_MAX_LEN + 1) : NULL;
+    if (end)
+        *end = 0;
+    int rc = dfs_file_check_key (file, path, &request->err);
+    free (path);
+    return rc;
+}
+
+void vaults_follow_rename (request_t *request, const char *name, node_t *new_parent,
+                           const char *new_name)
+{
+    mount_t *mount = request->mount;
+    char *from = path_of (mount, request->node, name);
+    char *to = path_of (mount, new_parent, new_name);
+
+    if (from && to && dfs_vault_move (mount->dfs, from, to, &request->err) < 0)
+        log_error (mount, "vault_key_not_moved", to, &request->err);
+    free (from);
+    free (to);
+}
+
+void vaults_log_key_error (const request_t *request)
+{
+    const char *text = request->err.text;
+    const uint64_t id =
+        map_hash_bytes (text, strlen (text)) + clock_mono () / REPEAT_INTERVAL;
+
+    if (!*text || atomic_exchange (&request->mount->last_key_error, id) == id)
+        return;
+    char *path = path_of (request->mount, request->node, NULL);
+    log_error (request->mount, "no_key", path && !*path ? "/" : path, &request->err);
+    free (path);
+}
