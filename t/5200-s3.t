@@ -10,9 +10,9 @@ for python in /usr/bin/python3 python3; do
 done
 
 test_expect_success 'a cluster with gateways, and a key' '
-    dfs-cluster init "$PWD/c" --base-port 0 --workers 2 --gateways 2 &&
+    cluster_make c --workers 2 --gateways 2 &&
     sed -i "s/^\( *\)g2\$/&\n\1    s3-domain = s3.test/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
-    DFS_CONFIG=$PWD/c/cluster.cfg && export DFS_CONFIG && s3_key all
+    s3_key all
 '
 
 test_expect_success 'curl signs as well: a file goes in by S3 and comes out by the command line' '

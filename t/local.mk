@@ -107,6 +107,7 @@ SHELL_TESTS += \
 	t/5160-mount-model.t \
 	t/5450-vault.t \
 	t/5500-managed-keys.t \
+	t/5550-mount-encrypted.t \
 	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \
@@ -191,7 +192,7 @@ check-TESTS:
 	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
 	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status
 
-.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-long
+.PHONY: lint check-core check-packages check-sanitizers check-full-counts check-encrypted check-long
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
 check-core:
@@ -199,12 +200,17 @@ check-core:
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-sanitizers check-packages; do \
+	@status=0; for part in check-full-counts check-encrypted check-sanitizers check-packages; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
 check-full-counts:
 	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check
+# The suites of the mount and of the gateway, in clusters whose root directory is encrypted.
+ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-sharing.t t/5160-mount-model.t \
+	t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5300-web.t
+check-encrypted:
+	DFS_TEST_ENCRYPT=1 $(MAKE) $(AM_MAKEFLAGS) check TESTS='$(ENCRYPTED_TESTS)' TEST_SUITE_LOG=encrypted.log
 check-sanitizers:
 	env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
 		$(top_srcdir)/quickstart check --enable-sanitizers CFLAGS='-O1 -g1'

@@ -56,11 +56,11 @@ cluster_up () {
     cluster_make "$@" && patient && dfs-cluster start "$PWD/$cluster_name"
 }
 # cluster_make NAME [init options]: only makes it, for a test that adds to its cluster.cfg, or waits for
-# the death of who is silent.
+# the death of who is silent. With DFS_TEST_ENCRYPT set, the root directory is encrypted.
 cluster_make () {
     cluster_name=$1
     shift
-    dfs-cluster init "$PWD/$cluster_name" --base-port 0 "$@" &&
+    dfs-cluster init "$PWD/$cluster_name" --base-port 0 ${DFS_TEST_ENCRYPT:+--encrypt} "$@" &&
         DFS_CONFIG=$PWD/$cluster_name/cluster.cfg &&
         export DFS_CONFIG
 }

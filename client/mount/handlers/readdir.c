@@ -178,7 +178,8 @@ static node_t *make_entry (const request_t *request, const dir_t *self,
     uint64_t age = clock_mono () - self->stamp.at;
 
     if (request->node->origin.time_id != 0)
-        return entry_fill_history (mount, request->node, name, request->node->origin, attr, entry);
+        return entry_fill_history (mount, request->node, name, request->node->origin,
+                                   attr, entry);
     if (name_cache_is_unchanged (mount->name_cache, &self->stamp, request->node->inode,
                                  attr->inode))
         age = 0;

@@ -102,12 +102,13 @@ void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
     st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
 }
 
-node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name, node_origin_t origin,
-                            const dfs_attr_t *attr, struct fuse_entry_param *entry)
+node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name,
+                            node_origin_t origin, const dfs_attr_t *attr,
+                            struct fuse_entry_param *entry)
 {
     const bool same_time = parent->origin.time_id == origin.time_id;
     node_t *node = node_table_get_history (mount->nodes, attr->inode, origin, parent,
- same_time ? name : "");
+                                           same_time ? name : "");
 
     *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
                                        .attr_timeout = seconds (mount->cache_ns),

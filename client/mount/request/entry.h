@@ -23,8 +23,9 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
 
 /* Fills ENTRY for ATTR at ORIGIN, which has NAME in PARENT. Returns a reference to its
  * node. */
-node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name, node_origin_t origin,
-                            const dfs_attr_t *attr, struct fuse_entry_param *entry);
+node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name,
+                            node_origin_t origin, const dfs_attr_t *attr,
+                            struct fuse_entry_param *entry);
 void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
                               const dfs_attr_t *attr, struct stat *st);
 

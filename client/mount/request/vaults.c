@@ -29,8 +29,8 @@ static char *path_of (const mount_t *mount, node_t *node, const char *name)
     return child;
 }
 
-static void log_error (const mount_t *mount, const char *event, const char *path,
-                       const dfs_error_t *err)
+static void log_failure (const mount_t *mount, const char *event, const char *path,
+                         const dfs_error_t *err)
 {
     char quoted_path[512], quoted_text[600];
     char *line = memory_printf (
@@ -68,7 +68,8 @@ int vaults_check_file (request_t *request, const char *name, dfs_file_t *file)
     if (!path)
         return check_without_path (request);
     /* A mount has no limit on the depth, but the path of a vault has one. */
-    char *end = strlen (path) > PATH_MAX_LEN ? memrchr (path, '/', PATH_MAX_LEN + 1) : NULL;
+    char *end =
+        strlen (path) > PATH_MAX_LEN ? memrchr (path, '/', PATH_MAX_LEN + 1) : NULL;
     if (end)
         *end = 0;
     int rc = dfs_file_check_key (file, path, &request->err);
@@ -84,7 +85,7 @@ void vaults_follow_rename (request_t *request, const char *name, node_t *new_par
     char *to = path_of (mount, new_parent, new_name);
 
     if (from && to && dfs_vault_move (mount->dfs, from, to, &request->err) < 0)
-        log_error (mount, "vault_key_not_moved", to, &request->err);
+        log_failure (mount, "vault_key_not_moved", to, &request->err);
     free (from);
     free (to);
 }
@@ -98,6 +99,6 @@ void vaults_log_key_error (const request_t *request)
     if (!*text || atomic_exchange (&request->mount->last_key_error, id) == id)
         return;
     char *path = path_of (request->mount, request->node, NULL);
-    log_error (request->mount, "no_key", path && !*path ? "/" : path, &request->err);
+    log_failure (request->mount, "no_key", path && !*path ? "/" : path, &request->err);
     free (path);
 }
