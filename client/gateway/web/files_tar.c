@@ -116,12 +116,13 @@ static int check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
 
     if (rc < 0 || key.kind == DFS_KEY_NONE || key.available)
         return rc == DFS_EPERM || rc == DFS_ESTALE ? 0 : rc;
-    return fail (err, DFS_ENOKEY, "%s",
-                 key.kind == DFS_KEY_END_TO_END
-                     ? "the folder is end-to-end encrypted: download it with dfs-client "
-                       "on a machine that has the key"
-                     : "the folder is encrypted, and the cluster cannot supply its key: "
-                       "'dfs-client status' shows the reason");
+    return fail (
+        err, DFS_ENOKEY, "%s",
+        key.kind == DFS_KEY_END_TO_END
+            ? "the folder is end-to-end encrypted: download it with dfs-client "
+              "on a machine that has the key"
+            : "the folder is encrypted, and the cluster cannot supply its key: "
+              "'dfs-client status' shows the reason");
 }
 
 /* Removes the content of FOLDER from the archive. */

@@ -24,7 +24,7 @@ const failure_t *encryption_of_target (const s3_t *s3, bool *encrypted)
     const int rc = dfs_object_key_info (s3->dfs, object.data_path, &key, &err);
     object_clear (&object);
     *encrypted = key.kind == DFS_KEY_MANAGED;
-    return rc < 0                           ? failure_from_error (&err, &FAILURE_NO_BUCKET)
+    return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET)
            : key.kind == DFS_KEY_END_TO_END ? &FAILURE_VAULT
            : *encrypted && !key.available   ? &FAILURE_KEY_UNAVAILABLE
                                             : NULL;

@@ -18,7 +18,8 @@
 
 /* Writes BODY to the upload, and commits it with its metadata. The ETag and the
  * checksum are known only at the end. */
-static const failure_t *stream_body (const s3_t *s3, body_t *body, dfs_upload_t **upload,
+static const failure_t *stream_body (const s3_t *s3, body_t *body,
+                                     dfs_upload_t **upload,
                                      const ingest_options_t *options,
                                      content_t *content)
 {
