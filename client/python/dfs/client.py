@@ -5,9 +5,9 @@ import errno
 import functools
 import io
 import os
-from ctypes import byref
+from ctypes import byref, c_void_p, create_string_buffer
 from dataclasses import dataclass
-from typing import IO, Any, Optional, Union
+from typing import IO, Any, Literal, Optional, Union
 
 from dfs import library
 from dfs.connection import Connections
@@ -131,6 +131,7 @@ class Client:
         if there and there.type == "directory":
             raise IsADirectoryError(21, "is a directory", shown)
         self._check_directory(target, shown)
+        self._check_key(target, shown)
         flags = library.PUT_REPLACE
         if action == "a" and not update:
             flags = library.PUT_APPEND | library.PUT_CREATE
@@ -164,6 +165,25 @@ class Client:
             return
         if rights.right < library.RIGHT_ADD and not rights.admin:
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), shown)
+
+    def _key_info(self, path: Path) -> library.KeyInfo:
+        info = library.KeyInfo()
+        if library.has_encryption():
+            at = library.At(path=_encode(path))
+            self._connections.get().call("dfs_key_info", at, byref(info), path=path)
+        return info
+
+    def _check_key(self, target: str, shown: str) -> None:
+        """Raise now if `close` would fail because the key of `target` is not available."""
+        info = self._key_info(target)
+        if info.kind == library.KEY_NONE or info.available:
+            return
+        remedy = (
+            "this machine does not have the current key of the vault: import its token"
+            if info.kind == library.KEY_END_TO_END
+            else "the cluster cannot supply the directory key: 'dfs-client status' shows the reason"
+        )
+        raise OSError(errno.ENOKEY, remedy, shown)
 
     def _behind(self, path: str) -> tuple[str, Optional[Entry]]:
         """What PATH is without a symlink at its end, and the entry there, if there is one."""
@@ -210,8 +230,47 @@ class Client:
         self._call("dfs_unlink", path, False)
 
     def copy(self, source: Path, path: Path) -> None:
-        """Copy `source` to `path` within the cluster, without transferring any data."""
-        self._call("dfs_clone", source, _encode(path), False)
+        """Copy the file `source` to `path` within the cluster.
+
+        No data is transferred, unless the two paths have different encryption keys.
+        """
+        try:
+            self._call("dfs_clone", source, _encode(path), False)
+        except OSError as error:
+            if error.errno != errno.EXDEV or self.stat(source).type != "file":
+                raise
+        else:
+            return
+        self._copy_data(source, path)
+
+    def _copy_data(self, source: Path, path: Path) -> None:
+        """Copy a file with its mode, mtime and extended attributes, without a local file."""
+        connection = self._connections.get()
+        st = library.Stat()
+        self._call("dfs_stat", source, True, byref(st))
+        item = library.PutItem(dest=_encode(path), mode=st.mode, mtime_ns=st.mtime_ns)
+        upload = c_void_p(connection.call("dfs_upload_start", byref(item), None, path=path))
+        try:
+            with self.open(source, "rb") as file:
+                while data := file.read(BUFFER):
+                    connection.call("dfs_upload_write", data, len(data), path=path, file=upload)
+            for name, value in self._xattrs(source).items():
+                connection.call("dfs_upload_xattr", name, value, len(value), path=path, file=upload)
+            if self.stat(source).version != st.version:
+                raise OSError(errno.ESTALE, "the file changed while it was being copied", source)
+            connection.call("dfs_upload_commit", None, path=path, file=byref(upload))
+        finally:
+            library.load().dfs_upload_discard(byref(upload))
+
+    def _xattrs(self, path: Path) -> dict[bytes, bytes]:
+        at = library.At(path=_encode(self._behind(_decode(_encode(path)))[0]))
+        buffer = create_string_buffer(2 * library.XATTRS_MAX)
+
+        def read(function: str, *name: bytes) -> bytes:
+            size = self._connections.get().call(function, at, *name, buffer, len(buffer), path=path)
+            return buffer.raw[:size]
+
+        return {name: read("dfs_xattr_get", name) for name in read("dfs_xattr_list").split(b"\0")[:-1]}
 
     # --- names ---
 
@@ -268,8 +327,13 @@ class Client:
         self._call("dfs_unlink", path, True)
 
     def rename(self, source: Path, path: Path) -> None:
-        """Rename `source` to `path`. An existing file at `path` is replaced."""
+        """Rename `source` to `path`. An existing file at `path` is replaced.
+
+        Raise OSError with errno.EXDEV if the two paths have different encryption keys.
+        """
         self._call("dfs_rename", source, _encode(path), False)
+        if library.has_encryption():
+            self._call("dfs_vault_move", source, _encode(path))
 
     def symlink(self, target: Path, path: Path) -> None:
         """Create a symbolic link at `path` that points to `target`."""
@@ -279,6 +343,42 @@ class Client:
     def chmod(self, path: Path, mode: int) -> None:
         """Set the permission bits of `path`."""
         self._call("dfs_setattr", path, mode, library.UNCHANGED_64)
+
+    # --- encrypted directories ---
+
+    def mkdir_encrypted(self, path: Path, mode: int = 0o755) -> None:
+        """Create a directory with its own managed key, which the brokers keep."""
+        options = library.EncryptOptions(kind=library.KEY_MANAGED, mode=mode)
+        self._call("dfs_mkdir_encrypted", path, byref(options), None)
+
+    def create_vault(self, path: Path, mode: int = 0o755, compress: bool = False) -> str:
+        """Create an end-to-end encrypted directory, store its key here, and return its token."""
+        options = library.EncryptOptions(kind=library.KEY_END_TO_END, mode=mode, compress=compress)
+        token = c_void_p()
+        self._call("dfs_mkdir_encrypted", path, byref(options), byref(token))
+        return _decode(library.take_text(token.value))
+
+    def export_vault(self, path: Path) -> str:
+        """Return the token of the vault that contains `path`."""
+        token = self._connections.get().call("dfs_vault_export", _encode(path), path=path)
+        return _decode(library.take_text(token))
+
+    def import_vault(self, token: str, path: Optional[Path] = None) -> str:
+        """Store the key in `token`, and return the vault's path. Pass `path` if it has moved."""
+        stored = c_void_p()
+        arguments = _encode(token.strip()), None if path is None else _encode(path), byref(stored)
+        try:
+            self._connections.get().call("dfs_vault_import", *arguments, path=path)
+        finally:
+            stored_path = library.take_text(stored.value)
+        return _decode(stored_path)
+
+    def encryption(self, path: Path) -> Optional[Literal["managed", "end-to-end"]]:
+        """Return the kind of key that applies at `path`, or None if it is not encrypted."""
+        kind = self._key_info(path).kind
+        if kind == library.KEY_NONE:
+            return None
+        return "managed" if kind == library.KEY_MANAGED else "end-to-end"
 
 
 @functools.lru_cache(maxsize=None)

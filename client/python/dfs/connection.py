@@ -2,6 +2,7 @@
 """Connections to a cluster. This module calls libdfs and raises its errors as exceptions."""
 
 import ctypes
+import errno
 import os
 import threading
 import weakref
@@ -27,9 +28,7 @@ class Connection:
         # At the end of the program a daemon thread may be in a call: nothing is closed then.
         weakref.finalize(self, self._library.dfs_close, byref(self._handle)).atexit = False
 
-    def call(
-        self, name: str, *arguments: Any, path: object = None, file: Optional[int] = None
-    ) -> int:
+    def call(self, name: str, *arguments: Any, path: object = None, file: Any = None) -> int:
         """Call a libdfs function, with `file` or the handle as its first argument.
 
         Raise OSError if the function fails. `path` becomes the filename of the exception.
@@ -37,6 +36,8 @@ class Connection:
         if self.process != os.getpid():
             text = b"the file was opened before a fork: open it again in this process"
             raise library.failure(library.Error(-34, text), path)
+        if not hasattr(self._library, name):
+            raise OSError(errno.ENOSYS, f"libdfs has no function {name}: install libdfs0 0.3 or later")
         error = library.Error()
         first = self._handle if file is None else file
         result = getattr(self._library, name)(first, *arguments, byref(error))

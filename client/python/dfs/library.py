@@ -10,7 +10,7 @@ import functools
 import os
 from ctypes import POINTER, c_bool, c_char, c_char_p, c_int, c_size_t
 from ctypes import c_ssize_t, c_uint8, c_uint32, c_uint64, c_void_p
-from typing import Any
+from typing import Any, Optional
 
 UNCHANGED_32 = 2**32 - 1
 UNCHANGED_64 = 2**64 - 1
@@ -119,6 +119,34 @@ class Rights(ctypes.Structure):
     _fields_ = [("right", c_int), ("admin", c_bool), ("is_private", c_bool), ("reserved", c_uint64 * 8)]
 
 
+class At(ctypes.Structure):
+    _fields_ = [("inode", c_uint64), ("path", c_char_p)]
+
+
+class KeyInfo(ctypes.Structure):
+    _fields_ = [
+        ("kind", c_int),
+        ("generation", c_uint32),
+        ("id", c_uint64),
+        ("root", c_uint64),
+        ("available", c_bool),
+        ("compress", c_bool),
+        ("reserved", c_uint64 * 4),
+    ]
+
+
+class EncryptOptions(ctypes.Structure):
+    _fields_ = [
+        ("kind", c_int),
+        ("mode", c_uint32),
+        ("parents", c_bool),
+        ("compress", c_bool),
+        ("reserved", c_uint64 * 4),
+    ]
+
+
+KEY_NONE, KEY_MANAGED, KEY_END_TO_END = 0, 1, 2
+XATTRS_MAX = 64 * 1024  # the names and values of one file
 RIGHT_ADD = 2
 MODE_IF_NEW = 0x40000000
 PUT_CREATE, PUT_REPLACE, PUT_APPEND, PUT_PARENTS = 1, 2, 4, 8
@@ -140,6 +168,20 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
     "dfs_file_read": (c_ssize_t, [c_void_p, c_size_t, c_uint64]),
+}
+# These are used only if libdfs supports encryption.
+_ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
+    "dfs_key_info": (c_int, [At, POINTER(KeyInfo)]),
+    "dfs_mkdir_encrypted": (c_int, [c_char_p, POINTER(EncryptOptions), POINTER(c_void_p)]),
+    "dfs_vault_export": (c_void_p, [c_char_p]),
+    "dfs_vault_import": (c_int, [c_char_p, c_char_p, POINTER(c_void_p)]),
+    "dfs_vault_move": (c_int, [c_char_p, c_char_p]),
+    "dfs_xattr_list": (c_ssize_t, [At, c_void_p, c_size_t]),
+    "dfs_xattr_get": (c_ssize_t, [At, c_char_p, c_void_p, c_size_t]),
+    "dfs_upload_start": (c_void_p, [POINTER(PutItem), POINTER(PutOptions)]),
+    "dfs_upload_write": (c_int, [c_char_p, c_size_t]),
+    "dfs_upload_xattr": (c_int, [c_char_p, c_void_p, c_size_t]),
+    "dfs_upload_commit": (c_int, [c_void_p]),
 }
 
 # errno of a DFS_E… code; the others are EIO.
@@ -171,6 +213,8 @@ _ERRNO = {
     -31: errno.ECANCELED,
     -36: errno.ENOMEM,
     -37: errno.ELOOP,
+    -44: errno.EXDEV,
+    -45: errno.ENOKEY,
 }
 
 
@@ -192,7 +236,8 @@ def load() -> ctypes.CDLL:
         )
     if not hasattr(library, "dfs_interrupt"):
         raise ImportError(f"{name} is too old for this module: install libdfs0 0.2 or later")
-    for name, (result, arguments) in _FUNCTIONS.items():
+    optional = _ENCRYPTION_FUNCTIONS if hasattr(library, "dfs_key_info") else {}
+    for name, (result, arguments) in {**_FUNCTIONS, **optional}.items():
         function = getattr(library, name)
         function.restype = result
         function.argtypes = [c_void_p, *arguments, POINTER(Error)]
@@ -208,9 +253,23 @@ def load() -> ctypes.CDLL:
     library.dfs_file_size.argtypes = [c_void_p]
     library.dfs_file_close.restype = None
     library.dfs_file_close.argtypes = [POINTER(c_void_p)]
+    library.dfs_upload_discard.restype = None
+    library.dfs_upload_discard.argtypes = [POINTER(c_void_p)]
     library.dfs_version.restype = c_char_p
     library.dfs_version.argtypes = []
     return library
+
+
+def has_encryption() -> bool:
+    """Return True if the loaded libdfs supports encrypted directories."""
+    return hasattr(load(), "dfs_key_info")
+
+
+def take_text(address: Optional[int]) -> bytes:
+    """Return and free a string that libdfs has allocated. NULL gives an empty string."""
+    text = ctypes.string_at(address) if address else b""
+    ctypes.CDLL(None).free(c_void_p(address))
+    return text
 
 
 def version() -> str:

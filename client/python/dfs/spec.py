@@ -6,6 +6,7 @@
 
 import errno
 import posixpath
+from contextlib import suppress
 from datetime import datetime, timezone
 from glob import has_magic
 from os import SEEK_END
@@ -196,10 +197,37 @@ class DfsFileSystem(AbstractFileSystem):  # type: ignore[misc]
             self.makedirs(self._parent(target), exist_ok=True)
             self.client.copy(source, target)
 
+    def _move(self, source: str, target: str) -> None:
+        """Rename `source`. Across encryption keys, copy and remove one entry at a time."""
+        try:
+            self.client.rename(source, target)
+            return
+        except OSError as error:
+            if error.errno != errno.EXDEV:
+                raise
+            entry = self.client.stat(source, follow_symlinks=False)
+            if entry.type == "special":
+                raise
+        if entry.type == "directory":
+            if self.client.exists(target):  # a rename replaces only an empty directory
+                self.client.rmdir(target)
+            self.client.mkdir(target, entry.mode)
+            for name in self.client.listdir(source):
+                self._move(posixpath.join(source, name), posixpath.join(target, name))
+            self.client.rmdir(source)
+            return
+        if entry.target is None:
+            self.client.copy(source, target)
+        else:
+            with suppress(FileNotFoundError):
+                self.client.remove(target)
+            self.client.symlink(entry.target, target)
+        self._remove([entry], False)
+
     def mv(
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: Optional[int] = None, **_: Any
     ) -> None:
-        """Rename one path atomically. Lists and patterns are copied and then removed."""
+        """Rename one path atomically. Lists, patterns and moves across keys copy and remove."""
         if maxdepth is None and not isinstance(path1, list) and not isinstance(path2, list):
             source, target = self._strip_protocol(path1), self._strip_protocol(path2)
             into = source != target and (str(path2).endswith("/") or self.isdir(target))
@@ -208,7 +236,7 @@ class DfsFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 target = posixpath.join(target, posixpath.basename(source)) if into else target
                 if (into or self.auto_mkdir) and self.exists(source):
                     self.makedirs(self._parent(target), exist_ok=True)
-                self.client.rename(source, target)
+                self._move(source, target)
                 return
         if isinstance(path1, list) and isinstance(path2, list):
             if len(path1) != len(path2):

@@ -13,7 +13,7 @@ import dfs
 @pytest.fixture(scope="session")
 def config(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     top = tmp_path_factory.mktemp("cluster")
-    options = ["--base-port", "0", "--workers", "2", "--replicas", "2"]
+    options = ["--base-port", "0", "--workers", "2", "--replicas", "2", "--master-key"]
     subprocess.run(["dfs-cluster", "init", top, *options], check=True)
     subprocess.run(["dfs-cluster", "start", top], check=True)
     yield str(Path(top) / "cluster.cfg")

@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Vaults and managed directories, through dfs.Client and fsspec."""
+
+import errno
+import os
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import dfs
+from dfs.spec import DfsFileSystem
+
+MARKER = b"python-plaintext-marker"
+DATA = MARKER + os.urandom(5 * 2**20)
+
+
+def read(client: dfs.Client, path: str) -> bytes:
+    with client.open(path, "rb") as file:
+        return bytes(file.read())
+
+
+def write(client: dfs.Client, path: str, data: bytes, mode: str = "wb") -> None:
+    with client.open(path, mode) as file:
+        file.write(data)
+
+
+def key_files(config: str) -> list[Path]:
+    return list((Path(config).parent / "keys").glob("vault-*"))
+
+
+@pytest.fixture(autouse=True)
+def forget_vaults(config: str) -> Iterator[None]:
+    yield
+    for file in key_files(config):
+        file.unlink()
+
+
+@pytest.fixture(params=["managed", "end-to-end"])
+def secret(client: dfs.Client, request: pytest.FixtureRequest) -> str:
+    """An empty encrypted directory of each kind."""
+    if request.param == "managed":
+        client.mkdir_encrypted("/t/secret")
+    else:
+        client.create_vault("/t/secret")
+    assert client.encryption("/t/secret/new") == request.param
+    assert client.encryption("/t") is None
+    return "/t/secret"
+
+
+def test_files_are_stored_encrypted(client: dfs.Client, config: str, secret: str) -> None:
+    marker = b"only-in-encrypted-files"
+    write(client, f"{secret}/small", marker)
+    write(client, f"{secret}/large", marker + DATA[len(MARKER):])
+    write(client, f"{secret}/small", b"!", "ab")
+    with client.open(f"{secret}/large", "r+b") as file:
+        file.seek(70000)
+        file.write(b"changed")
+    assert read(client, f"{secret}/small") == marker + b"!"
+    with client.open(f"{secret}/large", "rb") as file:
+        file.seek(69999)
+        assert file.read(8)[1:] == b"changed"
+    assert subprocess.run(["grep", "-rlF", marker, Path(config).parent / "data"]).returncode == 1
+
+
+def test_a_rename_fails_across_keys_and_a_copy_works(client: dfs.Client, secret: str) -> None:
+    write(client, "/t/plain", DATA)
+    client.chmod("/t/plain", 0o640)
+    with pytest.raises(OSError) as failure:
+        client.rename("/t/plain", f"{secret}/moved")
+    assert failure.value.errno == errno.EXDEV
+    client.copy("/t/plain", f"{secret}/copy")
+    client.copy(f"{secret}/copy", "/t/back")
+    before, after = client.stat("/t/plain"), client.stat("/t/back")
+    assert read(client, "/t/back") == DATA and (after.mode, after.mtime) == (0o640, before.mtime)
+
+
+def test_fsspec_copies_and_moves_trees(client: dfs.Client, config: str, secret: str) -> None:
+    fs = DfsFileSystem(config)
+    client.makedirs("/t/tree/empty")
+    write(client, "/t/tree/file", MARKER)
+    fs.copy("/t/tree", f"{secret}/copy", recursive=True)
+    assert fs.cat(f"{secret}/copy/file") == MARKER
+    client.symlink("file", "/t/tree/link")
+    fs.mv("/t/tree", secret, recursive=True)
+    assert not fs.exists("/t/tree") and client.listdir(f"{secret}/tree") == ["empty", "file", "link"]
+    assert client.stat(f"{secret}/tree/link", follow_symlinks=False).target == "file"
+    fs.mv(f"{secret}/tree/file", "/t/out")
+    assert fs.cat("/t/out") == MARKER and not fs.exists(f"{secret}/tree/file")
+
+
+def test_a_vault_needs_its_token(client: dfs.Client, config: str) -> None:
+    token = client.create_vault("/t/vault")
+    write(client, "/t/vault/file", MARKER)
+    assert client.export_vault("/t/vault/file") == token
+    for file in key_files(config):
+        file.unlink()
+    other = dfs.Client(config)
+    for path, mode in ("/t/vault/file", "rb"), ("/t/vault/new", "wb"):
+        with pytest.raises(OSError, match="import") as failure:
+            other.open(path, mode)
+        assert failure.value.errno == errno.ENOKEY
+    with pytest.raises(OSError, match="mistyped"):
+        other.import_vault(token[:-1])
+    assert other.import_vault(token + "\n") == "/t/vault"
+    assert read(other, "/t/vault/file") == MARKER and other.listdir("/t/vault") == ["file"]
+
+
+def test_the_key_follows_a_renamed_vault(client: dfs.Client) -> None:
+    client.create_vault("/t/vault")
+    client.rename("/t/vault", "/t/moved")
+    client.mkdir("/t/vault")
+    write(client, "/t/vault/plain", b"allowed again")
+    client.rmdir("/t/moved")
+    client.mkdir("/t/moved")
+    with pytest.raises(OSError) as failure:
+        write(client, "/t/moved/plain", MARKER)
+    assert failure.value.errno == errno.ENOKEY
