@@ -89,7 +89,7 @@ test_expect_success FUSE 'no server has the content' '
 '
 
 test_expect_success FUSE 'without the key, open fails with ENOKEY, leaves nothing, and the log has the remedy' '
-    machine_add bob && dfs-client share /vault bob --write && dfs-client share /managed bob --write &&
+    machine_add bob --write /vault && dfs-client share /managed bob --write &&
     mount_logged m on bob && ls m/vault >names && grep -x marked names && cmp big m/managed/source &&
     fails_with 1 "Required key not available" cat m/vault/marked &&
     fails_with 1 "Required key not available" cp big m/vault/new && ! test -e a/vault/new &&

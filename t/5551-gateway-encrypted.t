@@ -40,7 +40,7 @@ test_expect_success 'ETags survive a rekey, a restore and a restart of the gatew
 '
 
 test_expect_success 'the access key of a user uploads parts to a shared managed directory' '
-    machine_add bob && dfs-client share /plain/inner bob --write &&
+    machine_add bob --write /plain/inner &&
     on bob dfs-client key add parts --s3 --json --dir /plain/inner >key &&
     (
         AWS_ACCESS_KEY_ID=$(json id key) AWS_SECRET_ACCESS_KEY=$(json secret key) && url=$s3/plain/inner/bob &&
@@ -77,7 +77,7 @@ test_expect_success 'it refuses the content of a vault, and an archive names the
 '
 
 test_expect_success 'without the master key, the gateway reports an unavailable key and stores nothing' '
-    dfs-cluster stop c && mv c/keys/master*.key . && dfs-cluster start c &&
+    dfs-cluster stop c && mv c/keys/master-key . && dfs-cluster start c &&
     s3=http://127.0.0.1:$(gateway_port c g1 s3) && web=http://127.0.0.1:$(gateway_port c g1 web) && login &&
     for request in "$s3/two/etag" "-T small $s3/two/new" "-X POST $s3/two/new?uploads="; do
         test_must_fail s3_curl $request >reply && grep "ServiceUnavailable.*cannot supply its key" reply || return 1
