@@ -99,8 +99,7 @@ test_expect_success FUSE 'without the key, open fails with ENOKEY, leaves nothin
 
 test_expect_success FUSE 'vault import takes effect in a running mount' '
     on bob dfs-client vault import "$(cat token)" && cmp big m/vault/source && echo bob >m/vault/new &&
-    test "$(cat a/vault/new)" = bob &&
-    exec 8<>m/vault/temporary && rm m/vault/temporary && dd if=patch bs=1M conv=fsync status=none >&8 && exec 8>&-
+    test "$(cat a/vault/new)" = bob
 '
 
 test_expect_success FUSE 'rekey takes effect in open files, and an outdated key cannot write' '

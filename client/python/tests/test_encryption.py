@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Vaults and managed directories, through dfs.Client and fsspec."""
 
+import ctypes
 import errno
 import os
 import subprocess
@@ -10,6 +11,7 @@ from pathlib import Path
 import pytest
 
 import dfs
+from dfs import library
 from dfs.spec import DfsFileSystem
 
 MARKER = b"python-plaintext-marker"
@@ -88,6 +90,25 @@ def test_fsspec_copies_and_moves_trees(client: dfs.Client, config: str, secret: 
     assert client.stat(f"{secret}/tree/link", follow_symlinks=False).target == "file"
     fs.mv(f"{secret}/tree/file", "/t/out")
     assert fs.cat("/t/out") == MARKER and not fs.exists(f"{secret}/tree/file")
+
+
+def test_content_attributes_are_encrypted(client: dfs.Client, config: str, secret: str) -> None:
+    name, value, path = b"content.digest", b"only-in-encrypted-attributes", f"{secret}/file"
+    write(client, path, b"data")
+    at = library.At(path=path.encode())
+    client._connections.get().call("dfs_xattr_set", at, name, value, ctypes.c_size_t(len(value)), 0)
+    client.create_vault("/t/other")
+    client.copy(path, "/t/other/file")
+    client.symlink("file", "/t/later")
+    version = client.stat("/t/later", follow_symlinks=False).version
+    client.remove(path)
+    past = dfs.Client(config)
+    library.load().dfs_read_at(past._connections.get()._handle, ctypes.c_uint64(version))
+    assert past._xattrs(path) == dfs.Client(config)._xattrs("/t/other/file") == {name: value}
+    assert subprocess.run(["grep", "-rlF", value, Path(config).parent / "data"]).returncode == 1
+    for file in key_files(config):
+        file.unlink()
+    assert dfs.Client(config)._xattrs("/t/other/file") == {}
 
 
 def test_a_vault_needs_its_token(client: dfs.Client, config: str) -> None:
