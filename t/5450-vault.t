@@ -42,7 +42,7 @@ test_expect_success 'so do pipes, sparse files, appends and other chunk sizes' '
 test_expect_success 'a range read returns exactly its bytes' '
     for range in 0:1 65519:2 65520:65520 1048300:100 2999999:1 500000:2000000; do
         tail -c +$((${range%:*} + 1)) sizes/3000000 | head -c ${range#*:} >part &&
-        reads_as /vault/sizes/3000000 part --offset ${range%:*} --length ${range#*:} || return 1
+        reads_as /vault/sizes/3000000 part --range ${range%:*}-$((${range%:*} + ${range#*:} - 1)) || return 1
     done
 '
 
@@ -58,8 +58,8 @@ test_expect_success 'only --compress lets a vault compress, and ranges still wor
     dfs-client status --json >before && dfs-client put text /packed/text && dfs-client status --json >after &&
     test $(($(json bytes_unique after) - $(json bytes_unique before))) -lt $(($(wc -c <text) / 2)) &&
     reads_as /packed/text text && tail -c +262001 text | head -c 2500000 >part &&
-    reads_as /packed/text part --offset 262000 --length 2500000 &&
-    dfs-client put --chunk-size 64MiB text /packed/text && reads_as /packed/text part --offset 262000 --length 2500000 &&
+    reads_as /packed/text part --range 262000-2761999 &&
+    dfs-client put --chunk-size 64MiB text /packed/text && reads_as /packed/text part --range 262000-2761999 &&
     dfs-client status --json >before && seq 7 400000 | dfs-client put - /vault/text2 && dfs-client status --json >after &&
     test $(($(json bytes_unique after) - $(json bytes_unique before))) -gt 2600000
 '

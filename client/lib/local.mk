@@ -153,6 +153,18 @@ t_unit_client_lib_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_stored_forms
 t_unit_client_lib_lib_stored_forms_SOURCES = t/unit/client/lib/lib_stored_forms.c $(lib_fake)
 t_unit_client_lib_lib_stored_forms_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/lib/lib_encryption t/fuzz/encryption
+t_unit_client_lib_lib_encryption_SOURCES = t/unit/client/lib/lib_encryption.c $(lib_fake)
+t_unit_client_lib_lib_encryption_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_fuzz_encryption_SOURCES = t/fuzz/encryption.c
+t_fuzz_encryption_LDADD = client/libdfs-internal.la
+if FUZZ
+noinst_PROGRAMS += t/fuzz/encryption_search
+t_fuzz_encryption_search_SOURCES = t/fuzz/encryption.c
+t_fuzz_encryption_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_encryption_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_encryption_search_LDADD = client/libdfs-internal.la
+endif
 UNIT_TESTS += t/unit/client/lib/lib_file
 t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c \
 	t/unit/client/lib/lib_model.h $(lib_fake)

@@ -19,11 +19,11 @@ fails_with () {
         { test_expect_code "$fails_status" "$@" 2>err && grep -e "$fails_text" err || ! cat err; }
 }
 
-# reads_as PATH FILE [OPTION…]: get and cat return the content of the local FILE.
+# reads_as PATH FILE [OPTION…]: a download to a file and to a pipe equals the local FILE.
 reads_as () {
     reads_path=$1 && reads_file=$2 && shift 2 && rm -f got &&
         dfs-client get "$@" "$reads_path" got && cmp "$reads_file" got &&
-        dfs-client cat "$@" "$reads_path" >got && cmp "$reads_file" got
+        dfs-client get "$@" "$reads_path" - >got && cmp "$reads_file" got
 }
 
 # chunk_ids PATH: prints the IDs of the file's chunks, sorted.

@@ -122,7 +122,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
-    job->old_client = session->old_client;
+    job->old_client = session->level < 3;
     job->session = session->id;
     job->user = session->acts_for ? session->acts_for : session->user;
     session->trace = job->env->trace;
@@ -189,7 +189,6 @@ static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *h
     session->acts_for = acts_for;
     session->stale = hello->stale;
     session->level = hello->level;
-    session->old_client = hello->level < 3;
     session->has_key = conn->has_key;
     memcpy (session->key, conn->key, sizeof session->key);
     session_t *abandoned = conn->session != session ? conn->session : NULL;

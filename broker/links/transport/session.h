@@ -85,7 +85,6 @@ struct session {
     uint32_t acts_for;                /* user for whom a gateway acts, or 0 */
     uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
     bool stale;                       /* the client accepts stale reads */
-    bool old_client;                  /* the client predates encryption */
     bool invited;    /* uses an invitation token, so it may only join */
     bool decompresses; /* the client accepts whole chunks in their stored form */
     uint32_t cipher; /* best frame cipher of the client; 0: none */

@@ -395,6 +395,9 @@ static void handle (fake_t *self, const Dfs__Envelope *env)
     case DFS__ENVELOPE__BODY_OPEN:
         fake_open (self, env);
         break;
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
+        fake_key_lookup (self, env);
+        break;
     case DFS__ENVELOPE__BODY_EXTENTS:
         fake_extents (self, env);
         break;

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "common/arena.h"
+#include "msgs/chunk_cipher.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/copykey.h"
 #include "msgs/frames/frame.h"
@@ -36,6 +37,7 @@ typedef struct fake_extent {
     int kind;
     uint8_t digest[32];
     uint64_t chunk_offset, chunk_length;
+    chunk_cipher_t cipher;
     const uint8_t *data; /* inline: all of the content */
 } fake_extent_t;
 
@@ -92,6 +94,7 @@ typedef struct fake_knobs {
     atomic_uint hold_ahead; /* … and all of them until others are that far ahead */
     atomic_uint compress;   /* grants ask for compression */
     atomic_uint spread;     /* each worker sends a third of the frames of a piece */
+    Dfs__KeyInfo *_Atomic key; /* the broker reports this key for every path */
     /* These have a bit for each worker: */
     atomic_uint compressed; /* it sends whole chunks compressed */
     atomic_uint hostile;    /* its cell tables are wrong, under correct CRCs */
@@ -157,6 +160,7 @@ void fake_hang_up (fake_t *self);
 void fake_ingest (fake_t *self, int worker);
 void fake_fetch (fake_t *self, const Dfs__Envelope *env);
 void fake_open (fake_t *self, const Dfs__Envelope *env);
+void fake_key_lookup (fake_t *self, const Dfs__Envelope *env);
 void fake_extents (fake_t *self, const Dfs__Envelope *env);
 void fake_stat (fake_t *self, const Dfs__Envelope *env);
 void fake_list (fake_t *self, const Dfs__Envelope *env);

@@ -52,6 +52,8 @@ static size_t put_extents (fake_t *self, const fake_file_t *file, uint64_t offse
         e->digest.data = (uint8_t *)(uintptr_t)from->digest;
         e->digest.len = 32;
         e->chunk_length = from->chunk_length;
+        e->encryption = chunk_cipher_describe (
+            &from->cipher, arena_alloc (self->arena, sizeof *e->encryption));
         if (!from->data)
             continue;
         Dfs__InlineData *d = arena_alloc (self->arena, sizeof *d);
@@ -87,6 +89,8 @@ void fake_open (fake_t *self, const Dfs__Envelope *asked)
             continue;
         }
         fake_attr (file, &attrs[i]);
+        if ((results[i].key = self->knobs.key))
+            message_set (&attrs[i], key_id, results[i].key->key->id);
         results[i].attr = &attrs[i];
         results[i].has_handle = true;
         results[i].handle.data = (uint8_t *)(uintptr_t)file->handle;
@@ -102,6 +106,21 @@ void fake_open (fake_t *self, const Dfs__Envelope *asked)
     body.n_results = n;
     env.body_case = DFS__ENVELOPE__BODY_OPENED;
     env.opened = &body;
+    fake_send (self, &env);
+}
+
+void fake_key_lookup (fake_t *self, const Dfs__Envelope *asked)
+{
+    Dfs__Envelope env;
+    Dfs__KeyLookupReply body = DFS__KEY_LOOKUP_REPLY__INIT;
+    Dfs__KeyLookupResult result = DFS__KEY_LOOKUP_RESULT__INIT, *list = &result;
+
+    result.key = self->knobs.key;
+    message_tell (&result, compress, self->knobs.compress != 0);
+    body.results = &list; /* the client must ask again for the other paths */
+    body.n_results = 1;
+    envelope_answer (&env, asked);
+    envelope_put (&env, &body.base);
     fake_send (self, &env);
 }
 

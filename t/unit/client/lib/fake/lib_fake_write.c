@@ -81,6 +81,8 @@ void fake_add_extents (fake_t *self, fake_extent_t **to, size_t *n, Dfs__Extent 
                            .kind = from[i]->kind,
                            .chunk_offset = from[i]->chunk_offset,
                            .chunk_length = from[i]->chunk_length};
+        if (from[i]->encryption)
+            chunk_cipher_parse (from[i]->encryption, e.chunk_length, &e.cipher, NULL);
         if (from[i]->has_digest)
             memcpy (e.digest, from[i]->digest.data, 32);
         if (from[i]->kind == DFS__EXTENT_KIND__EXTENT_INLINE)
