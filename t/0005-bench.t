@@ -20,4 +20,9 @@ test_expect_success 'the benchmark of rate limits prints all of its ratios' '
     test "$(grep -c " ratio [0-9.]*  goal " out)" -eq 15
 '
 
+test_expect_success 'the benchmark of encryption prints all of its ratios' '
+    TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/encryption" "$builddir" 2 1 >out 2>err && cat out err && test ! -s err &&
+    test "$(grep -cE " [0-9]+[.][0-9]{2}  .* (MB/s|us)$" out)" -eq 9
+'
+
 test_done
