@@ -49,6 +49,13 @@ test_expect_success 'put and get are limited' '
     limit anna --read 512KiB && takes_at_least 85 anna get /f2 out && cmp f2 out
 '
 
+test_expect_success 'transfers and rewrites in an encrypted directory are limited' '
+    anna mkdir --encrypt end-to-end /vault >token &&
+    limit anna --write 512KiB && takes_at_least 85 anna put f2 /vault/f &&
+    takes_at_least 85 anna rekey --rewrite /vault >token &&
+    limit anna --read 512KiB && takes_at_least 85 anna get /vault/f out && cmp f2 out
+'
+
 test_expect_success 'inline files count as bytes' '
     limit anna --write 16KiB && takes_at_least 140 anna put -r small /small &&
     dfs-client explain /small/10 | grep -i inline &&

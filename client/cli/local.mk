@@ -86,7 +86,8 @@ client_cli_libverbs_a_SOURCES = \
 
 cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
 	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
-	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c
+	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c \
+	t/unit/client/cli_fake_encryption.c
 UNIT_TESTS += t/unit/client/cli/cli_verbs
 t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
 	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \

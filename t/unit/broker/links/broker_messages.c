@@ -46,6 +46,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_STAT:
     case DFS__ENVELOPE__BODY_LIST:
     case DFS__ENVELOPE__BODY_OPEN:
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
     case DFS__ENVELOPE__BODY_HISTORY:
     case DFS__ENVELOPE__BODY_RIGHTS:
         return READERS;
@@ -64,6 +65,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_DIRECTORY:
     case DFS__ENVELOPE__BODY_CHANGED:
     case DFS__ENVELOPE__BODY_STAT_REPLY:
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP_REPLY:
     case DFS__ENVELOPE__BODY_LISTING:
     case DFS__ENVELOPE__BODY_OPENED:
     case DFS__ENVELOPE__BODY_EXTENTS_REPLY:
@@ -131,6 +133,8 @@ static int send_one (peer_t *peer, const ProtobufCFieldDescriptor *field,
         return answer->status->code;
     if (answer->body_case == DFS__ENVELOPE__BODY_STAT_REPLY)
         return answer->stat_reply->results[0]->code;
+    if (answer->body_case == DFS__ENVELOPE__BODY_KEY_LOOKUP_REPLY)
+        return answer->key_lookup_reply->results[0]->code;
     return answer->body_case == DFS__ENVELOPE__BODY_OPENED
                ? answer->opened->results[0]->code
                : 0;

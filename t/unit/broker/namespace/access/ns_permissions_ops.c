@@ -32,6 +32,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_MKDIR:
     case DFS__OP__OP_MAKE:
     case DFS__OP__OP_SYMLINK:
+    case DFS__OP__OP_DIR_KEY:
         at->path = "/d/new";
         return ADD;
     case DFS__OP__OP_RMDIR:

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Provides the fake libdfs with stubs for encrypted directories. The fake has no keys,
+ * so every path is unencrypted, and every call that needs a key fails. */
+#include "client/lib/dfs_encryption.h"
+#include "t/unit/client/cli_fake_private.h"
+
+#pragma GCC diagnostic ignored "-Wunused-parameter"
+
+static int no_keys (dfs_error_t *err)
+{
+    return fail (err, DFS_ENOKEY, "the fake has no keys");
+}
+
+int dfs_key_info (dfs_t *dfs, dfs_at_t at, dfs_key_info_t *info, dfs_error_t *err)
+{
+    *info = (dfs_key_info_t){0};
+    return 0;
+}
+
+int dfs_mkdir_encrypted (dfs_t *dfs, const char *path,
+                         const dfs_encrypt_options_t *options, char **token,
+                         dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+char *dfs_vault_export (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    no_keys (err);
+    return NULL;
+}
+
+int dfs_vault_import (dfs_t *dfs, const char *token, const char *path,
+                      char **stored_path, dfs_error_t *err)
+{
+    *stored_path = NULL;
+    return no_keys (err);
+}
+
+int dfs_vaults (dfs_t *dfs, dfs_vault_f *each, void *arg, dfs_error_t *err)
+{
+    return 0;
+}
+
+int dfs_vault_move (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
+{
+    return 0;
+}
+
+int dfs_vault_forget (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+/* Only rekey calls the remaining functions. */
+
+int dfs_at_stat (dfs_t *dfs, dfs_at_t at, bool follow, dfs_attr_t *attr,
+                 dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
+                              const dfs_attr_t *attr, dfs_error_t *err)
+{
+    no_keys (err);
+    return NULL;
+}
+
+int64_t dfs_file_reencrypt (dfs_file_t *file, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+void dfs_file_close (dfs_file_t **file_p)
+{
+    *file_p = NULL;
+}
