@@ -56,6 +56,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_FETCH:
         return OPENERS;
     case DFS__ENVELOPE__BODY_AUDIT:
+    case DFS__ENVELOPE__BODY_MASTER_KEY:
     case DFS__ENVELOPE__BODY_BACKUP:
     case DFS__ENVELOPE__BODY_ADMIN:
     case DFS__ENVELOPE__BODY_SCRUB:
@@ -105,6 +106,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_ACCESS:
     case DFS__ENVELOPE__BODY_RIGHTS_REPLY:
     case DFS__ENVELOPE__BODY_AUDIT_REPLY:
+    case DFS__ENVELOPE__BODY_MASTER_KEY_REPLY:
     case DFS__ENVELOPE__BODY_CENSUS_REPLY:
     case _DFS__ENVELOPE__BODY__CASE_IS_INT_SIZE:
         return NOBODY;
@@ -202,6 +204,25 @@ static ProtobufCBinaryData make_file (peer_t *admin, uint8_t handle[256])
     return (ProtobufCBinaryData){opened->handle.len, handle};
 }
 
+/* Creates /vault. A cluster without keys answers KeyLookup without reading the path. */
+static void make_vault (peer_t *admin)
+{
+    Dfs__OpDirKey create = DFS__OP_DIR_KEY__INIT;
+    Dfs__DirKey key = DFS__DIR_KEY__INIT;
+    Dfs__KeyGeneration first = DFS__KEY_GENERATION__INIT, *generations = &first;
+    char path[] = "/vault", fingerprint[] = "0123456789abcdef";
+
+    first.fingerprint = text (fingerprint);
+    key.id = 1;
+    key.kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
+    key.generations = &generations;
+    key.n_generations = 1;
+    create.step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE;
+    create.path = text (path);
+    create.key = &key;
+    change (admin, DFS__OP__OP_DIR_KEY, &create);
+}
+
 static void each_message_has_its_senders (void **state)
 {
     rig_t *rig = rig_new (true, 1, 1);
@@ -216,6 +237,7 @@ static void each_message_has_its_senders (void **state)
     peer_t *anna = add_user (rig, admin, name, false);
     peer_t *invited = add_user (rig, admin, guest, true);
     fields.handle = make_file (admin, handle);
+    make_vault (admin);
     for (int shared = 0; shared < 2; shared++) {
         for (unsigned i = 0; i < dfs__envelope__descriptor.n_fields; i++) {
             const ProtobufCFieldDescriptor *field =

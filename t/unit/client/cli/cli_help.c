@@ -129,7 +129,7 @@ static void run_example (const char *line, bool reachable)
     start += strlen ("dfs-client ");
     assert_int_equal (
         wordexp (text ("dfs-client %s %.*s", reachable ? "" : "--config /down",
-                       (int)strcspn (start, "|>"), start),
+                       (int)strcspn (start, "|<>"), start),
                  &words, WRDE_NOCMD),
         0);
     run_arguments (&client_info, (int)words.we_wordc, words.we_wordv);

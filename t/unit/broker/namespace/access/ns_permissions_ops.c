@@ -76,6 +76,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_UNCONDEMN:
     case DFS__OP__OP_POLICY_REMOVE:
     case DFS__OP__OP_LEVEL:
+    case DFS__OP__OP_CLUSTER_KEYS:
     case DFS__OP__OP__NOT_SET:
     case _DFS__OP__OP__CASE_IS_INT_SIZE:
         return LEADER;
