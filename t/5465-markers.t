@@ -39,7 +39,7 @@ backup_is_current () {
 
 # fill: stores every file in /data, lets the large ones move to a bucket, and takes a backup.
 fill () {
-    s3_key all && login && dfs-client mkdir -p /data /cold &&
+    s3_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login && dfs-client mkdir -p /data /cold &&
         dfs-client admin policy create cold --replicas 2 --bucket-after 0 && dfs-client admin policy assign cold /cold &&
         { ! test_have_prereq FUSE || { mkdir -p m && mount_at m; }; } &&
         for interface in $interfaces; do
@@ -78,7 +78,7 @@ test_expect_success PYTHON 'with init --encrypt, it finds nothing in any data di
 
 test_expect_success PYTHON 'a tenant that is created while a gateway and a mount run is protected too' '
     rm -r c s3 backup && cluster_up c --brokers 3 --workers 2 --replicas 2 --gateways 1 --master-key &&
-    s3_key all && login && { ! test_have_prereq FUSE || mount_at m; } && dfs-client mkdir /plain && echo plain >plain &&
+    s3_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login && { ! test_have_prereq FUSE || mount_at m; } && dfs-client mkdir /plain && echo plain >plain &&
     s3_curl -T plain "$s3/plain/first" && api PUT "file?path=/plain/second" -f -T plain &&
     dfs-client mkdir --encrypt managed /data &&
     for interface in $interfaces; do
