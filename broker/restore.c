@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "broker/journal/journal.h"
@@ -189,8 +190,13 @@ static int check_encrypted (int fd, const char *file, restore_result_t *out,
     if (rc == DFS_OK && (found.damaged || found.index == 0))
         rc = fail (err, DFS_EDAMAGED, "the backup is damaged or truncated at byte %llu",
                    (unsigned long long)found.end);
-    *out = (restore_result_t){
-        .index = found.index, .cut = found.cut, .encrypted = true, .locked = true};
+    struct stat st = {0};
+    fstat (fd, &st);
+    *out = (restore_result_t){.time_ns = (uint64_t)st.st_mtime * SEC,
+                              .index = found.index,
+                              .cut = found.cut,
+                              .encrypted = true,
+                              .locked = true};
     return rc < 0 ? wrap (err, "%s", file) : 1;
 }
 

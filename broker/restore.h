@@ -16,7 +16,8 @@ typedef struct restore_result {
     uint64_t entries; /* log entries after the copy of the namespace */
     uint64_t cut;     /* ignored bytes at the end, left by a crash */
     bool encrypted;
-    bool locked; /* no key was given, so only INDEX and CUT are known */
+    bool locked; /* no key was given, so TIME_NS is that of the file, and there are no
+                    totals */
     namespace_totals_t totals;
 } restore_result_t;
 

@@ -72,6 +72,9 @@ msgs/%.pb-c.h: msgs/%.pb-c.c
 UNIT_TESTS += t/unit/msgs/cluster_config
 t_unit_msgs_cluster_config_SOURCES = t/unit/msgs/cluster_config.c
 t_unit_msgs_cluster_config_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/backup_encrypted
+t_unit_msgs_backup_encrypted_SOURCES = t/unit/msgs/backup_encrypted.c
+t_unit_msgs_backup_encrypted_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/backup
 t_unit_msgs_backup_SOURCES = t/unit/msgs/backup.c
 t_unit_msgs_backup_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)

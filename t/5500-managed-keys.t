@@ -17,7 +17,9 @@ test_expect_success 'init --encrypt prints the recovery key, and stores only the
 test_expect_success 'the root is encrypted from the start' '
     echo $MARKER >small && yes $MARKER | head -c 2500000 >large &&
     dfs-client put small large / && reads_as /small small && reads_as /large large &&
-    ! grep -rlF $MARKER c
+    ! grep -rlF $MARKER c &&
+    dfs-client stat /small >out && grep "encrypted with a managed key" out &&
+    dfs-client stat --json / /large >out && test "$(json 0.encryption out) $(json 1.encryption out)" = "managed managed"
 '
 
 test_expect_success OLD 'old clients are refused before they send content' '
@@ -58,6 +60,7 @@ test_expect_success 'shred destroys the key of one tenant' '
 
 test_expect_success 'export gives the master key to brokers alone, and vault keys to nobody' '
     dfs-client mkdir --encrypt end-to-end /vault >/dev/null && ls c/keys/vault-* &&
+    dfs-client stat /vault/ >out && grep "encrypted with an end-to-end key" out &&
     dfs-cluster export c for-broker b1 && cmp c/keys/master-key for-broker/keys/master-key &&
     test -e for-broker/keys/encryption-seed && dfs-cluster export c for-worker w1 &&
     ls for-worker/keys >out && ! grep -E "master|seed|vault" out && ls for-broker/keys >out && ! grep vault out &&
@@ -67,13 +70,27 @@ test_expect_success 'export gives the master key to brokers alone, and vault key
 test_expect_success 'init --master-key leaves the root unencrypted' '
     cluster_up p --master-key --workers 1 && dfs-client mkdir --encrypt managed /acme &&
     dfs-client put small /acme/ && reads_as /acme/small small && ! grep -rlF $MARKER p &&
-    dfs-client put small / && grep -rlF $MARKER p && cluster_down p
+    dfs-client put small / && grep -rlF $MARKER p && dfs-client stat --json /small >out && ! grep encryption out
+'
+
+test_expect_success 'a bucket policy on an unencrypted directory gets a warning' '
+    dfs-client admin policy create --replicas 1 --bucket-after 30d cold && dfs-client mkdir /plain &&
+    dfs-client admin policy assign cold /plain 2>err && grep "not encrypted" err &&
+    dfs-client admin policy assign cold /acme 2>err && test ! -s err
+'
+
+test_expect_success 'programs with keys write no core dumps' '
+    pid=$(cluster_pid p b1) && grep -E "^Max core file size +0 +0" /proc/$pid/limits &&
+    test "$(cat /proc/$pid/coredump_filter)" = 00000000 &&
+    { dfs-client admin backup --follow backup & } && client=$! && wait_until 30 test -e backup &&
+    test "$(cat /proc/$client/coredump_filter)" = 00000000 && kill $client && cluster_down p
 '
 
 test_expect_success 'without security there are no managed keys' '
     fails_with 2 "security = none" dfs-cluster init n --encrypt --security none &&
     test ! -e n/cluster.cfg && cluster_up n --security none --workers 1 &&
-    fails_with 2 "security = none" dfs-client mkdir --encrypt managed /acme && cluster_down n
+    fails_with 2 "security = none" dfs-client mkdir --encrypt managed /acme &&
+    fails_with 2 "security = none" dfs-client admin encryption init && cluster_down n
 '
 
 test_done

@@ -109,6 +109,10 @@ SHELL_TESTS += \
 	t/5465-markers.t \
 	t/5500-managed-keys.t \
 	t/5550-mount-encrypted.t \
+	t/5505-master-key.t \
+	t/5510-key-rotation.t \
+	t/5515-encrypted-backup.t \
+	t/5520-master-key-hosts.t \
 	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \
@@ -184,6 +188,11 @@ t_lib_ledger_SOURCES = t/lib/ledger.c
 t_lib_ledger_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_raise_SOURCES = t/lib/raise.c
 t_lib_raise_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+check_PROGRAMS += t/lib/rotate_crash
+t_lib_rotate_crash_SOURCES = t/lib/rotate_crash.c
+t_lib_rotate_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=master_key_request
+t_lib_rotate_crash_LDADD = client/tool/libdfstool.a client/libdfs-internal.la msgs/libmsgs.la \
+	$(JANSSON_LIBS) -lm
 
 # Replaces automake's rule, so that the summary also follows a run with failures. Most tests
 # wait more than they compute, so several run per processor unless -j says otherwise.

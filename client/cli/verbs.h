@@ -56,7 +56,8 @@ int verb_admin (int argc, char **argv);
 /* admin brokers: list, transfer [NAME], replace NAME. */
 int admin_brokers (char **operands, int n);
 /* Runs "admin encryption" with the N OPERANDS that follow these words. */
-int admin_encryption (char **operands, int n, bool force);
+int admin_encryption (char **operands, int n, bool force, bool recovery,
+                      const char *recovery_key);
 int admin_upgrade (dfs_t *dfs, bool dry_run);
 /* Puts PATH under POLICY; RECURSIVE: with all in it. Returns the exit status. */
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive);

@@ -12,6 +12,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/process.c client/cluster/process.h \
 	client/cluster/program.c client/cluster/program.h \
 	client/cluster/remote.c client/cluster/remote.h \
+	client/cluster/resurrect_keys.c \
 	client/cluster/resurrect.c client/cluster/resurrect_local.c \
 	client/cluster/resurrect.h client/cluster/rescue.c client/cluster/rolling.c \
 	client/cluster/seed.c client/cluster/seed.h \

@@ -22,20 +22,33 @@
 #include "client/lib/dfs_admin.h"
 #include "client/tool/output.h"
 #include "common/io.h"
+#include "common/memory.h"
 
 #define TRIES 30 /* one per second, until a new broker has made contact */
 
-enum { KEY_GO = 256, KEY_SCAN, KEY_CHECK, KEY_READ, KEY_WRITE };
+enum {
+    KEY_GO = 256,
+    KEY_SCAN,
+    KEY_CHECK,
+    KEY_READ,
+    KEY_WRITE,
+    KEY_RECOVERY,
+    KEY_WITH_KEYS
+};
 
 const tool_option_t resurrect_options[] = {
     {KEY_GO, "go", NULL,
      "perform the recovery; without --go, only describe the newest backup"},
+    {KEY_RECOVERY, "recovery-key", "FILE",
+     "open an encrypted backup with the recovery key in FILE, and replace the master "
+     "key if it is lost"},
     {NODE_HERE, "here", NULL, NODE_HERE_HELP},
     /* The coordinating dfs-cluster passes these options to run one step on a host. */
     {KEY_SCAN, "look", NULL, NULL},
     {KEY_CHECK, "check", NULL, NULL},
     {KEY_READ, "read", NULL, NULL},
     {KEY_WRITE, "write", "VERSION", NULL},
+    {KEY_WITH_KEYS, "with-keys", NULL, NULL},
     {0, NULL, NULL, NULL},
 };
 
@@ -46,6 +59,8 @@ typedef struct scan {
     uint64_t index;
     size_t n;      /* the number of workers that have a backup */
     bool *has_log; /* for each node: it is a broker that has a log */
+    bool encrypted; /* the newest backup is encrypted */
+    key_list_t recovery_keys;
 } scan_t;
 
 static void parse_line (const nodes_t *nodes, scan_t *self, const char *line)
@@ -99,7 +114,7 @@ static int scan_hosts (nodes_t *nodes, scan_t *self)
     size_t n;
     int status = 0;
 
-    *self = (scan_t){.has_log = calloc (nodes->n, sizeof *self->has_log)};
+    self->has_log = memory_zalloc (nodes->n * sizeof *self->has_log);
     choose (nodes, NULL);
     remote_t *all = plan (nodes, "--look", &n);
     remote_run (all, n, 0);
@@ -115,8 +130,9 @@ static int scan_hosts (nodes_t *nodes, scan_t *self)
     return status;
 }
 
-/* Verifies the newest backup, and prints a summary of it. */
-static int describe (nodes_t *nodes, const scan_t *self)
+/* Verifies the newest backup, and prints a summary of it. The worker's host gets no
+ * key, so only the checksums of an encrypted backup are verified. */
+static int describe (nodes_t *nodes, scan_t *self)
 {
     uint64_t time_ns = 0, files = 0;
     char when[64];
@@ -133,8 +149,14 @@ static int describe (nodes_t *nodes, const scan_t *self)
                          &time_ns, &files) == 2
                      ? 0
                      : TOOL_EXIT_FAILED;
+    self->encrypted = status == 0 && all[0].out && strstr (all[0].out, "encrypted=1");
     hosts_free (&all, n);
-    if (status == 0)
+    if (self->encrypted)
+        tool_say ("newest metadata backup: encrypted, last written %s, on worker %s "
+                  "(workers with a backup: %zu)\n",
+                  out_time_zone (time_ns, when, sizeof when),
+                  self->worker->config->name, self->n);
+    else if (status == 0)
         tool_say ("newest metadata backup: %s, %" PRIu64
                   " files, on worker %s (workers with a backup: %zu)\n",
                   out_time_zone (time_ns, when, sizeof when), files,
@@ -155,17 +177,23 @@ static const node_t *first_broker (const nodes_t *nodes, size_t *at)
 /* Pipes the backup from the worker's host to the broker's host, which restores it. */
 static int restore_first (nodes_t *nodes, const scan_t *self, const node_t *broker)
 {
-    char options[64];
+    dfs_error_t err = {0};
+    char options[64], *keys = NULL;
     size_t n, k;
 
+    if (self->encrypted && self->recovery_keys.n &&
+        !(keys = resurrect_record_of_keys (&self->recovery_keys, &err)))
+        return tool_fail (NULL, &err);
     choose (nodes, self->worker);
     remote_t *from = plan (nodes, "--read", &n);
     choose (nodes, broker);
-    snprintf (options, sizeof options, "--write %" PRIu64, self->index);
+    snprintf (options, sizeof options, "--write %" PRIu64 "%s", self->index,
+              keys ? " --with-keys" : "");
     remote_t *to = plan (nodes, options, &k);
     char *source = remote_shell (from->host, from->command);
-    if (asprintf (&to->input, "(%s)", source) < 0)
-        abort ();
+    to->input = keys ? memory_printf ("cat %s && (%s)", keys, source)
+                     : memory_printf ("(%s)", source);
+    free (keys);
     free (source);
     remote_run (to, 1, 0);
     if (to->err_len)
@@ -298,6 +326,8 @@ static int recover (nodes_t *nodes, scan_t *self)
         status = start_all (nodes, self);
     if (status == 0)
         status = readmit_others (nodes, first);
+    if (status == 0 && self->encrypted && self->recovery_keys.n)
+        status = resurrect_master_key (nodes, &self->recovery_keys);
     if (status == 0) {
         io_unlink (begun, NULL);
         tool_say ("the cluster is running again; files written after the backup are "
@@ -312,10 +342,11 @@ static int recover (nodes_t *nodes, scan_t *self)
 
 int verb_resurrect (int argc, char **argv)
 {
-    bool here = false, confirmed = false;
+    bool here = false, confirmed = false, with_keys = false;
     int key, step = 0;
     uint64_t index = 0;
-    const char *value;
+    const char *value, *recovery_key = NULL;
+    dfs_error_t err = {0};
     scan_t scan = {0};
 
     while ((key = tool_next (argc, argv, &value)) != -1)
@@ -323,11 +354,20 @@ int verb_resurrect (int argc, char **argv)
             here = true;
         else if (key == KEY_GO)
             confirmed = true;
+        else if (key == KEY_RECOVERY)
+            recovery_key = value;
+        else if (key == KEY_WITH_KEYS)
+            with_keys = true;
         else {
             step = key;
             index = key == KEY_WRITE ? strtoull (value, NULL, 10) : 0;
         }
     tool_operands (argc, 1, step ? INT32_MAX : 1);
+    if (recovery_key) {
+        memory_disable_core_dumps ();
+        if (key_list_read (&scan.recovery_keys, recovery_key, &err) < 0)
+            return tool_fail (NULL, &err);
+    }
     nodes_t *nodes =
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
     int status = 0;
@@ -338,7 +378,7 @@ int verb_resurrect (int argc, char **argv)
     else if (step == KEY_READ)
         status = resurrect_read (nodes);
     else if (step == KEY_WRITE)
-        status = resurrect_write (nodes, index);
+        status = resurrect_write (nodes, index, with_keys);
     else {
         status = scan_hosts (nodes, &scan);
         if (!scan.worker) {
@@ -354,6 +394,7 @@ int verb_resurrect (int argc, char **argv)
                       "run the command again with --go\n");
         free (scan.has_log);
     }
+    key_list_clear (&scan.recovery_keys);
     nodes_destroy (&nodes);
     return status;
 }

@@ -5,6 +5,7 @@
 #define CLUSTER_RESURRECT_H
 
 #include "client/cluster/node.h"
+#include "msgs/crypto/key_list.h"
 
 /* Each function prints its errors on stderr, and returns an exit status. */
 /* Prints "NODE names INDEX" for each worker that has a metadata backup, and "NODE log
@@ -16,7 +17,16 @@ int resurrect_check (const nodes_t *nodes);
 /* Writes the backup of the chosen worker to stdout. */
 int resurrect_read (const nodes_t *nodes);
 /* Labels the data directory of the chosen broker as new, and restores the backup on
- * stdin into it. The backup must end at the log entry INDEX. */
-int resurrect_write (const nodes_t *nodes, uint64_t index);
+ * stdin into it. The backup must end at the log entry INDEX. With WITH_KEYS, a key
+ * record precedes it. */
+int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys);
+
+/* The recovery keys travel to the broker's host as a *key record* of a fixed length,
+ * and are never written to a disk. The next two functions return the path of a file in
+ * memory with such a record, which the caller frees, or NULL. */
+char *resurrect_record_of_keys (const key_list_t *keys, dfs_error_t *err);
+char *resurrect_record_from_stdin (dfs_error_t *err);
+/* Gives the running cluster a new master key, if no broker has the old one. */
+int resurrect_master_key (nodes_t *nodes, const key_list_t *recovery_keys);
 
 #endif

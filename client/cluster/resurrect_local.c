@@ -167,13 +167,15 @@ int resurrect_read (const nodes_t *nodes)
     return rc < 0 ? tool_fail (node ? node->config->name : NULL, &err) : 0;
 }
 
-static int restore (const nodes_t *nodes, const node_t *node, const char *file)
+static int restore (const nodes_t *nodes, const node_t *node, const char *file,
+                    const char *keys)
 {
     char *args = NULL, *config = tool_quoted (nodes->cluster->path);
     char *quoted = tool_quoted (file);
 
-    if (asprintf (&args, "--config %s --node %s --quiet --restore %s", config,
-                  node->config->name, quoted) < 0)
+    if (asprintf (&args, "--config %s --node %s --quiet --restore %s%s%s", config,
+                  node->config->name, quoted, keys ? " --recovery-key " : "",
+                  keys ? keys : "") < 0)
         abort ();
     int status = run_broker (args);
     free (args);
@@ -182,10 +184,11 @@ static int restore (const nodes_t *nodes, const node_t *node, const char *file)
     return status;
 }
 
-int resurrect_write (const nodes_t *nodes, uint64_t index)
+int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys)
 {
     const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
+    char *keys = NULL;
 
     if (!node || strcmp (node->role, "broker") != 0)
         return TOOL_EXIT_FAILED;
@@ -199,16 +202,19 @@ int resurrect_write (const nodes_t *nodes, uint64_t index)
     int rc =
         fd < 0 ? fail_errno (&err, "cannot create %s", name) : io_unlink (name, &err);
     snprintf (file, sizeof file, "/proc/%d/fd/%d", (int)getpid (), fd);
+    if (rc == 0 && with_keys && !(keys = resurrect_record_from_stdin (&err)))
+        rc = err.code;
     if (rc == 0)
         rc = copy (STDIN_FILENO, fd, &err);
     if (rc == 0 && index_of (file) != index)
         rc = fail (&err, DFS_EIO,
                    "the metadata backup was incomplete or changed during the transfer: "
                    "run the command again");
-    int status =
-        rc < 0 ? tool_fail (node->config->name, &err) : restore (nodes, node, file);
+    int status = rc < 0 ? tool_fail (node->config->name, &err)
+                        : restore (nodes, node, file, keys);
     if (fd >= 0)
         close (fd);
+    free (keys);
     free (name);
     return status;
 }

@@ -187,7 +187,9 @@ static const tool_verb_t recovery_verbs[] = {
          "With --go, restore the first broker from the backup, start all nodes and add "
          "the other brokers. Changes made after the backup are lost. The command needs "
          "cluster.cfg and the keys, and refuses to run if any broker still has "
-         "metadata. If it is interrupted, run it again to resume.",
+         "metadata. If it is interrupted, run it again to resume.\n\n"
+         "An encrypted backup needs the master key on the first broker's host, or "
+         "--recovery-key.",
      .examples = "dfs-cluster resurrect /srv/dfs\n"
                  "dfs-cluster resurrect --go /srv/dfs\n"},
     {.name = "rescue",

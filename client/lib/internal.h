@@ -166,6 +166,14 @@ typedef struct route_mirror_hooks {
  * callback may be NULL. */
 void route_set_mirror_hooks (dfs_t *dfs, const route_mirror_hooks_t *hooks);
 
+/* --- the master key --- */
+
+/* Sends REQUEST to the leader, as an administrator. If STATUS is not NULL, the step
+ * must be one that changes nothing, and the caller frees *STATUS with
+ * dfs__master_key_reply__free_unpacked. */
+int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
+                        Dfs__MasterKeyReply **status, dfs_error_t *err);
+
 /* --- remote users --- */
 
 typedef struct user_keys {

@@ -15,6 +15,7 @@ libdfs_sources = \
 	client/lib/admin/census.c \
 	client/lib/admin/health.c \
 	client/lib/admin/locate.c \
+	client/lib/admin/master_key_request.c \
 	client/lib/admin/policy_variant.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \

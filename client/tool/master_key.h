@@ -1,16 +1,41 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Creates master keys and recovery keys for dfs-cluster and dfs-client. The functions
- * run on the main thread. */
+/* Creates and rotates master keys and recovery keys, for dfs-cluster and dfs-client.
+ * The functions run on the main thread, and report their progress with tool_say. */
 #ifndef CLIENT_TOOL_MASTER_KEY_H
 #define CLIENT_TOOL_MASTER_KEY_H
 
+#include "client/lib/dfs.h"
 #include "msgs/crypto/key_source.h"
 
+/* Adds a random key to the front of KEYS, and returns its ID, or 0 if KEYS is full. */
+uint64_t master_key_generate (key_list_t *keys);
 /* Creates the master key file of CLUSTER, unless it exists or a command provides the
- * key. Returns 1 if it has created the file, 0 if not, or a negative code. */
+ * key. */
 int master_key_ensure_file (const cluster_t *cluster, dfs_error_t *err);
 /* Creates a recovery key, and prints its secret on stdout even with --quiet. Fails if
  * the secret could not be written, so that such a key is never used. */
 int master_key_new_recovery (uint8_t public_key[SECRET_LEN], dfs_error_t *err);
+
+enum master_key_goal {
+    MASTER_KEY_INIT,
+    MASTER_KEY_ROTATE,
+    MASTER_KEY_ROTATE_RECOVERY, /* replaces the recovery key too */
+    MASTER_KEY_RECOVER,         /* does nothing if a broker has the master key */
+};
+
+typedef struct master_key_change {
+    enum master_key_goal goal;
+    const key_list_t *recovery_keys; /* for MASTER_KEY_RECOVER */
+    /* Copies the key file to the brokers' hosts. If this is NULL, the user is told to
+     * do that. */
+    int (*deploy) (void *arg, dfs_error_t *err);
+    void *arg;
+} master_key_change_t;
+
+/* Gives the cluster a new master key. If this machine has the cluster's key file, the
+ * function maintains that file. Otherwise the brokers' key source must already offer
+ * the new key. After an interruption at any point, the same call continues. */
+int master_key_change (dfs_t *dfs, const cluster_t *cluster,
+                       const master_key_change_t *change, dfs_error_t *err);
 
 #endif

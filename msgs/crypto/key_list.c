@@ -107,9 +107,8 @@ int key_list_read (key_list_t *self, const char *path, dfs_error_t *err)
     return rc;
 }
 
-int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err)
+size_t key_list_format (const key_list_t *self, char text[KEY_LIST_MAX * KEY_LIST_LINE])
 {
-    char text[KEY_LIST_MAX * (KEY_DIGITS + 1)];
     size_t len = 0;
 
     for (size_t i = 0; i < self->n; i++) {
@@ -117,7 +116,14 @@ int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err)
         len += KEY_DIGITS;
         text[len++] = '\n';
     }
-    int rc = io_replace (path, text, len, 0600, err);
+    return len;
+}
+
+int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err)
+{
+    char text[KEY_LIST_MAX * KEY_LIST_LINE];
+    int rc = io_replace (path, text, key_list_format (self, text), 0600, err);
+
     explicit_bzero (text, sizeof text);
     return rc;
 }

@@ -14,6 +14,7 @@
 
 #define KEY_LIST_MAX        8
 #define KEY_LIST_TEXT_MAX   16384
+#define KEY_LIST_LINE       (2 * SECRET_LEN + 1)
 #define RECOVERY_KEY_PREFIX "dfs-recovery-"
 
 /* The owner must call key_list_clear, which erases the keys. */
@@ -36,6 +37,9 @@ int key_list_parse (key_list_t *self, const char *text, size_t len, const char *
                     dfs_error_t *err);
 /* Appends the keys in the file or pipe PATH. */
 int key_list_read (key_list_t *self, const char *path, dfs_error_t *err);
+/* Writes one line for each key to TEXT, without a NUL. Returns the length. */
+size_t key_list_format (const key_list_t *self,
+                        char text[KEY_LIST_MAX * KEY_LIST_LINE]);
 /* Replaces the file PATH atomically. Only its owner can read it. */
 int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err);
 

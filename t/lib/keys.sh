@@ -30,3 +30,16 @@ reads_as () {
 chunk_ids () {
     dfs-client explain --json "$1" >chunks.json && grep -oE '[0-9a-f]{64}' chunks.json | sort -u
 }
+
+# key_status FIELD: prints a field of "admin encryption status --json".
+key_status () {
+    dfs-client admin encryption status --json >key-status.json && json "$1" key-status.json
+}
+key_status_is () {
+    test "$(key_status "$1")" = "$2"
+}
+
+# cluster_key KEY VALUE: sets a key in the section "cluster" of $DFS_CONFIG.
+cluster_key () {
+    sed -i "/^    $1 = /d; /^cluster\$/a\\    $1 = \"$2\"" "$DFS_CONFIG"
+}

@@ -32,6 +32,8 @@ typedef struct wish {
     bool force;
     bool dry_run;
     bool add, follow;
+    bool recovery;
+    const char *recovery_key;
     retention_options_t past;
     storage_options_t storage;
     users_options_t people;
@@ -419,6 +421,10 @@ int verb_admin (int argc, char **argv)
             wish.add = true;
         else if (key == ADMIN_FOLLOW)
             wish.follow = true;
+        else if (key == ADMIN_RECOVERY)
+            wish.recovery = true;
+        else if (key == ADMIN_RECOVERY_KEY)
+            wish.recovery_key = value;
         else
             wish.recursive = true;
     }
@@ -433,9 +439,10 @@ int verb_admin (int argc, char **argv)
         return retention_prune (argv[optind + 2], &wish.past, wish.dry_run);
     if (strcmp (argv[optind], "backup") == 0)
         return admin_backup (argv + optind + 1, argc - optind - 1, wish.add,
-                             wish.follow);
+                             wish.follow, wish.recovery_key);
     if (strcmp (argv[optind], "encryption") == 0)
-        return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force);
+        return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force,
+                                 wish.recovery, wish.recovery_key);
     if (strcmp (argv[optind], "user") == 0)
         return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "limit") == 0) {

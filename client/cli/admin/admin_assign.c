@@ -6,6 +6,8 @@
 #include <stdlib.h>
 
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_admin.h"
+#include "client/lib/dfs_encryption.h"
 #include "client/tool/paths.h"
 
 typedef struct tree {
@@ -29,6 +31,21 @@ static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
     return 0;
 }
 
+/* A bucket stores chunks as they are, and usually belongs to somebody else. */
+static void warn_of_bucket (dfs_t *dfs, const char *path, uint32_t policy)
+{
+    dfs_policy_storage_t storage;
+    dfs_key_info_t key;
+    dfs_error_t err;
+
+    if (dfs_policy_storage (dfs, policy, &storage, &err) == 0 && storage.bucket &&
+        dfs_key_info (dfs, (dfs_at_t){0, path}, &key, &err) == 0 &&
+        key.kind == DFS_KEY_NONE)
+        tool_error (path,
+                    "warning: the path is not encrypted, so anyone who can read the "
+                    "bucket can read its files (see 'dfs-client mkdir --encrypt')");
+}
+
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
 {
     dfs_list_options_t options = {.recursive = true};
@@ -39,6 +56,7 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
 
     if (dfs_policy_assign (dfs, path, policy, &err) < 0)
         return tool_fail (path, &err);
+    warn_of_bucket (dfs, path, policy);
     if (!recursive)
         return 0;
     if (dfs_stat (dfs, path, true, &st, &err) < 0)

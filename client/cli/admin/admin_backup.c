@@ -17,6 +17,7 @@
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
+#include "msgs/config/cluster.h"
 
 #define FOLLOW_S 1
 
@@ -129,10 +130,13 @@ static int write_incremental (dfs_t *dfs, writer_t *self)
 
 /* Runs dfs-broker, because only the broker can interpret log entries. Returns its exit
  * status, or -1 if it could not be started. */
-static int run_check (const char *file, char *out, size_t cap)
+static int run_check (const char *file, const char *option, const char *value,
+                      char *out, size_t cap)
 {
-    char *const argv[] = {(char *)"dfs-broker", (char *)"--check-backup",
-                          (char *)(uintptr_t)file, NULL};
+    char *const argv[] = {
+        (char *)"dfs-broker",     (char *)"--check-backup",
+        (char *)(uintptr_t)file,  value ? (char *)(uintptr_t)option : NULL,
+        (char *)(uintptr_t)value, NULL};
     posix_spawn_file_actions_t actions;
     int ends[2], status = 0;
     size_t n = 0;
@@ -165,11 +169,30 @@ static uint64_t parse_field (const char *text, const char *name)
     return at ? strtoull (at + strlen (name), NULL, 10) : 0;
 }
 
-static int check (const char *file)
+/* Reports on an encrypted backup for which no key is available. */
+static int report_locked (const char *file, uint64_t version, uint64_t cut)
+{
+    if (tool_common.json)
+        out_json (json_pack ("{s:o,s:I,s:I,s:b,s:b}", "file", out_text (file),
+                             "version", (json_int_t)version, "cut", (json_int_t)cut,
+                             "encrypted", 1, "decrypted", 0));
+    else
+        printf ("%s: encrypted metadata backup, version %" PRIu64 "; its checksums are "
+                "valid, but its content was not checked (add --recovery-key FILE)\n",
+                file, version);
+    return 0;
+}
+
+static int check (const char *file, const char *recovery_key)
 {
     char text[8192], when[64];
-    int status = run_check (file, text, sizeof text);
+    dfs_error_t ignored;
+    /* The configuration, if there is one, names the source of the master key. */
+    char *config = recovery_key ? NULL : cluster_find (tool_common.config, &ignored);
+    int status = run_check (file, config ? "--config" : "--recovery-key",
+                            config ? config : recovery_key, text, sizeof text);
 
+    free (config);
     if (status < 0) {
         tool_error (file, "cannot check the backup: dfs-broker could not be run; "
                           "install it on this machine");
@@ -182,17 +205,22 @@ static int check (const char *file)
     uint64_t version = parse_field (text, "version="),
              ns = parse_field (text, "time_ns=");
     uint64_t files = parse_field (text, "files="), cut = parse_field (text, "cut=");
+    const bool encrypted = parse_field (text, "encrypted=");
+    if (parse_field (text, "locked="))
+        return report_locked (file, version, cut);
     if (tool_common.json)
         out_json (json_pack (
-            "{s:o,s:I,s:s,s:I,s:I,s:I,s:I}", "file", out_text (file), "version",
+            "{s:o,s:I,s:s,s:I,s:I,s:I,s:I,s:b,s:b}", "file", out_text (file), "version",
             (json_int_t)version, "time", out_time_json (ns, when, sizeof when), "files",
             (json_int_t)files, "directories",
             (json_int_t)parse_field (text, "directories="), "bytes",
-            (json_int_t)parse_field (text, "bytes="), "cut", (json_int_t)cut));
+            (json_int_t)parse_field (text, "bytes="), "cut", (json_int_t)cut,
+            "encrypted", encrypted, "decrypted", encrypted));
     else
-        printf ("%s: valid metadata backup as of %s, version %" PRIu64 ", %" PRIu64
+        printf ("%s: valid %smetadata backup as of %s, version %" PRIu64 ", %" PRIu64
                 " files\n",
-                file, out_time_zone (ns, when, sizeof when), version, files);
+                file, encrypted ? "encrypted " : "",
+                out_time_zone (ns, when, sizeof when), version, files);
     if (cut && !tool_common.json)
         printf ("the last %" PRIu64 " bytes are incomplete and were ignored; 'admin "
                 "backup --add' overwrites them\n",
@@ -202,11 +230,12 @@ static int check (const char *file)
 
 /* --- the command --- */
 
-int admin_backup (char **operands, int n, bool add, bool follow)
+int admin_backup (char **operands, int n, bool add, bool follow,
+                  const char *recovery_key)
 {
     /* The check does not open the cluster, because only the backup may be left. */
     if (n == 2 && strcmp (operands[0], "check") == 0)
-        return check (operands[1]);
+        return check (operands[1], recovery_key);
     writer_t self = {.file = operands[0], .follow = follow};
     bool pipe = strcmp (self.file, "-") == 0;
     if (pipe && (add || tool_common.json))

@@ -9,6 +9,7 @@
 
 /* Runs the command with the N OPERANDS that follow "backup". Returns the exit
  * status. */
-int admin_backup (char **operands, int n, bool add, bool follow);
+int admin_backup (char **operands, int n, bool add, bool follow,
+                  const char *recovery_key);
 
 #endif

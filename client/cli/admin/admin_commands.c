@@ -300,7 +300,60 @@ static const tool_option_t shred_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+static const tool_option_t rotate_options[] = {
+    {ADMIN_RECOVERY, "recovery", NULL, "also replace the recovery key, and print it"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t recovery_key_options[] = {
+    {ADMIN_RECOVERY_KEY, "recovery-key", "FILE", "read the recovery key from FILE"},
+    {0, NULL, NULL, NULL},
+};
+
 static const tool_verb_t encryption_commands[] = {
+    {.name = "encryption status",
+     .args = "",
+     .help = "show the master key, and which brokers have it",
+     .description =
+         "Show the IDs of the master key and the recovery key, the number of "
+         "directory keys, and which brokers have the master key.",
+     .examples = "dfs-client admin encryption status\n"},
+    {.name = "encryption init",
+     .args = "",
+     .help = "give the cluster a master key and a recovery key",
+     .description =
+         "Create the master key, and print the recovery key once. From then on, "
+         "directories can have managed keys, and metadata backups are encrypted. "
+         "Existing files stay unencrypted. Run the command where the cluster's "
+         "directory is.",
+     .examples = "dfs-client admin encryption init\n"},
+    {.name = "encryption rotate",
+     .args = "",
+     .help = "replace the master key without rewriting data",
+     .options = rotate_options,
+     .description =
+         "Wrap all managed keys with a new master key, once every broker has confirmed "
+         "that it has this key. The command maintains the master key file if this "
+         "machine has it. With master-key-command, first add a key from 'admin "
+         "encryption new-key' to its output. If the command is interrupted, run it "
+         "again.",
+     .examples = "dfs-client admin encryption rotate\n"
+                 "dfs-client admin encryption rotate --recovery\n"},
+    {.name = "encryption new-key",
+     .args = "",
+     .help = "print a random master key for a key command",
+     .description = "Print a random key in the form that master-key-command must "
+                    "print. The command changes nothing, and needs no cluster.",
+     .examples = "dfs-client admin encryption new-key\n"},
+    {.name = "encryption recover",
+     .args = "",
+     .help = "replace a lost master key by using the recovery key",
+     .options = recovery_key_options,
+     .description =
+         "Open all managed keys with the recovery key, and wrap them with a new master "
+         "key, which is provided as for 'admin encryption rotate'. If the command is "
+         "interrupted, run it again.",
+     .examples = "dfs-client admin encryption recover --recovery-key recovery.txt\n"},
     {.name = "encryption shred",
      .args = "PATH",
      .help = "destroy a directory, its history and its key",
@@ -340,10 +393,14 @@ static const tool_verb_t backup_commands[] = {
     {.name = "backup check",
      .args = "FILE",
      .help = "verify a metadata backup",
+     .options = recovery_key_options,
      .description =
          "Verify the metadata backup FILE, and show its point in time and number of "
          "files. The command needs dfs-broker on this machine and free space next to "
-         "FILE, but no running cluster. The exit status is 7 if the backup is damaged.",
+         "FILE, but no running cluster. The exit status is 7 if the backup is "
+         "damaged.\n\n"
+         "An encrypted backup is opened below $TMPDIR, with the master key or the "
+         "recovery key. If neither is available, only its checksums are verified.",
      .examples = "dfs-client admin backup check metadata.bak\n"},
     {0},
 };
@@ -352,7 +409,7 @@ const tool_topic_t admin_topics[] = {
     {"Workers and brokers", "dfs-client-admin(1)", node_commands},
     {"Policies", "dfs-client-admin(1)", policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},
-    {"Encryption", "dfs-client-encryption(1)", encryption_commands},
+    {"Encryption", "dfs-client-admin(1)", encryption_commands},
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
     {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_commands},

@@ -16,7 +16,9 @@ enum {
     ADMIN_FORCE,
     ADMIN_DRY_RUN,
     ADMIN_ADD,
-    ADMIN_FOLLOW
+    ADMIN_FOLLOW,
+    ADMIN_RECOVERY,
+    ADMIN_RECOVERY_KEY
 };
 
 extern const tool_topic_t admin_topics[];

@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "admin encryption", on the main thread. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
+#include "client/tool/master_key.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 
@@ -25,21 +29,175 @@ static int shred (dfs_t *dfs, const char *path, bool force)
     char *shown = tool_shown (path);
     tool_say (
         "shredded %s\n"
-        "Metadata backups and the brokers' disks may still hold a managed key in its "
-        "wrapped form.\nThe erasure is complete after 'dfs-client admin encryption "
-        "rotate --recovery', once the\nold master key and the old recovery key are "
-        "destroyed.\n",
+        "For a managed key, older backups and the brokers' disks may still hold it in "
+        "wrapped form.\nTo complete the erasure, run 'dfs-client admin encryption "
+        "rotate "
+        "--recovery', and then\ndestroy all copies of every earlier master key and "
+        "recovery key.\n",
         shown);
     free (shown);
     return 0;
 }
 
-int admin_encryption (char **operands, int n, bool force)
-{
-    char *path = path_remote (operands[n - 1]);
-    dfs_t *dfs = tool_open ();
-    int status = shred (dfs, path, force);
+/* --- status --- */
 
+static uint64_t recovery_id (const Dfs__ClusterKeys *keys)
+{
+    return keys->recovery.len == SECRET_LEN ? keywrap_id (keys->recovery.data) : 0;
+}
+
+static json_t *id_json (uint64_t id)
+{
+    return id ? json_sprintf ("%016" PRIx64, id) : json_null ();
+}
+
+static const char *rotation_state (const Dfs__ClusterKeys *keys)
+{
+    return keys->rewrapping ? "rewrapping" : keys->next ? "announced" : "none";
+}
+
+static void status_json (const Dfs__MasterKeyReply *status)
+{
+    const Dfs__ClusterKeys *keys = status->keys;
+    json_t *brokers = json_array ();
+
+    for (size_t i = 0; i < status->n_brokers; i++) {
+        const Dfs__BrokerKeyStatus *broker = status->brokers[i];
+        json_array_append_new (brokers, json_pack ("{s:o, s:b, s:b, s:b}", "name",
+                                                   out_text (broker->name), "reachable",
+                                                   broker->reachable, "has_master_key",
+                                                   broker->holds_master, "has_next_key",
+                                                   broker->holds_next));
+    }
+    out_json (json_pack (
+        "{s:o, s:o, s:o, s:s, s:s, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o}",
+        "master_key", id_json (keys->master), "recovery_key",
+        id_json (recovery_id (keys)), "next_key", id_json (keys->next), "rotation",
+        rotation_state (keys), "source", status->command ? "command" : "file",
+        "source_error",
+        status->trouble && keys->master ? out_text (status->trouble) : json_null (),
+        "root_encrypted", status->root, "worker_copy_current", status->copied,
+        "managed_keys", out_number (status->managed), "end_to_end_keys",
+        out_number (status->end_to_end), "shredded_keys", out_number (status->shredded),
+        "keys_to_rewrap", out_number (status->to_rewrap), "brokers", brokers));
+}
+
+static void print_broker (const Dfs__ClusterKeys *keys, const Dfs__BrokerKeyStatus *b)
+{
+    printf ("broker %-9s %s", b->name,
+            !b->reachable     ? "down"
+            : b->holds_master ? "has the master key"
+                              : "lacks the master key");
+    if (b->reachable && keys->next)
+        printf (", %s the new key", b->holds_next ? "has" : "lacks");
+    putchar ('\n');
+}
+
+static void status_text (const Dfs__MasterKeyReply *status)
+{
+    const Dfs__ClusterKeys *keys = status->keys;
+
+    if (keys->master)
+        printf ("master key       %016" PRIx64
+                ", from a %s\nrecovery key     %016" PRIx64 "\n",
+                keys->master, status->command ? "command" : "file", recovery_id (keys));
+    else
+        printf ("master key       none (create one with 'dfs-client admin encryption "
+                "init')\n");
+    printf ("root directory   %s\ndirectory keys   %" PRIu64 " managed, %" PRIu64
+            " end-to-end, %" PRIu64 " shredded\n",
+            status->root ? "encrypted" : "not encrypted", status->managed,
+            status->end_to_end, status->shredded);
+    if (!keys->master)
+        return;
+    printf ("copy on workers  %s\n",
+            status->copied ? "current" : "not yet confirmed under the current keys");
+    for (size_t i = 0; i < status->n_brokers; i++)
+        print_broker (keys, status->brokers[i]);
+    if (status->trouble)
+        printf ("key source       %s\n", status->trouble);
+    if (keys->rewrapping)
+        printf ("rotation         not finished; keys to rewrap: %" PRIu64 "\n",
+                status->to_rewrap);
+    else if (keys->next)
+        printf ("rotation         not finished; the new key is %016" PRIx64 "\n",
+                keys->next);
+}
+
+static int show_status (dfs_t *dfs)
+{
+    Dfs__MasterKey request = DFS__MASTER_KEY__INIT;
+    Dfs__MasterKeyReply *status;
+    dfs_error_t err = {0};
+
+    request.step = DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS;
+    if (master_key_request (dfs, &request, &status, &err) < 0)
+        return tool_fail (NULL, &err);
+    if (tool_common.json)
+        status_json (status);
+    else
+        status_text (status);
+    dfs__master_key_reply__free_unpacked (status, NULL);
+    return 0;
+}
+
+/* --- changing the master key --- */
+
+static int print_new_key (void)
+{
+    char text[KEY_LIST_MAX * KEY_LIST_LINE];
+    key_list_t keys = {0};
+
+    master_key_generate (&keys);
+    const int len = (int)key_list_format (&keys, text) - 1;
+    printf (tool_common.json ? "{\"key\": \"%.*s\"}\n" : "%.*s\n", len, text);
+    key_list_clear (&keys);
+    explicit_bzero (text, sizeof text);
+    return 0;
+}
+
+static int change_key (dfs_t *dfs, enum master_key_goal goal, const char *recovery_key)
+{
+    key_list_t keys = {0};
+    const master_key_change_t change = {goal, recovery_key ? &keys : NULL, NULL, NULL};
+    dfs_error_t err = {0};
+    char *path = cluster_find (tool_common.config, &err);
+    cluster_t *cluster = path ? cluster_load_client (path, &err) : NULL;
+    int rc = !cluster       ? err.code
+             : recovery_key ? key_list_read (&keys, recovery_key, &err)
+                            : 0;
+
+    if (rc == 0)
+        rc = master_key_change (dfs, cluster, &change, &err);
+    key_list_clear (&keys);
+    cluster_destroy (&cluster);
+    free (path);
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
+int admin_encryption (char **operands, int n, bool force, bool recovery,
+                      const char *recovery_key)
+{
+    const char *action = operands[0];
+    int status;
+
+    if (strcmp (action, "new-key") == 0)
+        return print_new_key ();
+    if (strcmp (action, "recover") == 0 && !recovery_key)
+        tool_usage ("encryption recover needs --recovery-key FILE");
+    char *path = strcmp (action, "shred") == 0 ? path_remote (operands[n - 1]) : NULL;
+    dfs_t *dfs = tool_open ();
+    if (path)
+        status = shred (dfs, path, force);
+    else if (strcmp (action, "status") == 0)
+        status = show_status (dfs);
+    else
+        status = change_key (dfs,
+                             recovery_key                   ? MASTER_KEY_RECOVER
+                             : strcmp (action, "init") == 0 ? MASTER_KEY_INIT
+                             : recovery                     ? MASTER_KEY_ROTATE_RECOVERY
+                                                            : MASTER_KEY_ROTATE,
+                             recovery_key);
     dfs_close (&dfs);
     free (path);
     return status;

@@ -8,6 +8,7 @@
 
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_encryption.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
@@ -21,7 +22,32 @@ const tool_option_t stat_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static json_t *stat_json (const char *path, const dfs_stat_t *st)
+typedef struct key_kinds {
+    uint64_t last_id; /* the operands of one command usually share a key */
+    const char *last_kind;
+} key_kinds_t;
+
+/* Returns the kind of the key ID, which PATH has, or NULL without a key. The kind is
+ * "unknown" if the user may not look up the key, or the key is no longer at PATH. */
+static const char *key_kind (dfs_t *dfs, key_kinds_t *cache, const char *path,
+                             const dfs_stat_t *st, uint64_t id)
+{
+    dfs_key_info_t key;
+    dfs_error_t err;
+
+    if (id == 0 || st->type == DFS_SYMLINK)
+        return NULL;
+    if (id != cache->last_id) {
+        if (dfs_key_info (dfs, (dfs_at_t){0, path}, &key, &err) < 0 || key.id != id)
+            return "unknown";
+        cache->last_id = id;
+        cache->last_kind = key.kind == DFS_KEY_MANAGED ? "managed" : "end-to-end";
+    }
+    return cache->last_kind;
+}
+
+static json_t *stat_json (const char *path, const dfs_stat_t *st,
+                          const char *encryption)
 {
     char time[64], hex[65], mode[16];
     json_t *o = out_stat_json (path, st);
@@ -38,10 +64,12 @@ static json_t *stat_json (const char *path, const dfs_stat_t *st)
     json_object_set_new (o, "links", out_number (st->nlink));
     json_object_set_new (o, "ctime",
                          json_string (out_time_json (st->ctime_ns, time, sizeof time)));
+    if (encryption)
+        json_object_set_new (o, "encryption", json_string (encryption));
     return o;
 }
 
-static void stat_text (const char *path, const dfs_stat_t *st)
+static void stat_text (const char *path, const dfs_stat_t *st, const char *encryption)
 {
     char time[64], hex[65], mode[11], size[32];
     char *shown = tool_shown (path);
@@ -57,6 +85,9 @@ static void stat_text (const char *path, const dfs_stat_t *st)
     printf ("  modified  %s\n", out_time (st->mtime_ns, time, sizeof time));
     printf ("  version   %" PRIu64 ", inode %" PRIu64 ", links %u\n", st->version,
             st->inode, st->nlink);
+    if (encryption)
+        printf ("  encrypted with %s %s key\n", *encryption == 'm' ? "a" : "an",
+                encryption);
     if (st->type != DFS_FILE)
         return;
     printf ("  size      %" PRIu64, st->size);
@@ -77,6 +108,7 @@ int verb_stat (int argc, char **argv)
     bool follow = false;
     int status = 0;
     out_array_t array = {0};
+    key_kinds_t kinds = {0};
     while (tool_next (argc, argv, NULL) != -1)
         follow = true;
     tool_operands (argc, 1, INT32_MAX);
@@ -92,14 +124,17 @@ int verb_stat (int argc, char **argv)
         const char *path = paths[i];
         dfs_stat_t st = {0};
         dfs_error_t err = {0};
-        if (stat_batch_get (&lookups, (size_t)i, &st, &err) < 0)
+        const int rc = stat_batch_get (&lookups, (size_t)i, &st, &err);
+        const char *kind =
+            rc < 0 ? NULL : key_kind (dfs, &kinds, path, &st, lookups.key_id);
+        if (rc < 0)
             tool_worst (&status, tool_fail (path, &err));
         else if (!tool_common.json)
-            stat_text (path, &st);
+            stat_text (path, &st, kind);
         else if (n == 1)
-            out_json (stat_json (path, &st));
+            out_json (stat_json (path, &st, kind));
         else
-            out_array_add (&array, stat_json (path, &st));
+            out_array_add (&array, stat_json (path, &st, kind));
         dfs_stat_clear (&st);
     }
     stat_batch_clear (&lookups);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Caches the results of one dfs_stat_many call at a time. */
+/* Caches the results of one stat_with_extra call at a time. */
 #include "client/cli/util/stat_batch.h"
 
 #include <stdlib.h>
@@ -14,8 +14,10 @@ void stat_batch_clear (stat_batch_t *self)
     for (size_t i = self->first; i < self->end; i++)
         dfs_stat_clear (&self->st[i - self->first]);
     free (self->st);
+    free (self->extra);
     free (self->codes);
     self->st = NULL;
+    self->extra = NULL;
     self->codes = NULL;
     self->first = self->end = 0;
 }
@@ -26,11 +28,12 @@ static void fetch (stat_batch_t *self, size_t i)
     size_t n = self->n - i < BATCH_SIZE ? self->n - i : BATCH_SIZE;
     stat_batch_clear (self);
     self->st = memory_zalloc (n * sizeof *self->st);
+    self->extra = memory_zalloc (n * sizeof *self->extra);
     self->codes = memory_zalloc (n * sizeof *self->codes);
     self->first = i;
     self->end = i + n;
-    dfs_stat_many (self->dfs, (const char *const *)self->paths + i, n, self->follow,
-                   self->st, self->codes, NULL);
+    stat_with_extra (self->dfs, (const char *const *)self->paths + i, n, self->follow,
+                     self->st, self->extra, self->codes, NULL);
 }
 
 int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *err)
@@ -40,13 +43,18 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
         fetch (self, i);
     if (!directory && i < self->end && self->codes[i - self->first] == 0) {
         *st = self->st[i - self->first];
+        self->key_id = self->extra[i - self->first].key_id;
         self->st[i - self->first].target = NULL;
         return 0;
     }
     /* A trailing slash requires a different lookup, and a failure requires an error
      * text, so these operands are looked up individually. */
     int rc = path_check (self->dfs, self->operands[i], self->paths[i], true, err);
-    return rc < 0 ? rc
-                  : dfs_stat (self->dfs, self->paths[i], self->follow || directory, st,
-                              err);
+    list_extra_t extra = {0};
+    int code;
+    if (rc >= 0)
+        rc = stat_with_extra (self->dfs, (const char *const *)self->paths + i, 1,
+                              self->follow || directory, st, &extra, &code, err);
+    self->key_id = extra.key_id;
+    return rc;
 }

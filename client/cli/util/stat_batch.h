@@ -5,7 +5,7 @@
 #ifndef CLIENT_CLI_UTIL_STAT_BATCH_H
 #define CLIENT_CLI_UTIL_STAT_BATCH_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 
 typedef struct stat_batch {
     dfs_t *dfs;
@@ -15,7 +15,9 @@ typedef struct stat_batch {
     bool follow;       /* follow a final symlink; a trailing '/' always does */
     size_t first, end; /* range of the operands whose results are cached */
     dfs_stat_t *st;
+    list_extra_t *extra;
     int *codes;
+    uint64_t key_id; /* the directory key of the last result, or 0 */
 } stat_batch_t;
 
 /* Stores the attributes of operand I in *ST, which the caller then owns. Returns

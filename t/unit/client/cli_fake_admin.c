@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "t/unit/client/cli_fake_private.h"
 
 static dfs_level_t fake_level = {.now = 1, .next = 1}; /* w2 keeps the cluster from more */
@@ -380,4 +381,13 @@ int dfs_audit (dfs_t *dfs, uint64_t since_ns,
     (void)since_ns;
     (void)err;
     return each (&row, arg);
+}
+
+int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
+                        Dfs__MasterKeyReply **status, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)status;
+    fake_trace ("master key step %d", (int)request->step);
+    return fail (err, DFS_EVERSION, "the cluster is at format level 1");
 }

@@ -451,5 +451,7 @@ int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow
                      dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err)
 {
     memset (extra, 0, n * sizeof *extra);
+    if (n == 1)
+        return *codes = dfs_stat (dfs, *paths, follow, st, err);
     return dfs_stat_many (dfs, paths, n, follow, st, codes, err);
 }

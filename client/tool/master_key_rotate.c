@@ -1,0 +1,346 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Drives a change of the master key. The function keeps no state of its own: it derives
+ * the next step from the cluster and from the key file, so it can be killed at any
+ * point. A new key is in the file before the cluster learns of it, and an old key
+ * leaves the file only after the cluster has stopped using it. */
+#include "client/tool/master_key.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "client/lib/internal.h"
+#include "client/tool/tool.h"
+#include "common/clock.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define POLL_MS         100
+#define CONFIRM_FILE    (5 * SEC) /* for all brokers to confirm a new key */
+#define CONFIRM_COMMAND (45 * SEC)
+
+typedef struct key_rotation {
+    dfs_t *dfs;
+    const master_key_change_t *change;
+    Dfs__MasterKeyReply *status; /* owned; the latest one */
+    key_source_t source;
+    bool maintains_file; /* this machine has the cluster's key file, or will have it */
+    key_list_t file;     /* its keys */
+    int lock_fd;
+} key_rotation_t;
+
+/* --- requests --- */
+
+static int query (key_rotation_t *self, Dfs__MasterKeyStep step, dfs_error_t *err)
+{
+    Dfs__MasterKey request = DFS__MASTER_KEY__INIT;
+
+    if (self->status)
+        dfs__master_key_reply__free_unpacked (self->status, NULL);
+    self->status = NULL;
+    request.step = step;
+    return master_key_request (self->dfs, &request, &self->status, err);
+}
+
+static int query_later (key_rotation_t *self, dfs_error_t *err)
+{
+    poll (NULL, 0, POLL_MS);
+    return query (self, DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS, err);
+}
+
+/* Lets the leader read its key source again. The leader limits how long that takes. */
+static int reload (key_rotation_t *self, dfs_error_t *err)
+{
+    int rc = query (self, DFS__MASTER_KEY_STEP__MASTER_KEY_RELOAD, err);
+
+    while (rc == 0 && self->status->loading)
+        rc = query_later (self, err);
+    return rc;
+}
+
+/* Runs a step that changes the keys, and then updates the status. */
+static int run_step (key_rotation_t *self, Dfs__MasterKeyStep step, uint64_t master,
+                     uint8_t *recovery, dfs_error_t *err)
+{
+    const key_list_t *keys = self->change->recovery_keys;
+    Dfs__MasterKey request = DFS__MASTER_KEY__INIT;
+    ProtobufCBinaryData secrets[KEY_LIST_MAX];
+
+    request.step = step;
+    request.has_master = master != 0;
+    request.master = master;
+    request.has_recovery = recovery != NULL;
+    request.recovery = (ProtobufCBinaryData){recovery ? SECRET_LEN : 0, recovery};
+    request.secrets = secrets;
+    for (size_t i = 0;
+         keys && step != DFS__MASTER_KEY_STEP__MASTER_KEY_ANNOUNCE && i < keys->n; i++)
+        secrets[request.n_secrets++] =
+            (ProtobufCBinaryData){SECRET_LEN, (uint8_t *)(uintptr_t)keys->keys[i]};
+    int rc = master_key_request (self->dfs, &request, NULL, err);
+    return rc < 0 ? rc : query (self, DFS__MASTER_KEY_STEP__MASTER_KEY_STATUS, err);
+}
+
+static bool contains (const uint64_t *ids, size_t n, uint64_t id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (ids[i] == id)
+            return true;
+    return false;
+}
+
+/* --- the key file --- */
+
+/* Two rotations must not edit the file at the same time. */
+static int lock_file (key_rotation_t *self, dfs_error_t *err)
+{
+    char *dir = memory_strdup (self->source.file);
+
+    strrchr (dir, '/')[1] = 0;
+    self->lock_fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    free (dir);
+    if (self->lock_fd >= 0 && flock (self->lock_fd, LOCK_EX | LOCK_NB) < 0)
+        return fail (err, DFS_EINUSE, "another command is changing %s",
+                     self->source.file);
+    return 0;
+}
+
+/* A file without the current key is maintained only if that key does not exist, and
+ * only in the cluster's own directory, which has the other secrets of the brokers. */
+static int open_file (key_rotation_t *self, const cluster_t *cluster, dfs_error_t *err)
+{
+    const enum master_key_goal goal = self->change->goal;
+
+    key_source_init (&self->source, cluster);
+    if (!self->source.file || self->status->command)
+        return 0;
+    int rc = lock_file (self, err);
+    if (rc == 0)
+        rc = key_source_load (&self->source, NULL, &self->file, err);
+    if (rc < 0 && rc != DFS_ENOENT)
+        return rc;
+    char *hmac = memory_printf ("%s/cluster-hmac", cluster->keys_dir);
+    self->maintains_file = key_list_master (&self->file, self->status->keys->master) ||
+                           ((goal == MASTER_KEY_INIT || goal == MASTER_KEY_RECOVER) &&
+                            access (hmac, F_OK) == 0);
+    free (hmac);
+    return 0;
+}
+
+static int drop_old_keys (key_rotation_t *self, dfs_error_t *err)
+{
+    const Dfs__ClusterKeys *keys = self->status->keys;
+    key_list_t kept = {0};
+    int rc = 0;
+
+    for (size_t i = 0; i < self->file.n; i++)
+        if (!contains (keys->retired, keys->n_retired, self->file.ids[i]))
+            key_list_add (&kept, self->file.keys[i]);
+    if (self->maintains_file && kept.n < self->file.n &&
+        key_list_master (&kept, keys->master)) {
+        rc = key_list_write (&kept, self->source.file, err);
+        self->file = kept;
+        if (rc == 0)
+            tool_say ("removed the old key from %s; if brokers run on other hosts, run "
+                      "'dfs-cluster deploy' to remove it there\n",
+                      self->source.file);
+    } else if (keys->n_retired > 0 &&
+               contains (self->status->loaded, self->status->n_loaded,
+                         keys->retired[0]))
+        tool_say ("now remove the old key %016" PRIx64
+                  " from the brokers' key source\n",
+                  keys->retired[0]);
+    key_list_clear (&kept);
+    return rc;
+}
+
+/* --- the steps --- */
+
+/* Sets *ID to a key that the cluster has never used. */
+static int choose_key (key_rotation_t *self, uint64_t *id, dfs_error_t *err)
+{
+    const Dfs__MasterKeyReply *status = self->status;
+    const Dfs__ClusterKeys *keys = status->keys;
+    const uint64_t *ids = self->maintains_file ? self->file.ids : status->loaded;
+    const size_t n = self->maintains_file ? self->file.n : status->n_loaded;
+
+    for (size_t i = 0; i < n; i++)
+        if (ids[i] != keys->master &&
+            !contains (keys->retired, keys->n_retired, ids[i])) {
+            *id = ids[i];
+            return 0;
+        }
+    if (!self->maintains_file)
+        return fail (
+            err, DFS_ENOKEY,
+            "the brokers have no new master key%s%.150s%s: add the output of "
+            "'dfs-client admin encryption new-key' to %s",
+            status->trouble ? " (" : "", status->trouble ? status->trouble : "",
+            status->trouble ? ")" : "",
+            status->command
+                ? "the keys that master-key-command prints"
+                : "the key file of every broker, or run this command where the "
+                  "cluster's directory is");
+    *id = master_key_generate (&self->file);
+    if (!*id)
+        return fail (err, DFS_ETOOBIG, "%s has too many keys: remove the unused ones",
+                     self->source.file);
+    return key_list_write (&self->file, self->source.file, err);
+}
+
+/* Lists the brokers that have not confirmed the new key. A recovery needs only the
+ * leader, which is not named in the status. */
+static bool list_unconfirmed (const key_rotation_t *self, char *text, size_t cap)
+{
+    const Dfs__MasterKeyReply *status = self->status;
+    size_t len = 0;
+
+    text[0] = 0;
+    if (self->change->goal == MASTER_KEY_RECOVER &&
+        contains (status->loaded, status->n_loaded, status->keys->next))
+        return false;
+    for (size_t i = 0; i < status->n_brokers && len < cap; i++)
+        if (!status->brokers[i]->holds_next)
+            len += (size_t)snprintf (text + len, cap - len, "%s%s%s", len ? ", " : "",
+                                     status->brokers[i]->name,
+                                     status->brokers[i]->reachable ? "" : " (down)");
+    return len > 0;
+}
+
+static int announce (key_rotation_t *self, uint64_t id, dfs_error_t *err)
+{
+    const bool command = self->status->command;
+    char names[200];
+    int rc = self->change->deploy && self->maintains_file
+                 ? self->change->deploy (self->change->arg, err)
+                 : 0;
+
+    if (rc == 0)
+        rc = run_step (self, DFS__MASTER_KEY_STEP__MASTER_KEY_ANNOUNCE, id, NULL, err);
+    const uint64_t deadline =
+        clock_mono () + (command ? CONFIRM_COMMAND : CONFIRM_FILE);
+    while (rc == 0 && list_unconfirmed (self, names, sizeof names)) {
+        if (clock_mono () >= deadline)
+            return fail (
+                err, DFS_ENOKEY,
+                "these brokers do not have the new master key %016" PRIx64
+                " yet: %s; %s, and then run this command again",
+                id, names,
+                self->maintains_file
+                    ? "make sure that they run, copy the key file to their "
+                      "hosts with 'dfs-cluster deploy'"
+                    : "make sure that they run, add the key to their key source");
+        rc = query_later (self, err);
+    }
+    return rc;
+}
+
+static int finish (key_rotation_t *self, dfs_error_t *err)
+{
+    int rc = 0;
+
+    while (rc == 0 && self->status->keys->rewrapping)
+        rc = run_step (self, DFS__MASTER_KEY_STEP__MASTER_KEY_REWRAP, 0, NULL, err);
+    if (rc < 0)
+        return rc;
+    tool_say ("master key %016" PRIx64 " is in use, and wraps %" PRIu64
+              " managed key%s; make a new metadata backup\n",
+              self->status->keys->master, self->status->managed,
+              self->status->managed == 1 ? "" : "s");
+    return drop_old_keys (self, err);
+}
+
+/* The recovery key is printed before the switch, so it cannot be lost in a crash. */
+static int replace_key (key_rotation_t *self, dfs_error_t *err)
+{
+    const enum master_key_goal goal = self->change->goal;
+    const bool new_recovery =
+        goal == MASTER_KEY_INIT || goal == MASTER_KEY_ROTATE_RECOVERY;
+    uint8_t recovery[SECRET_LEN];
+    uint64_t id = 0;
+    int rc = choose_key (self, &id, err);
+
+    if (rc == 0)
+        rc = announce (self, id, err);
+    if (rc == 0 && new_recovery)
+        rc = master_key_new_recovery (recovery, err);
+    if (rc == 0)
+        rc = run_step (self, DFS__MASTER_KEY_STEP__MASTER_KEY_SWITCH, id,
+                       new_recovery ? recovery : NULL, err);
+    if (rc == 0)
+        rc = finish (self, err);
+    if (rc == 0 && goal == MASTER_KEY_ROTATE_RECOVERY)
+        tool_say (
+            "keep the old recovery key until 'dfs-client admin encryption status' "
+            "shows a current copy on the workers; older backups also need it\n");
+    return rc;
+}
+
+static int recover (key_rotation_t *self, dfs_error_t *err)
+{
+    const Dfs__MasterKeyReply *status = self->status;
+    const Dfs__ClusterKeys *keys = status->keys;
+    const uint64_t recovery_id = keywrap_id (keys->recovery.data);
+
+    if (!key_list_recovery (self->change->recovery_keys, recovery_id))
+        return fail (err, DFS_ENOKEY,
+                     "this is not the cluster's recovery key, which has the ID "
+                     "%016" PRIx64,
+                     recovery_id);
+    if (keys->rewrapping && contains (status->loaded, status->n_loaded, keys->master))
+        return finish (self, err);
+    for (size_t i = 0; i < status->n_brokers; i++)
+        if (status->brokers[i]->holds_master) {
+            tool_say ("broker %s has the master key, so there is nothing to recover\n",
+                      status->brokers[i]->name);
+            return 0;
+        }
+    return replace_key (self, err);
+}
+
+static int run (key_rotation_t *self, dfs_error_t *err)
+{
+    const Dfs__ClusterKeys *keys = self->status->keys;
+    const enum master_key_goal goal = self->change->goal;
+
+    if (goal == MASTER_KEY_INIT && keys->master)
+        return fail (
+            err, DFS_EEXIST,
+            "the cluster already has a master key: replace it with 'dfs-client "
+            "admin encryption rotate'");
+    if (goal != MASTER_KEY_INIT && (!keys->master || keys->recovery.len != SECRET_LEN))
+        return fail (err, DFS_ENOENT,
+                     "the cluster has no master key: create one with 'dfs-client admin "
+                     "encryption init'");
+    if (goal == MASTER_KEY_RECOVER)
+        return recover (self, err);
+    if (keys->rewrapping) {
+        int rc = finish (self, err);
+        if (rc < 0 || goal == MASTER_KEY_ROTATE)
+            return rc;
+    }
+    return replace_key (self, err);
+}
+
+int master_key_change (dfs_t *dfs, const cluster_t *cluster,
+                       const master_key_change_t *change, dfs_error_t *err)
+{
+    key_rotation_t self = {.dfs = dfs, .change = change, .lock_fd = -1};
+    int rc = reload (&self, err);
+
+    if (rc == 0)
+        rc = open_file (&self, cluster, err);
+    if (rc == 0)
+        rc = run (&self, err);
+    if (self.status)
+        dfs__master_key_reply__free_unpacked (self.status, NULL);
+    if (self.lock_fd >= 0)
+        close (self.lock_fd);
+    key_list_clear (&self.file);
+    key_source_clear (&self.source);
+    return rc;
+}

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* rotate_crash N: works like "admin encryption rotate --recovery", but is killed after
+ * N requests that change the cluster's keys. The linker routes the requests here. */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/lib/internal.h"
+#include "client/tool/master_key.h"
+
+typedef int (request_f) (dfs_t *dfs, Dfs__MasterKey *request,
+                         Dfs__MasterKeyReply **status, dfs_error_t *err);
+request_f real_request __asm__("__real_master_key_request");
+request_f counted_request __asm__("__wrap_master_key_request");
+
+static unsigned long changes_left;
+
+int counted_request (dfs_t *dfs, Dfs__MasterKey *request, Dfs__MasterKeyReply **status,
+                     dfs_error_t *err)
+{
+    if (!status && changes_left == 0)
+        raise (SIGKILL);
+    int rc = real_request (dfs, request, status, err);
+    if (!status && --changes_left == 0)
+        raise (SIGKILL);
+    return rc;
+}
+
+int main (int argc, char **argv)
+{
+    const master_key_change_t change = {.goal = MASTER_KEY_ROTATE_RECOVERY};
+    const dfs_options_t options = {0};
+    dfs_error_t err = {0};
+
+    if (argc != 2)
+        return 2;
+    changes_left = strtoul (argv[1], NULL, 10);
+    char *path = cluster_find (NULL, &err);
+    cluster_t *cluster = path ? cluster_load (path, &err) : NULL;
+    dfs_t *dfs = cluster ? dfs_open (&options, &err) : NULL;
+    int rc = dfs ? master_key_change (dfs, cluster, &change, &err) : err.code;
+    if (rc < 0)
+        fprintf (stderr, "rotate_crash: %s\n", err.text);
+    dfs_close (&dfs);
+    cluster_destroy (&cluster);
+    free (path);
+    return rc < 0;
+}
