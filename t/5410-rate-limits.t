@@ -50,7 +50,7 @@ test_expect_success 'put and get are limited' '
 '
 
 test_expect_success 'transfers and rewrites in an encrypted directory are limited' '
-    anna mkdir --encrypt end-to-end /vault >token &&
+    anna mkdir --encrypt end-to-end /vault >token && dfs-client share --manage /vault anna &&
     limit anna --write 512KiB && takes_at_least 85 anna put f2 /vault/f &&
     takes_at_least 85 anna rekey --rewrite /vault >token &&
     limit anna --read 512KiB && takes_at_least 85 anna get /vault/f out && cmp f2 out
