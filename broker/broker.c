@@ -12,8 +12,6 @@
 
 #include "broker/journal/journal.h"
 #include "broker/links/links.h"
-#include "broker/namespace/fsck/fsck.h"
-#include "broker/namespace/replicas/locations.h"
 #include "broker/peerlist.h"
 #include "broker/state/storage.h"
 #include "common/clock.h"
@@ -186,21 +184,6 @@ static int on_address (const char *name, char *host, size_t cap, uint16_t *port,
 
 /* --- modules --- */
 
-/* The data directory must be this broker's, and no other process may use it. Returns
- * the descriptor that keeps others out. */
-static int take_directory (const cluster_t *cluster, const cluster_node_t *node,
-                           mark_t *mark, dfs_error_t *err)
-{
-    const char *dir = node->data[0];
-    char path[4200];
-
-    int rc = mark_expect (dir, cluster->id, "broker", node->name, mark, err);
-    if (rc < 0)
-        return rc;
-    snprintf (path, sizeof path, "%s/lock", dir);
-    return io_lock (path, err);
-}
-
 /* A key that is not where the configuration says is an error of that. */
 static int load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
                       keypair_t *keys, dfs_error_t *err)
@@ -230,24 +213,13 @@ int broker_check (const cluster_t *cluster, const cluster_node_t *node,
     return mark_expect (node->data[0], cluster->id, "broker", node->name, &mark, err);
 }
 
-void broker_look_through (const cluster_t *cluster, const cluster_node_t *node)
-{
-    mark_t mark;
-    int lock_fd = take_directory (cluster, node, &mark, NULL);
-
-    if (lock_fd < 0)
-        return; /* the first module says why */
-    locations_look_through (node->data[0]);
-    close (lock_fd);
-}
-
 static int start_node (void *ctx, dfs_error_t *err)
 {
     broker_t *self = ctx;
     const cluster_t *cluster = self->cluster;
     mark_t mark;
 
-    self->lock_fd = take_directory (cluster, self->node, &mark, err);
+    self->lock_fd = broker_take_directory (cluster, self->node, &mark, err);
     if (self->lock_fd < 0)
         return self->lock_fd;
     memcpy (&self->disk, mark.disk_id, sizeof self->disk);
@@ -467,38 +439,4 @@ void broker_reload (void *ctx)
 fatal_t *broker_fatal (const broker_t *self)
 {
     return self->fatal;
-}
-
-/* --- a broker that does not run --- */
-
-static void print_fault (const char *text, void *arg)
-{
-    (void)arg;
-    printf ("%s\n", text);
-}
-
-int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error_t *err)
-{
-    mark_t mark;
-
-    int lock_fd = take_directory (cluster, node, &mark, err);
-    if (lock_fd < 0)
-        return lock_fd;
-    int rc = namespace_fsck (node->data[0], print_fault, NULL, err);
-    close (lock_fd);
-    return rc;
-}
-
-int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, const key_list_t *keys, restore_result_t *found,
-                    dfs_error_t *err)
-{
-    mark_t mark;
-
-    int lock_fd = take_directory (cluster, node, &mark, err);
-    if (lock_fd < 0)
-        return lock_fd;
-    int rc = restore_into (fd, file, keys, node->data[0], &mark, found, err);
-    close (lock_fd);
-    return rc;
 }

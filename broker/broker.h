@@ -40,5 +40,9 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node,
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
                     const char *file, const key_list_t *keys, restore_result_t *found,
                     dfs_error_t *err);
+/* Checks that the data directory belongs to NODE, and locks it. Returns the descriptor
+ * of the lock, or a negative code. */
+int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
+                           mark_t *mark, dfs_error_t *err);
 
 #endif

@@ -9,7 +9,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "client/cluster/init_encryption.h"
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
@@ -446,7 +445,7 @@ int verb_init (int argc, char **argv)
     if (!cluster)
         status = tool_fail (
             plan.from && strstr (err.text, plan.from) ? NULL : plan.from, &err);
-    else if (init_encryption (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
+    else if (seed_encryption_keys (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
              make_all (cluster, text, &err) < 0)
         status = tool_fail (given, &err);
     else

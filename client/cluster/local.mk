@@ -5,7 +5,6 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/deploy.c client/cluster/deploy.h client/cluster/export.c \
 	client/cluster/hosts.c client/cluster/hosts.h \
 	client/cluster/init.c \
-	client/cluster/init_encryption.c client/cluster/init_encryption.h \
 	client/cluster/lifecycle.h \
 	client/cluster/logs.c \
 	client/cluster/node.c client/cluster/node.h \

@@ -9,6 +9,7 @@
 
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
+#include "client/tool/master_key.h"
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
@@ -168,4 +169,28 @@ int seed_commit (const char *path, const char *text, bool replace, dfs_error_t *
     }
     free (draft);
     return rc;
+}
+
+/* The secret recovery key is printed, and is stored nowhere. */
+int seed_encryption_keys (const cluster_t *cluster, bool master_key, bool encrypt_root,
+                          dfs_error_t *err)
+{
+    key_seed_t seed = {.encrypt_root = encrypt_root};
+
+    if (!master_key) { /* an interrupted run may have left the file */
+        char *path = node_path (cluster->keys_dir, KEY_SOURCE_SEED, "");
+        io_unlink (path, NULL);
+        free (path);
+        return DFS_OK;
+    }
+    if (!cluster->secure)
+        return fail (err, DFS_EINVAL,
+                     "cannot use a master key with 'security = none', because keys "
+                     "would cross the network unencrypted");
+    int rc = io_mkdir (cluster->keys_dir, 0700, err);
+    if (rc == DFS_OK || rc == DFS_EEXIST)
+        rc = master_key_ensure_file (cluster, err);
+    if (rc >= 0)
+        rc = master_key_new_recovery (seed.recovery, err);
+    return rc < 0 ? rc : key_seed_write (cluster, &seed, err);
 }

@@ -28,4 +28,9 @@ cluster_t *seed_try (const char *path, const char *text, const char *source,
 /* Writes TEXT to PATH in one step; unless REPLACE, DFS_EEXIST when it is there. */
 int seed_commit (const char *path, const char *text, bool replace, dfs_error_t *err);
 
+/* With MASTER_KEY, creates the master key unless its source already has one, and prints
+ * a new recovery key. ENCRYPT_ROOT gives the root directory a managed key. */
+int seed_encryption_keys (const cluster_t *cluster, bool master_key, bool encrypt_root,
+                          dfs_error_t *err);
+
 #endif
