@@ -455,9 +455,12 @@ def case_what_there_is_not_is_said(s3, bucket):
     refused(404, "NoSuchKey", s3.get_object_acl, Bucket=bucket, Key="no")
     refused(404, "NoSuchLifecycleConfiguration", s3.get_bucket_lifecycle_configuration, Bucket=bucket)
     refused(404, "NoSuchCORSConfiguration", s3.get_bucket_cors, Bucket=bucket)
-    refused(404, "ServerSideEncryptionConfigurationNotFoundError", s3.get_bucket_encryption, Bucket=bucket)
     refused(400, "AccessControlListNotSupported", s3.put_object, Bucket=bucket, Key="p", Body=b"", ACL="public-read")
-    refused(501, "NotImplemented", s3.put_object, Bucket=bucket, Key="p", Body=b"", ServerSideEncryption="AES256")
+    if os.environ.get("DFS_TEST_ENCRYPT"):
+        assert s3.get_bucket_encryption(Bucket=bucket)["ServerSideEncryptionConfiguration"]["Rules"]
+    else:
+        refused(404, "ServerSideEncryptionConfigurationNotFoundError", s3.get_bucket_encryption, Bucket=bucket)
+        refused(501, "NotImplemented", s3.put_object, Bucket=bucket, Key="p", Body=b"", ServerSideEncryption="AES256")
     s3.put_object(Bucket=bucket, Key="p", Body=b"", ACL="private")
     acl = s3.get_object_acl(Bucket=bucket, Key="p")
     s3.put_object_acl(Bucket=bucket, Key="p", AccessControlPolicy={"Owner": acl["Owner"], "Grants": acl["Grants"]})

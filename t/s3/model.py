@@ -6,6 +6,7 @@ usage: model.py ENDPOINT MANUAL
 An operation that the manual's table does not list, or an option that is not in UNDERSTOOD, must be refused
 and change nothing. A listed operation must not be refused as unknown."""
 import datetime
+import os
 import re
 import sys
 
@@ -23,6 +24,8 @@ UNDERSTOOD = re.compile(
     "|Max(Buckets|Keys|Parts|Uploads)|Metadata(Directive)?|MpuObjectSize|(Object)?AnnotationDirective|ObjectOwnership"
     "|OptionalObjectAttributes|PartNumber|Prefix|Range|RequestPayer|Response.*|StartAfter|StorageClass|Tagging(Directive)?)$")
 BUCKET = "model"
+# Encrypted buckets also accept this option. encryption.py tests its effect.
+ALSO_UNDERSTOOD = "ServerSideEncryption" if os.environ.get("DFS_TEST_ENCRYPT") else None
 
 config = Config(signature_version="s3v4", s3={"addressing_style": "path"}, retries={"max_attempts": 0}, region_name="us-east-1",
                 inject_host_prefix=False, parameter_validation=False)
@@ -87,7 +90,7 @@ def options_to_refuse(operation):
     shape = operation.input_shape
     return [name for name, member in (shape.members.items() if shape else [])
             if member.serialization.get("location") in ("header", "headers", "querystring")
-            and name not in shape.required_members and not UNDERSTOOD.match(name)]
+            and name not in shape.required_members and not UNDERSTOOD.match(name) and name != ALSO_UNDERSTOOD]
 
 
 def main():
