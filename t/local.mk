@@ -113,6 +113,8 @@ SHELL_TESTS += \
 	t/5510-key-rotation.t \
 	t/5515-encrypted-backup.t \
 	t/5520-master-key-hosts.t \
+	t/5600-copy-across-keys.t \
+	t/5610-encrypted-mirrors.t \
 	t/6000-hosts.t \
 	t/6010-addresses.t \
 	t/6020-requests.t \
@@ -138,6 +140,7 @@ SHELL_TESTS += \
 	t/6540-erase.t \
 	t/6560-administration.t \
 	t/6570-settings.t \
+	t/6575-key-boundaries.t \
 	t/7000-release-1.t \
 	t/7001-release-2.t \
 	t/7010-upgrade-1.t \

@@ -182,7 +182,7 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
     if (rc < 0)
         return rc;
     if (r->attr->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        return fail (err, DFS_EISDIR, "is a directory");
+        return lookup_refuse_directory (tables, job, r, err);
     if (r->attr->type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail (err, DFS_EINVAL, "not a regular file");
     if (r->attr->key_id && !job->env->open->verify &&
@@ -241,7 +241,9 @@ static int do_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             break;
         }
         if (code < 0) {
+            Dfs__KeyInfo *key = code == DFS_EISDIR ? r->key : NULL;
             dfs__open_result__init (r);
+            r->key = key;
             r->text = reword_error (job->out, err->text);
         }
         r->code = code;

@@ -63,6 +63,19 @@ int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t 
                : 0;
 }
 
+/* The refusal carries the record of the directory's key, without its secrets, because a
+ * copy of a tree needs the key that a directory had at a point in time. */
+int lookup_refuse_directory (tables_t *tables, job_t *job, Dfs__OpenResult *r,
+                             dfs_error_t *err)
+{
+    if (r->attr->key_id && !job->old_client && job->env->open->n_paths == 1) {
+        if (lookup_key_info (tables, job, r->attr->key_id, &r->key, err) < 0)
+            return err->code;
+        r->key->n_secrets = 0;
+    }
+    return fail (err, DFS_EISDIR, "is a directory");
+}
+
 int lookup_keys (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__KeyLookup *request = job->env->key_lookup;

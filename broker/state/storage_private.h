@@ -133,6 +133,9 @@ lookup_f lookup_keys;
 /* Describes the directory key ID to the client of JOB, which may use that key. */
 int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **out,
                      dfs_error_t *err);
+/* Refuses the Open of the directory in R with DFS_EISDIR, and adds its key to R. */
+int lookup_refuse_directory (tables_t *tables, job_t *job, Dfs__OpenResult *r,
+                             dfs_error_t *err);
 /* Returns DFS_EVERSION if JOB comes from an old client, and WHERE is encrypted. */
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err);

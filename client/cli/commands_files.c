@@ -148,7 +148,10 @@ const tool_verb_t file_verbs[] = {
      .run = verb_cp,
      .description =
          "Copy SRC to DEST. Within one cluster, a copy shares the chunks of its "
-         "source, so no data is transferred.\n\n"
+         "source, so no data is transferred. Between directories with different "
+         "encryption keys, the data passes through this machine. The copy of a "
+         "directory with its own key gets a new key of the same kind, and cp prints "
+         "the token of a new vault.\n\n"
          "Write a path in another cluster as CLUSTER:/PATH; see 'dfs-client admin "
          "cluster add'. Between clusters, cp compares both sides and transfers only "
          "the missing chunks. DEST then becomes the copy of a source directory unless "
@@ -164,7 +167,10 @@ const tool_verb_t file_verbs[] = {
      .run = verb_mv,
      .description = "Rename SRC to DEST, or move each SRC into the directory DEST. "
                     "Each move is atomic, even for a directory tree, and replaces an "
-                    "existing file of the same name.",
+                    "existing file of the same name.\n\n"
+                    "Between directories with different encryption keys, mv copies the "
+                    "data, and then deletes the unchanged files of SRC. Repeat the "
+                    "command to finish such a move after an interruption.",
      .examples = "dfs-client mv /docs/draft.pdf /docs/report.pdf\n"},
     {.name = "rm",
      .alias = "delete",

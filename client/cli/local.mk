@@ -41,10 +41,12 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/where.c \
 	client/cli/namespace/list.c \
 	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
+	client/cli/namespace/move_across.c client/cli/namespace/move_across.h \
 	client/cli/namespace/names.c \
 	client/cli/namespace/stat.c \
 	client/cli/transfer/change.c client/cli/transfer/change.h \
 	client/cli/transfer/copy.c \
+	client/cli/transfer/copy_across.c client/cli/transfer/copy_across.h \
 	client/cli/transfer/descend.c client/cli/transfer/descend.h \
 	client/cli/transfer/get.c \
 	client/cli/transfer/get_batch.c client/cli/transfer/get_batch.h \

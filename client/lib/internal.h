@@ -11,7 +11,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "client/lib/dfs.h"
+#include "client/lib/dfs_encryption.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
 
@@ -23,6 +23,7 @@ typedef struct list_extra {
     uint64_t xattrs;
     bool implicit;   /* as in dfs_attr_t */
     uint64_t key_id; /* as in dfs_attr_t */
+    bool remote_link; /* the symlink leads to another cluster */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool denied;     /* the user may not read the directory */
@@ -72,11 +73,13 @@ typedef struct remote_copy_item {
     int code;
     dfs_error_t error;
     uint64_t size;
-    bool same; /* DEST already equaled SOURCE */
+    bool same; /* DEST already equaled SOURCE, or needed only new attributes */
+    bool same_content, same_xattrs; /* the details of a comparison */
 } remote_copy_item_t;
 
 typedef struct remote_copy_options {
     bool compare_only;         /* copy nothing, and only set SAME in the items */
+    bool allow_plaintext;      /* store encrypted files in unencrypted directories */
     int flags;                 /* enum dfs_put_flags; 0: create and replace */
     const atomic_bool *cancel; /* stops the copy with DFS_ECANCELED; may be NULL */
     /* Limits the bandwidth, and may be NULL. The function is called before BYTES are
@@ -93,7 +96,11 @@ typedef struct remote_copy_options {
 
 /* Copies N files from FROM to TO, with their modes, times and extended attributes. The
  * files are read at the version that FROM reads, and each file is committed atomically.
- * A failure of one file does not stop the others. Returns 0, or the first failure. */
+ * A failure of one file does not stop the others. Returns 0, or the first failure.
+ *
+ * If both sides have the same directory key, the ciphertext is copied, and the handles
+ * need no key. Otherwise the data is decrypted and encrypted as each side requires.
+ * FROM and TO may be the same handle. */
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
                        const remote_copy_options_t *options, dfs_error_t *err);
 
@@ -103,6 +110,23 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
  * since, and has not changed at DEST. */
 int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
                         dfs_t *base, const char *base_path, dfs_error_t *err);
+
+/* --- directory keys --- */
+
+/* Sets the kind, the ID and COMPRESS of the key of the directory PATH, at the version
+ * that DFS reads. AVAILABLE is not set. */
+int remote_key_describe (dfs_t *dfs, const char *path, dfs_key_info_t *info,
+                         dfs_error_t *err);
+/* Gives the directory DEST in TO the end-to-end key of the directory SOURCE in FROM,
+ * with all its generations. DEST must have that key already, or be empty or missing.
+ * Only the record is copied, which has no secret. A change needs an administrator. */
+int remote_key_import (dfs_t *from, const char *source, dfs_t *to, const char *dest,
+                       dfs_error_t *err);
+/* Lets DFS read the mirror PATH of the directory SOURCE with the vault keys that USER
+ * (may be NULL) has for the cluster with the configuration file CONFIG (may be NULL).
+ */
+int remote_key_borrow_vaults (dfs_t *dfs, const char *path, const char *config,
+                              const char *user, const char *source, dfs_error_t *err);
 
 /* --- changed directories --- */
 

@@ -90,8 +90,10 @@ libdfs_sources = \
 	client/lib/remote/read_window.c client/lib/remote/read_window.h \
 	client/lib/remote/remote_copy.c \
 	client/lib/remote/remote_copy_xattrs.c \
+	client/lib/remote/remote_keys.c client/lib/remote/remote_keys.h \
 	client/lib/remote/remote_paths.c \
 	client/lib/remote/remote_users.c \
+	client/lib/remote/remote_version.c client/lib/remote/remote_version.h \
 	client/lib/remote/xattr_set.c client/lib/remote/xattr_set.h \
 	client/lib/route/remote_links.c client/lib/route/remote_links.h \
 	client/lib/route/routes.c client/lib/route/routes.h \

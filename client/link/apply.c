@@ -10,10 +10,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/link/key_dirs.h"
 #include "client/link/list_stream.h"
 #include "client/link/precondition.h"
 #include "common/error.h"
 #include "common/units.h"
+#include "msgs/path.h"
 
 #define BATCHES_MAX 8          /* concurrent batches of files */
 #define BATCH_BYTES (64 * MIB) /* a batch is sent at this size */
@@ -33,6 +35,8 @@ typedef struct apply {
     link_paths_t
         /* Directories that could not be made private. Their content is not copied. */
         exposed;
+    link_paths_t
+        unkeyed; /* directories that lack their key, and are not copied at all */
 } apply_t;
 
 static const char *dest_of (const link_change_t *change)
@@ -310,6 +314,7 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
             .flags = DFS_PUT_CREATE |
                      (apply->options->no_clobber ? 0 : DFS_PUT_REPLACE) |
                      (apply->options->parents ? DFS_PUT_PARENTS : 0),
+            .allow_plaintext = apply->options->allow_plaintext,
             .cancel = &apply->canceled,
             .pace = on_fetch,
             .arg = apply,
@@ -320,11 +325,19 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
     self->items[self->n++] =
         (remote_copy_item_t){.source = link_path_join (apply->from->path, change->path),
                              .dest = link_path_join (apply->to->path, dest_of (change)),
-                             .maybe_same = change->maybe_same,
+                             .maybe_same = change->maybe_same || change->other_key,
                              .exists = change->exists && !apply->options->planned};
     self->bytes += change->size;
     if (self->n == REMOTE_COPY_MAX_FILES || self->bytes >= BATCH_BYTES)
         batch_send (self_p);
+}
+
+static bool is_unkeyed (const apply_t *self, const char *path)
+{
+    for (size_t i = 0; i < self->unkeyed.n; i++)
+        if (!*self->unkeyed.paths[i] || path_is_within (path, self->unkeyed.paths[i]))
+            return true;
+    return false;
 }
 
 static bool is_wanted (const apply_t *self, const link_change_t *change)
@@ -336,7 +349,8 @@ static bool is_wanted (const apply_t *self, const link_change_t *change)
             (strncmp (change->path, dir, len) == 0 && change->path[len] == '/'))
             return false;
     }
-    return !change->exists || !self->options->no_clobber;
+    return !is_unkeyed (self, change->path) &&
+           (!change->exists || !self->options->no_clobber);
 }
 
 static void copy_files (apply_t *self, const link_plan_t *plan)
@@ -364,6 +378,27 @@ static void apply_metadata (apply_t *self, const link_plan_t *plan,
             start_op (self, change, dest_of (change));
     }
     wait_for_calls (self, 1);
+}
+
+static void prepare_keys (apply_t *self, const link_plan_t *plan)
+{
+    for (size_t i = 0; i < plan->n_key_dirs && !self->canceled; i++) {
+        const link_key_dir_t *dir = &plan->key_dirs[i];
+        if (is_unkeyed (self, dir->path))
+            continue;
+        char *path = link_path_join (self->to->path,
+                                     dir->dest_path ? dir->dest_path : dir->path);
+        dfs_error_t err = {0};
+        int rc = link_key_dir_prepare (self->from, dir, self->to->dfs, path,
+                                       self->options->is_mirror, &err);
+        if (rc < 0)
+            record_failure (self, path, &err);
+        if (rc != 0)
+            link_paths_add (&self->unkeyed, dir->path);
+        self->done->again |= rc > 0;
+        free (path);
+        wait_for_calls (self, 1);
+    }
 }
 
 static void make_private (apply_t *self, const link_plan_t *plan)
@@ -412,8 +447,9 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
 
     *done = (link_progress_t){0};
     read_window_init (&self.window);
-    count_totals (plan, &self);
     apply_removals (&self, plan, true);
+    prepare_keys (&self, plan);
+    count_totals (plan, &self);
     apply_metadata (&self, plan, LINK_MAKE, true);
     make_private (&self, plan);
     copy_files (&self, plan);
@@ -421,12 +457,13 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     apply_metadata (&self, plan, LINK_ATTRIBUTES, false);
     /* Remove nothing after a failure, because a file that seems deleted may have been
      * moved to the place that failed. */
-    if (self.code == 0)
+    if (self.code == 0 && !done->again)
         apply_removals (&self, plan, false);
     apply_metadata (&self, plan, LINK_ATTRIBUTES, true);
     read_window_destroy (&self.window);
     link_paths_clear (&self.exposed);
-    if (self.code == 0 && options->remove)
+    link_paths_clear (&self.unkeyed);
+    if (self.code == 0 && !done->again && options->remove)
         done->removed = plan->removed;
     if (self.canceled)
         return fail (err, DFS_ECANCELED, "canceled");

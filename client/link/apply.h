@@ -16,12 +16,16 @@ typedef struct link_progress {
     uint64_t fetched;            /* bytes requested from the source cluster */
     uint64_t removed;            /* names removed from the destination */
     uint64_t failed;
+    bool again; /* the plan was not applied completely, so compare the trees again */
 } link_progress_t;
 
 typedef struct link_apply_options {
     bool remove;     /* remove the names that only the destination has */
     bool no_clobber; /* do not replace existing files */
     bool parents;    /* create missing parent directories */
+    /* The destination is a mirror, so a directory with the wrong key is replaced. */
+    bool is_mirror;
+    bool allow_plaintext; /* as in remote_copy_options_t */
     /* An optional handle that reads the destination cluster at the time of the plan. A
      * target that has changed in any way since then is left alone, and counts as a
      * failure (DFS_ECONFLICT). */

@@ -3,16 +3,21 @@
  * destination listing from a stream (list_stream.h) up to the same path. */
 #include "client/link/compare.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/link/list_stream.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 #define FULL  1 /* the plan has reached max_changes */
 #define OWNER (DFS_ATTR_UID | DFS_ATTR_GID)
+
+/* The directory keys of a directory on both sides. */
+typedef struct key_pair {
+    uint64_t source, dest;
+} key_pair_t;
 
 /* A directory on the path to the current entry of the source listing. */
 typedef struct level {
@@ -20,6 +25,7 @@ typedef struct level {
     bool modified;
     bool differs; /* the directory's own attributes differ */
     bool denied;  /* its listing is incomplete, so nothing is removed from it */
+    key_pair_t keys;
 } level_t;
 
 typedef struct deferred {
@@ -30,6 +36,7 @@ typedef struct deferred {
 typedef struct comparison {
     const link_scope_t *scope;
     const char *top; /* the directory being compared, relative to the tree */
+    key_pair_t outer; /* of its parent */
     bool recursive;
     list_stream_t *dest;  /* the unvisited entries of the destination, or NULL */
     deferred_t *deferred; /* directories to compare recursively at the end */
@@ -42,23 +49,9 @@ typedef struct comparison {
     bool at_root;   /* one tree is a cluster's root, which contains /.dfs */
 } comparison_t;
 
-/* Returns LIST with capacity for one more element. */
-static void *grow (void *list, size_t n, size_t *cap, size_t size)
-{
-    if (n < *cap)
-        return list;
-    *cap = *cap ? 2 * *cap : 64;
-    list = realloc (list, *cap * size);
-    assert (list);
-    return list;
-}
-
 static char *copy (const char *text)
 {
-    char *out = text ? strdup (text) : NULL;
-
-    assert (out || !text);
-    return out;
+    return text ? memory_strdup (text) : NULL;
 }
 
 /* Returns true if PATH is internal to a cluster. Such a path is neither copied nor
@@ -122,8 +115,7 @@ static void add_change (comparison_t *self, const link_change_t *change)
 {
     link_plan_t *plan = self->plan;
 
-    plan->changes = grow (plan->changes, plan->n_changes, &self->changes_cap,
-                          sizeof *plan->changes);
+    ARRAY_GROW (plan->changes, self->changes_cap, plan->n_changes);
     plan->changes[plan->n_changes++] = *change;
     self->certain += !change->maybe_same;
 }
@@ -142,8 +134,7 @@ static void remove_next (comparison_t *self, bool replaced)
     const list_stream_entry_t *next = peek_dest (self);
     char *path = copy (next->path);
 
-    plan->removals = grow (plan->removals, plan->n_removals, &self->removals_cap,
-                           sizeof *plan->removals);
+    ARRAY_GROW (plan->removals, self->removals_cap, plan->n_removals);
     plan->removals[plan->n_removals++] =
         (link_removal_t){path, next->type == DFS_DIRECTORY, replaced};
     do {
@@ -173,6 +164,24 @@ static void leave (comparison_t *self)
         link_change_clear (&level->change);
 }
 
+/* Returns the keys of the directory PATH, and notes it in the plan if one changes. */
+static key_pair_t note_keys (comparison_t *self, const char *path,
+                             const list_extra_t *extra,
+                             const list_stream_entry_t *existing)
+{
+    const key_pair_t outer =
+        self->depth ? self->levels[self->depth - 1].keys : self->outer;
+    const key_pair_t keys = {extra->key_id, existing ? existing->key_id : outer.dest};
+    const link_key_dir_t dir = {.path = (char *)(uintptr_t)path,
+                                .key_id = keys.source,
+                                .is_root = keys.source != outer.source};
+
+    if (!extra->denied && (dir.is_root || keys.dest != outer.dest ||
+                           (!*path && (keys.source || keys.dest))))
+        link_key_dirs_add (self->plan, &dir);
+    return keys;
+}
+
 static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
                    const list_extra_t *extra, const list_stream_entry_t *existing)
 {
@@ -180,15 +189,16 @@ static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
         link_paths_add (&self->plan->private_dirs, path);
     if (extra->denied)
         link_paths_add (&self->plan->omitted, path);
+    const key_pair_t keys = note_keys (self, path, extra, existing);
     link_change_t change = change_of (LINK_ATTRIBUTES, path, st);
 
     if (existing)
         change.set = difference (existing, st);
     change.xattrs = extra->xattrs != (existing ? existing->xattrs : 0);
     bool differs = change.set || change.xattrs;
-    self->levels =
-        grow (self->levels, self->depth, &self->levels_cap, sizeof *self->levels);
-    self->levels[self->depth++] = (level_t){change, differs, differs, extra->denied};
+    ARRAY_GROW (self->levels, self->levels_cap, self->depth);
+    self->levels[self->depth++] =
+        (level_t){change, differs, differs, extra->denied, keys};
     /* Changes inside the directory alter its mtime. */
     self->levels[self->depth - 1].change.set |= DFS_ATTR_MTIME;
 }
@@ -231,10 +241,12 @@ static bool same_content (const comparison_t *self, const list_stream_entry_t *e
 /* Compares a non-directory that exists on both sides. */
 static void compare_leaf (comparison_t *self, const char *path,
                           const list_stream_entry_t *existing, const dfs_stat_t *st,
-                          uint64_t xattrs)
+                          const list_extra_t *extra)
 {
-    bool content = same_content (self, existing, st),
-         xattrs_differ = xattrs != existing->xattrs;
+    const uint64_t xattrs = extra->xattrs;
+    const bool other_key = st->type == DFS_FILE && extra->key_id != existing->key_id;
+    bool content = !other_key && same_content (self, existing, st),
+         xattrs_differ = !other_key && xattrs != existing->xattrs;
     int differs = difference (existing, st);
     link_change_t change;
 
@@ -245,10 +257,12 @@ static void compare_leaf (comparison_t *self, const char *path,
                                                : LINK_MAKE,
                         path, st);
     change.exists = true;
+    change.key_id = extra->key_id;
     change.xattrs = change.action == LINK_MAKE ? xattrs != 0 : xattrs_differ;
     change.set = differs | (change.action == LINK_MAKE ? change.set : 0);
     /* The same bytes may be chunked or stored differently, which changes the digest. */
     change.maybe_same = !differs && !xattrs_differ && existing->size == st->size;
+    change.other_key = other_key && existing->size == st->size;
     add_change (self, &change);
     mark_parent_modified (self);
 }
@@ -265,8 +279,7 @@ static bool defer_directory (comparison_t *self, const char *path, const dfs_sta
     bool known = !scope->directory || scope->directory (path, st->inode, scope->arg);
     if (self->recursive || strcmp (path, self->top) == 0 || (known && !is_new))
         return false;
-    self->deferred = grow (self->deferred, self->n_deferred, &self->deferred_cap,
-                           sizeof *self->deferred);
+    ARRAY_GROW (self->deferred, self->deferred_cap, self->n_deferred);
     self->deferred[self->n_deferred++] = (deferred_t){copy (path), is_new};
     return true;
 }
@@ -303,13 +316,14 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed
     }
     bool deferred = defer_directory (self, path, st, !existing);
     if (existing && st->type != DFS_DIRECTORY)
-        compare_leaf (self, path, existing, st, xattrs);
+        compare_leaf (self, path, existing, st, extra);
     else if (!existing) {
         mark_parent_modified (self);
         if (!deferred) {
             link_change_t change =
                 change_of (st->type == DFS_FILE ? LINK_FILE : LINK_MAKE, path, st);
             change.xattrs = xattrs != 0;
+            change.key_id = extra->key_id;
             add_change (self, &change);
         }
     }
@@ -361,6 +375,9 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
                          : stat_directory (to->dfs, dest, &existing, &dest_extra, err);
 
     self->top = top;
+    self->outer = (key_pair_t){
+        source_extra.key_id ? list_stream_parent_key (from->dfs, source) : 0,
+        dest_extra.key_id ? list_stream_parent_key (to->dfs, dest) : 0};
     if (found == 0)
         self->dest =
             list_stream_open (to->dfs, dest, top, &query, &existing, &dest_extra);

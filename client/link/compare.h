@@ -21,6 +21,9 @@ typedef struct link_change {
     enum dfs_type type;
     bool exists;       /* the destination has a file or symlink with this name */
     bool maybe_same;   /* that file may be equal, which only its extents can show */
+    /* That file has the same size and another key, so neither digests nor hashes of
+     * attributes show whether only the attributes differ. */
+    bool other_key;
     bool after_upload; /* applies to a file that the same plan replaces */
     uint32_t mode, uid, gid;
     uint64_t mtime_ns, size;
@@ -32,6 +35,7 @@ typedef struct link_change {
     char *dest_path;    /* the destination if it is not PATH, otherwise NULL */
     uint8_t digest[32]; /* sha256_tree of a file, as in dfs_stat_t */
     bool has_digest;
+    uint64_t key_id; /* the directory key of a file that is to be copied */
 } link_change_t;
 
 typedef struct link_removal {
@@ -45,6 +49,15 @@ typedef struct link_paths {
     size_t n, cap;
 } link_paths_t;
 
+/* A directory at which the encryption key changes on either side, or an encrypted top
+ * of a tree. */
+typedef struct link_key_dir {
+    char *path;
+    char *dest_path; /* as in link_change_t */
+    uint64_t key_id; /* at the source; may be 0 */
+    bool is_root;    /* at the source, the parent has another key */
+} link_key_dir_t;
+
 typedef struct link_plan {
     link_change_t *changes; /* a directory is created before its entries */
     size_t n_changes;
@@ -54,6 +67,8 @@ typedef struct link_plan {
     /* Directories that cannot be read at the source. The destination keeps their
      * content. */
     link_paths_t omitted;
+    link_key_dir_t *key_dirs; /* a directory precedes those below it */
+    size_t n_key_dirs, key_dirs_cap;
     uint64_t dest_names; /* names in the destination */
     uint64_t removed;    /* the number of those names that the plan removes */
     bool partial; /* the plan is incomplete, so compare again after applying it */
@@ -105,6 +120,9 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
 /* Appends a copy of PATH to LIST. */
 void link_paths_add (link_paths_t *list, const char *path);
 void link_paths_clear (link_paths_t *list);
+/* Appends a copy of DIR to PLAN. */
+void link_key_dirs_add (link_plan_t *plan, const link_key_dir_t *dir);
+void link_key_dirs_clear (link_plan_t *plan);
 void link_change_clear (link_change_t *change);
 void link_plan_clear (link_plan_t *plan);
 /* Removes from PLAN the changes for which DROP returns true. */

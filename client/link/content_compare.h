@@ -10,5 +10,11 @@
  * equal. Their bytes are only chunked or stored differently. */
 int link_compare_content (const link_tree_t *from, const link_tree_t *to,
                           link_plan_t *plan, dfs_error_t *err);
+/* MY_PLAN and THEIR_PLAN are the changes of two trees since a common state. Where both
+ * have given a file the same content under different keys, this function gives their
+ * change the digest of mine, so that the merge sees no conflict. */
+int link_match_content (const link_tree_t *mine, link_plan_t *my_plan,
+                        const link_tree_t *theirs, link_plan_t *their_plan,
+                        dfs_error_t *err);
 
 #endif

@@ -90,6 +90,24 @@ static void entry_clear (list_stream_entry_t *entry)
     *entry = (list_stream_entry_t){0};
 }
 
+uint64_t list_stream_parent_key (dfs_t *dfs, const char *path)
+{
+    const char *slash = strrchr (path, '/');
+    dfs_stat_t st = {0};
+    list_extra_t extra = {0};
+    dfs_error_t err;
+    int code;
+
+    if (!slash || !slash[1])
+        return 0;
+    char *parent = strndup (path, slash == path ? 1 : (size_t)(slash - path));
+    assert (parent);
+    stat_with_extra (dfs, &(const char *){parent}, 1, true, &st, &extra, &code, &err);
+    dfs_stat_clear (&st);
+    free (parent);
+    return extra.key_id;
+}
+
 /* --- the listing thread --- */
 
 static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
@@ -107,6 +125,7 @@ static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t
                                  .inode = st->inode,
                                  .version = st->version,
                                  .xattrs = extra->xattrs,
+                                 .key_id = extra->key_id,
                                  .is_private = extra->is_private,
                                  .has_digest = st->has_tree};
 

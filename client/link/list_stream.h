@@ -16,6 +16,7 @@ typedef struct list_stream_entry {
     uint32_t mode, uid, gid;
     uint64_t mtime_ns, size, inode, version;
     uint64_t xattrs; /* the hash of the extended attributes, as in list_extra_t */
+    uint64_t key_id;
     uint8_t digest[32];
     bool has_digest, is_private;
 } list_stream_entry_t;
@@ -47,6 +48,10 @@ void list_stream_next (list_stream_t *self);
 /* Closes the stream, even before its end. Returns the error of the listing, or 0.
  * *SELF_P may be NULL. */
 int list_stream_close (list_stream_t **self_p, dfs_error_t *err);
+
+/* Returns the directory key of the parent of the absolute PATH. The result is 0 if
+ * there is none, or if the parent cannot be examined. */
+uint64_t list_stream_parent_key (dfs_t *dfs, const char *path);
 
 /* Joins DIR and NAME with a slash. Either may be "", and DIR may be "/". The caller
  * frees the result. */

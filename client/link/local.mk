@@ -7,8 +7,9 @@ client_link_liblink_a_SOURCES = \
 	client/link/compare.c client/link/compare.h \
 	client/link/content_compare.c client/link/content_compare.h \
 	client/link/fence.c client/link/fence.h \
+	client/link/key_dirs.c client/link/key_dirs.h \
 	client/link/list_stream.c client/link/list_stream.h \
-	client/link/merge.c client/link/merge.h \
+	client/link/merge.c client/link/merge.h client/link/merge_keys.c \
 	client/link/mirror_record.c client/link/mirror_record.h \
 	client/link/plan.c \
 	client/link/precondition.c client/link/precondition.h \

@@ -197,7 +197,7 @@ static void add (merge_t *self, const link_change_t *change, char *dest_path)
     to->path = copy (change->path);
     to->target = copy (change->target);
     to->dest_path = dest_path;
-    to->exists = to->maybe_same = false;
+    to->exists = to->maybe_same = to->other_key = false;
 }
 
 static void add_removal (merge_t *self, const char *path, bool replaced)

@@ -30,5 +30,8 @@ void link_merge_narrow (const link_plan_t *mine, link_plan_t *theirs);
 /* Loads all paths of TREE, except for its top. */
 int link_names_load (const link_tree_t *tree, link_names_t *names, dfs_error_t *err);
 void link_names_clear (link_names_t *names);
+/* Adds to the merged plan OUT those key directories of MINE in which it changes
+ * something. */
+void link_merge_keys (const link_plan_t *mine, link_plan_t *out);
 
 #endif

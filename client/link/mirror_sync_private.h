@@ -30,6 +30,7 @@ struct mirror_sync {
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
     uint64_t source_inode;    /* the inode that the source path led to */
+    bool source_encrypted;
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t full_compare_began;   /* wall-clock start of the last full comparison */
     bool partial;                  /* the last plan was incomplete */

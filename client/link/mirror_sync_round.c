@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/lib/dfs_past.h"
+#include "client/link/key_dirs.h"
 #include "client/link/list_stream.h"
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
@@ -193,8 +194,11 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
                                 .settings = on_settings,
                                 .arg = self,
                                 .max_inode = change_tracker_max_inode (self->tracker)};
-    const link_apply_options_t options = {
-        .remove = true, .throttle = on_fetch, .progress = on_progress, .arg = self};
+    const link_apply_options_t options = {.remove = true,
+                                          .is_mirror = true,
+                                          .throttle = on_fetch,
+                                          .progress = on_progress,
+                                          .arg = self};
     link_plan_t plan;
     link_progress_t done;
 
@@ -212,6 +216,7 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
     if (rc == 0)
         rc = link_apply (&from, &to, &plan, &options, &done, err);
     if (rc == 0) {
+        self->partial |= done.again;
         link_settings_end (self->settings, &plan, !dirs && !plan.partial);
         rc = link_settings_save (self->settings, self->local, err);
     }
@@ -230,9 +235,12 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
 static int check_source (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
+    list_extra_t extra = {0};
     dfs_error_t cause;
-    int rc = dfs_stat (self->remote, self->record.source, false, &st, &cause);
+    int code, rc = stat_with_extra (self->remote, &(const char *){self->record.source},
+                                    1, false, &st, &extra, &code, &cause);
 
+    self->source_encrypted = extra.key_id != 0;
     if (st.inode != self->source_inode)
         change_tracker_invalidate (self->tracker);
     self->source_inode = st.inode;
@@ -266,6 +274,11 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
         rc = copy (self, dirs, n, err);
         dfs_read_at (self->remote, 0);
     }
+    /* A new generation causes an event only at the vault, which may be above the tree.
+     */
+    if (rc == 0 && !self->partial && self->source_encrypted)
+        rc = link_key_dirs_refresh (&(link_tree_t){self->remote, self->record.source},
+                                    &(link_tree_t){self->local, self->path}, err);
     if (rc == 0 && !incremental && !self->partial) {
         self->full_compare_at = clock_mono ();
         self->full_compare_began = began;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/link/compare.h"
+#include "common/memory.h"
 
 void link_change_clear (link_change_t *change)
 {
@@ -32,6 +33,26 @@ void link_paths_clear (link_paths_t *list)
         free (list->paths[i]);
     free (list->paths);
     *list = (link_paths_t){0};
+}
+
+void link_key_dirs_add (link_plan_t *plan, const link_key_dir_t *dir)
+{
+    ARRAY_GROW (plan->key_dirs, plan->key_dirs_cap, plan->n_key_dirs);
+    link_key_dir_t *copy = &plan->key_dirs[plan->n_key_dirs++];
+    *copy = *dir;
+    copy->path = memory_strdup (dir->path);
+    copy->dest_path = dir->dest_path ? memory_strdup (dir->dest_path) : NULL;
+}
+
+void link_key_dirs_clear (link_plan_t *plan)
+{
+    for (size_t i = 0; i < plan->n_key_dirs; i++) {
+        free (plan->key_dirs[i].path);
+        free (plan->key_dirs[i].dest_path);
+    }
+    free (plan->key_dirs);
+    plan->key_dirs = NULL;
+    plan->n_key_dirs = plan->key_dirs_cap = 0;
 }
 
 void link_dirs_free (link_dir_t *dirs, size_t n)
@@ -67,6 +88,7 @@ void link_plan_clear (link_plan_t *plan)
     free (plan->changes);
     link_paths_clear (&plan->private_dirs);
     link_paths_clear (&plan->omitted);
+    link_key_dirs_clear (plan);
     free (plan->removals);
     *plan = (link_plan_t){0};
 }

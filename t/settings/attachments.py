@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: MPL-2.0
 """The rows of table.py: everything that belongs to a directory or file, or refers to one."""
+import hashlib
 import os
+import re
 import subprocess
 
 from cell import HOME, LARGE, client, query, run, wait_for
 
 
 class Attachment:
-    large = False  # the row needs a large cell, and shares it only with other such rows
+    variants = ("small",)  # the kinds of cell in which the row is checked
 
     def __init__(self, cell):
         self.cell = cell
@@ -204,6 +206,8 @@ class FileLock(Attachment):
 
 
 class FileMode(Attachment):
+    variants = ("small", "keyed")
+
     def set_old(self):
         os.chmod("mnt" + self.cell.file, 0o640)
 
@@ -217,6 +221,7 @@ class FileMode(Attachment):
 
 class FileAttribute(Attachment):
     """Extended attributes are content."""
+    variants = ("small", "keyed")
 
     def set_old(self):
         os.setxattr("mnt" + self.cell.file, "user.note", b"old")
@@ -230,6 +235,8 @@ class FileAttribute(Attachment):
 
 
 class Content(Attachment):
+    variants = ("small", "keyed")
+
     def set_current(self):
         client("put", "-", self.cell.file, data=b"current")
 
@@ -239,7 +246,7 @@ class Content(Attachment):
 
 class StoredForm(Attachment):
     """Observes the replicas and shards of the result in the workers' volumes."""
-    large = True
+    variants = ("large",)
 
     def copies(self, path, cluster=()):
         """Returns the part number and the stored size of each copy of the file's only chunk."""
@@ -290,10 +297,30 @@ class CodedContent(StoredForm):
         return result
 
 
+class Key(Attachment):
+    """Encryption is convergent, so the chunk of a probe tells which key a directory has."""
+    variants = ("keyed",)
+
+    def probe(self, directory):
+        content = self.cell.name.encode() * 2000
+        client(*self.cell.cluster, "put", "-", directory + "/key-probe", data=content)
+        chunks = re.findall(rb"[0-9a-f]{64}", self.cell.ask("explain", "--json", directory + "/key-probe").stdout)
+        assert chunks and self.cell.ask("rm", directory + "/key-probe").returncode == 0
+        return None if hashlib.sha256(content).hexdigest().encode() in chunks else set(chunks)
+
+    def set_old(self):
+        self.chunks = self.probe(self.cell.dir)
+        assert self.chunks
+
+    def observe(self):
+        chunks = self.probe(self.dir)
+        return "none" if not chunks else "kept" if chunks == self.chunks else "new"
+
+
 ATTACHMENTS = {
     "permissions": Permissions, "private": Private, "revocation": Revocation, "quota": Quota, "policy": Policy,
     "access-key": AccessKey, "rate-limit": RateLimit,
     "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,
-    "code": Code, "compression": Compression, "coded-content": CodedContent,
+    "code": Code, "compression": Compression, "coded-content": CodedContent, "key": Key,
 }

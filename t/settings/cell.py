@@ -37,18 +37,19 @@ def wait_for(function):
 class Cell:
     """The operation acts on `tree`. The settings belong to `dir` in it, and to `file` in that.
 
-    The files of a `large` cell are big enough for an erasure code, even when they are compressed."""
+    The files of a `large` cell are big enough for an erasure code, even when they are compressed. In a `keyed` cell,
+    `dir` has its own managed key."""
 
-    def __init__(self, operation, interface, large):
-        self.large = large
-        self.name = f"{operation}-{interface}" + "-large" * large
+    def __init__(self, operation, interface, variant):
+        self.large = variant == "large"
+        self.name = f"{operation}-{interface}" + f"-{variant}" * (variant != "small")
         self.top = "/" + self.name  # also an S3 bucket
         self.tree = self.top + "/t"
         self.dir = self.tree + "/d"
         self.file = self.dir + "/f"
         self.result = self.tree  # the operation says where its result is, and in which cluster
         self.cluster = ()
-        client("mkdir", "-p", self.dir)
+        client("mkdir", "-p", *["--encrypt", "managed"] * (variant == "keyed"), self.dir)
         client("--user", "owner", "put", "-", self.file, data=b"old")
 
     def content(self, word):

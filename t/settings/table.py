@@ -13,6 +13,7 @@ from operations import OPERATIONS
 
 # kept:  the result has the current value    old:   the result has the value of the restore point
 # none:  the result lacks the setting        stuck: the mirror reports that its source is gone
+# new:   the result has another key of the same kind
 TABLE = """
                 restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete
 permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none
@@ -33,17 +34,18 @@ content         old      kept      old       old         kept    kept  kept     
 code            kept     kept      kept      kept        kept    kept  none     none   kept       kept         none
 compression     kept     kept      kept      kept        kept    kept  kept     none   kept       kept         none
 coded-content   old      kept      old       old         kept    kept  kept     kept   none       none         none
+key             kept     kept      kept      kept        kept    new   none     new    kept       kept         none
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
 
 
-def check(operation, interface, first, large):
+def check(operation, interface, first, variant):
     """Returns the cells of this column that are wrong."""
-    cell = Cell(operation, interface, large)
+    cell = Cell(operation, interface, variant)
     # A mirror sees the same changes from every interface, and takes seconds.
     rows = {name: kind(cell) for name, kind in ATTACHMENTS.items()
-            if kind.large == large and (name != "mirror" or first or os.environ.get("DFS_LONG"))}
+            if variant in kind.variants and (name != "mirror" or first or os.environ.get("DFS_LONG"))}
     try:
         for row in rows.values():
             row.set_old()
@@ -55,7 +57,7 @@ def check(operation, interface, first, large):
     finally:
         for row in rows.values():
             row.release()
-    return [f"{name} after {operation} through {interface}: {outcome}, not {EXPECTED[name][operation]}"
+    return [f"{name} after {operation} through {interface} ({variant}): {outcome}, not {EXPECTED[name][operation]}"
             for name, outcome in seen.items() if outcome != EXPECTED[name][operation]]
 
 
@@ -68,8 +70,9 @@ def main(operation):
     # Large cells are slow, and only the interfaces that store data differ for them.
     with_large = interfaces if operation in ("overwrite", "rename-over") or os.environ.get("DFS_LONG") else interfaces[:1]
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = [pool.submit(check, operation, interface, interface == interfaces[0], large)
-                   for interface in interfaces for large in (False, True) if not large or interface in with_large]
+        results = [pool.submit(check, operation, interface, interface == interfaces[0], variant)
+                   for interface in interfaces for variant in ("small", "keyed", "large")
+                   if variant != "large" or interface in with_large]
         wrong = [line for result in results for line in result.result()]
     sys.exit("\n".join(wrong) or 0)
 

@@ -271,6 +271,7 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     memcpy (all, key->generations, key->n_generations * sizeof (Dfs__KeyGeneration *));
     all[key->n_generations++] = request->key->generations[0];
     key->generations = all;
+    inode_touch (op, at.inode); /* mirrors must fetch the new generation */
     return dirkey_write (op, key, err);
 }
 

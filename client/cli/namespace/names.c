@@ -9,6 +9,7 @@
 
 #include "client/cli/access/encryption.h"
 #include "client/cli/history/history_lock.h"
+#include "client/cli/namespace/move_across.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
@@ -164,13 +165,18 @@ int verb_rm (int argc, char **argv)
 typedef struct run {
     dfs_t *dfs;
     claims_t claims;
+    move_across_t across;
     int status;
 } run_t;
 
 static void move_done (const dfs_change_t *change, void *arg)
 {
     run_t *move = arg;
-    if (change->err.code < 0)
+    int status = 0;
+    if (move_across (&move->across, move->dfs, change, &status)) {
+        claims_take (&move->claims, change->other);
+        tool_worst (&move->status, status);
+    } else if (change->err.code < 0)
         tool_worst (&move->status, error_path_report (move->dfs, change->path,
                                                       change->other, &change->err));
     else {
@@ -236,6 +242,7 @@ int verb_mv (int argc, char **argv)
     change_batch_finish (&batch);
     target_clear (&target);
     claims_clear (&move.claims);
+    move_across_clear (&move.across);
     dfs_close (&move.dfs);
     return move.status;
 }

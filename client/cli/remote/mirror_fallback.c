@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
+#include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -121,6 +122,29 @@ static const struct {
 } reads[] = {{"cat", 0, false}, {"ls", 0, false},   {"stat", 0, false},
              {"du", 0, false},  {"find", 1, false}, {"get", 0, true}};
 
+/* After a redirection, these name the unreachable cluster and the mirrors in use. */
+static struct {
+    const char *config, *user, *cluster;
+    char id[33];
+} redirected;
+
+void mirror_fallback_lend_vaults (dfs_t *dfs)
+{
+    if (!redirected.cluster)
+        return;
+    const remote_t *remote = all_remotes ();
+    while (strcmp (remote->name, redirected.cluster) != 0)
+        remote++;
+    for (size_t i = 0; i < remote->trees.n; i++) {
+        const mirror_record_t *tree = &remote->trees.all[i];
+        dfs_error_t err = {0};
+        if (has_path (tree, redirected.id, tree->source) &&
+            remote_key_borrow_vaults (dfs, tree->path, redirected.config,
+                                      redirected.user, tree->source, &err) < 0)
+            exit (tool_fail (NULL, &err));
+    }
+}
+
 /* Translates OPERAND to a path in a mirror of the cluster ID, or returns NULL if no
  * mirror has it. A trailing "/" or "/." is preserved, because it changes the meaning.
  * The caller frees the result. */
@@ -194,6 +218,10 @@ bool mirror_fallback_redirect (const char *verb, char **operands, int n,
             own, err->text, cluster, tree->path,
             out_time (tree->time_ns, when, sizeof when));
     free (own);
+    redirected.config = tool_common.config;
+    redirected.user = tool_common.user;
+    redirected.cluster = cluster;
+    memcpy (redirected.id, id, sizeof id);
     tool_common.config = config; /* for the rest of the run */
     tool_common.user = NULL;
     return true;

@@ -22,5 +22,8 @@ char *mirror_fallback_path (const mirror_record_t *tree, const char *path);
  * mirror's point in time, and returns true. */
 bool mirror_fallback_redirect (const char *verb, char **operands, int n,
                                const dfs_error_t *err);
+/* After such a redirection, lets DFS read the mirrors with the user's vault keys for
+ * the unreachable cluster. */
+void mirror_fallback_lend_vaults (dfs_t *dfs);
 
 #endif

@@ -131,6 +131,7 @@ void mirror_routing_enable (dfs_t *dfs)
     static const route_mirror_hooks_t trees = {find_mirror, find_primary, spread_mkdir};
 
     route_set_mirror_hooks (dfs, &trees);
+    mirror_fallback_lend_vaults (dfs);
 }
 
 int mirror_routing_sync_point (dfs_t *dfs, const char *path, dfs_moment_t *moment,

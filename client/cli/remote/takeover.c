@@ -312,8 +312,11 @@ static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
         link_merge_narrow (&my_plan, &their_plan);
         rc = link_compare_content (theirs, base, &their_plan, err);
     }
+    if (rc == 0)
+        rc = link_match_content (mine, &my_plan, theirs, &their_plan, err);
     if (rc == 0) {
         link_merge (&names, &my_plan, &their_plan, name, out);
+        link_merge_keys (&my_plan, out);
         out->private_dirs = my_plan.private_dirs;
         my_plan.private_dirs = (link_paths_t){0};
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* cp: moves no data, also with -r. */
+/* Implements cp, which clones files unless their key changes (copy_across.h). */
 #include <assert.h>
 #include <getopt.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/transfer/change.h"
+#include "client/cli/transfer/copy_across.h"
 #include "client/cli/transfer/descend.h"
 #include "client/cli/transfer/resume_hint.h"
 #include "client/cli/util/change_batch.h"
@@ -15,6 +16,7 @@
 #include "client/cli/util/omitted.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
+#include "client/link/list_stream.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
@@ -45,6 +47,12 @@ typedef struct later {
     struct later *next;
 } later_t;
 
+/* The top of the tree, or a key root in it, that contains the current entry. */
+typedef struct key_scope {
+    char *rel;
+    uint64_t key_id;
+} key_scope_t;
+
 typedef struct copy {
     dfs_t *dfs;
     dfs_t *source; /* the same, or, with --at, as it was then */
@@ -54,6 +62,9 @@ typedef struct copy {
     bool told;             /* why it ended early */
     claims_t claims;
     change_batch_t clones;
+    copy_across_t across;
+    key_scope_t *scopes; /* the innermost is the last */
+    size_t n_scopes, scopes_cap;
     int status;
     later_t *later;
 } copy_t;
@@ -62,7 +73,9 @@ static void clone_done (const dfs_change_t *change, void *arg)
 {
     copy_t *copy = arg;
     dfs_error_t target = {.code = change->err.code};
-    if (error_path_is_target (target.code))
+    if (target.code == DFS_EXDEV)
+        copy_across_add (&copy->across, change->path, change->other);
+    else if (error_path_is_target (target.code))
         tool_worst (&copy->status, tool_fail (change->other, &target));
     else if (target.code < 0)
         tool_worst (&copy->status,
@@ -92,7 +105,9 @@ static void copy_leaf (copy_t *copy, const char *from, const char *to,
         clone_file (copy, from, to);
     else
         rc = dfs_clone (copy->source, from, to, copy->no_replace, &err);
-    if (rc < 0)
+    if (rc == DFS_EXDEV)
+        copy_across_add (&copy->across, from, to);
+    else if (rc < 0)
         tool_worst (&copy->status, error_path_report (copy->dfs, from, to, &err));
     else
         claims_take (&copy->claims, to);
@@ -112,6 +127,7 @@ static void keep_time (copy_t *copy, const char *to, const dfs_stat_t *st)
 static void finish (copy_t *copy)
 {
     change_batch_flush (&copy->clones);
+    copy_across_flush (&copy->across);
     tool_finish (copy->source);
     if (copy->dfs != copy->source)
         tool_finish (copy->dfs);
@@ -130,13 +146,38 @@ static void set_times (copy_t *copy)
     }
 }
 
+/* Returns true if the directory REL, which has the key ID, is a key root. The
+ * directories of a tree must be passed in listing order. */
+static bool enter_key_scope (copy_t *copy, const char *rel, uint64_t id)
+{
+    while (copy->n_scopes > 1 &&
+           !path_is_within (rel, copy->scopes[copy->n_scopes - 1].rel))
+        free (copy->scopes[--copy->n_scopes].rel);
+    if (copy->n_scopes > 0 && copy->scopes[copy->n_scopes - 1].key_id == id)
+        return false;
+    ARRAY_GROW (copy->scopes, copy->scopes_cap, copy->n_scopes);
+    copy->scopes[copy->n_scopes++] = (key_scope_t){memory_strdup (rel), id};
+    return id && (*rel || id != list_stream_parent_key (copy->source, copy->from));
+}
+
 /* The directory REL of the tree, ST in the source, is made at TO if it is not there. */
 static int copy_directory (copy_t *copy, const char *rel, const char *to, bool named,
-                           const dfs_stat_t *st)
+                           const dfs_stat_t *st, const list_extra_t *extra)
 {
     dfs_error_t err = {0};
+    const enum descent descent = descend (&copy->way, copy->dfs, rel, to, named, &err);
     int rc = 0;
-    switch (descend (&copy->way, copy->dfs, rel, to, named, &err)) {
+    if (enter_key_scope (copy, rel, extra->key_id) && descent != DESCENT_REFUSED &&
+        !extra->denied) {
+        char *from = path_join (copy->from, rel);
+        const bool keyed = copy_across_key_root (&copy->across, from, to, st->mode);
+        free (from);
+        if (!keyed) {
+            descend_refuse (&copy->way, rel);
+            return DFS_ENOKEY;
+        }
+    }
+    switch (descent) {
     case DESCENT_REFUSED:
         rc = err.code;
         break;
@@ -167,7 +208,7 @@ static void make_private (const copy_t *copy, const char *to)
                     err.text);
 }
 
-static bool is_private (dfs_t *dfs, const char *path)
+static list_extra_t extra_of (dfs_t *dfs, const char *path)
 {
     dfs_stat_t st = {0};
     list_extra_t extra = {0};
@@ -175,7 +216,7 @@ static bool is_private (dfs_t *dfs, const char *path)
 
     stat_with_extra (dfs, &path, 1, true, &st, &extra, &code, NULL);
     dfs_stat_clear (&st);
-    return extra.is_private;
+    return extra;
 }
 
 static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
@@ -189,7 +230,7 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
     if (st->type == DFS_DIRECTORY) {
         dfs_stat_t marked = *st;
         marked.mode = list_copy_mode (st, extra);
-        rc = copy_directory (copy, rel, to, false, &marked);
+        rc = copy_directory (copy, rel, to, false, &marked, extra);
         if (rc == 0 && extra->is_private && !extra->denied)
             make_private (copy, to);
         if (descend_skips (&copy->way, rel))
@@ -218,11 +259,12 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
         tool_worst (&copy->status, dfs_error_status (DFS_ELOOP));
         return;
     }
-    if (copy_directory (copy, "", to, named, st) == 0) {
-        copy->from = from;
-        copy->to = to;
+    const list_extra_t extra = extra_of (copy->source, from);
+    copy->from = from;
+    copy->to = to;
+    if (copy_directory (copy, "", to, named, st, &extra) == 0) {
         copy->told = false;
-        if (is_private (copy->source, from))
+        if (extra.is_private)
             make_private (copy, to);
         if (omitted_list (copy->source, from, each, copy, &copy->status, &err) < 0 &&
             !copy->told)
@@ -231,6 +273,8 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
         finish (copy);
     }
     descend_clear (&copy->way);
+    while (copy->n_scopes > 0)
+        free (copy->scopes[--copy->n_scopes].rel);
 }
 
 /* Number I of LOOKUPS, which is called NAME in its new place. */
@@ -308,11 +352,16 @@ int verb_cp (int argc, char **argv)
     copy.dfs = tool_common.at ? tool_open_now () : copy.source;
     copy.clones =
         (change_batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
+    copy.across = (copy_across_t){.source = copy.source,
+                                  .dfs = copy.dfs,
+                                  .no_replace = copy.no_replace,
+                                  .status = &copy.status};
     if (target_remote (copy.dfs, dest, n > 1, &target, &err) < 0)
         copy.status = tool_fail (dest, &err);
     else
         copy_all (&copy, argv + optind, n, &target);
     change_batch_finish (&copy.clones);
+    free (copy.scopes);
     target_clear (&target);
     claims_clear (&copy.claims);
     if (copy.dfs != copy.source)

@@ -39,6 +39,11 @@ enum descent descend (descend_t *self, dfs_t *dfs, const char *rel, const char *
     return rc == DFS_ENOENT ? DESCENT_FRESH : DESCENT_REFUSED;
 }
 
+void descend_refuse (descend_t *self, const char *rel)
+{
+    remember (&self->refused, rel);
+}
+
 bool descend_skips (const descend_t *self, const char *rel)
 {
     return self->refused && path_is_within (rel, self->refused);

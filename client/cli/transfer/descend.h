@@ -19,6 +19,8 @@ enum descent { DESCENT_REFUSED, DESCENT_FRESH, DESCENT_THERE };
  * to a directory is one. */
 enum descent descend (descend_t *self, dfs_t *dfs, const char *rel, const char *path,
                       bool named, dfs_error_t *err);
+/* Refuses the directory REL after descend has allowed it. */
+void descend_refuse (descend_t *self, const char *rel);
 /* REL is below a directory that was refused. */
 bool descend_skips (const descend_t *self, const char *rel);
 void descend_clear (descend_t *self);

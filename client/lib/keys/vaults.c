@@ -128,6 +128,29 @@ static int load_file (vaults_t *self, const char *name, bool pending, dfs_error_
     return 0;
 }
 
+/* Forgets the keys that came from files, and keeps the borrowed ones. */
+static void drop_loaded (vaults_t *self)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < self->n; i++)
+        if (self->all[i].file)
+            vault_clear (&self->all[i]);
+        else
+            self->all[kept++] = self->all[i];
+    self->n = kept;
+    self->loaded = (struct timespec){0};
+}
+
+void vaults_borrow (vaults_t *self, const vault_t *vault, const char *path)
+{
+    ARRAY_GROW (self->all, self->cap, self->n);
+    vault_t *copy = &self->all[self->n++];
+    *copy = *vault;
+    copy->path = memory_strdup (path);
+    copy->file = NULL;
+}
+
 int vaults_refresh (vaults_t *self, dfs_error_t *err)
 {
     struct stat st;
@@ -139,7 +162,7 @@ int vaults_refresh (vaults_t *self, dfs_error_t *err)
     if (self->loaded.tv_sec == st.st_mtim.tv_sec &&
         self->loaded.tv_nsec == st.st_mtim.tv_nsec)
         return 0;
-    vaults_clear (self);
+    drop_loaded (self);
     DIR *dir = opendir (self->dir);
     if (!dir) /* a user who may not list the directory cannot have stored a key there */
         return errno == EACCES ? 0 : fail_errno (err, "keys directory %s", self->dir);

@@ -39,6 +39,8 @@ void vaults_clear (vaults_t *self);
 /* Loads the key files again if the directory has changed. An unreadable key file is an
  * error, because its path would otherwise lose its protection. */
 int vaults_refresh (vaults_t *self, dfs_error_t *err);
+/* Adds a copy of VAULT that applies at PATH, and that exists only in memory. */
+void vaults_borrow (vaults_t *self, const vault_t *vault, const char *path);
 /* Writes the file of VAULT durably. A confirmed key replaces its pending file. */
 int vaults_save (vaults_t *self, const vault_t *vault, dfs_error_t *err);
 int vaults_remove (vaults_t *self, const vault_t *vault, dfs_error_t *err);

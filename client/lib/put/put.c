@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
 
@@ -162,14 +163,24 @@ static bool afford (const put_file_t *file, uint64_t length, uint64_t *reserved)
     return true;
 }
 
-/* LENGTH bytes of FILE are a chunk whose digest is known. */
+/* LENGTH bytes of FILE are a chunk whose digest is known, or inline ciphertext. */
 static void cut_known (put_file_t *file, uint64_t length)
 {
     const extent_t *extent = extents_find (file->source.known->extents, file->offset);
-    put_page_t *page = put_page_extent (file, file->offset, length, false);
+    const bool stays_inline =
+        extent->kind == EXTENT_INLINE && length == file->source.size &&
+        put_inline_fits (file, segments_capacity (extent->chunk_length));
+    put_page_t *page = put_page_extent (file, file->offset, length, stays_inline);
 
     page->extents[page->n - 1] = *extent;
     file->offset += length;
+    if (stays_inline) {
+        file->inline_data = memcpy (memory_zalloc (extent->chunk_length), extent->data,
+                                    extent->chunk_length);
+        file->put->progress.bytes += length;
+        return;
+    }
+    page->extents[page->n - 1].kind = EXTENT_CHUNK;
     put_chunk_of_extent (page, page->n - 1);
 }
 
@@ -186,7 +197,7 @@ static enum cut cut (put_t *put, put_file_t *file)
         return CUT_FULL;
     enum split_kind kind =
         split_next (&file->source, file->offset, file->chunk_size, &length);
-    if (file->key->id && kind != SPLIT_HOLE && kind != SPLIT_END) {
+    if (file->key->generation && kind != SPLIT_HOLE && kind != SPLIT_END) {
         kind = SPLIT_CHUNK; /* a known digest is not that of the ciphertext */
         length = length < file->chunk_size ? length : file->chunk_size;
     }

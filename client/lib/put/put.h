@@ -124,6 +124,7 @@ typedef struct put_task {
     const char *dest; /* the item's destination, as this cluster names it */
     Dfs__OpSetattr *attributes;
     bool plain_attributes;
+    const write_key_t *fixed_key;
 
     int code;
     dfs_error_t *error; /* borrowed; may hold a warning if CODE is 0 */

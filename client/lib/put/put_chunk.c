@@ -287,12 +287,13 @@ void put_chunk_record (const put_chunk_t *chunk)
 void put_chunk_of_extent (put_page_t *page, size_t slot)
 {
     const extent_t *extent = &page->extents[slot];
+    const source_known_t *known = page->file->source.known;
     put_chunk_t *chunk = put_chunk_new (page->file->put, page->file);
 
     chunk->page = page;
     chunk->slot = (uint32_t)slot;
     chunk->offset = extent->offset;
-    chunk->length = extent->length;
+    chunk->length = known && known->verbatim ? extent->chunk_length : extent->length;
     chunk->size = extent->chunk_length;
     chunk->cipher = extent->cipher;
     memcpy (chunk->key.digest, extent->digest, 32);

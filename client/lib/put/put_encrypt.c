@@ -22,7 +22,7 @@ static uint64_t min_u64 (uint64_t a, uint64_t b)
 
 uint64_t put_encrypted_size (const put_file_t *file, uint64_t length)
 {
-    return file->key->id ? segments_length (length) : length;
+    return file->key->generation ? segments_length (length) : length;
 }
 
 uint8_t *put_encrypt_inline (const write_key_t *key, const void *data, size_t len,

@@ -18,8 +18,9 @@ static void set_key (size_t i, const Dfs__KeyLookupResult *result, void *arg)
     put_task_t *task = self->tasks[i];
     dfs_error_t err = {0};
 
-    if (task->refused || key_lookup_accept (self->dfs, task->dest, result,
-                                            &task->placement.key, &err) == 0)
+    if (task->refused || task->fixed_key ||
+        key_lookup_accept (self->dfs, task->dest, result, &task->placement.key, &err) ==
+            0)
         return;
     task->refused = memory_zalloc (sizeof *task->refused);
     *task->refused = err;
@@ -41,11 +42,16 @@ int put_keys (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
 {
     lookup_t lookup = {dfs, tasks};
     int rc = client_check (dfs, err);
+    size_t fixed = 0;
 
-    for (size_t i = 0; i < n; i++)
-        tasks[i]->placement.key = (write_key_t){0};
-    if (rc < 0 || (repeatable && !client_facts (dfs).encrypted &&
-                   (rc = any_in_vault (dfs, tasks, n, err)) <= 0))
+    for (size_t i = 0; i < n; i++) {
+        const write_key_t *key = tasks[i]->fixed_key;
+        tasks[i]->placement.key = key ? *key : (write_key_t){0};
+        fixed += key != NULL;
+    }
+    if (rc < 0 || fixed == n ||
+        (repeatable && !client_facts (dfs).encrypted &&
+         (rc = any_in_vault (dfs, tasks, n, err)) <= 0))
         return rc;
     dfs_at_t *paths = memory_zalloc ((n + 1) * sizeof *paths);
     for (size_t i = 0; i < n; i++)

@@ -26,7 +26,7 @@ slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity)
 
 static bool is_encrypted (const put_chunk_t *chunk)
 {
-    return chunk->file->key->id != 0;
+    return chunk->file->key->generation != 0;
 }
 
 /* Reads LEN bytes of CHUNK, starting GOT bytes into it. The slice is shorter if a

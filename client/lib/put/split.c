@@ -179,18 +179,30 @@ void source_look (source_t *self)
                     (seen && filetime_pack (st.st_mtim) != self->mtime_ns);
 }
 
-static enum split_kind next_known (const extents_t *extents, uint64_t offset,
-                                   uint64_t *length)
+static enum split_kind next_known (const source_known_t *known, uint64_t offset,
+                                   uint64_t chunk_size, uint64_t *length)
 {
-    const extent_t *extent = extents_find (extents, offset);
+    const extent_t *extent = extents_find (known->extents, offset);
 
     if (!extent)
         return SPLIT_END;
+    const extent_t *end = known->extents->list + known->extents->n;
+    const bool hole = extent->kind == EXTENT_HOLE;
     *length = extent->offset + extent->length - offset;
-    if (extent->kind == EXTENT_HOLE)
+    for (const extent_t *next = extent + 1;
+         next < end && (next->kind == EXTENT_HOLE) == hole &&
+         (hole || (known->recoded && *length < chunk_size));
+         next++)
+        *length += next->length;
+    if (hole)
         return SPLIT_HOLE;
-    return extent->kind == EXTENT_CHUNK && extent->chunk_offset == 0 &&
-                   extent->chunk_length == *length && !extent->cipher.generation
+    if (known->recoded) {
+        *length = *length < chunk_size ? *length : chunk_size;
+        return SPLIT_CHUNK;
+    }
+    return known->verbatim ||
+                   (extent->kind == EXTENT_CHUNK && extent->chunk_offset == 0 &&
+                    extent->chunk_length == *length)
                ? SPLIT_KNOWN
                : SPLIT_CHUNK;
 }
@@ -200,7 +212,7 @@ enum split_kind split_next (const source_t *source, uint64_t offset,
 {
     *length = chunk_size;
     if (source->known)
-        return next_known (source->known->extents, offset, length);
+        return next_known (source->known, offset, chunk_size, length);
     if (source->stream)
         return SPLIT_CHUNK;
     uint64_t left = source->size - offset;

@@ -27,6 +27,11 @@ typedef struct source_known {
     int (*read) (void *arg, void *buf, size_t len, uint64_t offset,
                  const atomic_bool *cancel, dfs_error_t *err);
     void *arg;
+    /* The bytes are encrypted or decrypted on their way, so the digests are useless. */
+    bool recoded;
+    /* The extents are ciphertext, and are stored as they are. READ then returns the
+     * complete chunk of the extent at OFFSET. */
+    bool verbatim;
 } source_known_t;
 
 /* Reference counting for a buffer, so that frames can point into it instead of copying

@@ -84,13 +84,13 @@ typedef struct forwarding {
 static int commit_tasks (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                          const dfs_put_options_t *options, dfs_error_t *err);
 
-/* The source must still be readable from its start. A policy ID is valid only in this
- * cluster. */
+/* The source must still be readable from its start. A policy ID and a key are valid
+ * only in this cluster. */
 static bool can_forward (const put_task_t *task, const dfs_put_options_t *options)
 {
     uint64_t size;
 
-    return !options->policy &&
+    return !options->policy && !task->fixed_key &&
            (task->unread || (put_source_is_repeatable (&task->source) &&
                              put_source_size (&task->source, &size) > 0));
 }
@@ -170,6 +170,7 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
                                 .dest = requests[i].item->dest,
                                 .attributes = requests[i].attributes,
                                 .plain_attributes = requests[i].plain_attributes,
+                                .fixed_key = requests[i].key,
                                 .error = &requests[i].item->error};
         list[i] = &tasks[i];
         requests[i].item->code = 0;

@@ -133,6 +133,9 @@ typedef struct put_request {
     Dfs__OpSetattr *attributes;
     bool plain_attributes; /* the engine must encrypt the "content." attributes */
     uint64_t *key_id;      /* receives the key of the stored file; may be NULL */
+    /* The only key under which the file may be stored, or NULL if the engine is to look
+     * it up. For a verbatim source (source_known_t), the key has no generation. */
+    const write_key_t *key;
 } put_request_t;
 
 /* Stores and commits N files, as dfs_put describes. OPTIONS may be NULL. */

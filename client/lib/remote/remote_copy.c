@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies files from another cluster. One request fetches the handles, the extents and
- * the inline data of a batch of files. The upload engine offers the digests to the
- * destination cluster, and reads only the chunks that are missing there.
+/* Copies files from another cluster, or across a key boundary. The upload engine offers
+ * the digests to the destination cluster, and reads only the chunks that are missing
+ * there. Data that changes its key must be read first.
  *
  * Any thread may call remote_copy_files. Each file is copied from one version, and is
  * committed atomically. */
@@ -11,147 +11,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/file/file.h"
 #include "client/lib/get/get.h"
+#include "client/lib/keys/key_lookup.h"
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/put/store.h"
 #include "client/lib/remote/read_window.h"
-#include "client/lib/remote/xattr_set.h"
-#include "client/lib/util/attr.h"
-
-/* A version of a file in one of the clusters. */
-typedef struct version {
-    const char *path; /* borrowed */
-    file_version_t at;
-    uint32_t mode;
-    uint64_t mtime_ns;
-    bool first_page_only; /* the other pages of extents are not needed */
-    extents_t extents;
-    xattr_set_t xattrs;
-    Dfs__OpSetattr set; /* the attributes for the commit; borrows XATTRS */
-    int code;
-    dfs_error_t error;
-} version_t;
+#include "client/lib/remote/remote_keys.h"
+#include "client/lib/remote/remote_version.h"
+#include "client/lib/session/at.h"
+#include "common/memory.h"
 
 /* A file that is being copied. */
 typedef struct transfer {
-    dfs_t *from;
+    dfs_t *from, *to;
     const remote_copy_options_t *options;
     remote_copy_item_t *item;
     version_t source;
     source_known_t known;
+    write_key_t key; /* of the destination; it has no generation for a verbatim copy */
+    bool key_outdated; /* the destination lacks generations of the source's key */
+    void *plaintext;   /* of a small encrypted file; owned */
 } transfer_t;
 
-/* --- fetching metadata --- */
-
-static void version_clear (version_t *self)
+static int put_flags (const remote_copy_options_t *options)
 {
-    xattr_set_clear (&self->xattrs);
-    extents_clear (&self->extents);
-}
-
-static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *result,
-                          dfs_error_t *err)
-{
-    const Dfs__Attr *attr = result->attr;
-
-    if (result->code < 0)
-        return fail (err, result->code, "%.400s",
-                     result->text ? result->text : dfs_error_text (result->code));
-    if (!attr || !result->has_handle || result->handle.len > sizeof self->at.handle)
-        return fail (err, DFS_EPROTO, "the broker's reply has no valid file handle");
-    if (attr->type != DFS__FILE_TYPE__FILE_REGULAR)
-        return fail (err, DFS_EINVAL, "no longer a regular file");
-    memcpy (self->at.handle, result->handle.data, result->handle.len);
-    self->at.handle_len = result->handle.len;
-    if (dirkeys_accept (dfs->keys, self->path, attr->key_id, result->key, err) < 0)
-        return err->code;
-    self->at.key_id = attr->key_id;
-    self->at.size = attr->size;
-    self->at.layout = attr_layout (attr);
-    self->mode = attr->mode;
-    self->mtime_ns = attr->mtime_ns;
-    self->set.has_uid = attr->has_uid;
-    self->set.uid = attr->uid;
-    self->set.has_gid = attr->has_gid;
-    self->set.gid = attr->gid;
-    self->xattrs = xattr_set_from_attr (attr);
-    return extents_add (&self->extents, result->extents, result->n_extents,
-                        result->inline_, result->n_inline_,
-                        result->has_more && result->more, err);
-}
-
-typedef struct open_request {
-    dfs_t *dfs;
-    version_t *versions;
-    size_t n, received;
-} open_request_t;
-
-static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
-{
-    open_request_t *self = arg;
-    size_t had = self->received;
-
-    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED)
-        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
-    for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
-        version_t *version = &self->versions[self->received++];
-        version->code = parse_version (self->dfs, version, reply->opened->results[i],
-                                       &version->error);
-    }
-    return self->received > had
-               ? 0
-               : fail (err, DFS_EPROTO, "the broker's reply contains no results");
-}
-
-/* Fetches the extents after the first page, and checks that they cover the file. */
-static void fetch_other_extents (dfs_t *dfs, version_t *self)
-{
-    while (self->code == 0 && self->extents.more && !self->first_page_only) {
-        size_t had = self->extents.n;
-        self->code = file_fetch_extents (dfs, &self->at, extents_end (&self->extents),
-                                         &self->extents, &self->error);
-        if (self->code == 0 && self->extents.n == had)
-            self->code =
-                fail (&self->error, DFS_EPROTO,
-                      "the broker's extent list ends before the end of the file");
-    }
-    if (self->code == 0 && !self->extents.more &&
-        extents_end (&self->extents) != self->at.size)
-        self->code = fail (&self->error, DFS_EPROTO,
-                           "the broker's extent list does not match the file size");
-}
-
-/* Fills N versions, whose paths are set. Each version gets its own result code. */
-static int open_versions (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Open body = DFS__OPEN__INIT;
-    ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
-    open_request_t request = {.dfs = dfs, .versions = versions, .n = n};
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    for (size_t i = 0; i < n; i++) {
-        paths[i].data = (uint8_t *)(uintptr_t)versions[i].path;
-        paths[i].len = strlen (versions[i].path);
-        dfs__op_setattr__init (&versions[i].set);
-    }
-    env.body_case = DFS__ENVELOPE__BODY_OPEN;
-    env.open = &body;
-    body.has_xattrs = body.xattrs = true;
-    rc = dirkeys_refresh (dfs->keys, err);
-    /* A reply may cover only some of the paths. */
-    while (rc == 0 && request.received < n) {
-        body.paths = paths + request.received;
-        body.n_paths = n - request.received;
-        rc = call_ask (&call, &env, 0, on_opened, &request, err);
-    }
-    call_end (&call);
-    for (size_t i = 0; rc == 0 && i < n; i++)
-        fetch_other_extents (dfs, &versions[i]);
-    return rc;
+    return options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
 }
 
 /* Reports to the rate limiter the inline data that came with the reply. Files that may
@@ -170,49 +54,140 @@ static void pace_inline_bytes (const version_t *versions,
         options->pace (bytes, options->cancel, options->arg);
 }
 
+/* --- choosing the key --- */
+
+/* Returns 1 if the ciphertext of the source is valid at a destination with the key
+ * OWN, 0 if it is not, or an error. */
+static int keeps_key (transfer_t *self, const Dfs__DirKey *own, dfs_error_t *err)
+{
+    const Dfs__DirKey *key = self->source.key;
+
+    if (!key || !own || key->id != own->id)
+        return 0;
+    int rc = remote_key_is_behind (own, key, err);
+    if (rc != 0 && key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED)
+        return 0;
+    self->key_outdated = rc > 0;
+    if (rc >= 0)
+        rc = dirkeys_check_path (self->to->keys, self->item->dest, key->id, err);
+    return rc < 0 ? rc : 1;
+}
+
+static int choose_key (transfer_t *self, const Dfs__KeyLookupResult *result,
+                       dfs_error_t *err)
+{
+    const bool encrypted = self->source.at.key_id != 0;
+    int rc = keeps_key (self, result->key ? result->key->key : NULL, err);
+
+    if (rc != 0) {
+        self->key = (write_key_t){.checked = true, .id = self->source.at.key_id};
+        self->known.verbatim = true;
+        return rc < 0 ? rc : 0;
+    }
+    if (!encrypted && !result->key) /* the upload engine reports or routes a bad path */
+        return 0;
+    rc = key_lookup_accept (self->to, self->item->dest, result, &self->key, err);
+    if (rc == 0 && !self->key.id && !self->options->allow_plaintext)
+        rc = fail (err, DFS_ENOKEY,
+                   "the source is encrypted, but the destination is not: copy the file "
+                   "into a directory that was created with 'mkdir --encrypt'");
+    self->known.recoded = true;
+    return rc < 0 ? rc : version_decrypt (&self->source, self->from, err);
+}
+
+static void on_dest_key (size_t i, const Dfs__KeyLookupResult *result, void *arg)
+{
+    transfer_t *file = (transfer_t *)arg + i;
+
+    if (file->item->code == 0)
+        file->item->code = choose_key (file, result, &file->item->error);
+}
+
+/* Adds the missing generations to the key at the destination of FILES[I], unless an
+ * earlier file has done that. */
+static void update_key (transfer_t *files, size_t i)
+{
+    remote_copy_item_t *item = files[i].item;
+
+    for (size_t k = 0; k < i; k++)
+        if (files[k].key_outdated && files[k].item->code == 0 &&
+            files[k].key.id == files[i].key.id &&
+            files[k].source.key->n_generations >= files[i].source.key->n_generations)
+            return;
+    char *dir = memory_strdup (item->dest), *slash = strrchr (dir, '/');
+    if (slash)
+        slash[slash == dir] = 0;
+    item->code = remote_key_store (files[i].to, dir, files[i].source.key, &item->error);
+    free (dir);
+}
+
+static int choose_keys (dfs_t *to, transfer_t *files, size_t n, dfs_error_t *err)
+{
+    dfs_at_t dests[REMOTE_COPY_MAX_FILES] = {{0}};
+
+    for (size_t i = 0; i < n; i++)
+        dests[i].path = files[i].item->dest;
+    int rc = key_lookup (to, dests, n, 0, on_dest_key, files, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        if (files[i].key_outdated && files[i].item->code == 0)
+            update_key (files, i);
+    return rc;
+}
+
 /* --- comparing --- */
 
-/* Advances *I past the consecutive holes that start there. Returns their total
- * length. */
-static uint64_t skip_hole (const extents_t *extents, size_t *i)
+static bool same_owner (const Dfs__OpSetattr *source, const Dfs__OpSetattr *dest)
 {
-    uint64_t length = 0;
-
-    for (; *i < extents->n && extents->list[*i].kind == EXTENT_HOLE; ++*i)
-        length += extents->list[*i].length;
-    return length;
+    return (!source->has_uid || (dest->has_uid && dest->uid == source->uid)) &&
+           (!source->has_gid || (dest->has_gid && dest->gid == source->gid));
 }
 
-static bool is_partial_chunk (const extent_t *extent)
+/* Sets the results of a comparison in the item of FILE. */
+static void compare_file (transfer_t *file, version_t *dest)
 {
-    return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
-}
+    remote_copy_item_t *item = file->item;
+    version_t *source = &file->source;
 
-/* Compares lengths and digests, but not kinds, because inline data in one cluster may
- * be a chunk in the other. A copy of a partial chunk is a chunk of its own with another
- * digest, so for such extents the equal size and mtime must suffice. */
-static bool same_contents (const extents_t *source, const extents_t *dest)
-{
-    size_t i = 0, k = 0;
-
-    for (;; i++, k++) {
-        if (skip_hole (source, &i) != skip_hole (dest, &k))
-            return false;
-        if (i == source->n || k == dest->n)
-            return i == source->n && k == dest->n;
-        const extent_t *a = &source->list[i], *b = &dest->list[k];
-        bool part = is_partial_chunk (a) || is_partial_chunk (b);
-        if (a->length != b->length || (!part && memcmp (a->digest, b->digest, 32) != 0))
-            return false;
+    if (source->decrypted || source->at.key_id != dest->at.key_id) {
+        dfs_error_t err = {0};
+        int rc = version_decrypt (source, file->from, &err);
+        if (rc == 0)
+            rc = version_decrypt (dest, file->to, &err);
+        if (rc == DFS_ENOKEY)
+            item->code = fail (&item->error, rc, "%s", err.text);
+        if (rc < 0)
+            return;
     }
+    item->same_content = version_same_content (source, dest);
+    item->same_xattrs = xattr_set_equal (&source->xattrs, &dest->xattrs);
+    item->same = item->same_content && item->same_xattrs &&
+                 source->mode == dest->mode && source->mtime_ns == dest->mtime_ns &&
+                 (!source->decrypted || same_owner (&source->set, &dest->set));
 }
 
-static bool same_file (const version_t *source, const version_t *dest)
+/* Gives the attributes of the source to DEST, which has its content under another key.
+ * For other files, the listings show that the content is equal. */
+static void copy_attributes (transfer_t *file, const version_t *dest)
 {
-    return source->at.size == dest->at.size && source->mode == dest->mode &&
-           source->mtime_ns == dest->mtime_ns &&
-           xattr_set_equal (&source->xattrs, &dest->xattrs) &&
-           same_contents (&source->extents, &dest->extents);
+    version_t *source = &file->source;
+    const dfs_at_t at = {0, file->item->dest};
+    Dfs__OpSetattr set = source->set;
+    Dfs__Op op = DFS__OP__INIT;
+    xattr_set_t changes = xattr_set_diff (&source->xattrs, &dest->xattrs, NULL);
+    arena_t *arena = arena_new (SIZE_MAX);
+
+    AT_PUT (set, path, at);
+    set.xattrs = changes.list;
+    set.n_xattrs = changes.n;
+    set.has_mode = set.has_mtime_ns = true;
+    set.mode = source->mode;
+    set.mtime_ns = source->mtime_ns;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = plain_xattrs_encrypt (&set, &file->key, arena);
+    /* After a refusal, such as that of a new owner, the file is copied. */
+    file->item->same = at_change (file->to, &op, at, NULL, NULL) == 0;
+    arena_destroy (&arena);
+    xattr_set_clear (&changes);
 }
 
 /* Replaces the extended attributes of FILE with the changes that DEST needs, because a
@@ -230,6 +205,22 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
     xattr_set_clear (&own);
 }
 
+/* Decides how much of FILE its existing destination DEST needs. BASE may be NULL. */
+static void reconcile (transfer_t *file, version_t *dest, version_t *base)
+{
+    const remote_copy_item_t *item = file->item;
+
+    if (item->maybe_same)
+        compare_file (file, dest);
+    if (item->code < 0 || item->same || file->options->compare_only)
+        return;
+    if (item->same_content && file->known.recoded && !base && !item->if_version &&
+        !item->no_replace && put_flags (file->options) & DFS_PUT_REPLACE)
+        copy_attributes (file, dest);
+    if (!item->same)
+        diff_xattrs (file, dest, base);
+}
+
 /* Determines which of the MAYBE_SAME items are equal in both clusters. For the other
  * existing destinations, it only compares the extended attributes. */
 static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n,
@@ -244,23 +235,19 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
     for (size_t i = 0; i < n; i++) {
         const remote_copy_item_t *item = files[i].item;
 
-        if ((!item->maybe_same && !item->exists && !item->if_version) ||
-            files[i].source.code < 0)
+        if ((!item->maybe_same && !item->exists && !item->if_version) || item->code < 0)
             continue;
         dests[n_selected] =
             (version_t){.path = item->dest, .first_page_only = !item->maybe_same};
         bases[n_selected] = (version_t){.path = item->source, .first_page_only = true};
         selected[n_selected++] = &files[i];
     }
-    int rc = n_selected > 0 ? open_versions (to, dests, n_selected, err) : 0;
+    int rc = n_selected > 0 ? versions_open (to, dests, n_selected, err) : 0;
     if (rc == 0 && n_selected > 0 && base)
-        rc = open_versions (base, bases, n_selected, err);
+        rc = versions_open (base, bases, n_selected, err);
     for (size_t i = 0; i < n_selected; i++) {
-        if (rc == 0 && dests[i].code == 0) {
-            selected[i]->item->same = !dests[i].first_page_only &&
-                                      same_file (&selected[i]->source, &dests[i]);
-            diff_xattrs (selected[i], &dests[i], base ? &bases[i] : NULL);
-        }
+        if (rc == 0 && dests[i].code == 0)
+            reconcile (selected[i], &dests[i], base ? &bases[i] : NULL);
         version_clear (&dests[i]);
         version_clear (&bases[i]);
     }
@@ -280,52 +267,87 @@ static int on_progress (const dfs_progress_t *now, void *arg)
     return cancel && atomic_load (cancel);
 }
 
+static int read_range (const transfer_t *self, void *buf, size_t len, uint64_t offset,
+                       const atomic_bool *cancel, dfs_error_t *err)
+{
+    dfs_get_options_t options = {.progress = on_progress,
+                                 .progress_arg = (void *)(uintptr_t)cancel};
+    file_version_t at = self->source.at;
+    extents_t known;
+    call_t call;
+    int rc = call_begin (&call, self->from, err);
+
+    if (rc < 0)
+        return rc;
+    extents_copy (&self->source.extents, offset,
+                  offset + (self->known.verbatim ? 1 : len), &known);
+    if (self->known.verbatim) { /* read the chunk as if it were a plain extent */
+        known.list->chunk_offset = 0;
+        known.list->length = known.list->chunk_length;
+        known.list->cipher = (chunk_cipher_t){0};
+        at.key_id = 0;
+        at.size = offset + len;
+    }
+    rc = file_read_range (&call, self->item->source, 0, &at, &known,
+                          (file_sink_t){.buf = buf}, len, offset, &options, err);
+    extents_clear (&known);
+    call_end (&call);
+    return rc;
+}
+
 static int read_source (void *arg, void *buf, size_t len, uint64_t offset,
                         const atomic_bool *cancel, dfs_error_t *err)
 {
     transfer_t *self = arg;
-    dfs_get_options_t options = {.progress = on_progress,
-                                 .progress_arg = (void *)(uintptr_t)cancel};
     read_window_slot_t read;
-    extents_t known;
-    call_t call;
 
     if (self->options->pace)
         self->options->pace (len, cancel, self->options->arg);
-    int rc = call_begin (&call, self->from, err);
-    if (rc < 0)
-        return rc;
     read_window_acquire (self->options->window, &read, len, cancel);
-    extents_copy (&self->source.extents, offset, offset + len, &known);
-    rc = file_read_range (&call, self->item->source, 0, &self->source.at, &known,
-                          (file_sink_t){.buf = buf}, len, offset, &options, err);
+    int rc = read_range (self, buf, len, offset, cancel, err);
     read_window_release (self->options->window, &read, rc == 0);
-    extents_clear (&known);
-    call_end (&call);
     return rc;
+}
+
+/* An inline file becomes a buffer, so that the destination may inline it too. */
+static put_source_t build_source (transfer_t *self)
+{
+    const version_t *source = &self->source;
+    const extent_t *first = source->extents.list;
+    const uint64_t size = source->at.size;
+
+    if (source->extents.n == 0)
+        return put_source_memory (NULL, 0);
+    if (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
+        !self->known.verbatim) {
+        if (!source->at.key_id && first->chunk_offset == 0)
+            return put_source_memory (first->data, size);
+        self->plaintext = memory_zalloc (size);
+        if (read_range (self, self->plaintext, size, 0, NULL, NULL) == 0)
+            return put_source_memory (self->plaintext, size);
+    }
+    return (put_source_t){
+        .kind = PUT_SOURCE_REMOTE, .size = size, .remote = &self->known};
 }
 
 /* Fills ITEM, and returns the request for the upload engine. */
 static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 {
     version_t *source = &self->source;
-    const extent_t *first = source->extents.n > 0 ? source->extents.list : NULL;
 
     *item = (dfs_put_item_t){.dest = self->item->dest,
                              .mode = source->mode,
                              .mtime_ns = source->mtime_ns,
                              .if_version = self->item->if_version};
+    if (self->key.generation)
+        version_add_origin (source);
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;
-    put_request_t request = {.item = item, .attributes = &source->set};
-    if (!first || (source->extents.n == 1 && first->kind == EXTENT_INLINE &&
-                   first->chunk_offset == 0 && !first->cipher.generation))
-        request.source =
-            put_source_memory (first ? first->data : NULL, source->at.size);
-    else
-        request.source = (put_source_t){
-            .kind = PUT_SOURCE_REMOTE, .size = source->at.size, .remote = &self->known};
-    return request;
+    return (put_request_t){.source = build_source (self),
+                           .item = item,
+                           .attributes = &source->set,
+                           .plain_attributes = !self->known.verbatim,
+                           .key = self->key.id ? &self->key : NULL};
 }
 
 /* Stores the files whose items have the given value of NO_REPLACE. That option applies
@@ -333,7 +355,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace,
                          const remote_copy_options_t *options)
 {
-    int flags = options->flags ? options->flags : DFS_PUT_CREATE | DFS_PUT_REPLACE;
+    int flags = put_flags (options);
     dfs_put_options_t put = {.flags = no_replace ? flags & ~DFS_PUT_REPLACE : flags,
                              .progress = on_progress,
                              .progress_arg = (void *)(uintptr_t)options->cancel};
@@ -374,20 +396,26 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
     for (size_t i = 0; i < n; i++)
         versions[i].path = items[i].source;
     get_expect_slow_network (from);
-    int rc = open_versions (from, versions, n, err);
+    int rc = versions_open (from, versions, n, err);
     pace_inline_bytes (versions, items, n, options);
     for (size_t i = 0; i < n; i++) {
         transfer_t *file = &files[i];
-        *file = (transfer_t){
-            .from = from, .options = options, .item = &items[i], .source = versions[i]};
-        file->known = (source_known_t){&file->source.extents, read_source, file};
+        *file = (transfer_t){.from = from,
+                             .to = to,
+                             .options = options,
+                             .item = &items[i],
+                             .source = versions[i]};
+        file->known = (source_known_t){
+            .extents = &file->source.extents, .read = read_source, .arg = file};
         items[i].code = 0;
-        items[i].same = false;
+        items[i].same = items[i].same_content = items[i].same_xattrs = false;
         items[i].size = versions[i].at.size;
         if (versions[i].code < 0)
             items[i].code =
                 fail (&items[i].error, versions[i].code, "%s", versions[i].error.text);
     }
+    if (rc == 0 && !options->compare_only)
+        rc = choose_keys (to, files, n, err);
     if (rc == 0)
         rc = compare_with_dest (to, options->base, files, n, err);
     if (rc == 0 && !options->compare_only) {
@@ -398,6 +426,8 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
         if (rc < 0 && items[i].code == 0)
             items[i].code = fail (&items[i].error, rc, "%s", err ? err->text : "");
         version_clear (&files[i].source);
+        free (files[i].plaintext);
+        explicit_bzero (&files[i].key, sizeof files[i].key);
     }
     for (size_t i = 0; rc == 0 && i < n; i++)
         if (items[i].code < 0)

@@ -57,6 +57,19 @@ static void xattr_free (Dfs__Xattr *xattr)
     free (xattr);
 }
 
+void xattr_set_add (xattr_set_t *self, const Dfs__Xattr *xattr)
+{
+    self->list = realloc (self->list, (self->n + 1) * sizeof *self->list);
+    assert (self->list);
+    add (self, &xattr->name, &xattr->value);
+}
+
+void xattr_set_remove (xattr_set_t *self, size_t i)
+{
+    xattr_free (self->list[i]);
+    self->list[i] = self->list[--self->n];
+}
+
 void xattr_set_clear (xattr_set_t *self)
 {
     for (size_t i = 0; i < self->n; i++)

@@ -15,6 +15,10 @@ typedef struct xattr_set {
 } xattr_set_t;
 
 xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr);
+/* Appends a copy of an attribute that the set does not have. */
+void xattr_set_add (xattr_set_t *self, const Dfs__Xattr *xattr);
+/* Removes the attribute at index I. */
+void xattr_set_remove (xattr_set_t *self, size_t i);
 void xattr_set_clear (xattr_set_t *self);
 /* Removes the attributes that describe the content, which a file loses when its content
  * changes. */

@@ -128,6 +128,7 @@ list_extra_t attr_to_extra (const Dfs__Attr *attr)
 {
     return (list_extra_t){.xattrs = attr->xattrs_hash,
                           .key_id = attr->key_id,
+                          .remote_link = attr->elsewhere,
                           .implicit = is_implicit (attr),
                           .is_private = attr->closed,
                           .denied = attr->denied,

@@ -2,6 +2,8 @@
 /* Provides the fake libdfs with stubs for encrypted directories. The fake has no keys,
  * so every path is unencrypted, and every call that needs a key fails. */
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
+#include "client/link/content_compare.h"
 #include "t/unit/client/cli_fake_private.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -85,4 +87,52 @@ int64_t dfs_file_reencrypt (dfs_file_t *file, dfs_error_t *err)
 void dfs_file_close (dfs_file_t **file_p)
 {
     *file_p = NULL;
+}
+
+/* --- copying across key boundaries, which the fake never reports --- */
+
+int remote_key_describe (dfs_t *dfs, const char *path, dfs_key_info_t *info,
+                         dfs_error_t *err)
+{
+    *info = (dfs_key_info_t){0};
+    return 0;
+}
+
+int remote_key_borrow_vaults (dfs_t *dfs, const char *path, const char *config,
+                              const char *user, const char *source, dfs_error_t *err)
+{
+    return 0;
+}
+
+int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
+                       const remote_copy_options_t *options, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+void read_window_init (read_window_t *self)
+{
+}
+
+void read_window_destroy (read_window_t *self)
+{
+}
+
+int link_match_content (const link_tree_t *mine, link_plan_t *my_plan,
+                        const link_tree_t *theirs, link_plan_t *their_plan,
+                        dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
+                       size_t size, dfs_error_t *err)
+{
+    return fail (err, DFS_ENOATTR, "the fake has no extended attributes");
+}
+
+int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
+                   size_t size, int flags, dfs_error_t *err)
+{
+    return fail (err, DFS_EINVAL, "the fake has no extended attributes");
 }

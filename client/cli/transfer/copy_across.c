@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Uses the code of libdfs that copies files between clusters. */
+#include "client/cli/transfer/copy_across.h"
+
+#include <stdlib.h>
+
+#include "client/cli/access/encryption.h"
+#include "client/cli/util/error_path.h"
+#include "client/link/list_stream.h"
+#include "client/tool/tool.h"
+#include "common/error.h"
+#include "common/memory.h"
+
+void copy_across_add (copy_across_t *self, const char *from, const char *to)
+{
+    if (!self->items)
+        self->items = memory_zalloc (REMOTE_COPY_MAX_FILES * sizeof *self->items);
+    self->items[self->n++] = (remote_copy_item_t){.source = memory_strdup (from),
+                                                  .dest = memory_strdup (to),
+                                                  .exists = true,
+                                                  .no_replace = self->no_replace};
+    if (self->n == REMOTE_COPY_MAX_FILES)
+        copy_across_flush (self);
+}
+
+void copy_across_flush (copy_across_t *self)
+{
+    read_window_t window;
+    const remote_copy_options_t options = {.allow_plaintext = true, .window = &window};
+    dfs_error_t err = {0};
+
+    if (self->n == 0)
+        return;
+    read_window_init (&window);
+    remote_copy_files (self->source, self->dfs, self->items, self->n, &options, &err);
+    read_window_destroy (&window);
+    for (const remote_copy_item_t *item = self->items; item < self->items + self->n;
+         item++) {
+        if (item->code < 0)
+            tool_worst (self->status, error_path_report (self->dfs, item->source,
+                                                         item->dest, &item->error));
+        free ((char *)(uintptr_t)item->source);
+        free ((char *)(uintptr_t)item->dest);
+    }
+    free (self->items);
+    self->items = NULL;
+    self->n = 0;
+}
+
+static int stop_listing (const char *path, const dfs_stat_t *st, void *arg)
+{
+    (void)path;
+    (void)st;
+    *(bool *)arg = true;
+    return 1;
+}
+
+/* Returns true if the directory PATH, under the key ID, can no longer get another. */
+static bool is_key_fixed (dfs_t *dfs, const char *path, uint64_t id)
+{
+    const dfs_list_options_t options = {.brief = true};
+    bool has_entries = false;
+    int rc = dfs_list (dfs, path, &options, stop_listing, &has_entries, NULL);
+
+    return has_entries || (rc == 0 && id && id != list_stream_parent_key (dfs, path));
+}
+
+/* Refuses a vault that this machine cannot read, before its copy gets a key. */
+static int check_readable (dfs_t *dfs, const char *path, const dfs_key_info_t *key,
+                           dfs_error_t *err)
+{
+    dfs_key_info_t now;
+
+    if (key->kind != DFS_KEY_END_TO_END ||
+        dfs_key_info (dfs, (dfs_at_t){0, path}, &now, NULL) < 0 || now.id != key->id ||
+        now.available)
+        return 0;
+    return fail (
+        err, DFS_ENOKEY,
+        "cannot copy the vault, because this machine does not have its current "
+        "key: run 'dfs-client vault import TOKEN'");
+}
+
+bool copy_across_key_root (const copy_across_t *self, const char *from, const char *to,
+                           uint32_t mode)
+{
+    dfs_key_info_t wanted, have;
+    dfs_error_t err = {0};
+    int status = 0;
+
+    if (remote_key_describe (self->source, from, &wanted, &err) < 0 ||
+        check_readable (self->dfs, from, &wanted, &err) < 0)
+        status = tool_fail (from, &err);
+    else if (dfs_key_info (self->dfs, (dfs_at_t){0, to}, &have, &err) < 0)
+        status = tool_fail (to, &err);
+    else if (have.kind == DFS_KEY_END_TO_END) /* a vault cannot contain another key */
+        return true;
+    else if (!is_key_fixed (self->dfs, to, have.id))
+        status =
+            encryption_mkdir (self->dfs, to,
+                              &(dfs_encrypt_options_t){.kind = wanted.kind,
+                                                       .mode = mode,
+                                                       .parents = true,
+                                                       .compress = wanted.compress});
+    else if (have.kind != wanted.kind) {
+        fail (&err, DFS_ENOKEY,
+              "the source has its own %s key, but this directory cannot get one: copy "
+              "to a new directory",
+              encryption_kind_name (wanted.kind));
+        status = tool_fail (to, &err);
+    }
+    tool_worst (self->status, status);
+    return status == 0;
+}

@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* One request fetches the handles, the extents and the inline data of a batch of
+ * files. */
+#include "client/lib/remote/remote_version.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/internal.h"
+#include "client/lib/keys/content_xattrs.h"
+#include "client/lib/remote/remote_keys.h"
+#include "client/lib/util/attr.h"
+#include "common/bytes.h"
+#include "common/hash/digest.h"
+#include "common/memory.h"
+
+#define ORIGIN_XATTR "content.origin"
+/* A file can have 64 KiB of attributes, and encryption makes some of them longer. */
+#define ORIGIN_MAX_OTHERS ((size_t)63 * 1024)
+
+/* --- fetching metadata --- */
+
+void version_clear (version_t *self)
+{
+    xattr_set_clear (&self->xattrs);
+    extents_clear (&self->extents);
+    remote_key_free (&self->key);
+}
+
+static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *result,
+                          dfs_error_t *err)
+{
+    const Dfs__Attr *attr = result->attr;
+
+    if (result->code < 0)
+        return fail (err, result->code, "%.400s",
+                     result->text ? result->text : dfs_error_text (result->code));
+    if (!attr || !result->has_handle || result->handle.len > sizeof self->at.handle)
+        return fail (err, DFS_EPROTO, "the broker's reply has no valid file handle");
+    if (attr->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return fail (err, DFS_EINVAL, "no longer a regular file");
+    memcpy (self->at.handle, result->handle.data, result->handle.len);
+    self->at.handle_len = result->handle.len;
+    if (dirkeys_check_path (dfs->keys, self->path, attr->key_id, err) < 0)
+        return err->code;
+    dirkeys_accept (dfs->keys, self->path, attr->key_id, result->key, &self->no_key);
+    if (result->key && result->key->key->id == attr->key_id)
+        self->key = remote_key_copy (result->key->key);
+    self->at.key_id = attr->key_id;
+    self->at.size = attr->size;
+    self->at.layout = attr_layout (attr);
+    self->mode = attr->mode;
+    self->mtime_ns = attr->mtime_ns;
+    self->set.has_uid = attr->has_uid;
+    self->set.uid = attr->uid;
+    self->set.has_gid = attr->has_gid;
+    self->set.gid = attr->gid;
+    self->xattrs = xattr_set_from_attr (attr);
+    return extents_add (&self->extents, result->extents, result->n_extents,
+                        result->inline_, result->n_inline_,
+                        result->has_more && result->more, err);
+}
+
+typedef struct open_request {
+    dfs_t *dfs;
+    version_t *versions;
+    size_t n, received;
+} open_request_t;
+
+static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    open_request_t *self = arg;
+    size_t had = self->received;
+
+    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    for (size_t i = 0; i < reply->opened->n_results && self->received < self->n; i++) {
+        version_t *version = &self->versions[self->received++];
+        version->code = parse_version (self->dfs, version, reply->opened->results[i],
+                                       &version->error);
+    }
+    return self->received > had
+               ? 0
+               : fail (err, DFS_EPROTO, "the broker's reply contains no results");
+}
+
+/* Fetches the extents after the first page, and checks that they cover the file. */
+static void fetch_other_extents (dfs_t *dfs, version_t *self)
+{
+    while (self->code == 0 && self->extents.more && !self->first_page_only) {
+        size_t had = self->extents.n;
+        self->code = file_fetch_extents (dfs, &self->at, extents_end (&self->extents),
+                                         &self->extents, &self->error);
+        if (self->code == 0 && self->extents.n == had)
+            self->code =
+                fail (&self->error, DFS_EPROTO,
+                      "the broker's extent list ends before the end of the file");
+    }
+    if (self->code == 0 && !self->extents.more &&
+        extents_end (&self->extents) != self->at.size)
+        self->code = fail (&self->error, DFS_EPROTO,
+                           "the broker's extent list does not match the file size");
+}
+
+int versions_open (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Open body = DFS__OPEN__INIT;
+    ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
+    open_request_t request = {.dfs = dfs, .versions = versions, .n = n};
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; i < n; i++) {
+        paths[i].data = (uint8_t *)(uintptr_t)versions[i].path;
+        paths[i].len = strlen (versions[i].path);
+        dfs__op_setattr__init (&versions[i].set);
+    }
+    env.body_case = DFS__ENVELOPE__BODY_OPEN;
+    env.open = &body;
+    body.has_xattrs = body.xattrs = true;
+    rc = dirkeys_refresh (dfs->keys, err);
+    /* A reply may cover only some of the paths. */
+    while (rc == 0 && request.received < n) {
+        body.paths = paths + request.received;
+        body.n_paths = n - request.received;
+        rc = call_ask (&call, &env, 0, on_opened, &request, err);
+    }
+    call_end (&call);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        fetch_other_extents (dfs, &versions[i]);
+    return rc;
+}
+
+/* --- extended attributes --- */
+
+static bool is_origin (const Dfs__Xattr *xattr)
+{
+    return xattr->name.len == strlen (ORIGIN_XATTR) &&
+           memcmp (xattr->name.data, ORIGIN_XATTR, xattr->name.len) == 0;
+}
+
+int version_decrypt (version_t *self, dfs_t *dfs, dfs_error_t *err)
+{
+    if (self->no_key.code < 0)
+        return fail (err, self->no_key.code, "%s", self->no_key.text);
+    for (size_t i = self->xattrs.n; !self->decrypted && i-- > 0;) {
+        Dfs__Xattr *xattr = self->xattrs.list[i];
+        ProtobufCBinaryData value;
+        int rc = content_xattr_decrypt (dfs->keys, self->at.key_id, xattr, &value, err);
+        if (rc < 0)
+            return rc;
+        free (xattr->value.data);
+        xattr->value = value;
+        if (!is_origin (xattr))
+            continue;
+        if (self->at.key_id && value.len == sizeof self->origin)
+            memcpy (self->origin, value.data, value.len);
+        xattr_set_remove (&self->xattrs, i);
+    }
+    self->decrypted = true;
+    return 0;
+}
+
+static void hash_extents (const extents_t *extents, uint8_t out[32])
+{
+    enum { ROW = 48 };
+    uint8_t *rows = memory_zalloc (extents->n * ROW + 1);
+
+    for (size_t i = 0; i < extents->n; i++) {
+        put_le64 (rows + i * ROW, extents->list[i].length);
+        put_le64 (rows + i * ROW + 8, extents->list[i].chunk_offset);
+        memcpy (rows + i * ROW + 16, extents->list[i].digest, 32);
+    }
+    digest_sha256 (rows, extents->n * ROW, out);
+    free (rows);
+}
+
+void version_add_origin (version_t *self)
+{
+    Dfs__Xattr origin = DFS__XATTR__INIT;
+    uint8_t name[] = ORIGIN_XATTR, hash[32];
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < self->xattrs.n; i++)
+        bytes += self->xattrs.list[i]->name.len + self->xattrs.list[i]->value.len;
+    if (bytes > ORIGIN_MAX_OTHERS)
+        return;
+    hash_extents (&self->extents, hash);
+    origin.name = (ProtobufCBinaryData){sizeof name - 1, name};
+    origin.value = (ProtobufCBinaryData){sizeof hash, hash};
+    xattr_set_add (&self->xattrs, &origin);
+}
+
+/* --- comparing --- */
+
+/* Advances *I past the consecutive holes that start there. Returns their total
+ * length. */
+static uint64_t skip_hole (const extents_t *extents, size_t *i)
+{
+    uint64_t length = 0;
+
+    for (; *i < extents->n && extents->list[*i].kind == EXTENT_HOLE; ++*i)
+        length += extents->list[*i].length;
+    return length;
+}
+
+static bool is_partial_chunk (const extent_t *extent)
+{
+    return extent->chunk_offset != 0 || extent->chunk_length != extent->length;
+}
+
+/* Compares lengths and digests, but not kinds, because inline data in one cluster may
+ * be a chunk in the other. A copy of a partial chunk is a chunk of its own with another
+ * digest, so for such extents the equal size and mtime must suffice. Ciphertext is
+ * copied with its extents, so all its digests are comparable. */
+static bool same_extents (const extents_t *source, const extents_t *dest)
+{
+    size_t i = 0, k = 0;
+
+    for (;; i++, k++) {
+        if (skip_hole (source, &i) != skip_hole (dest, &k))
+            return false;
+        if (i == source->n || k == dest->n)
+            return i == source->n && k == dest->n;
+        const extent_t *a = &source->list[i], *b = &dest->list[k];
+        bool part =
+            !a->cipher.generation && (is_partial_chunk (a) || is_partial_chunk (b));
+        if (a->length != b->length ||
+            (!part && (a->chunk_offset != b->chunk_offset ||
+                       memcmp (a->digest, b->digest, 32) != 0)))
+            return false;
+    }
+}
+
+static bool is_copy_of (const version_t *copy, const version_t *original)
+{
+    uint8_t hash[32];
+
+    hash_extents (&original->extents, hash);
+    return memcmp (copy->origin, hash, sizeof hash) == 0;
+}
+
+/* After a takeover, the source is the copy. */
+bool version_same_content (const version_t *source, const version_t *dest)
+{
+    if (source->at.size != dest->at.size)
+        return false;
+    return source->decrypted && source->at.size > 0
+               ? is_copy_of (dest, source) || is_copy_of (source, dest)
+               : same_extents (&source->extents, &dest->extents);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The metadata of the files that remote_copy.c copies or compares. The functions block
+ * the calling thread, which owns the versions.
+ *
+ * Digests cannot show that two files under different keys are equal. An encrypted copy
+ * therefore has the attribute "content.origin", a hash of the extents of its source.
+ * Like every "content." attribute, it is encrypted and vanishes with the content. */
+#ifndef CLIENT_LIB_REMOTE_REMOTE_VERSION_H
+#define CLIENT_LIB_REMOTE_REMOTE_VERSION_H
+
+#include "client/lib/file/file.h"
+#include "client/lib/remote/xattr_set.h"
+
+/* A version of a file in one of the clusters. */
+typedef struct version {
+    const char *path; /* borrowed */
+    file_version_t at;
+    uint32_t mode;
+    uint64_t mtime_ns;
+    bool first_page_only; /* the other pages of extents are not needed */
+    extents_t extents;
+    xattr_set_t xattrs;
+    Dfs__OpSetattr set; /* the attributes for the commit; borrows XATTRS */
+    Dfs__DirKey *key;   /* the record of an encrypted file's key; owned */
+    dfs_error_t no_key; /* the reason why the handle cannot decrypt the file, if any */
+    bool decrypted;     /* XATTRS has plaintext values, and no "content.origin" */
+    uint8_t origin[32]; /* the value of that attribute, or zeros */
+    int code;
+    dfs_error_t error;
+} version_t;
+
+/* Fills N versions, whose paths are set. Each version gets its own result code. */
+int versions_open (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err);
+void version_clear (version_t *self);
+
+/* Checks that DFS has the key of the file, and decrypts its extended attributes. A
+ * second call does nothing. */
+int version_decrypt (version_t *self, dfs_t *dfs, dfs_error_t *err);
+/* Adds the attribute that marks a copy of this version, unless the file has no space
+ * for another one. */
+void version_add_origin (version_t *self);
+
+/* Both versions must have the same key, or both must be decrypted. */
+bool version_same_content (const version_t *source, const version_t *dest);
+
+#endif
