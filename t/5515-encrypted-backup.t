@@ -78,6 +78,13 @@ test_expect_success 'after a rotation, an older backup needs the recovery key' '
     dfs-client admin encryption recover --recovery-key recovery && readable
 '
 
+test_expect_success '--follow starts a new backup after each rotation' '
+    { dfs-client admin backup --follow followed.bak & } && follower=$! && wait_until 30 test -e followed.bak &&
+    for round in 1 2; do
+        dfs-client admin encryption rotate && wait_until 30 dfs-client admin backup check followed.bak || return 1
+    done && kill $follower
+'
+
 test_expect_success 'resurrect works with the master key' '
     dfs-client put small /acme/ && copy_is_current && lose_broker && dfs-cluster resurrect c >out && grep "backup: encrypted" out &&
     dfs-cluster resurrect --go c && readable

@@ -24,6 +24,13 @@ test_expect_success HOSTS 'deploy gives the master key to the broker alone' '
     on 3 dfs-cluster deploy "$S" && only_broker_has_key && test -z "$(find h1 h2 -name "vault-*")"
 '
 
+test_expect_success HOSTS 'a mirroring host gets the other clusters without their vault keys' '
+    cp h3/cluster.cfg saved.cfg && printf "\nlinks\n    l1\n        host = 10.88.0.2\n" >>h3/cluster.cfg &&
+    mkdir -p h3/clusters/vault-b/keys && (cd h3/clusters/vault-b/keys && touch broker-b1 vault-admin-1 master-key) &&
+    on 3 dfs-cluster deploy "$S" 10.88.0.2 && test "$(ls h2/clusters/vault-b/keys)" = broker-b1 &&
+    rm -r h3/clusters && cp saved.cfg h3/cluster.cfg
+'
+
 test_expect_success HOSTS 'a rotation is: rotate, deploy, rotate, deploy' '
     cp h1/keys/master-key old && test_expect_code 5 client admin encryption rotate 2>err &&
     grep "b1.*dfs-cluster deploy" err && readable && on 3 dfs-cluster deploy "$S" &&

@@ -91,6 +91,7 @@ static int write_new (dfs_t *dfs, writer_t *self)
 {
     char *part = NULL;
     dfs_error_t err = {0};
+    int rc;
 
     if (strcmp (self->file, "-") == 0)
         return write_to (dfs, self, STDOUT_FILENO, false, &err) < 0
@@ -98,13 +99,15 @@ static int write_new (dfs_t *dfs, writer_t *self)
                    : 0;
     if (asprintf (&part, "%s.part", self->file) < 0)
         abort ();
-    self->part = part;
-    int fd = io_open (part, O_RDWR | O_CREAT | O_TRUNC, 0600, &err);
-    int rc = fd < 0 ? fd : write_to (dfs, self, fd, false, &err);
-    if (rc < 0 && self->part)
-        io_unlink (part, NULL);
-    if (fd >= 0)
-        io_close (fd);
+    do { /* each rotation of the master key ends a backup */
+        self->part = part;
+        int fd = io_open (part, O_RDWR | O_CREAT | O_TRUNC, 0600, &err);
+        rc = fd < 0 ? fd : write_to (dfs, self, fd, false, &err);
+        if (rc < 0 && self->part)
+            io_unlink (part, NULL);
+        if (fd >= 0)
+            io_close (fd);
+    } while (rc == DFS_EPRUNED && self->follow);
     free (part);
     return rc < 0 ? tool_fail (self->file, &err) : self->status;
 }
