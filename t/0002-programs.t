@@ -121,7 +121,7 @@ test_expect_success 'the man pages have every command, subcommand and option tha
 '
 
 test_expect_success 'every man page that the help refers to exists' '
-    dfs-client --help | grep -o "dfs-client[a-z-]*(1)" | sed "s/(1)/.1/" >pages && test $(wc -l <pages) -eq 7 &&
+    dfs-client --help | grep -o "dfs-client[a-z-]*(1)" | sed "s/(1)/.1/" >pages && test $(wc -l <pages) -eq 8 &&
     (cd "$srcdir/doc/man" && xargs ls) <pages
 '
 
