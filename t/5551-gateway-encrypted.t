@@ -9,6 +9,8 @@ test_description="S3 and the web interface serve managed directories, and refuse
 for python in /usr/bin/python3 python3; do
     $python -c 'import boto3' 2>/dev/null && test_set_prereq BOTO3 && break
 done
+CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
+    test_set_prereq BROWSER
 s3_case () {
     "$python" -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c" "$1"
 }
@@ -22,7 +24,8 @@ test_expect_success 'a cluster has a plain bucket, two managed ones and a vault'
     cluster_up c --brokers 1 --workers 2 --replicas 1 --gateways 1 --master-key &&
     dfs-client mkdir /plain && dfs-client mkdir --encrypt managed /one && dfs-client mkdir --encrypt managed /two &&
     dfs-client mkdir --encrypt managed /plain/inner && dfs-client mkdir --encrypt end-to-end /vault >token &&
-    echo secret >small && dfs-client put small /vault/file && dfs-client put small /one/by-client &&
+    echo secret >small && dfs-client put small /vault/file && dfs-client put small /vault/obsolete &&
+    dfs-client put small /one/by-client &&
     s3_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login
 '
 
@@ -58,6 +61,10 @@ test_expect_success 'the web interface shows which folders are encrypted' '
     test "$(grep -o "\"encrypted\"" out | wc -l)" = 1
 '
 
+test_expect_success BROWSER 'the page marks them, and offers no upload in a vault' '
+    node "$srcdir/t/web/encryption.mjs" "$(dfs-client login)"
+'
+
 test_expect_success 'it uploads, downloads, renames and restores in a managed folder' '
     random_file big 3000000 1 && api PUT "file?path=/one/web/file" -f -T big && api GET "file?path=/one/web/file" -f | cmp - big &&
     dfs-client stat --json /one/web/file >out && version=$(json version out) &&
@@ -71,6 +78,8 @@ test_expect_success 'it refuses the content of a vault, and an archive names the
     refused 403 "end-to-end encrypted" GET "file?path=/vault/file" &&
     refused 403 "end-to-end encrypted" PUT "file?path=/vault/new" -T small &&
     refused 403 "end-to-end encrypted" GET "archive?path=/vault" &&
+    api POST "rename?path=/vault/file&to=/vault/renamed" -f && api DELETE "file?path=/vault/renamed" -f &&
+    api POST "restore?path=/vault/renamed" -f && reads_as /vault/renamed small &&
     dfs-client mkdir -p --encrypt end-to-end /one/web/vault >token && dfs-client put small /one/web/vault/file &&
     api GET "archive?path=/one/web" -f >web.tar && tar -xf web.tar && cmp big web/moved && test -z "$(ls web/vault)" &&
     grep "^vault: the folder is end-to-end encrypted" NOT-IN-THIS-ARCHIVE.txt

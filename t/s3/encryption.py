@@ -132,6 +132,8 @@ def vault() -> None:
     refused(403, text, s3.copy_object, Bucket="vault", Key="new", CopySource="one/source")
     refused(403, text, s3.copy_object, Bucket="one", Key="new", CopySource="vault/file")
     refused(403, text, s3.upload_part_copy, **start("one", "new"), PartNumber=1, CopySource="vault/file")
+    s3.put_object_tagging(Bucket="vault", Key="file", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+    s3.delete_object(Bucket="vault", Key="obsolete")
     assert [item["Key"] for item in s3.list_objects_v2(Bucket="vault")["Contents"]] == ["file"]
 
 
