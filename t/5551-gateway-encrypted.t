@@ -78,7 +78,7 @@ test_expect_success 'it refuses the content of a vault, and an archive names the
     refused 403 "end-to-end encrypted" GET "file?path=/vault/file" &&
     refused 403 "end-to-end encrypted" PUT "file?path=/vault/new" -T small &&
     refused 403 "end-to-end encrypted" GET "archive?path=/vault" &&
-    api POST "rename?path=/vault/file&to=/vault/renamed" -f && api DELETE "file?path=/vault/renamed" -f &&
+    api POST "rename?path=/vault/file&to=/vault/renamed" -f && api POST "remove?path=/vault/renamed" -f &&
     api POST "restore?path=/vault/renamed" -f && reads_as /vault/renamed small &&
     dfs-client mkdir -p --encrypt end-to-end /one/web/vault >token && dfs-client put small /one/web/vault/file &&
     api GET "archive?path=/one/web" -f >web.tar && tar -xf web.tar && cmp big web/moved && test -z "$(ls web/vault)" &&
@@ -89,10 +89,10 @@ test_expect_success 'without the master key, the gateway reports an unavailable 
     dfs-cluster stop c && mv c/keys/master-key . && dfs-cluster start c &&
     s3=http://127.0.0.1:$(gateway_port c g1 s3) && web=http://127.0.0.1:$(gateway_port c g1 web) && login &&
     for request in "$s3/two/etag" "-T small $s3/two/new" "-X POST $s3/two/new?uploads="; do
-        test_must_fail s3_curl $request >reply && grep "ServiceUnavailable.*cannot supply its key" reply || return 1
+        test_must_fail s3_curl $request >reply && grep "InternalError.*cannot supply its key" reply || return 1
     done &&
-    test "$(s3_status -I "$s3/two/etag")" = 503 && s3_curl "$s3/two?prefix=etag" | grep "<Key>etag</Key>" &&
-    refused 503 "master key" GET "file?path=/two/etag" && refused 503 "cannot supply its key" GET "archive?path=/two" &&
+    test "$(s3_status -I "$s3/two/etag")" = 500 && s3_curl "$s3/two?prefix=etag" | grep "<Key>etag</Key>" &&
+    refused 500 "master key" GET "file?path=/two/etag" && refused 500 "cannot supply its key" GET "archive?path=/two" &&
     test_must_fail dfs-client stat /two/new && s3_curl -T small "$s3/plain/still" && cluster_down c
 '
 

@@ -44,7 +44,6 @@ unsigned errors_http_status (int code)
     case DFS_EEXPIRED:
     case DFS_EMISSING:
     case DFS_EPOLICY:
-    case DFS_ENOKEY:
         return 503;
     default:
         return 500;

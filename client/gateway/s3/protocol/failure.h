@@ -95,7 +95,7 @@
        "number.")                                                                      \
     X (INVALID_RANGE, "InvalidRange", 416, "The requested range is not satisfiable")   \
     X (INVALID_REQUEST, "InvalidRequest", 400, "Invalid Request")                      \
-    X (KEY_UNAVAILABLE, "ServiceUnavailable", 503,                                     \
+    X (KEY_UNAVAILABLE, "InternalError", 500,                                          \
        "The object is encrypted, and the cluster cannot supply its key. The "          \
        "administrator can find the reason with 'dfs-client status'.")                  \
     X (KEY_TOO_LONG, "KeyTooLongError", 400, "Your key is too long")                   \
