@@ -112,7 +112,15 @@ t_unit_msgs_stripe_SOURCES = t/unit/msgs/stripe.c
 t_unit_msgs_stripe_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 t_fuzz_cells_SOURCES = t/fuzz/cells.c
 t_fuzz_cells_LDADD = msgs/libmsgs.la
+UNIT_TESTS += t/fuzz/backup
+t_fuzz_backup_SOURCES = t/fuzz/backup.c
+t_fuzz_backup_LDADD = msgs/libmsgs.la
 if FUZZ
+noinst_PROGRAMS += t/fuzz/backup_search
+t_fuzz_backup_search_SOURCES = t/fuzz/backup.c
+t_fuzz_backup_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_backup_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_backup_search_LDADD = msgs/libmsgs.la
 noinst_PROGRAMS += t/fuzz/cells_search
 t_fuzz_cells_search_SOURCES = t/fuzz/cells.c
 t_fuzz_cells_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER

@@ -147,10 +147,12 @@ static int visit_piece (scan_t *s, const block_t *block, const uint8_t *data,
                      found->end);
     if (is_state)
         return visit_state (s, s->plain, len, err);
-    if (s->plain)
-        return visit_entries (s, s->plain, len, err);
-    found->index = block->index;
-    return 0;
+    if (!s->plain) {
+        found->index = block->index;
+        return 0;
+    }
+    int rc = visit_entries (s, s->plain, len, err);
+    return rc == 0 && found->index != block->index ? unexpected_block (err) : rc;
 }
 
 static int visit_block (scan_t *s, const block_t *block, const uint8_t *data,
