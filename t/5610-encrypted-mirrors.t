@@ -67,7 +67,7 @@ test_expect_success 'a cluster that is encrypted everywhere takes all three kind
 '
 
 test_expect_success 'a mirror gets the chunks of the vault, and its token opens them' '
-    cluster_up home --workers 1 --replicas 1 --master-key >/dev/null && dfs-client admin cluster add home.card &&
+    cluster_up home --workers 1 --replicas 1 --master-key --base-port $((away_port + 15)) >/dev/null && dfs-client admin cluster add home.card &&
     dfs-client admin tree follow away:/docs && link_up && caught_up /docs && same_names /docs &&
     for file in large text sparse sub/small; do same_chunks /docs/vault/$file || return 1; done &&
     test_must_fail dfs-client cat /docs/vault/large 2>err && grep "vault import" err &&
@@ -167,6 +167,12 @@ test_expect_success 'after a takeover, the changes of both sides are merged unde
 test_expect_success 'the old primary becomes a mirror, and copies only the new files' '
     back_up && wait_until 60 same_names /docs && wait_until 30 away dfs-client admin tree check /docs && kill $back && wait $back &&
     grep " round " away/logs/l1.log >out && cat out && grep -q " files=4 " out && away reads_as /docs/vault/new small && away reads_as /docs/acme/new small
+'
+
+test_expect_success 'while the primary lacks its master key, the mirror says so, and it continues afterward' '
+    dfs-client put small /docs/acme/last && cluster_down home && mv home/keys/master-key . && dfs-cluster start "$PWD/home" && back_up &&
+    wait_until 60 away trees_say "^/docs: .*master key" && cluster_down home && mv master-key home/keys/ && dfs-cluster start "$PWD/home" &&
+    wait_until 60 away dfs-client stat /docs/acme/last && away reads_as /docs/acme/last small && kill $back && wait $back
 '
 
 test_expect_success 'the metadata of both clusters is consistent' '

@@ -49,6 +49,12 @@ test_expect_success FUSE,python3,curl 'the ETag of an object survives every kind
     dfs-client cp /returned/v/f /returned/f && has_etag /returned/f && ! grep -rl $etag home
 '
 
+test_expect_success FUSE,python3,curl 'a user can move special files, hard links and files with numeric owners' '
+    mkdir mnt/odd && mkfifo mnt/odd/pipe && cp data mnt/odd/one && ln mnt/odd/one mnt/odd/two && ln -s one mnt/odd/link &&
+    { ! is_root || chown -hR 1234:1234 mnt/odd; } && dfs-client --user anna mv /odd /etag/m/odd && test ! -e mnt/odd &&
+    test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 1
+'
+
 for kind in managed end-to-end; do
     k=/$kind
     test_expect_success "$kind: a restore in place brings back files, also from an older generation" '
