@@ -132,6 +132,8 @@ test_expect_success 'after rekey, an old token reads old data only, and cannot w
     on anna dfs-client cat /safe/marked >got && cmp marked got &&
     fails_with 5 "outdated" on anna dfs-client cat /safe/later &&
     fails_with 5 "outdated" on anna dfs-client put small /safe/stale &&
+    on anna dfs-client vault import "$(cat token)" /safe 2>err && grep "warning: .* is at generation 2" err &&
+    fails_with 4 "add --force" on anna dfs-client vault forget /safe &&
     fails_with 2 "no key of its own" dfs-client rekey /safe/sizes
 '
 
@@ -150,7 +152,8 @@ test_expect_success 'rekey --rewrite leaves no file under an old key, and change
     for file in small marked later large sparse; do
         fails_with 5 "outdated" on ben dfs-client cat /safe/$file >got || return 1
     done &&
-    dfs-client rekey --resume --json /safe >out && test "$(json rewritten out) $(json generation out)" = "0 3"
+    dfs-client rekey --resume --json /safe >out && test "$(json rewritten out) $(json generation out)" = "0 3" &&
+    dfs-client rekey --resume /safe >out && dfs-client vault export /safe | test_cmp out -
 '
 
 test_expect_success 'a key survives a client that dies before it has confirmed the key' '
@@ -206,6 +209,20 @@ test_expect_success 'a locked snapshot protects a key' '
 
 test_expect_success 'everything is readable after a restart' '
     dfs-cluster stop "$PWD/c" && dfs-cluster start "$PWD/c" && reads_as /safe/marked marked && cluster_down c
+'
+
+test_expect_success 'after a restore from an older backup, rekey makes a vault writable again' '
+    cluster_up d --workers 1 --replicas 1 && dfs-client admin user add carl --here --write / &&
+    dfs-client mkdir --encrypt end-to-end /back >token && dfs-client put small /back/ && dfs-client admin backup old.bak &&
+    dfs-client rekey /back >token && dfs-client rekey /back >token && dfs-client vault import --user carl - <token &&
+    dfs-cluster stop -q d && rm -r d/data/b1 && dfs-cluster mark --new d b1 && dfs-broker --node b1 --restore old.bak &&
+    dfs-cluster start d && reads_as /back/small small && fails_with 5 "run .dfs-client rekey" dfs-client put marked /back/ &&
+    fails_with 4 "add --force" dfs-client vault forget /back &&
+    dfs-client rekey --json /back >out && test "$(json generation out)" = 4 && dfs-client put marked /back/ &&
+    fails_with 5 "outdated" dfs-client put --user carl small /back/stale &&
+    dfs-client vault import --user carl "$(json token out)" && dfs-client put --user carl small /back/new &&
+    reads_as /back/small small --user carl && reads_as /back/marked marked --user carl && reads_as /back/new small &&
+    cluster_down d
 '
 
 test_done

@@ -3,7 +3,7 @@ libdfs_sources = \
 	client/lib/dfs.c \
 	client/lib/internal.h \
 	client/lib/join.c \
-	client/lib/access/encryption.c \
+	client/lib/access/encryption.c client/lib/access/vault_files.c \
 	client/lib/access/invitation.h \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \

@@ -115,8 +115,11 @@ static int visit_key (scan_t *s, const uint8_t *data, size_t len, dfs_error_t *e
     else if (visitor->keys || visitor->state || visitor->entry)
         rc = fail (err, DFS_ENOKEY,
                    "the backup is encrypted, and needs master key %016" PRIx64
-                   " or recovery key %016" PRIx64,
-                   key->master->wrapping_key, key->recovery->wrapping_key);
+                   " or recovery key %016" PRIx64 "%s",
+                   key->master->wrapping_key, key->recovery->wrapping_key,
+                   visitor->keys && visitor->keys->n
+                       ? ", but the available key is neither of them"
+                       : "");
     s->found->encrypted = true;
     if (key)
         dfs__key_generation__free_unpacked (key, NULL);

@@ -59,11 +59,13 @@ int key_list_parse (key_list_t *self, const char *text, size_t len, const char *
     char digits[KEY_DIGITS + 1] = "";
     uint8_t key[SECRET_LEN];
     size_t run = 0, found = 0;
-    bool comment = false, fits = true;
+    bool comment = false, fits = true, prefixed = false;
+    int previous = 0;
 
     for (size_t i = 0; i <= len; i++) {
         const int c = i < len ? (unsigned char)text[i] : '\n';
-        if (c == 0)
+        /* A recovery key may be wrapped, because people copy it from paper. */
+        if (c == 0 || (prefixed && run < KEY_DIGITS && i < len && isspace (c)))
             continue;
         if (!comment && isxdigit (c)) {
             if (run < KEY_DIGITS)
@@ -77,6 +79,8 @@ int key_list_parse (key_list_t *self, const char *text, size_t len, const char *
         }
         run = 0;
         comment = c == '#' || (comment && c != '\n' && c != '\r');
+        prefixed = !comment && c == '-' && tolower (previous) == 'y';
+        previous = c;
     }
     explicit_bzero (digits, sizeof digits);
     explicit_bzero (key, sizeof key);
@@ -92,8 +96,13 @@ int key_list_parse (key_list_t *self, const char *text, size_t len, const char *
 int key_list_read (key_list_t *self, const char *path, dfs_error_t *err)
 {
     char text[KEY_LIST_TEXT_MAX];
-    FILE *file = fopen (path, "re");
 
+    if (strncmp (path, RECOVERY_KEY_PREFIX, strlen (RECOVERY_KEY_PREFIX)) == 0 &&
+        strlen (path) >= strlen (RECOVERY_KEY_PREFIX) + KEY_DIGITS)
+        return fail (err, DFS_EINVAL,
+                     "expected the name of a file, but got the recovery key itself: "
+                     "save the key in a file");
+    FILE *file = fopen (path, "re");
     if (!file)
         return fail_errno (err, "cannot open the key file %s", path);
     setvbuf (file, NULL, _IONBF, 0); /* a buffer would keep a copy of the keys */

@@ -48,19 +48,14 @@ static void free_token (char *token)
     free (token);
 }
 
-static void print_token (const char *path, const char *token, const char *advice)
+/* Prints NOTICE to standard error, and TOKEN to standard output. */
+static void print_token (const char *path, const char *token, const char *notice)
 {
-    char *shown = tool_shown (path);
-
     if (!tool_common.quiet)
-        fprintf (
-            stderr,
-            "The key of %s is stored on this machine only. Keep this token in a safe "
-            "place:\nno administrator can recover the files without it.%s\n",
-            shown, advice);
-    printf ("%s\n", token);
-    fflush (stdout);
-    free (shown);
+        fputs (notice, stderr);
+    if (printf ("%s\n", token) < 0 || fflush (stdout) != 0)
+        tool_error (path, "the key is stored on this machine, but its token could not "
+                          "be written: print it with 'dfs-client vault export'");
 }
 
 int encryption_mkdir (dfs_t *dfs, const char *path,
@@ -71,8 +66,16 @@ int encryption_mkdir (dfs_t *dfs, const char *path,
 
     if (dfs_mkdir_encrypted (dfs, path, options, &token, &err) < 0)
         return tool_fail (path, &err);
-    if (token)
-        print_token (path, token, "");
+    if (token) {
+        char *shown = tool_shown (path);
+        char *notice = memory_printf (
+            "The key of %s is stored on this machine only. Keep this token in a safe "
+            "place:\nno administrator can recover the files without it.\n",
+            shown);
+        print_token (path, token, notice);
+        free (notice);
+        free (shown);
+    }
     free_token (token);
     return 0;
 }
@@ -147,8 +150,14 @@ static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)
         tool_error (path, "the path is not encrypted");
         return TOOL_EXIT_USAGE;
     }
+    /* A repeated command may have truncated the file that had the token. */
+    if (!new_key && info.kind == DFS_KEY_END_TO_END &&
+        !(token = dfs_vault_export (dfs, path, &err)))
+        return tool_fail (path, &err);
     if (token && !tool_common.json)
-        print_token (path, token, " Every other machine must import it.");
+        print_token (path, token,
+                     "Keep this token in a safe place, and import it on every other "
+                     "machine that uses the vault.\n");
     rewrite_t progress = {.dfs = dfs, .root = path, .key_id = info.id};
     if (rewrite)
         rewrite_tree (&progress);
@@ -157,6 +166,9 @@ static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)
                              "encryption", encryption_kind_name (info.kind),
                              "generation", out_number (info.generation), "token", token,
                              "rewritten", out_number (progress.files)));
+    else if (!tool_common.quiet && !rewrite)
+        fprintf (stderr, "The key is at generation %u, which encrypts all new data.\n",
+                 info.generation);
     else if (!tool_common.quiet && progress.status == 0)
         fprintf (stderr, "The key is at generation %u; %" PRIu64 " file%s rewritten.\n",
                  info.generation, progress.files,

@@ -127,6 +127,22 @@ static void report (const char *action, const char *path)
     free (shown);
 }
 
+/* An old token is accepted because it opens old data, but the user must know that. */
+static void warn_unless_current (dfs_t *dfs, const char *path)
+{
+    dfs_key_info_t info;
+
+    if (dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL) < 0 ||
+        info.kind != DFS_KEY_END_TO_END)
+        tool_error (path, "warning: this cluster has no vault at this path; if the "
+                          "vault was moved, run 'dfs-client vault move'");
+    else if (!info.available)
+        tool_error (path,
+                    "warning: the vault's key is at generation %u, but the token has "
+                    "another generation, so this machine cannot write to the vault",
+                    info.generation);
+}
+
 static int import_token (dfs_t *dfs, const char *operand, const char *path)
 {
     char buffer[TOKEN_MAX], *stored;
@@ -139,8 +155,10 @@ static int import_token (dfs_t *dfs, const char *operand, const char *path)
     }
     if (dfs_vault_import (dfs, operand, path, &stored, &err) < 0)
         status = tool_fail (stored, &err);
-    else
+    else {
         report ("imported the key of", stored);
+        warn_unless_current (dfs, stored);
+    }
     explicit_bzero (buffer, sizeof buffer);
     free (stored);
     return status;
@@ -158,12 +176,31 @@ static int move_keys (dfs_t *dfs, const char *from, const char *to, dfs_error_t 
     return rc;
 }
 
-static int forget_keys (dfs_t *dfs, const char *path, bool force, dfs_error_t *err)
+/* Sets the ID at ARG to 0 if this machine has a key with that ID. */
+static int clear_if_held (const char *path, uint64_t id, uint32_t generation, void *arg)
+{
+    uint64_t *wanted = arg;
+
+    (void)path;
+    (void)generation;
+    if (id == *wanted)
+        *wanted = 0;
+    return *wanted == 0;
+}
+
+/* Returns true if this machine has any generation of the key that applies at PATH. */
+static bool holds_key_in_use (dfs_t *dfs, const char *path)
 {
     dfs_key_info_t info;
 
-    if (!force && dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL) == 0 &&
-        info.kind == DFS_KEY_END_TO_END && info.available)
+    return dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL) == 0 &&
+           info.kind == DFS_KEY_END_TO_END &&
+           dfs_vaults (dfs, clear_if_held, &info.id, NULL) == 0 && info.id == 0;
+}
+
+static int forget_keys (dfs_t *dfs, const char *path, bool force, dfs_error_t *err)
+{
+    if (!force && holds_key_in_use (dfs, path))
         return fail (
             err, DFS_EEXIST,
             "the vault still exists, and is lost if this is its only key: save the "

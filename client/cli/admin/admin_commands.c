@@ -311,6 +311,12 @@ static const tool_option_t recovery_key_options[] = {
 };
 
 static const tool_verb_t encryption_commands[] = {
+    {.name = "encryption",
+     .args = TOOL_SUBCOMMAND,
+     .help = "manage the master key and the recovery key",
+     .description = "Manage the master key and the recovery key, which protect the "
+                    "managed keys of directories and the metadata backups.",
+     .examples = "dfs-client admin encryption status\n"},
     {.name = "encryption status",
      .args = "",
      .help = "show the master key, and which brokers have it",

@@ -15,6 +15,7 @@
 static int shred (dfs_t *dfs, const char *path, bool force)
 {
     dfs_error_t err = {0};
+    dfs_key_info_t info;
 
     if (!force) {
         tool_error (path,
@@ -22,19 +23,21 @@ static int shred (dfs_t *dfs, const char *path, bool force)
                     "files, their history and their snapshots: add --force to do it");
         return TOOL_EXIT_USAGE;
     }
+    dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL);
     if (dfs_shred (dfs, path, &err) < 0)
         return tool_fail (path, &err);
     if (tool_common.json)
         out_json (json_pack ("{s:o, s:b}", "path", out_text (path), "shredded", 1));
     char *shown = tool_shown (path);
     tool_say (
-        "shredded %s\n"
-        "For a managed key, older backups and the brokers' disks may still hold it in "
-        "wrapped form.\nTo complete the erasure, run 'dfs-client admin encryption "
-        "rotate "
-        "--recovery', and then\ndestroy all copies of every earlier master key and "
-        "recovery key.\n",
-        shown);
+        "shredded %s\n%s", shown,
+        info.kind == DFS_KEY_END_TO_END
+            ? "The machines that used this vault still have its key. Run "
+              "'dfs-client vault forget' on each of\nthem, and destroy the tokens.\n"
+            : "For a managed key, older backups and the brokers' disks may still "
+              "hold it in wrapped form.\nTo complete the erasure, run 'dfs-client "
+              "admin encryption rotate --recovery', and then\ndestroy all copies "
+              "of every earlier master key and recovery key.\n");
     free (shown);
     return 0;
 }

@@ -111,6 +111,19 @@ static bool is_generation_of (const vault_t *vault, const described_t *key)
                    (uint8_t *)(uintptr_t)key->fingerprints[vault->generation - 1]});
 }
 
+/* Returns the highest generation of the key ID that this machine has confirmed. */
+static uint32_t highest_generation (dfs_t *dfs, uint64_t id)
+{
+    const vaults_t *vaults = dirkeys_lock (dfs->keys);
+    uint32_t highest = 0;
+
+    for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
+        if (vault->id == id && !vault->pending && vault->generation > highest)
+            highest = vault->generation;
+    dirkeys_unlock (dfs->keys);
+    return highest;
+}
+
 /* Copies the key file of the newest generation of KEY to OUT, and prefers one whose
  * path contains PATH. A pending key is confirmed, because the cluster evidently has it.
  */
@@ -119,8 +132,6 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
 {
     if (key->info.kind != DFS_KEY_END_TO_END)
         return fail (err, DFS_EINVAL, "the path is not end-to-end encrypted");
-    if (!key->info.available)
-        return fail (err, key->unavailable.code, "%s", key->unavailable.text);
     vaults_t *vaults = dirkeys_lock (key->dfs->keys);
     const vault_t *found = NULL;
     for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
@@ -128,8 +139,10 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
             is_generation_of (vault, key) &&
             (!found || path_is_within (path, vault->path)))
             found = vault;
-    int rc =
-        found ? 0 : fail (err, DFS_ENOKEY, "the key file of the vault was removed");
+    int rc = found ? 0
+             : key->info.available
+                 ? fail (err, DFS_ENOKEY, "the key file of the vault was removed")
+                 : fail (err, key->unavailable.code, "%s", key->unavailable.text);
     if (found) {
         *out = *found;
         out->path = memory_strdup (found->path);
@@ -295,11 +308,17 @@ static int rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
         return submit (dfs, &request, normal, NULL, err);
     key.kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
     rc = find_newest (&current, normal, &vault, err);
-    if (rc == 0 && vault.generation == KEY_GENERATIONS_MAX)
+    /* A cluster that was restored from a backup has lost its latest generations. The
+     * new one must exceed them, or machines with a lost one would refuse to write. */
+    const uint32_t highest = highest_generation (dfs, key.id);
+    if (rc == 0 &&
+        (vault.generation == KEY_GENERATIONS_MAX || highest == KEY_GENERATIONS_MAX))
         rc = fail (err, DFS_ETOOBIG,
                    "a key can have at most %d generations: move the files into a new "
                    "encrypted directory",
                    KEY_GENERATIONS_MAX);
+    for (; rc == 0 && vault.generation < highest; request.generation++)
+        rc = submit_generation (dfs, &request, normal, &vault, NULL, err);
     if (rc == 0)
         rc = submit_generation (dfs, &request, normal, &vault, token, err);
     vault_clear (&vault);
@@ -333,7 +352,7 @@ int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
                : wrap (err, "the key is destroyed, but the names remain");
 }
 
-/* --- key files --- */
+/* --- tokens --- */
 
 static int export_vault (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
 {
@@ -344,6 +363,8 @@ static int export_vault (dfs_t *dfs, const char *path, char **token, dfs_error_t
 
     if (rc == 0)
         rc = describe (dfs, (dfs_at_t){0, normal}, &key, err);
+    if (rc == 0 && key.info.kind == DFS_KEY_END_TO_END && !key.info.available)
+        rc = fail (err, key.unavailable.code, "%s", key.unavailable.text);
     if (rc == 0)
         rc = find_newest (&key, normal, &vault, err);
     if (rc == 0)
@@ -406,77 +427,4 @@ int dfs_vault_import (dfs_t *dfs, const char *token, const char *path,
     ROUTE (dfs, path, false, rc, err, import_vault (dfs, path, &vault, err));
     vault_clear (&vault);
     return rc;
-}
-
-/* Loads a private copy of the key files, so that a caller needs no lock. */
-static int load_vaults (dfs_t *dfs, vaults_t *out, dfs_error_t *err)
-{
-    int rc = client_check (dfs, err);
-
-    *out = (vaults_t){0};
-    if (rc < 0)
-        return rc;
-    const vaults_t *shared = dirkeys_lock (dfs->keys);
-    *out = (vaults_t){.dir = shared->dir, .user = shared->user};
-    dirkeys_unlock (dfs->keys);
-    return vaults_refresh (out, err);
-}
-
-int dfs_vaults (dfs_t *dfs, dfs_vault_f *each, void *arg, dfs_error_t *err)
-{
-    vaults_t vaults;
-    int rc = load_vaults (dfs, &vaults, err);
-
-    for (size_t i = 0; rc == 0 && i < vaults.n; i++)
-        if (each (vaults.all[i].path, vaults.all[i].id, vaults.all[i].generation, arg))
-            break;
-    vaults_clear (&vaults);
-    return rc;
-}
-
-int dfs_vault_move (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
-{
-    char old[PATH_MAX_LEN + 1], new[PATH_MAX_LEN + 1];
-    vaults_t vaults;
-    int rc = load_vaults (dfs, &vaults, err), moved = 0;
-
-    if (rc == 0 && vaults.n > 0 && (rc = normalize (from, old, err)) == 0 &&
-        (rc = normalize (to, new, err)) == 0 && (!old[1] || !new[1]))
-        rc = fail (err, DFS_EINVAL, "the root directory cannot be moved or replaced");
-    for (size_t i = 0; rc == 0 && i < vaults.n && strcmp (old, new) != 0; i++) {
-        vault_t *vault = &vaults.all[i];
-        char *before = vault->path;
-        if (!path_is_within (before, old))
-            continue;
-        vault->path = memory_printf ("%s%s", new, before + strlen (old));
-        free (before);
-        rc = strlen (vault->path) > PATH_MAX_LEN
-                 ? fail (err, DFS_ENAMETOOLONG, "the new path of the vault is too long")
-                 : vaults_save (&vaults, vault, err);
-        if (rc == 0)
-            rc = vaults_remove (&vaults, vault, err);
-        moved++;
-    }
-    vaults_clear (&vaults);
-    return rc < 0 ? rc : moved;
-}
-
-int dfs_vault_forget (dfs_t *dfs, const char *path, dfs_error_t *err)
-{
-    char normal[PATH_MAX_LEN + 1];
-    vaults_t vaults;
-    bool found = false;
-    int rc = load_vaults (dfs, &vaults, err);
-
-    if (rc == 0)
-        rc = normalize (path, normal, err);
-    for (size_t i = 0; rc == 0 && i < vaults.n; i++)
-        if (strcmp (vaults.all[i].path, normal) == 0) {
-            rc = vaults_remove (&vaults, &vaults.all[i], err);
-            found = true;
-        }
-    vaults_clear (&vaults);
-    return rc < 0 || found ? rc
-                           : fail (err, DFS_ENOENT,
-                                   "this machine has no key for a vault at this path");
 }

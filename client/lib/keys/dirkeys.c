@@ -251,8 +251,12 @@ static int accept_key (dirkeys_t *self, const Dfs__KeyInfo *info, dfs_error_t *e
         return refuse_vault (self, reported->id, err);
     if (!local && info->unavailable)
         return fail (err, DFS_ENOKEY, "%.400s", info->unavailable);
+    /* After a restore from a backup, a generation's number can have a new secret. */
     for (size_t i = 0; i < key->n; i++)
-        key->generations[i].known &= key->generations[i].local == local;
+        key->generations[i].known &=
+            i < reported->n_generations
+                ? is_known (&key->generations[i], reported->generations[i], local)
+                : key->generations[i].local == local;
     for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
         if (vault->id == reported->id)
             learn_from_vault (key, reported, vault);
@@ -332,7 +336,9 @@ int dirkeys_get_newest (dirkeys_t *self, const Dfs__KeyInfo *info, bool compress
         vault && vault->generation > key.generation
             ? fail (err, DFS_ENOKEY,
                     "the cluster reports generation %u of the vault's key, but this "
-                    "machine has generation %u: the metadata may have been rolled back",
+                    "machine has generation %u: if the metadata was restored from a "
+                    "backup, "
+                    "run 'dfs-client rekey' on a machine that also has the older key",
                     key.generation, vault->generation)
             : get_keys (self, key.id, key.generation, &key.keys, err);
 

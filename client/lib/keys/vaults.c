@@ -67,7 +67,8 @@ int vault_decode (const char *text, vault_t *out, dfs_error_t *err)
                : fail (
                      err, DFS_EINVAL,
                      "the vault token is incomplete or mistyped: copy the entire line "
-                     "that starts with '" TOKEN_PREFIX "'");
+                     "that starts with '" TOKEN_PREFIX
+                     "', or pass a file as '- <FILE'");
 }
 
 void vaults_clear (vaults_t *self)

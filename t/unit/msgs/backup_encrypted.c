@@ -240,6 +240,10 @@ static void keys_are_found_in_text (void **state)
     assert_int_equal (PARSE ("\xef\xbb\xbf# note\r\n \"" KEY_TEXT "\"\r\n"), 1);
     assert_int_equal (PARSE ("ID 0123456789abcdef\n" RECOVERY_KEY_PREFIX KEY_TEXT), 1);
     assert_int_equal (PARSE (KEY_TEXT "\n" KEY_TEXT "\n"), 1);
+    assert_int_equal (PARSE (RECOVERY_KEY_PREFIX
+                             "00010203 0405060708090a0b0c0d0e0f\r\n"
+                             "  101112131415161718191a1b1c1d1e1f\r\n"),
+                      1);
     assert_int_equal (PARSE ("#" KEY_TEXT), DFS_ENOKEY);
     assert_int_equal (PARSE (KEY_TEXT "0"), DFS_ENOKEY);
     assert_int_equal (parse (KEY_TEXT, 63), DFS_ENOKEY);

@@ -168,7 +168,9 @@ static void families_list_their_subcommands (void **state)
                 continue;
             const char *prefix = text ("%s ", page->name);
             const bool below = strncmp (other->name, prefix, strlen (prefix)) == 0;
-            if (below != (strstr (out, text ("\n  %s  ", other->entry->name)) != NULL))
+            /* The summary of a long name starts on the next line. */
+            if (below != (strstr (out, text ("\n  %s  ", other->entry->name)) ||
+                          strstr (out, text ("\n  %s\n", other->entry->name))))
                 fail_msg ("%s in:\n%s", other->name, out);
         }
     }

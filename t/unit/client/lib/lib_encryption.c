@@ -120,9 +120,12 @@ static void a_broker_cannot_turn_off_or_replace_the_key (void **state)
     assert_refused (world, DFS_ENOKEY);
     world->fake->knobs.key = forge (ID + 1);
     assert_refused (world, DFS_ENOKEY);
+    /* An honest broker also reports a new secret, after a restore and a rekey. Data
+     * under the remembered secret would then be unreadable. */
     world->fake->knobs.key = forge (ID);
+    assert_refused (world, DFS_ENOKEY);
+    world->fake->knobs.key = &first.info;
     assert_int_equal (put_data (world, (const uint8_t *)"again", 5), 0);
-    world->fake->knobs.key = &first.info; /* the client has kept to the real key */
     assert_reads (world, (const uint8_t *)"again", 5);
 }
 
