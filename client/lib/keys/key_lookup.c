@@ -73,10 +73,18 @@ int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
         return rc;
     rc = dirkeys_refresh (dfs->keys, err);
     while (rc == 0 && progress.done < n)
-        if (client_facts (dfs).level_max < 3) /* these brokers have no keys */
+        rc = client_facts (dfs).level_max < 3
+                 ? DFS_EVERSION
+                 : ask_batch (&call, paths, n, flags, &progress, err);
+    /* A cluster with a broker below format level 3 has no keys. During an upgrade, such
+     * a broker can become the leader after the request was made. */
+    if (rc == DFS_EVERSION) {
+        rc = 0;
+        if (err)
+            *err = (dfs_error_t){0};
+        while (progress.done < n)
             each (progress.done++, &plain, arg);
-        else
-            rc = ask_batch (&call, paths, n, flags, &progress, err);
+    }
     call_end (&call);
     return rc;
 }
