@@ -33,6 +33,7 @@ sharing 'readers do not publish a half-written file' open_files readers_commit_n
 sharing 'an open file keeps its content when put, S3 or restore replaces it' open_files replaced_while_open
 sharing 'appends and in-place writes become visible in an open file' open_files changes_become_visible
 sharing 'a truncate does not extend the life of cached content' open_files truncate_does_not_renew_the_cache
+sharing 'the first read after a truncate sees that the file has grown again' open_files growth_after_a_truncate
 sharing 'setting the times of an open file does not hide a change' open_files utime_does_not_hide_a_change
 sharing 'an open file stays readable when another machine removes it' open_files removed_while_open
 sharing 'a merge changes no time, version, ETag or history' open_files merge_is_invisible '$(mount_pid merging)'

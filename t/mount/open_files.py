@@ -67,6 +67,18 @@ def changes_become_visible():
     assert os.pread(fd, 99, 0) == b"new"
 
 
+def growth_after_a_truncate():
+    write(A + "/f", b"old content")
+    fd = os.open(B + "/f", os.O_RDWR)
+    os.pwrite(fd, b"O", 0)
+    os.fsync(fd)
+    os.ftruncate(fd, 3)
+    os.fsync(fd)
+    run("dfs-client", "append", "-", DIR + "/f", data=b" and new")
+    outlast_cache()
+    assert os.pread(fd, 99, 0) == b"Old and new"
+
+
 def truncate_does_not_renew_the_cache():
     write(A + "/f", b"old content")
     fd = os.open(B + "/f", os.O_RDWR)

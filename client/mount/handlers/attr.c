@@ -24,10 +24,13 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
         request_reply (request, code);
         return;
     }
-    bool cacheable = entry_report_attr (request->mount, request->node, attr);
+    const enum report report = entry_report_attr (request->mount, request->node, attr);
+    const bool cacheable = report == REPORT_OK;
     entry_fill_stat (request->mount, attr, &st);
     request_end (request);
-    if (!cacheable && may_wait)
+    /* The kernel ignores a reply that follows an invalidation. If the file has grown,
+     * the read that waits for this reply would then stop at the old size. */
+    if (report == REPORT_STALE_PAGES && may_wait)
         invalidate_pages (request->node, attr->version, request->req, &st);
     else
         fuse_reply_attr (request->req, &st,

@@ -44,9 +44,12 @@ static void do_read (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
         mount->counters.read += (uint64_t)n;
 }
 
-/* Records that REQ has changed the content of FI's file. */
-static void note_change (fuse_req_t req, const struct fuse_file_info *fi)
+/* Records that REQ has changed the content of FI's file up to the offset END. */
+static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64_t end)
 {
+    const mount_t *mount = fuse_req_userdata (req);
+
+    node_table_note_write (mount->nodes, file_of (fi)->node, end);
     setid_clear (req, file_of (fi));
     open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
@@ -66,7 +69,7 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         request_reply (&request, rc);
         return;
     }
-    note_change (req, fi);
+    note_change (req, fi, (uint64_t)offset + size);
     request.mount->counters.written += size;
     extent_merge_note_write (request.mount->merge, request.node->inode, size);
     request_end (&request);
@@ -181,7 +184,9 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
     if (rc == 0 && mode & zeroing)
         rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &request.err);
     if (rc == 0)
-        note_change (req, fi);
+        note_change (req, fi,
+                     mode & FALLOC_FL_KEEP_SIZE ? 0
+                                                : (uint64_t)offset + (uint64_t)length);
     request_reply (&request, rc);
 }
 
@@ -242,7 +247,7 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
     int64_t n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
                                file_of (to_fi)->file, (uint64_t)to_offset, length,
                                &request.err);
-    note_change (req, to_fi);
+    note_change (req, to_fi, n > 0 ? (uint64_t)to_offset + (uint64_t)n : 0);
     if (n < 0) {
         request_reply (&request, (int)n);
         return;

@@ -59,7 +59,7 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
     st->st_ctim = time_of (attr->ctime_ns);
 }
 
-bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
+enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
 
@@ -74,7 +74,7 @@ bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
         if (open)
             open_files_put (mount->open_files, open);
     } while (result == REPORT_OPEN);
-    return result == REPORT_OK;
+    return result;
 }
 
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
@@ -85,7 +85,7 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
 
     if (renamed.former.path)
         invalidate_name (mount, renamed.former);
-    bool cacheable = entry_report_attr (mount, node, &attr);
+    bool cacheable = entry_report_attr (mount, node, &attr) == REPORT_OK;
     memset (entry, 0, sizeof *entry);
     entry_fill_stat (mount, &attr, &entry->attr);
     entry->ino = id_of (mount, node);

@@ -13,9 +13,9 @@ double seconds (uint64_t ns);
 void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
 /* Prepares ATTR of NODE for the kernel. If the file is open, its attributes replace
  * ATTR, because they include the uncommitted changes and match the content that reads
- * return. Returns false if the kernel has stale pages. The kernel must not cache ATTR
- * then, so that its next read sends a getattr, which invalidates the pages. */
-bool entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
+ * return. Unless the result is REPORT_OK, the kernel has stale pages. It must not cache
+ * ATTR then, so that its next read sends a getattr, which invalidates the pages. */
+enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
 /* Fills ENTRY for NAME, which has ATTR, and takes a reference to its node. The kernel
  * may cache the entry for CACHE_NS. Returns rename_effect_t.needs_retry. */
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,

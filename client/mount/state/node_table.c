@@ -38,6 +38,7 @@ typedef struct entry {
     bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
     uint64_t generation;     /* of the open file */
     uint64_t cached_version; /* see node_table_set_cached */
+    uint64_t kernel_size;    /* the reported size, raised by later writes */
     uint64_t silent_change;  /* the last version that the kernel did not notice */
     char *target;
 } entry_t;
@@ -395,9 +396,10 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
                              entry->mtime_ns == attr->mtime_ns;
         if (entry->open && silent_change)
             entry->silent_change = attr->version;
-        result = entry->cached_version < entry->silent_change ? REPORT_STALE_PAGES
-                                                              : REPORT_OK;
-        entry->size = attr->size;
+        result = entry->cached_version >= entry->silent_change ? REPORT_OK
+                 : attr->size > entry->kernel_size             ? REPORT_GROWN
+                                                               : REPORT_STALE_PAGES;
+        entry->size = entry->kernel_size = attr->size;
         entry->version = attr->version;
         entry->mtime_ns = attr->mtime_ns;
         entry->ctime_ns = attr->ctime_ns;
@@ -407,6 +409,14 @@ enum report node_table_report_attr (node_table_t *self, node_t *node,
     }
     pthread_mutex_unlock (&self->lock);
     return result;
+}
+
+void node_table_note_write (node_table_t *self, node_t *node, uint64_t size)
+{
+    pthread_mutex_lock (&self->lock);
+    if (size > entry_of (node)->kernel_size)
+        entry_of (node)->kernel_size = size;
+    pthread_mutex_unlock (&self->lock);
 }
 
 void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version)

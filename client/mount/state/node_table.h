@@ -94,12 +94,16 @@ enum report {
     REPORT_OPEN, /* not recorded: the attributes must come from the open file */
     /* The content has changed in a way that the attributes do not reveal to the kernel.
      * This state lasts until node_table_set_cached. */
-    REPORT_STALE_PAGES
+    REPORT_STALE_PAGES,
+    /* The pages are stale, but the larger size makes the kernel drop them itself. */
+    REPORT_GROWN
 };
 /* Records that the kernel receives ATTR. FROM_FILE is true if ATTR comes from the
  * node's open file. */
 enum report node_table_report_attr (node_table_t *self, node_t *node,
                                     const dfs_attr_t *attr, bool from_file);
+/* Records that a write has raised the kernel's size of NODE to at least SIZE. */
+void node_table_note_write (node_table_t *self, node_t *node, uint64_t size);
 /* Records that the reply to a setattr will report VERSION of an open file. The kernel
  * keeps its pages after that reply even if the mtime has changed. */
 void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version);
