@@ -25,4 +25,9 @@ test_expect_success 'the benchmark of encryption prints all of its ratios' '
     test "$(grep -cE " [0-9]+[.][0-9]{2}  .* (MB/s|us)$" out)" -eq 9
 '
 
+test_expect_success 'the benchmark of growth prints a row for each batch, and its ratios' '
+    TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/growth.py" "$builddir" 20 2 >out && cat out &&
+    test "$(grep -cE "^ +[24]0( +[0-9.]+){6}$" out)" -eq 2 && grep "^last batch / first batch: put [0-9]" out
+'
+
 test_done
