@@ -124,23 +124,20 @@ static long next_wait (const broker_link_t *self)
         if (self->peers[i].connected && self->peers[i].hello_at &&
             self->peers[i].hello_at < next)
             next = self->peers[i].hello_at;
+    if (self->reports_due < next)
+        next = self->reports_due;
     return next > self->now ? (long)((next - self->now) / MS) + 1 : 0;
 }
 
 /* What is polled for each broker: its monitors, and these. */
 enum { ITEM_DEALER = LINK_SOCKETS, ITEM_LISTEN, PEER_ITEMS };
 
-static zmq_pollitem_t item_of (void *socket)
-{
-    return (zmq_pollitem_t){.socket = socket, .fd = -1, .events = ZMQ_POLLIN};
-}
-
 static void fill (const peer_t *peer, zmq_pollitem_t *items)
 {
     for (int i = 0; i < LINK_SOCKETS; i++)
         items[i] = sock_monitor_item (peer->monitors[i]);
-    items[ITEM_DEALER] = item_of (peer->dealer);
-    items[ITEM_LISTEN] = item_of (peer->listen);
+    items[ITEM_DEALER] = sock_input_item (peer->dealer, peer->drained[LINK_DEALER]);
+    items[ITEM_LISTEN] = sock_input_item (peer->listen, peer->drained[LINK_LISTEN]);
 }
 
 static void hear (broker_link_t *self, peer_t *peer, const zmq_pollitem_t *items)
@@ -181,8 +178,8 @@ static void run (void *pipe, void *arg)
         tick (self);
     }
     take_notes (self);
-    changes_feed (self);
     self->away_ns = AWAY_NS;
+    changes_feed (self);
     send_heartbeat (self, true);
     for (size_t i = 0; i < self->n; i++)
         peer_close (self, &self->peers[i]);

@@ -12,6 +12,7 @@
 #define TRIM_NS      (10 * SEC)
 #define AWAY_NS      (600 * SEC)
 #define RETRY_NS     (200 * MS)
+#define FOLLOWER_NS  (50 * MS) /* between reports to a follower */
 enum { UNACKED_MAX = 64 * SEQUENCE_PAGE };
 
 void link_add_change (broker_link_t *self, const note_t *note)
@@ -298,6 +299,18 @@ void changes_page (broker_link_t *self, const result_t *page)
         position_sent (position, page->n, self->now);
 }
 
+/* No upload waits for a follower, so a burst of changes reaches it in few messages. */
+static bool holds_back (broker_link_t *self, const peer_t *peer,
+                        const position_t *position)
+{
+    if (self->now >= position->report_at || self->away_ns || !*self->leader ||
+        strcmp (peer->node->name, self->leader) == 0)
+        return false;
+    if (position->report_at < self->reports_due)
+        self->reports_due = position->report_at;
+    return true;
+}
+
 static void feed (broker_link_t *self, peer_t *peer, size_t disk)
 {
     position_t *position = &peer->positions[disk];
@@ -315,6 +328,10 @@ static void feed (broker_link_t *self, peer_t *peer, size_t disk)
         log_info ("changes_late", "peer=%s disk=%zu from=%" PRIu64, peer->node->name,
                   disk, position->next);
     uint64_t last = last_change (self, disk);
+    if (position->next > last ||
+        (last - position->next < SEQUENCE_PAGE && holds_back (self, peer, position)))
+        return;
+    position->report_at = self->now + FOLLOWER_NS;
     while (position->next <= last && position->next - position->acked < UNACKED_MAX) {
         store_change_t changes[SEQUENCE_PAGE];
         size_t n =
@@ -348,6 +365,7 @@ static void report_acknowledged (broker_link_t *self)
 void changes_feed (broker_link_t *self)
 {
     report_acknowledged (self);
+    self->reports_due = UINT64_MAX;
     for (size_t i = 0; i < self->n; i++)
         for (size_t disk = 0; self->peers[i].welcomed && disk < self->n_disks; disk++)
             feed (self, &self->peers[i], disk);

@@ -333,6 +333,7 @@ void peer_receive (broker_link_t *self, peer_t *peer)
         arena_reset (self->arena);
         int rc =
             envelope_recv (peer->dealer, false, false, self->arena, &from, &env, &err);
+        peer->drained[LINK_DEALER] = rc == 0;
         if (rc == 0)
             return;
         if (rc > 0)
@@ -355,6 +356,7 @@ void peer_listen (broker_link_t *self, peer_t *peer)
         arena_reset (self->arena);
         int rc =
             envelope_recv (peer->listen, false, true, self->arena, &from, &env, &err);
+        peer->drained[LINK_LISTEN] = rc == 0;
         if (rc == 0)
             return;
         if (rc < 0 || env->body_case != DFS__ENVELOPE__BODY_ANNOUNCEMENT)

@@ -130,6 +130,7 @@ static void close_one (peer_t *peer, enum link_socket which)
     if (peer->monitors[which])
         sock_monitor_close (*socket_of (peer, which), &peer->monitors[which]);
     sock_close (socket_of (peer, which));
+    peer->drained[which] = false;
     peer->again_at[which] = 0;
 }
 

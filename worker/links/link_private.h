@@ -42,6 +42,7 @@ typedef struct peer {
     void *pulse;
     void *listen;
     void *monitors[LINK_SOCKETS];
+    bool drained[LINK_SOCKETS];      /* see sock_input_item */
     uint64_t again_at[LINK_SOCKETS]; /* refused: connect then; 0: not due */
     bool connected;
     bool welcomed;
@@ -62,6 +63,8 @@ typedef struct peer {
 struct broker_link {
     link_config_t config;
     uint64_t incarnation; /* of this process */
+    uint64_t
+        reports_due; /* when changes_feed must send the changes that it held back */
     peer_t peers[LINK_BROKERS];
     size_t n;
     char leader[64]; /* name; empty: not known */

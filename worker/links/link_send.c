@@ -24,6 +24,7 @@ int peer_send (broker_link_t *self, peer_t *peer, Dfs__Envelope *env)
         env->has_session = true;
         env->session = peer->session;
     }
+    peer->drained[LINK_DEALER] = false;
     int rc = envelope_send (peer->dealer, NULL, 0, env);
     if (rc < 0 && rc != DFS_EAGAIN)
         log_warn ("send_failed", "peer=%s type=%d err=%d", peer->node->name,

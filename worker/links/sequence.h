@@ -48,6 +48,7 @@ typedef struct position {
     uint64_t first;      /* pages that may be sent before any was stored; 0: all */
     uint64_t given;      /* LISTING: pages that may be sent, where `first` says so */
     uint64_t not_before; /* after a failure: nothing is sent before */
+    uint64_t report_at;  /* a follower gets no new changes before this time */
     bool asked;          /* a page is being read from the store */
     uint32_t asked_as;   /* tells its answer from those of an earlier life */
 } position_t;
