@@ -14,6 +14,7 @@ common_libcommon_la_SOURCES = \
 	common/log_queue.c common/log_queue.h \
 	common/map.c common/map.h \
 	common/memory.c common/memory.h \
+	common/process_id.c common/process_id.h \
 	common/rng.c common/rng.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \

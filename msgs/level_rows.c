@@ -221,6 +221,7 @@ const level_field_t level_fields[] = {
     {&dfs__rec_acl__descriptor, "quota_files", 3},
 
     {&dfs__policy__descriptor, "variant_of", 3},
+    {&dfs__rec_inline__descriptor, "slot", 3},
 
     /* The settings of directories, for mirrors. */
     {&dfs__attr__descriptor, "closed", LEVEL_FIRST},
@@ -269,6 +270,11 @@ const level_field_t level_fields[] = {
     {&dfs__fetch__descriptor, "stored", LEVEL_FIRST},
     {&dfs__send_order__descriptor, "stored", LEVEL_FIRST},
     {&dfs__location_change__descriptor, "stored_length", LEVEL_FIRST},
+
+    /* Prefetching. An older broker names no sender, and the client sends a Fetch. */
+    {&dfs__open__descriptor, "prefetch", LEVEL_FIRST},
+    {&dfs__open__descriptor, "cipher", LEVEL_FIRST},
+    {&dfs__open_result__descriptor, "sender", LEVEL_FIRST},
 
     /* Buckets. */
     {&dfs__member__descriptor, "bucket", 3},

@@ -39,7 +39,7 @@ worker_libworker_a_SOURCES = \
 worker_libs = worker/libworker.a msgs/libmsgs.la $(CZMQ_LIBS)
 
 bin_PROGRAMS += worker/dfs-worker
-worker_dfs_worker_SOURCES = worker/main.c worker/offline.c worker/offline.h
+worker_dfs_worker_SOURCES = common/daemon/getpid.c worker/main.c worker/offline.c worker/offline.h
 worker_dfs_worker_LDADD = common/libmetrics_server.a worker/libworker.a $(bucket_libs) $(CZMQ_LIBS) $(MICROHTTPD_LIBS)
 
 dist_man_MANS += doc/man/dfs-worker.8

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
+#include "common/units.h"
 #include "msgs/transport/sock.h"
 
 #include "broker/journal/engine/journal_private.h"
@@ -18,9 +20,6 @@
 
 static void release (journal_t *self)
 {
-    /* The thread of the sockets hands over to the lane. */
-    if (self->peers)
-        peers_stop (self->peers);
     lane_destroy (&self->lane);
     peers_destroy (&self->peers);
     datagrams_destroy (&self->datagrams);
@@ -35,19 +34,15 @@ static void release (journal_t *self)
         self->notes = note->next;
         note_free (note);
     }
-    pthread_cond_destroy (&self->wake);
+    mailbox_destroy (&self->wakeups, NULL);
     pthread_mutex_destroy (&self->lock);
     free (self);
 }
 
 static void init (journal_t *self, const journal_config_t *config)
 {
-    pthread_condattr_t attr;
-    pthread_condattr_init (&attr);
-    pthread_condattr_setclock (&attr, CLOCK_MONOTONIC);
     pthread_mutex_init (&self->lock, NULL);
-    pthread_cond_init (&self->wake, &attr);
-    pthread_condattr_destroy (&attr);
+    self->wakeups = mailbox_new ();
     self->events = config->events;
     self->id = config->id ? config->id : SELF_ID;
     snprintf (self->name, sizeof self->name, "%s", config->name ? config->name : "");
@@ -102,7 +97,7 @@ static int start_peers (journal_t *self, const journal_config_t *config,
                                             .fatal = engine_write_failed,
                                             .arg = self},
                            err);
-    return self->lane ? peers_start (self->peers, err) : err->code;
+    return self->lane ? DFS_OK : err->code;
 }
 
 static int start_disk (journal_t *self, dfs_error_t *err)
@@ -160,8 +155,7 @@ void journal_close (journal_t **self_p)
         return;
     pthread_mutex_lock (&self->lock);
     self->stop = true;
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
     pthread_join (self->thread, NULL);
     release (self);
     *self_p = NULL;
@@ -203,12 +197,9 @@ int journal_propose (journal_t *self, const journal_proposal_t *proposals, size_
     bool stuck = writer_stuck (self->writer);
     pthread_mutex_lock (&self->lock);
     int rc = admit (self, weight, stuck, err);
-    if (rc == DFS_OK) {
-        for (size_t i = 0; i < n; i++)
-            queue_push (self->filling, &proposals[i]);
-        engine_wake (self);
-    }
-    pthread_mutex_unlock (&self->lock);
+    for (size_t i = 0; rc == DFS_OK && i < n; i++)
+        queue_push (self->filling, &proposals[i]);
+    engine_unlock (self, rc == DFS_OK);
     return rc;
 }
 
@@ -216,8 +207,7 @@ void journal_read_point (journal_t *self, uint64_t cookie)
 {
     pthread_mutex_lock (&self->lock);
     queue_push_read (self->filling, cookie);
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
 }
 
 void journal_applied (journal_t *self, uint64_t index)
@@ -228,8 +218,13 @@ void journal_applied (journal_t *self, uint64_t index)
     bool far = index >= self->stats.point + self->trailing;
     if (far || (large && index > self->stats.point))
         self->point_due = true;
-    if (self->point_due || self->full)
-        engine_wake (self);
+    engine_unlock (self, self->point_due || self->full);
+}
+
+void journal_retain (journal_t *self, uint64_t index)
+{
+    pthread_mutex_lock (&self->lock);
+    log_retention_add (&self->retention, index, clock_mono () / MS);
     pthread_mutex_unlock (&self->lock);
 }
 

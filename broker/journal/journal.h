@@ -133,6 +133,9 @@ void journal_read_point (journal_t *self, uint64_t cookie);
 /* The namespace has INDEX on its own disk: the log may be trimmed up to it. No more is
  * delivered while 64 MiB are not known to be there. */
 void journal_applied (journal_t *self, uint64_t index);
+/* Keeps the entries after INDEX for the next minute at least, as far as the log's size
+ * limits allow. A backup can then continue without a new copy of the namespace. */
+void journal_retain (journal_t *self, uint64_t index);
 /* Makes durable what was delivered, which it is already unless MEMORY_DURABILITY: to be
  * called, by any thread that may wait, before the namespace makes it so, for a log that
  * ends before its namespace is refused. */

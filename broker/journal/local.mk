@@ -39,11 +39,12 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/brokers.c \
 	broker/journal/engine/brokers_stats.c \
 	broker/journal/engine/engine.c \
-	broker/journal/engine/engine_idle.c \
+	broker/journal/engine/engine_datagrams.c \
 	broker/journal/engine/engine_news.c \
 	broker/journal/engine/engine_orders.c \
 	broker/journal/engine/journal_open.c \
 	broker/journal/engine/journal_private.h \
+	broker/journal/engine/log_retention.c broker/journal/engine/log_retention.h \
 	broker/journal/engine/queue.c broker/journal/engine/queue.h \
 	broker/journal/engine/replace.c \
 	broker/journal/journal.c broker/journal/journal.h
@@ -110,3 +111,12 @@ t_sim_raft_raft_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_step \
 	-Wl,--wrap=guard_write_begin -Wl,--wrap=guard_sole_voter \
 	-Wl,--wrap=driver_send_ping
 t_sim_raft_raft_sim_LDADD = $(journal_libs) $(CMOCKA_LIBS)
+
+UNIT_TESTS += t/unit/broker/journal/journal_retention
+t_unit_broker_journal_journal_retention_SOURCES = t/unit/broker/journal/journal_retention.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_trio.c
+t_unit_broker_journal_journal_retention_LDADD = $(journal_test_libs)
+
+UNIT_TESTS += t/unit/broker/journal/raft_reads
+t_unit_broker_journal_raft_reads_SOURCES = t/unit/broker/journal/raft_reads.c $(raft_hand)
+t_unit_broker_journal_raft_reads_LDADD = $(raft_hand_libs)

@@ -147,6 +147,8 @@ static void reload (links_t *self, mail_reload_t *mail)
 /* JOB comes back to whoever asked. */
 static void take_job (links_t *self, job_t *job)
 {
+    if (job->retain)
+        journal_retain (self->journal, job->retain);
     if (job->worker)
         backend_backup_done (self, job);
     else if (job->session)

@@ -19,6 +19,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/content/chunk.c broker/namespace/content/chunk.h \
 	broker/namespace/content/extent.c broker/namespace/content/extent.h \
 	broker/namespace/content/holes.c broker/namespace/content/holes.h \
+	broker/namespace/content/inline.c broker/namespace/content/inline.h \
 	broker/namespace/content/page.c broker/namespace/content/page.h \
 	broker/namespace/content/page_read.c \
 	broker/namespace/content/page_splice.c broker/namespace/content/page_splice.h \

@@ -23,6 +23,9 @@
 
 #define KEEP_NS (60 * SEC) /* how long an unused copy is kept */
 #define POLL_MS 5000
+/* A smaller namespace is cheap to copy again, so the log is not kept for its backups.
+ */
+#define RETAIN_FROM (64 * MIB)
 
 typedef struct copy {
     int fd; /* -1: there is no copy */
@@ -243,6 +246,8 @@ static void answer (backups_t *self, job_t *job)
     if (rc == DFS_OK)
         rc = request->after ? serve_entries (self, request, job->out, reply, &err)
                             : serve_state (self, request, job->out, reply, &err);
+    if (job->retain)
+        job->retain = request->after ? request->after : reply->index;
     reply->key = copy_key (self, job->out);
     message_tell (reply, after, self->key ? request->after : 0);
     if (rc < 0)
@@ -272,6 +277,10 @@ static void *run (void *arg)
 
 void backups_push (backups_t *self, job_t *job)
 {
+    namespace_t *ns = self->storage->tables.ns;
+
+    job->index = namespace_applied (ns);
+    job->retain = namespace_size (ns) >= RETAIN_FROM ? job->index : 0;
     mailbox_push (self->in, job);
 }
 

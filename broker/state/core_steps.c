@@ -3,6 +3,7 @@
  * queries (lookup_core.c). Events arrive from the reactor, and the resulting actions
  * are mailed back to it. The time that the core sees never goes backward. */
 #include "broker/state/storage_private.h"
+#include "common/hash/digest.h"
 
 static void step (storage_t *self, event_t *event)
 {
@@ -35,6 +36,47 @@ void steps_take (storage_t *self, mail_event_t *mail)
         self->told_wake = 0; /* the reactor needs a new wakeup time */
     step (self, event);
     mail_free (&mail->head);
+}
+
+/* A worker sends a chunk of one block as one frame. */
+static bool is_one_frame (const Dfs__OpenResult *result)
+{
+    return result->n_extents == 1 && !result->more &&
+           result->extents[0]->kind == DFS__EXTENT_KIND__EXTENT_CHUNK &&
+           result->extents[0]->chunk_length <= DIGEST_BLOCK;
+}
+
+void steps_prefetch (storage_t *self, job_t *job)
+{
+    if (job->answer.body_case != DFS__ENVELOPE__BODY_OPENED ||
+        !job->env->open->prefetch)
+        return;
+    const Dfs__Opened *opened = job->answer.opened;
+    const uint64_t first = job->env->open->prefetch;
+    event_piece_t *pieces = arena_need (job->out, opened->n_results * sizeof *pieces);
+    uint32_t *senders = arena_need (job->out, opened->n_results * sizeof *senders);
+    size_t n = 0;
+
+    for (size_t i = 0; i < opened->n_results; i++) {
+        const Dfs__OpenResult *result = opened->results[i];
+        const Dfs__Attr *attr = result->attr;
+
+        if (is_one_frame (result))
+            pieces[n++] =
+                (event_piece_t){.piece = first + i,
+                                .inode = attr->inode,
+                                .version = attr->layout ? attr->layout : attr->version,
+                                .length = result->extents[0]->chunk_length};
+    }
+    if (n == 0)
+        return;
+    event_t event = {
+        .type = EVENT_FETCH,
+        .u.fetch = {
+            .session = job->session, .pieces = pieces, .n = n, .senders = senders}};
+    step (self, &event);
+    for (size_t i = 0; i < n; i++)
+        message_tell (opened->results[pieces[i].piece - first], sender, senders[i]);
 }
 
 void steps_effects (storage_t *self)

@@ -145,6 +145,7 @@ typedef struct job {
     uint64_t grace_ns; /* of condemned chunks */
     uint32_t round;    /* of what an administrator asked for; 0: one entry will do */
     keys_in_force_t in_force;       /* Backup: the keys at INDEX */
+    uint64_t retain;                /* Backup: the index for journal_retain, or 0 */
     Dfs__OpClusterKeys *key_change; /* MasterKey: the entry to propose, or NULL */
 } job_t;
 

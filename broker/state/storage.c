@@ -247,11 +247,11 @@ static void do_job (storage_t *self, job_t *job)
         job->in_force = lookup_keys_in_force (&self->tables);
         if (namespace_durable (self->tables.ns) < job->in_force.changed)
             commit (self); /* a backup copies only what is durable */
-        job->index = namespace_applied (self->tables.ns);
         backups_push (self->backups, job);
         return;
     }
     lookup_job (&self->tables, job);
+    steps_prefetch (self, job);
     mailbox_push (self->config.out, job);
 }
 

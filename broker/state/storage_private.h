@@ -70,7 +70,7 @@ struct storage {
  * and entries of the log. */
 struct backups *backups_new (storage_t *storage);
 void backups_destroy (struct backups **self_p);
-/* Takes JOB, a Backup; its `index` is what is applied. */
+/* Takes JOB, a Backup. Only the storage thread may call this function. */
 void backups_push (struct backups *self, job_t *job);
 
 /* selfcheck.c. A thread that now and then reads every record of the namespace and
@@ -89,6 +89,9 @@ void steps_effects (storage_t *self);
 void steps_idle (storage_t *self);
 /* The reactor gets what the core wants done. */
 void steps_tell (storage_t *self);
+/* If JOB is a completed Open that asks for it, orders workers to send its small files.
+ */
+void steps_prefetch (storage_t *self, job_t *job);
 
 /* storage.c. */
 /* The broker cannot go on, as ERR says. */

@@ -96,7 +96,7 @@ EXTRA_DIST += $(web_assets) client/gateway/web/assets.awk
 CLEANFILES += client/gateway/web/assets.c
 
 bin_PROGRAMS += client/dfs-gateway
-client_dfs_gateway_SOURCES = client/gateway/main.c
+client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/tool/libdfstool.a \
@@ -126,6 +126,6 @@ endif
 
 
 SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t \
-	t/5300-web.t t/5310-web-safety.t t/5400-metrics.t t/5551-gateway-encrypted.t
+	t/5240-small-reads.t t/5300-web.t t/5310-web-safety.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/tsconfig.json

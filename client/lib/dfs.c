@@ -19,6 +19,7 @@
 #include "client/lib/session/client.h"
 #include "client/lib/session/presence.h"
 #include "common/clock.h"
+#include "common/process_id.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 
@@ -180,7 +181,7 @@ dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *e
     if (!err)
         err = &local;
     memset (err, 0, sizeof *err);
-    self->pid = getpid ();
+    self->pid = process_id ();
     self->as = as ? strdup (as) : NULL;
     assert (!as || self->as);
     self->log = options->log;
@@ -213,7 +214,7 @@ void dfs_close (dfs_t **dfs_p)
     if (!self)
         return;
     *dfs_p = NULL;
-    if (self->pid != getpid ())
+    if (self->pid != process_id ())
         return; /* a fork's copy: threads and sockets are the parent's */
     async_destroy (&self->async);
     routes_destroy (&self->routes);

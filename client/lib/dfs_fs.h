@@ -17,6 +17,11 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 
 /* Opens INODE for reading and writing. If it was removed, opens its last version. */
 dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
+/* Opens AT for reading. The same request returns the N XATTRS, as in dfs_xattr_many.
+ * With PREFETCH, it also fetches the content of a small file, so that reads need no
+ * further request. */
+dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
+                                dfs_xattr_t *xattrs, size_t n, dfs_error_t *err);
 /* Picks up the appends and in-place writes of other clients. Unlike dfs_file_refresh,
  * it stays with the old content of a file that was replaced or removed; nlink is 0
  * then. */

@@ -67,7 +67,7 @@ libdfs_sources = \
 	client/lib/namespace/quota.c client/lib/namespace/quota.h \
 	client/lib/namespace/stat.c client/lib/namespace/stat.h \
 	client/lib/namespace/watch.c \
-	client/lib/namespace/xattr.c \
+	client/lib/namespace/xattr.c client/lib/namespace/xattr.h \
 	client/lib/put/put.c client/lib/put/put.h \
 	client/lib/put/put_again.c \
 	client/lib/put/put_chunk.c \
@@ -110,6 +110,7 @@ libdfs_sources = \
 	client/lib/session/lookup_batch.c client/lib/session/lookup_batch.h \
 	client/lib/session/loop.c client/lib/session/loop.h \
 	client/lib/session/op.c client/lib/session/op.h \
+	client/lib/session/prefetch.c client/lib/session/prefetch.h \
 	client/lib/session/presence.c client/lib/session/presence.h \
 	client/lib/session/read_version.c client/lib/session/read_version.h \
 	client/lib/session/request.c client/lib/session/request.h \
@@ -256,3 +257,7 @@ doc_examples_sizes_LDADD = client/libdfs.la
 doc_examples_tree_SOURCES = doc/examples/tree.c
 doc_examples_tree_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
 doc_examples_tree_LDADD = client/libdfs.la
+
+UNIT_TESTS += t/unit/client/lib/lib_prefetch
+t_unit_client_lib_lib_prefetch_SOURCES = t/unit/client/lib/lib_prefetch.c $(lib_fake)
+t_unit_client_lib_lib_prefetch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)

@@ -1,7 +1,7 @@
 # dfs-mount is built only if libfuse3 is available.
 if FUSE
 bin_PROGRAMS += client/dfs-mount
-client_dfs_mount_SOURCES = \
+client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/dir_attr_cache.c client/mount/state/dir_attr_cache.h \
 	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
 	client/mount/state/name_cache.c client/mount/state/name_cache.h \

@@ -40,13 +40,31 @@ void thread_cond_init (pthread_cond_t *cond)
     pthread_condattr_destroy (&clock);
 }
 
+static struct timespec deadline_after (uint64_t ns)
+{
+    uint64_t end = clock_mono () + ns;
+
+    return (struct timespec){.tv_sec = (time_t)(end / SEC),
+                             .tv_nsec = (long)(end % SEC)};
+}
+
 bool thread_cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns)
 {
     if (ns == UINT64_MAX)
         return pthread_cond_wait (cond, lock) == 0;
-    uint64_t end = clock_mono () + ns;
-    struct timespec until = {.tv_sec = (time_t)(end / SEC),
-                             .tv_nsec = (long)(end % SEC)};
+    const struct timespec until = deadline_after (ns);
 
     return pthread_cond_timedwait (cond, lock, &until) != ETIMEDOUT;
+}
+
+bool thread_sem_wait (sem_t *sem, uint64_t ns)
+{
+    const struct timespec until = deadline_after (ns);
+    int rc;
+
+    do
+        rc = ns == UINT64_MAX ? sem_wait (sem)
+                              : sem_clockwait (sem, CLOCK_MONOTONIC, &until);
+    while (rc < 0 && errno == EINTR);
+    return rc == 0;
 }

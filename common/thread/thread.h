@@ -6,6 +6,7 @@
 #define COMMON_THREAD_THREAD_H
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -20,5 +21,7 @@ void thread_cond_init (pthread_cond_t *cond);
 /* Waits like pthread_cond_wait, for at most NS nanoseconds. UINT64_MAX means no limit.
  * Returns false on timeout. */
 bool thread_cond_wait (pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t ns);
+/* Works in the same way for a semaphore. */
+bool thread_sem_wait (sem_t *sem, uint64_t ns);
 
 #endif

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each idle thread waits on its own condition variable. The pool wakes the thread that
+/* Each idle thread waits on its own semaphore. The pool wakes the thread that
  * became idle last, because its stack is still in the cache, and because the others can
  * then time out. A thread that ends joins its predecessor, so at most one thread is
  * waiting to be joined. */
 #include "common/thread/thread_pool.h"
 
+#include <semaphore.h>
 #include <stdlib.h>
 #include <sys/queue.h>
 
@@ -25,7 +26,7 @@ typedef struct queued_task {
 typedef struct pool_thread {
     TAILQ_ENTRY (pool_thread) link; /* in the idle or the busy list */
     pthread_t id;
-    pthread_cond_t wake;
+    sem_t wake; /* posted once for each claim_idle_thread */
     bool idle;
 } pool_thread_t;
 
@@ -65,16 +66,24 @@ static queued_task_t *dequeue (thread_pool_t *self, uint64_t *wait_ns)
     return entry;
 }
 
-static bool wake_idle_thread (thread_pool_t *self)
+/* Returns a thread that the caller must wake, or NULL if none is idle. */
+static pool_thread_t *claim_idle_thread (thread_pool_t *self)
 {
     pool_thread_t *thread = TAILQ_FIRST (&self->idle);
 
-    if (!thread)
-        return false;
-    TAILQ_REMOVE (&self->idle, thread, link);
-    thread->idle = false;
-    pthread_cond_signal (&thread->wake);
-    return true;
+    if (thread) {
+        TAILQ_REMOVE (&self->idle, thread, link);
+        thread->idle = false;
+    }
+    return thread;
+}
+
+/* A thread that woke before the unlock would sleep again at once, on the lock. */
+static void unlock_and_wake (thread_pool_t *self, pool_thread_t *claimed)
+{
+    pthread_mutex_unlock (&self->lock);
+    if (claimed)
+        sem_post (&claimed->wake);
 }
 
 /* Waits for a wake-up, or WAIT_NS for a scheduled task. Returns false if THREAD has
@@ -85,12 +94,13 @@ static bool wait_idle (thread_pool_t *self, pool_thread_t *thread, uint64_t wait
 
     thread->idle = true;
     TAILQ_INSERT_HEAD (&self->idle, thread, link);
-    bool woken = thread_cond_wait (&thread->wake, &self->lock,
-                                   may_end ? IDLE_TIMEOUT_NS : wait_ns);
-    if (!thread->idle)
-        return true;
+    pthread_mutex_unlock (&self->lock);
+    bool woken = thread_sem_wait (&thread->wake, may_end ? IDLE_TIMEOUT_NS : wait_ns);
+    pthread_mutex_lock (&self->lock);
+    if (!thread->idle) /* after a timeout, the post is still to be consumed */
+        return woken || thread_sem_wait (&thread->wake, UINT64_MAX);
     TAILQ_REMOVE (&self->idle, thread, link);
-    return woken || !may_end || self->n_threads <= self->config.min_threads;
+    return !may_end || self->n_threads <= self->config.min_threads;
 }
 
 static void run_task (thread_pool_t *self, pool_thread_t *thread, queued_task_t *entry)
@@ -109,7 +119,7 @@ static void *thread_main (void *arg)
     thread_pool_t *self = arg;
     pool_thread_t thread = {.id = pthread_self ()};
 
-    thread_cond_init (&thread.wake);
+    sem_init (&thread.wake, 0, 0);
     pthread_mutex_lock (&self->lock);
     for (;;) {
         uint64_t wait_ns;
@@ -126,7 +136,7 @@ static void *thread_main (void *arg)
     self->n_threads--;
     pthread_cond_signal (&self->thread_ended);
     pthread_mutex_unlock (&self->lock);
-    pthread_cond_destroy (&thread.wake);
+    sem_destroy (&thread.wake);
     if (must_join)
         pthread_join (predecessor, NULL);
     return NULL;
@@ -144,11 +154,12 @@ static bool add_thread (thread_pool_t *self)
 }
 
 /* Returns true if a thread will look at the queue as soon as the lock is free. A thread
- * that is neither idle nor running a task is about to do so. */
-static bool find_thread (thread_pool_t *self)
+ * that is neither idle nor running a task is about to do so. Sets *CLAIMED for
+ * unlock_and_wake. */
+static bool find_thread (thread_pool_t *self, pool_thread_t **claimed)
 {
-    return wake_idle_thread (self) || self->n_threads > self->n_tasks ||
-           add_thread (self);
+    *claimed = claim_idle_thread (self);
+    return *claimed || self->n_threads > self->n_tasks || add_thread (self);
 }
 
 static void enqueue (thread_pool_t *self, void *task, uint64_t due)
@@ -200,8 +211,8 @@ bool thread_pool_stop (thread_pool_t *self, uint64_t timeout_ns)
 
     pthread_mutex_lock (&self->lock);
     self->stopping = true;
-    while (wake_idle_thread (self))
-        ;
+    for (pool_thread_t *idle; (idle = claim_idle_thread (self));)
+        sem_post (&idle->wake);
     for (; self->n_threads > 0 && waited < timeout_ns; waited = clock_mono () - start) {
         for (pool_thread_t *thread = TAILQ_FIRST (&self->busy);
              thread && self->config.interrupt; thread = TAILQ_NEXT (thread, link))
@@ -247,21 +258,25 @@ void thread_pool_set_max (thread_pool_t *self, unsigned max_threads)
 
 bool thread_pool_submit (thread_pool_t *self, void *task)
 {
+    pool_thread_t *claimed = NULL;
+
     pthread_mutex_lock (&self->lock);
-    bool queued = find_thread (self) || self->n_threads > 0;
+    bool queued = find_thread (self, &claimed) || self->n_threads > 0;
     if (queued)
         enqueue (self, task, 0);
-    pthread_mutex_unlock (&self->lock);
+    unlock_and_wake (self, claimed);
     return queued;
 }
 
 bool thread_pool_try_submit (thread_pool_t *self, void *task)
 {
+    pool_thread_t *claimed = NULL;
+
     pthread_mutex_lock (&self->lock);
-    bool queued = !self->stopping && find_thread (self);
+    bool queued = !self->stopping && find_thread (self, &claimed);
     if (queued)
         enqueue (self, task, 0);
-    pthread_mutex_unlock (&self->lock);
+    unlock_and_wake (self, claimed);
     return queued;
 }
 
@@ -277,6 +292,5 @@ void thread_pool_schedule (thread_pool_t *self, void *task, uint64_t delay_ns)
         enqueue (self, task, due);
     else if (due < entry->due)
         entry->due = due;
-    wake_idle_thread (self);
-    pthread_mutex_unlock (&self->lock);
+    unlock_and_wake (self, claim_idle_thread (self));
 }

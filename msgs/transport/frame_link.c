@@ -36,6 +36,7 @@ struct frame_link {
     enum state state;
     void *curve, *curve_monitor;
     void *sealed, *sealed_monitor;
+    bool drained; /* both monitors; see sock_input_item */
     aead_key_t key;
     aead_t *aead;
     bundle_t bundle; /* allocated while it holds frames; SEALED has space for it */
@@ -172,12 +173,14 @@ static bool handle_event (frame_link_t *self, const sock_event_t *event, uint64_
 
 int frame_link_event (frame_link_t *self, sock_event_t *event, uint64_t now)
 {
+    self->drained = false;
     while (self->sealed_monitor && sock_monitor_read (self->sealed_monitor, event))
         if (handle_event (self, event, now))
             return 1;
     while (sock_monitor_read (self->curve_monitor, event))
         if (event->event != ZMQ_EVENT_CONNECTED)
             return 1;
+    self->drained = true;
     return 0;
 }
 
@@ -190,8 +193,10 @@ bool frame_link_writable (frame_link_t *self, uint64_t now)
     /* On a busy machine, an event that occurred before the timeout may be read after
      * it. */
     while (self->state == STATE_CONNECTING &&
-           sock_monitor_read (self->sealed_monitor, &event))
+           sock_monitor_read (self->sealed_monitor, &event)) {
+        self->drained = false;
         handle_event (self, &event, now);
+    }
     if (self->state == STATE_SEND_KEY)
         send_key (self);
     if (self->state == STATE_RETRY && now >= self->due)
@@ -261,10 +266,9 @@ int frame_link_poll (const frame_link_t *self, bool write, zmq_pollitem_t *items
 {
     int n = 0;
 
-    items[n++] = (zmq_pollitem_t){.socket = self->curve_monitor, .events = ZMQ_POLLIN};
+    items[n++] = sock_input_item (self->curve_monitor, self->drained);
     if (self->sealed)
-        items[n++] =
-            (zmq_pollitem_t){.socket = self->sealed_monitor, .events = ZMQ_POLLIN};
+        items[n++] = sock_input_item (self->sealed_monitor, self->drained);
     if (write && (self->state == STATE_CURVE || self->state == STATE_SEND_KEY))
         items[n++] = (zmq_pollitem_t){.socket = self->curve, .events = ZMQ_POLLOUT};
     if (write && self->state == STATE_SEALED)

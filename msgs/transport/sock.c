@@ -76,7 +76,7 @@ static const sock_row_t rows[SOCK_KINDS] = {
                           true},
     [SOCK_SEALED_STREAM] = {ZMQ_PUSH, true, "stream", 64, 4, 0, 100, 5000, 64 * 1024,
                             false, false, true},
-    [SOCK_SEALED_STREAM_CLIENT] = {ZMQ_PULL, false, NULL, 4, 4, 0, -1, 0, BULK, false,
+    [SOCK_SEALED_STREAM_CLIENT] = {ZMQ_PULL, false, NULL, 4, 32, 0, -1, 0, BULK, false,
                                    false, true},
 };
 
@@ -332,11 +332,7 @@ void sock_monitor_close (void *sock, void **pair_p)
 
 zmq_pollitem_t sock_monitor_item (void *pair)
 {
-    zmq_pollitem_t item = {.fd = -1, .events = ZMQ_POLLIN};
-    size_t len = sizeof item.fd;
-    if (pair && zmq_getsockopt (pair, ZMQ_FD, &item.fd, &len) < 0)
-        item = (zmq_pollitem_t){.socket = pair, .events = ZMQ_POLLIN};
-    return item;
+    return sock_input_item (pair, true);
 }
 
 int sock_monitor_read (void *pair, sock_event_t *event)

@@ -76,6 +76,13 @@ int sock_poll (zmq_pollitem_t *items, int n, long timeout_ms);
 /* The same for who has something to do sooner than in a millisecond. */
 int sock_poll_ns (zmq_pollitem_t *items, int n, int64_t timeout_ns);
 
+/* Returns the item that polls SOCK for input. DRAINED means that the last call on SOCK
+ * was a receive that found no message. The item is then a plain descriptor, which saves
+ * the system calls of a query. It may become readable without a message. */
+zmq_pollitem_t sock_input_item (void *sock, bool drained);
+/* Returns true if sock_poll has found an event for any of the N ITEMS. */
+bool sock_any_ready (const zmq_pollitem_t *items, int n);
+
 /* Monitoring: a PAIR that delivers the socket's events (borrowed until
  * sock_monitor_close). Read with sock_monitor_read until it gives 0. SOCK is neither
  * bound nor connected yet; else the pair is read once before anybody waits for it. */

@@ -103,3 +103,18 @@ int sock_poll (zmq_pollitem_t *items, int n, long timeout_ms)
 {
     return sock_poll_ns (items, n, timeout_ms < 0 ? -1 : timeout_ms * (int64_t)MS);
 }
+
+zmq_pollitem_t sock_input_item (void *sock, bool drained)
+{
+    zmq_pollitem_t item = {.fd = -1, .events = ZMQ_POLLIN};
+    size_t len = sizeof item.fd;
+
+    if (sock && (!drained || zmq_getsockopt (sock, ZMQ_FD, &item.fd, &len) < 0))
+        item.socket = sock;
+    return item;
+}
+
+bool sock_any_ready (const zmq_pollitem_t *items, int n)
+{
+    return count_ready (items, n) > 0;
+}

@@ -203,6 +203,32 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
     action->u.fetching.n = fetch->n;
 }
 
+/* Shards and buckets are too expensive for data that the client may never read. */
+static void prefetch (core_t *core, core_session_t *session, const event_fetch_t *fetch,
+                      const event_extent_t *found)
+{
+    core_send_piece_t *pieces = actions_alloc (core->out, fetch->n * sizeof *pieces);
+
+    for (size_t i = 0; i < fetch->n; i++) {
+        const event_piece_t *piece = &fetch->pieces[i];
+        int code = found[i].code;
+        worker_t *worker =
+            code == DFS_OK ? route_pick (core, session, piece, &found[i].chunk, &code)
+                           : NULL;
+
+        if (!worker)
+            continue;
+        core->figures.reads++;
+        worker->ordered += piece->length;
+        fetch->senders[i] = worker->member.id;
+        pieces[i] = (core_send_piece_t){.piece = piece->piece,
+                                        .key = found[i].chunk.key,
+                                        .length = piece->length,
+                                        .keep = true};
+    }
+    route_order (core, session, pieces, fetch->senders, fetch->n);
+}
+
 void route_fetch (core_t *core, const event_t *event)
 {
     const event_fetch_t *fetch = &event->u.fetch;
@@ -210,6 +236,8 @@ void route_fetch (core_t *core, const event_t *event)
     core_session_t *session = sessions_find (core, fetch->session);
     event_extent_t *found;
 
+    if (!session && fetch->senders)
+        return;
     if (!session || fetch->n > CORE_FETCH_PIECES) {
         actions_add (core->out, ACTION_FETCHING)->u.fetching =
             (action_fetching_t){.session = fetch->session,
@@ -219,7 +247,10 @@ void route_fetch (core_t *core, const event_t *event)
     }
     found = memory_zalloc (fetch->n * sizeof *found + 1);
     facts->extents (facts->arg, fetch->pieces, fetch->n, found);
-    order (core, session, fetch, found);
+    if (fetch->senders)
+        prefetch (core, session, fetch, found);
+    else
+        order (core, session, fetch, found);
     free (found);
 }
 

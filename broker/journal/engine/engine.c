@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
+#include "msgs/transport/sock.h"
 
 #include "broker/journal/engine/journal_private.h"
 
@@ -124,6 +125,18 @@ static void submit (journal_t *self, const queue_t *queue, uint64_t now)
         raft_driver_read (self->driver, now, queue->reads[i]);
 }
 
+/* Returns the number of applied entries that followers and backups may still need. */
+static uint64_t entries_to_keep (journal_t *self, uint64_t applied, uint64_t now)
+{
+    const uint64_t most = 64 * self->trailing;
+
+    pthread_mutex_lock (&self->lock);
+    uint64_t oldest = log_retention_oldest (&self->retention, now);
+    pthread_mutex_unlock (&self->lock);
+    uint64_t keep = self->trailing + (applied > oldest ? applied - oldest : 0);
+    return keep > most || (self->lane && lane_giving (self->lane)) ? most : keep;
+}
+
 /* A state machine that is far enough ahead of the log's start lets it be trimmed; while
  * somebody gets a state, what comes behind that state is kept a good deal longer. But
  * no longer than there is room for it: a follower that needs it gets another state. */
@@ -131,11 +144,9 @@ static void announce_point (journal_t *self, uint64_t now)
 {
     uint64_t applied = atomic_load (&self->applied);
     uint64_t point = raft_driver_point (self->driver);
-    uint64_t keep = self->trailing;
     if (self->installing || applied <= point)
         return;
-    if (self->lane && lane_giving (self->lane))
-        keep *= 64;
+    uint64_t keep = entries_to_keep (self, applied, now);
     uint64_t first =
         wal_within (self->wal, writer_stuck (self->writer) ? 0 : self->log_bytes);
     if (first > applied + 1)
@@ -310,8 +321,6 @@ static uint64_t deadline (journal_t *self)
         at = self->grace;
     if (self->peers && self->hello_at < at)
         at = self->hello_at;
-    if (self->listen_at && self->listen_at < at)
-        at = self->listen_at;
     return at;
 }
 
@@ -319,10 +328,41 @@ static uint64_t deadline (journal_t *self)
 static bool busy (const journal_t *self, uint64_t now)
 {
     bool queued = (self->filling->n || self->filling->n_reads) && now >= self->hold;
-    bool room = self->full && atomic_load (&self->applied) > self->told;
+    bool room =
+        self->full && !self->failed.code && atomic_load (&self->applied) > self->told;
     return queued || self->notes || self->persisted || self->point_due ||
            self->point_done || self->read_ready || room ||
-           (self->stop && !self->stopping) || self->failed.code;
+           (self->stop && !self->stopping);
+}
+
+/* Waits for the sockets and for other threads until AT at most, and queues the messages
+ * of other brokers. The caller holds the lock, which is released meanwhile. */
+static void poll_events (journal_t *self, uint64_t now, uint64_t at)
+{
+    enum { ITEM_WAKEUPS, ITEM_DATAGRAMS, ITEM_PEERS };
+    zmq_pollitem_t items[ITEM_PEERS + PEERS_POLL_ITEMS] = {
+        {.fd = mailbox_fd (self->wakeups), .events = ZMQ_POLLIN},
+        {.fd = self->failed.code ? -1 : engine_datagram_fd (self),
+         .events = ZMQ_POLLIN}};
+    int n = ITEM_PEERS;
+
+    self->waiting = at > now;
+    pthread_mutex_unlock (&self->lock);
+    if (self->peers) {
+        uint64_t retry = peers_deadline (self->peers);
+        at = retry < at ? retry : at;
+        n += peers_poll_items (self->peers, items + n);
+    }
+    sock_poll (items, n, at == UINT64_MAX ? -1 : at > now ? (long)(at - now) : 0);
+    pthread_mutex_lock (&self->lock);
+    self->waiting = false;
+    pthread_mutex_unlock (&self->lock);
+    while (mailbox_pop (self->wakeups))
+        continue;
+    self->datagrams_due = items[ITEM_DATAGRAMS].fd < 0 || items[ITEM_DATAGRAMS].revents;
+    if (self->peers)
+        peers_work (self->peers, items + ITEM_PEERS);
+    pthread_mutex_lock (&self->lock);
 }
 
 /* Waits for work. When it was not woken long after it should have been, this process
@@ -330,17 +370,10 @@ static bool busy (const journal_t *self, uint64_t now)
 static void wait_for_work (journal_t *self, uint64_t at)
 {
     uint64_t now = now_ms ();
-    while (!busy (self, now) && now < at) {
-        uint64_t until = at;
-        if (self->filling->n && self->hold < until)
-            until = self->hold;
-        struct timespec ts = {.tv_sec = (time_t)(until / 1000),
-                              .tv_nsec = (long)(until % 1000) * 1000000L};
-        self->waiting = true;
-        pthread_cond_clockwait (&self->wake, &self->lock, CLOCK_MONOTONIC, &ts);
-        self->waiting = false;
-        now = now_ms ();
-    }
+    bool held = (self->filling->n || self->filling->n_reads) && self->hold < at;
+
+    poll_events (self, now, busy (self, now) ? now : held ? self->hold : at);
+    now = now_ms ();
     if (now > at + 2 * self->heartbeat_ms && self->peers)
         self->grace = now + self->heartbeat_ms;
 }
@@ -415,7 +448,8 @@ void *engine_main (void *journal)
         take (self, &round);
         bool failed = self->failed.code != 0;
         pthread_mutex_unlock (&self->lock);
-        if (going && !failed) {
+        going = going && !failed;
+        if (going) {
             work (self, &round);
             going = self->driver != NULL;
         } else {
@@ -428,16 +462,8 @@ void *engine_main (void *journal)
         }
         if (round.queue->n || round.queue->n_reads)
             queue_clear (round.queue);
-        if (round.stop && (!going || failed || may_stop (self, &until)))
+        if (round.stop && (!going || may_stop (self, &until)))
             break;
-        if (failed && !round.stop) {
-            pthread_mutex_lock (&self->lock);
-            while (!self->stop && !self->filling->n_reads) {
-                self->waiting = true;
-                pthread_cond_wait (&self->wake, &self->lock);
-            }
-            pthread_mutex_unlock (&self->lock);
-        }
     }
     return NULL;
 }

@@ -27,11 +27,14 @@ void note_free (note_t *note)
     free (note);
 }
 
-void engine_wake (journal_t *self)
+void engine_unlock (journal_t *self, bool wake)
 {
-    if (self->waiting)
-        pthread_cond_signal (&self->wake);
-    self->waiting = false;
+    wake = wake && self->waiting;
+    if (wake)
+        self->waiting = false;
+    pthread_mutex_unlock (&self->lock);
+    if (wake)
+        mailbox_push (self->wakeups, self);
 }
 
 void engine_tell (journal_t *self, note_t *note)
@@ -42,9 +45,8 @@ void engine_tell (journal_t *self, note_t *note)
         self->notes_bytes += note->len;
         *self->notes_end = note;
         self->notes_end = &note->next;
-        engine_wake (self);
     }
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, room);
     if (!room)
         note_free (note); /* as if it had been lost on the way */
 }
@@ -54,8 +56,7 @@ void engine_written (size_t n, void *journal)
     journal_t *self = journal;
     pthread_mutex_lock (&self->lock);
     self->persisted += n;
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
 }
 
 void engine_point_done (bool saved, void *journal)
@@ -64,8 +65,7 @@ void engine_point_done (bool saved, void *journal)
     pthread_mutex_lock (&self->lock);
     self->point_done = true;
     self->point_saved = saved;
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
 }
 
 void engine_read_ready (void *journal)
@@ -73,8 +73,7 @@ void engine_read_ready (void *journal)
     journal_t *self = journal;
     pthread_mutex_lock (&self->lock);
     self->read_ready = true;
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
 }
 
 void engine_fail (journal_t *self, const dfs_error_t *err)
@@ -84,8 +83,7 @@ void engine_fail (journal_t *self, const dfs_error_t *err)
     if (first)
         self->failed = *err;
     self->stats.role = JOURNAL_FOLLOWER;
-    engine_wake (self);
-    pthread_mutex_unlock (&self->lock);
+    engine_unlock (self, true);
     if (!first)
         return;
     log_error ("journal_failed", "err=\"%s\"", err->text);

@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "broker/journal/engine/log_retention.h"
 #include "broker/journal/engine/queue.h"
 #include "broker/journal/journal.h"
 #include "broker/journal/log/point.h"
@@ -20,6 +21,7 @@
 #include "broker/journal/snapshot/lane.h"
 #include "broker/journal/transport/datagrams.h"
 #include "broker/journal/transport/peers.h"
+#include "common/thread/mailbox.h"
 
 #define IN_FLIGHT (64u * 1024 * 1024)
 #define ENTRY_MAX (1024u * 1024)
@@ -136,6 +138,7 @@ struct journal {
     peers_t *peers; /* NULL: alone */
     lane_t *lane;
     pthread_t thread;
+    mailbox_t *wakeups; /* any item ends the engine's poll */
     atomic_uint_fast64_t applied;
 
     /* The engine's. */
@@ -160,8 +163,7 @@ struct journal {
     uint64_t hello_at;
     datagrams_t *datagrams; /* NULL: all goes by connections */
     uint64_t active_at;     /* ms: when there was more to do than to say "I am here" */
-    uint64_t listen_at;     /* when to look for datagrams; 0: with the next timer */
-    uint64_t beat_at;       /* when a leader's was last found among them */
+    bool datagrams_due;     /* the last poll did not rule out waiting datagrams */
     uint64_t clock;         /* the latest time that the core knows */
     bool answers;           /* what the core says now is the answer to a datagram */
     uint64_t grace;         /* no timer before this: this process has slept */
@@ -181,7 +183,6 @@ struct journal {
     uint64_t members_at; /* when they were last published */
 
     pthread_mutex_t lock; /* guards the rest */
-    pthread_cond_t wake;
     queue_t queues[2];
     queue_t *filling;
     size_t taken;     /* weight of the other queue while it is worked on */
@@ -199,6 +200,7 @@ struct journal {
     bool stop;
     bool stopping; /* the engine knows */
     dfs_error_t failed;
+    log_retention_t retention;
     journal_stats_t stats;
     journal_word_t word; /* of this broker */
 };
@@ -213,11 +215,11 @@ void engine_take (journal_t *self, note_t *note, uint64_t now);
 /* What journal_stats says of the brokers is what they are now. Comes before any event
  * that makes somebody look. */
 void engine_show_members (journal_t *self, uint64_t now);
-/* engine_idle.c: what is said again anyway, by datagrams while that is enough. Reads
- * those that came. */
+/* engine_datagrams.c: what is said again anyway, by datagrams while that is enough.
+ * Reads those that came. */
 void engine_listen (journal_t *self, uint64_t now);
-/* A look for them is over: says when the next one is. */
-void engine_looked (journal_t *self, uint64_t now, bool found);
+/* Returns the descriptor on which datagrams must wake the engine now, or -1. */
+int engine_datagram_fd (const journal_t *self);
 /* A packet of the core. */
 void engine_send (journal_t *self, const char *name, const void *bytes, size_t len);
 void engine_hello (journal_t *self, const known_t *to, const void *bytes, size_t len);
@@ -229,8 +231,9 @@ void engine_found (journal_t *self, uint64_t now, const uint8_t *entry, size_t l
 void engine_install_work (journal_t *self, uint64_t now);
 /* The state that was asked for is not here. */
 void engine_not_fetched (journal_t *self, const dfs_error_t *err, uint64_t now);
-/* engine_news.c, from any thread. The lock is held. */
-void engine_wake (journal_t *self);
+/* engine_news.c, from any thread. Releases the lock, and then wakes the engine if WAKE
+ * is true. */
+void engine_unlock (journal_t *self, bool wake);
 /* Takes NOTE. */
 void engine_tell (journal_t *self, note_t *note);
 /* Callbacks of writer, peers and lane. */

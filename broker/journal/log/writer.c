@@ -237,8 +237,8 @@ void writer_append (writer_t *self, const wal_entry_t *entries, size_t n)
         b->len += e->len;
     }
     b->ends[b->n_ends++] = b->n;
-    pthread_cond_signal (&self->wake);
     pthread_mutex_unlock (&self->lock);
+    pthread_cond_signal (&self->wake); /* the writer needs the lock when it wakes */
 }
 
 void writer_point (writer_t *self, const point_t *point)

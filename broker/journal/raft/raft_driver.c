@@ -209,8 +209,8 @@ uint64_t raft_driver_deadline (const raft_driver_t *self)
     uint64_t at = raft_timeout (&self->r);
     if (sits_out (self))
         return UINT64_MAX;
-    if (self->n_reads && self->round_at + self->config.heartbeat_ms < at)
-        at = self->round_at + self->config.heartbeat_ms;
+    if (self->n_reads && self->round_due < at)
+        at = self->round_due;
     return at;
 }
 
@@ -272,6 +272,14 @@ static void follow_log (raft_driver_t *self, const wire_packet_t *packet)
         self->founding = packet->founding;
 }
 
+/* The term and the round of a ping or pong make it valid in any order. It may overtake
+ * other packets, and must not make them count as late. */
+static bool is_in_order (raft_peer_t *peer, const wire_packet_t *packet)
+{
+    return packet->kind == WIRE_PING || packet->kind == WIRE_PONG ||
+           guard_fresh (&peer->in, packet->boot, packet->seq);
+}
+
 int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
                          const void *bytes, size_t len, dfs_error_t *err)
 {
@@ -298,7 +306,7 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
                    "the metadata log of broker %" PRIu64
                    " was created by a different set of brokers",
                    from);
-    } else if (self->failed.code || !guard_fresh (&peer->in, packet.boot, packet.seq)) {
+    } else if (self->failed.code || !is_in_order (peer, &packet)) {
         rc = DFS_OK; /* late or twice */
     } else if (guard_second_leader (&self->r, m)) {
         rc = fail (err, DFS_EDAMAGED,
@@ -309,7 +317,7 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
             driver_send_ping (self, from, WIRE_PONG, packet.ping.term,
                               packet.ping.round);
     } else if (packet.kind == WIRE_PONG) {
-        driver_reads_pong (self, peer, &packet.ping);
+        driver_reads_pong (self, now, peer, &packet.ping);
     } else if (m->type == RAFT_APPEND_ENTRIES) {
         follow_log (self, &packet);
         receive_entries (self, now, m);

@@ -25,6 +25,7 @@ typedef struct raft_peer {
     uint64_t sent;          /* number of the last packet */
     guard_peer_t in;        /* G1 */
     uint64_t pong;          /* last round of pings it answered in this term */
+    bool fast;              /* it was part of the last majority of pongs */
     raft_flight_t *flights; /* in order */
     size_t n_flights;
     size_t flights_cap;
@@ -94,7 +95,9 @@ struct raft_driver {
     size_t n_reads;
     size_t reads_cap;
     uint64_t round;
-    uint64_t round_at;     /* when the last round was sent */
+    uint64_t round_due;      /* when the last round must be repeated */
+    bool round_repeated;     /* the last round repeats a late one */
+    uint64_t full_round_due; /* when all voters are next pinged */
     raft_handed_t *handed; /* in order, those from first_handed on */
     size_t first_handed;
     size_t n_handed; /* end */
@@ -142,7 +145,7 @@ void driver_ground (raft_driver_t *self);
 void driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t term,
                        uint64_t round);
 
-void driver_reads_pong (raft_driver_t *self, raft_peer_t *peer,
+void driver_reads_pong (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
                         const wire_ping_t *pong);
 void driver_reads_tick (raft_driver_t *self, uint64_t now);
 void driver_reads_drop (raft_driver_t *self);

@@ -9,6 +9,8 @@
 
 #include "broker/journal/raft/raft_private.h"
 
+#define FIRST_REPEAT_MS 10 /* later repeats wait for a heartbeat interval */
+
 static unsigned majority (const raft_driver_t *self)
 {
     unsigned voters = 0;
@@ -30,16 +32,30 @@ static unsigned followers (raft_driver_t *self, uint64_t round)
     return n;
 }
 
-static void send_round (raft_driver_t *self, uint64_t now)
+/* A round normally goes only to the voters that completed the last majority. All voters
+ * get a REPEATED round, and one round in each heartbeat interval, which finds the
+ * fastest ones again. */
+static void send_round (raft_driver_t *self, uint64_t now, bool repeated)
 {
+    bool to_all = repeated || now >= self->full_round_due;
+
     self->round++;
-    self->round_at = now;
+    self->round_repeated = repeated;
+    self->round_due = now + (repeated ? self->config.heartbeat_ms : FIRST_REPEAT_MS);
+    if (to_all)
+        self->full_round_due = now + self->config.heartbeat_ms;
     for (unsigned i = 0; i < self->r.configuration.n; i++) {
         const struct raft_server *server = &self->r.configuration.servers[i];
-        if (server->role == RAFT_VOTER && server->id != self->config.id)
+        if (server->role == RAFT_VOTER && server->id != self->config.id &&
+            (to_all || driver_peer (self, server->id)->fast))
             driver_send_ping (self, server->id, WIRE_PING, self->r.current_term,
                               self->round);
     }
+}
+
+bool raft_driver_reads_late (const raft_driver_t *self)
+{
+    return self->round_repeated;
 }
 
 static void answer (raft_driver_t *self)
@@ -79,20 +95,25 @@ void raft_driver_read (raft_driver_t *self, uint64_t now, uint64_t cookie)
     bool idle = self->n_reads == 0;
     self->reads[self->n_reads++] = (raft_read_t){cookie, index, self->round + 1};
     if (idle)
-        send_round (self, now);
+        send_round (self, now, false);
     answer (self);
 }
 
-void driver_reads_pong (raft_driver_t *self, raft_peer_t *peer, const wire_ping_t *pong)
+void driver_reads_pong (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
+                        const wire_ping_t *pong)
 {
     if (raft_state (&self->r) != RAFT_LEADER || pong->term != self->r.current_term ||
         pong->round > self->round || pong->round <= peer->pong)
         return;
+    bool confirmed = followers (self, pong->round) >= majority (self);
     peer->pong = pong->round;
+    if (!confirmed && followers (self, pong->round) >= majority (self))
+        for (size_t i = 0; i < self->n_peers; i++)
+            self->peers[i].fast = self->peers[i].pong >= pong->round;
     answer (self);
     /* Those that came during the round need one of their own. */
     if (self->n_reads && self->reads[0].round > self->round)
-        send_round (self, self->r.now);
+        send_round (self, now, false);
 }
 
 void driver_reads_tick (raft_driver_t *self, uint64_t now)
@@ -100,8 +121,8 @@ void driver_reads_tick (raft_driver_t *self, uint64_t now)
     if (!self->n_reads || self->failed.code)
         return;
     answer (self);
-    if (self->n_reads && now >= self->round_at + self->config.heartbeat_ms)
-        send_round (self, now); /* a question or an answer was lost */
+    if (self->n_reads && now >= self->round_due)
+        send_round (self, now, true); /* a question or an answer was lost */
 }
 
 void driver_reads_drop (raft_driver_t *self)
@@ -112,5 +133,5 @@ void driver_reads_drop (raft_driver_t *self)
     self->n_reads = 0;
     for (size_t i = 0; i < self->n_peers; i++)
         self->peers[i].pong = 0;
-    self->round = 0;
+    self->round = self->full_round_due = 0;
 }

@@ -329,6 +329,13 @@ bool wire_is_beat (const void *bytes, size_t len)
     return kind == RAFT_APPEND_ENTRIES && take_u32 (&c) == 0 && !c.bad;
 }
 
+uint32_t wire_kind (const void *bytes, size_t len)
+{
+    wire_cursor_t c = {(uint8_t *)(uintptr_t)bytes, len, false};
+    take_u32 (&c);
+    return take_u32 (&c);
+}
+
 uint64_t wire_sender (const void *bytes, size_t len)
 {
     uint64_t id = 0;

@@ -46,6 +46,8 @@ void wire_release (wire_packet_t *packet);
 /* These bytes are a packet of ours that only says that somebody is there: a heartbeat
  * without entries, or the answer of one who has them all. */
 bool wire_is_beat (const void *bytes, size_t len);
+/* Returns the kind of a packet, or 0 if it is too short. */
+uint32_t wire_kind (const void *bytes, size_t len);
 /* The id that the sender of a packet gives, 0 when it is too short for one. */
 uint64_t wire_sender (const void *bytes, size_t len);
 

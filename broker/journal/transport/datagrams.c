@@ -27,6 +27,7 @@
 #define RECEIVED_NS    (1200 * MS)
 #define HEAD           4 /* header size: kind, flags and two zero bytes */
 #define FLAG_RECEIVING 1 /* the sender has recently received from the recipient */
+#define FLAG_PINGS     2 /* see datagrams_accepts_pings */
 
 /* The keys and the address of one other broker. */
 typedef struct peer {
@@ -39,6 +40,7 @@ typedef struct peer {
     socklen_t to_len;
     uint64_t received_at;  /* arrival of the last valid datagram; 0: never */
     uint64_t confirmed_at; /* arrival of the last datagram with FLAG_RECEIVING */
+    bool accepts_pings;    /* the last datagram had FLAG_PINGS */
 } udp_peer_t;
 
 struct datagrams {
@@ -140,6 +142,7 @@ static void rotate_key (udp_peer_t *peer)
     aead_new_key (aead_best (), &peer->key);
     peer->out = aead_new (&peer->key);
     peer->confirmed_at = 0;
+    peer->accepts_pings = false;
 }
 
 /* Returns NULL if the table is full. NAME must be an authenticated broker. */
@@ -201,6 +204,17 @@ void datagrams_import_key (datagrams_t *self, const char *name, const char *addr
 
 /* --- messages --- */
 
+int datagrams_fd (const datagrams_t *self)
+{
+    return self->fd;
+}
+
+bool datagrams_accepts_pings (datagrams_t *self, const char *name)
+{
+    const udp_peer_t *peer = find (self, name);
+    return peer && peer->accepts_pings;
+}
+
 bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
                      const void *bytes, size_t len, uint64_t within)
 {
@@ -212,6 +226,7 @@ bool datagrams_send (datagrams_t *self, const char *name, enum peers_kind kind,
     packet[0] = (uint8_t)kind;
     packet[1] =
         peer->received_at && now - peer->received_at < RECEIVED_NS ? FLAG_RECEIVING : 0;
+    packet[1] |= FLAG_PINGS;
     memcpy (packet + HEAD, bytes, len);
     aead_seal (peer->out, packet, HEAD + len, NULL, NULL, 0);
     ssize_t rc = sendto (self->fd, packet, HEAD + len + AEAD_TRAILER, MSG_NOSIGNAL,
@@ -250,6 +265,7 @@ static bool decrypt (datagrams_t *self, const uint8_t *packet, size_t len,
     memcpy (out->name, from->name, sizeof out->name);
     memcpy (out->bytes, packet + HEAD, out->len);
     from->received_at = now > out->age ? now - out->age : now;
+    from->accepts_pings = packet[1] & FLAG_PINGS;
     if (packet[1] & FLAG_RECEIVING)
         from->confirmed_at = from->received_at;
     return true;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Carries the periodic traffic of an idle cluster over UDP: Raft heartbeats, their
- * replies, and hellos. The kernel queues the datagrams until the engine wakes for one
- * of its own timers, so they cause no wakeup. Each datagram has its arrival time.
+/* Carries small, repeatable messages between brokers over UDP, without the I/O thread
+ * of ZeroMQ. Each datagram has its arrival time, so the engine may read it late.
  *
  * Datagrams are encrypted with one key for each direction, and the keys are exchanged
  * over CURVE. Delivery is not guaranteed. If datagrams do not arrive, all traffic uses
@@ -41,6 +40,12 @@ void datagrams_export_key (datagrams_t *self, const char *name,
  * that broker. */
 void datagrams_import_key (datagrams_t *self, const char *name, const char *address,
                            const void *key, size_t len);
+
+/* Returns a descriptor that is readable while a datagram is waiting. */
+int datagrams_fd (const datagrams_t *self);
+/* Returns true if datagrams wake broker NAME, and pings may overtake other packets
+ * there. Brokers before dfs 0.3.0 do neither. */
+bool datagrams_accepts_pings (datagrams_t *self, const char *name);
 
 /* Sends a datagram if the address of broker NAME is known. Returns true if NAME has
  * confirmed within the last WITHIN ns that it receives this broker's datagrams. The

@@ -23,8 +23,10 @@
 #define RESOLVE_MS 200 /* between questions for addresses of peers that are not up */
 #define LINKS_MAX  32
 
-/* What others want of the thread. */
-enum order_kind { ORDER_SEND, ORDER_ANSWER, ORDER_ADDRESS, ORDER_SET, ORDER_STOP };
+_Static_assert(PEERS_POLL_ITEMS >= 3 + 2 * LINKS_MAX, "see peers_poll_items");
+
+/* Requests from other threads to the owner of the sockets. */
+enum order_kind { ORDER_ANSWER, ORDER_ADDRESS, ORDER_SET };
 
 typedef struct order {
     enum order_kind what;
@@ -48,9 +50,7 @@ struct peers {
     bad_peers_t bad_peers;
     uint16_t port;
     mailbox_t *orders;
-    pthread_t thread;
-    bool running;
-    bool going; /* the thread's, as the rest up to `dropped` */
+    bool drained; /* the router; see sock_input_item */
     peer_t links[LINKS_MAX];
     size_t n_links;
     uint64_t dropped; /* messages of bad senders */
@@ -140,7 +140,7 @@ static void want_addresses (peers_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
-/* --- the thread of the sockets --- */
+/* --- the owner of the sockets --- */
 
 static peer_t *peer_of (peers_t *self, const char *name)
 {
@@ -192,14 +192,10 @@ static void obey (peers_t *self, order_t *order)
 {
     peer_t *link;
     switch (order->what) {
-    case ORDER_SEND:
-        link = peer_of (self, order->name);
-        if (link)
-            peers_link_send (link, &self->env, order->kind, order->bytes, order->len);
-        break;
     case ORDER_ANSWER:
         peers_route_on (self->router, &order->route, self->name, order->kind,
                         order->bytes, order->len);
+        self->drained = false;
         break;
     case ORDER_ADDRESS:
         link = peer_of (self, order->name);
@@ -208,9 +204,6 @@ static void obey (peers_t *self, order_t *order)
         break;
     case ORDER_SET:
         set_links (self, order->brokers, order->n);
-        break;
-    case ORDER_STOP:
-        self->going = false;
         break;
     }
     order_free (order);
@@ -236,6 +229,7 @@ static void hear (peers_t *self)
         bool secure;
         uint8_t key[32];
         int rc = peers_receive_from (self->router, &message, &secure, key);
+        self->drained = rc == 0;
         if (rc == 0)
             return;
         if (rc > 0 && is_sender (self, &message, secure, key)) {
@@ -251,12 +245,12 @@ static void hear (peers_t *self)
 }
 
 /* Fills ITEMS: orders, router, then monitors and sockets that have a backlog. */
-static int poll_items (peers_t *self, zmq_pollitem_t *items)
+int peers_poll_items (peers_t *self, zmq_pollitem_t *items)
 {
     int n = 0;
     items[n++] =
         (zmq_pollitem_t){.fd = mailbox_fd (self->orders), .events = ZMQ_POLLIN};
-    items[n++] = (zmq_pollitem_t){.socket = self->router, .events = ZMQ_POLLIN};
+    items[n++] = sock_input_item (self->router, self->drained);
     items[n++] = sock_monitor_item (self->monitor);
     for (size_t i = 0; i < self->n_links; i++) {
         peer_t *link = &self->links[i];
@@ -268,60 +262,43 @@ static int poll_items (peers_t *self, zmq_pollitem_t *items)
     return n;
 }
 
-/* Until a refused connection is tried again; for ever when there is none. */
-static long next_wait (const peers_t *self)
+uint64_t peers_deadline (const peers_t *self)
 {
-    uint64_t now = clock_mono () / MS, next = UINT64_MAX;
+    uint64_t next = UINT64_MAX;
     for (size_t i = 0; i < self->n_links; i++)
         if (self->links[i].retry_at && self->links[i].retry_at < next)
             next = self->links[i].retry_at;
-    return next == UINT64_MAX ? -1 : next > now ? (long)(next - now) : 0;
+    return next;
 }
 
-static void *run (void *arg)
+void peers_work (peers_t *self, const zmq_pollitem_t *items)
 {
-    peers_t *self = arg;
-    zmq_pollitem_t items[3 + 2 * LINKS_MAX];
-
-    self->going = true;
-    while (self->going) {
-        int n = poll_items (self, items);
-        int rc = sock_poll (items, n, next_wait (self));
-        if (rc < 0 && errno != EINTR)
-            break;
-        /* Before orders, which move the links. */
-        uint64_t now = clock_mono () / MS;
-        for (size_t i = 0; i < self->n_links; i++)
-            if (items[self->links[i].item].revents)
-                peer_watch (&self->links[i], now);
-        order_t *order;
-        while (self->going && (order = mailbox_pop (self->orders)))
-            obey (self, order);
-        if (items[1].revents)
-            hear (self);
-        if (items[2].revents)
-            bad_peers_drain (&self->bad_peers, "peers", self->monitor, clock_mono ());
-        for (size_t i = 0; i < self->n_links; i++)
-            peer_work (&self->links[i], &self->env, now);
-        want_addresses (self);
-    }
+    /* Before orders, which move the links. */
+    uint64_t now = clock_mono () / MS;
     for (size_t i = 0; i < self->n_links; i++)
-        peer_release (&self->links[i]);
-    return NULL;
+        if (items[self->links[i].item].revents)
+            peer_watch (&self->links[i], now);
+    order_t *order;
+    while ((order = mailbox_pop (self->orders)))
+        obey (self, order);
+    if (items[1].revents)
+        hear (self);
+    if (items[2].revents)
+        bad_peers_drain (&self->bad_peers, "peers", self->monitor, clock_mono ());
+    for (size_t i = 0; i < self->n_links; i++)
+        peer_work (&self->links[i], &self->env, now);
+    want_addresses (self);
 }
-
-/* --- calls --- */
 
 void peers_send (peers_t *self, const char *name, enum peers_kind kind,
                  const void *bytes, size_t len)
 {
-    order_t *order = order_new (ORDER_SEND, len);
-    snprintf (order->name, sizeof order->name, "%s", name);
-    order->kind = kind;
-    if (len)
-        memcpy (order->bytes, bytes, len);
-    mailbox_push (self->orders, order);
+    peer_t *link = peer_of (self, name);
+    if (link)
+        peers_link_send (link, &self->env, kind, bytes, len);
 }
+
+/* --- calls --- */
 
 void peers_answer (peers_t *self, const peers_route_t *route, enum peers_kind kind,
                    const void *bytes, size_t len)
@@ -368,7 +345,7 @@ static int bind_router (peers_t *self, dfs_error_t *err)
     return sock_bind (self->router, p->bind ? p->bind : "*", p->port, &self->port, err);
 }
 
-int peers_start (peers_t *self, dfs_error_t *err)
+static int start_resolver (peers_t *self, dfs_error_t *err)
 {
     int rc = pthread_create (&self->resolver, NULL, resolve, self);
     if (rc != 0) {
@@ -377,13 +354,6 @@ int peers_start (peers_t *self, dfs_error_t *err)
                            "cannot start the thread that resolves broker addresses");
     }
     self->resolving = true;
-    rc = pthread_create (&self->thread, NULL, run, self);
-    if (rc != 0) {
-        errno = rc;
-        return fail_errno (err,
-                           "cannot start the thread for connections between brokers");
-    }
-    self->running = true;
     return DFS_OK;
 }
 
@@ -404,18 +374,13 @@ peers_t *peers_new (const peers_config_t *config, dfs_error_t *err)
     pthread_condattr_destroy (&attr);
     set_links (self, config->peers.brokers, config->peers.n);
     want_addresses (self);
-    if (bind_router (self, err) != DFS_OK)
+    if (bind_router (self, err) != DFS_OK || start_resolver (self, err) != DFS_OK)
         peers_destroy (&self);
     return self;
 }
 
-void peers_stop (peers_t *self)
+static void stop_resolver (peers_t *self)
 {
-    if (self->running) {
-        mailbox_push (self->orders, order_new (ORDER_STOP, 0));
-        pthread_join (self->thread, NULL);
-        self->running = false;
-    }
     if (self->resolving) {
         pthread_mutex_lock (&self->lock);
         self->stop = true;
@@ -431,7 +396,9 @@ void peers_destroy (peers_t **self_p)
     peers_t *self = *self_p;
     if (!self)
         return;
-    peers_stop (self);
+    stop_resolver (self);
+    for (size_t i = 0; i < self->n_links; i++)
+        peer_release (&self->links[i]);
     if (self->monitor) {
         sock_detach (self->router, self->monitor);
         sock_monitor_close (self->router, &self->monitor);

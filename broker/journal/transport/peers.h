@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* What brokers send each other: a thread with a ROUTER that hears the others and one
+/* What brokers send each other: a ROUTER that hears the others and one
  * DEALER for each of them, which only sends. A message comes from the broker whose key
  * its connection has proved. Nothing is promised: what cannot be sent now, or is too
  * much for a peer, is dropped, and the consensus core asks again.
  *
- * Threads: peers_… from any. The callbacks come on its thread and must only
- * hand over. */
+ * The engine thread owns the sockets, and polls them in its own loop. Any thread may
+ * call peers_port, peers_set and peers_answer. */
 #ifndef BROKER_JOURNAL_TRANSPORT_PEERS_H
 #define BROKER_JOURNAL_TRANSPORT_PEERS_H
+
+#include <zmq.h>
 
 #include "broker/journal/journal.h"
 
@@ -15,6 +17,8 @@ typedef struct peers peers_t;
 
 #define PEERS_BYTES_MAX (1024 * 1024 + 256 * 1024) /* of one message */
 #define PEERS_ROUTE     16
+
+#define PEERS_POLL_ITEMS 67
 
 enum peers_kind {
     PEERS_PACKET = 1, /* of the consensus core */
@@ -46,14 +50,19 @@ typedef struct peers_config {
     void *arg;
 } peers_config_t;
 
-/* Binds; nothing is heard before peers_start, nor after peers_stop. */
+/* Binds the port. Messages are delivered only within peers_work. */
 peers_t *peers_new (const peers_config_t *config, dfs_error_t *err);
-int peers_start (peers_t *self, dfs_error_t *err);
-void peers_stop (peers_t *self);
 void peers_destroy (peers_t **self_p);
 uint16_t peers_port (const peers_t *self);
 /* Another list of brokers. */
 void peers_set (peers_t *self, const journal_broker_t *brokers, size_t n);
+
+/* Fills at most PEERS_POLL_ITEMS ITEMS for sock_poll, and returns their number. */
+int peers_poll_items (peers_t *self, zmq_pollitem_t *items);
+/* Returns the time, in monotonic ms, by which peers_work must run, or UINT64_MAX. */
+uint64_t peers_deadline (const peers_t *self);
+/* Handles the events in ITEMS after the poll. */
+void peers_work (peers_t *self, const zmq_pollitem_t *items);
 
 /* BYTES are copied. */
 void peers_send (peers_t *self, const char *name, enum peers_kind kind,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Shared by peers.c (the threads), peers_frames.c and peers_links.c (one connection to
+/* Shared by peers.c, peers_frames.c and peers_links.c (one connection to
  * each broker). */
 #ifndef BROKER_JOURNAL_TRANSPORT_PEERS_PRIVATE_H
 #define BROKER_JOURNAL_TRANSPORT_PEERS_PRIVATE_H

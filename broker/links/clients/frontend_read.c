@@ -113,6 +113,16 @@ static const char *validate_query (const Dfs__Envelope *env, uint64_t *at)
     }
 }
 
+/* A user with a rate limit must send a Fetch, which can wait for its turn. */
+static void admit_prefetch (links_t *self, session_t *session, Dfs__Open *open)
+{
+    if (open->prefetch && throttle_account (self, session)->n == 0) {
+        session->cipher = open->cipher;
+        session->decompresses = true;
+    } else
+        open->prefetch = 0;
+}
+
 int frontend_query (links_t *self, conn_t *conn, job_t *job)
 {
     uint64_t at = 0;
@@ -123,6 +133,8 @@ int frontend_query (links_t *self, conn_t *conn, job_t *job)
         return fail (&job->err, DFS_EPROTO, "%s", problem);
     if (job->env->body_case == DFS__ENVELOPE__BODY_USERS && job->env->users->login)
         return login_request (self, conn, job);
+    if (job->env->body_case == DFS__ENVELOPE__BODY_OPEN)
+        admit_prefetch (self, conn->session, job->env->open);
     read_at (self, job, at);
     return DFS_OK;
 }

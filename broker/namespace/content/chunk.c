@@ -4,6 +4,7 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
+#include "broker/namespace/content/inline.h"
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
@@ -15,21 +16,6 @@ int chunk_read (view_t *view, arena_t *arena, const copykey_t *key, Dfs__RecChun
     copykey_pack (key, packed);
     return table_read (view, T_CHUNK, packed, sizeof packed,
                        &dfs__rec_chunk__descriptor, arena, out, err);
-}
-
-int inline_read (view_t *view, arena_t *arena, const uint8_t digest[32],
-                 const void **data, size_t *len, uint64_t *refs, dfs_error_t *err)
-{
-    Dfs__RecInline *rec;
-    int rc = table_read (view, T_INLINE, digest, 32, &dfs__rec_inline__descriptor,
-                         arena, &rec, err);
-    if (rc <= 0)
-        return rc;
-    *data = rec->data.data;
-    *len = rec->data.len;
-    if (refs)
-        *refs = rec->refs;
-    return 1;
 }
 
 /* Combines the storage settings of the policies that refer to REC. A form is allowed
@@ -78,45 +64,6 @@ void chunk_describe (const view_t *view, const Dfs__RecChunk *rec, chunk_facts_t
         if (policy && policy->replicas > facts->replicas)
             facts->replicas = policy->replicas;
     }
-}
-
-static int change_inline (op_t *op, const Dfs__RecExtent *e, bool more,
-                          dfs_error_t *err)
-{
-    const uint8_t *digest = e->digest.data;
-    uint64_t *counters = op->ns->counters;
-    Dfs__RecInline rec = DFS__REC_INLINE__INIT;
-    const void *data;
-    size_t len;
-    uint64_t refs = 0;
-    arena_reset (op->ns->item);
-    int rc = inline_read (op->view, op->ns->item, digest, &data, &len, &refs, err);
-    if (rc < 0)
-        return rc;
-    enum put_how how = PUT_ANY;
-    if (rc == 0) {
-        const Dfs__InlineData *inl = more ? inline_of_entry (op, digest) : NULL;
-        if (!inl)
-            return broken (op->view, err, DFS_EDAMAGED, "inline content is missing",
-                           op->index);
-        rec.data = inl->data;
-        how = PUT_NEW;
-        counters[C_INLINE]++;
-        counters[C_INLINE_BYTES] += inl->data.len;
-    } else if (!more && refs == 1) {
-        counters[C_INLINE]--;
-        counters[C_INLINE_BYTES] -= len;
-        return table_del (op, T_INLINE, digest, 32, err);
-    } else {
-        union {
-            const void *in;
-            uint8_t *out;
-        } p = {.in = data}; /* from the arena: packing only reads it */
-        rec.data.data = p.out;
-        rec.data.len = len;
-    }
-    rec.refs = more ? refs + 1 : refs - 1;
-    return table_write (op, T_INLINE, digest, 32, &rec.base, how, err);
 }
 
 /* Adds or takes one reference under POLICY in REC; room for one more is in the arrays.
@@ -271,7 +218,7 @@ static int change (op_t *op, Dfs__RecExtent *const *extents, size_t n, uint32_t 
         if (extent_kind (extents[i]) == DFS__EXTENT_KIND__EXTENT_CHUNK)
             rc = change_extent (op, extents[i], policy, more, err);
         else if (extent_kind (extents[i]) == DFS__EXTENT_KIND__EXTENT_INLINE)
-            rc = change_inline (op, extents[i], more, err);
+            rc = inline_change_refs (op, extents[i]->digest.data, more, err);
         if (rc < 0)
             return rc;
     }

@@ -10,9 +10,6 @@
 /* 1, 0 or negative. */
 int chunk_read (view_t *view, arena_t *arena, const copykey_t *key, Dfs__RecChunk **out,
                 dfs_error_t *err);
-/* DATA is copied to ARENA; REFS may be NULL. */
-int inline_read (view_t *view, arena_t *arena, const uint8_t digest[32],
-                 const void **data, size_t *len, uint64_t *refs, dfs_error_t *err);
 /* What a record says, with the strictest policy. */
 void chunk_describe (const view_t *view, const Dfs__RecChunk *rec,
                      chunk_facts_t *facts);

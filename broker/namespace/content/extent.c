@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
+#include "broker/namespace/content/inline.h"
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
 #include "msgs/chunk_cipher.h"
@@ -117,8 +118,7 @@ static int check_inline (op_t *op, const Dfs__Extent *e, uint64_t *came, bool *u
     const void *data;
     size_t len;
     arena_reset (op->ns->item);
-    int rc =
-        inline_read (op->view, op->ns->item, e->digest.data, &data, &len, NULL, err);
+    int rc = inline_read (op->view, op->ns->item, e->digest.data, &data, &len, err);
     if (rc < 0)
         return rc;
     /* That the digest is known is no proof that its bytes are. */

@@ -55,8 +55,9 @@ enum table {
     T_QUOTA,    /* inode of a directory that has one */
     T_USAGE,    /* user u32 */
     T_COPIED,   /* root of a tree that is restored, inode of then */
-    T_SUCCESSOR, /* inode of a directory */
-    T_DIRKEY,    /* ID of a directory key */
+    T_SUCCESSOR,   /* inode of a directory */
+    T_DIRKEY,      /* ID of a directory key */
+    T_INLINE_DATA, /* slot */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];

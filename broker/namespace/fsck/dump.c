@@ -271,6 +271,9 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
             else
                 fputs (" cannot be decoded", file);
             protobuf_c_message_free_unpacked (rec, NULL);
+        } else if (table == T_INLINE_DATA) {
+            fputs (": ", file);
+            print_hex (file, v.mv_data, v.mv_size);
         }
         fputs ("\n", file);
     }

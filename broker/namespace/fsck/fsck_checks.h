@@ -34,6 +34,7 @@ typedef struct fsck {
     uint64_t counted[C_COUNT];  /* as found */
     uint64_t last_moment;
     uint64_t counted_refs;
+    uint64_t counted_slots; /* of inline contents */
     uint64_t found_free;   /* chunks without references */
     uint64_t counted_free; /* rows of free and condemned */
     struct dirs *stack;

@@ -7,6 +7,7 @@
 #include "broker/namespace/content/holes.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/content/tree.h"
+#include "broker/namespace/content/inline.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/fsck/fsck_checks.h"
 #include "broker/namespace/records/inode.h"
@@ -283,7 +284,14 @@ static void compare_inline (fsck_t *f, const uint8_t *key, size_t len, void *rec
         return;
     }
     digest_hex (key, 32, hex);
-    digest_sha256 (content->data.data, content->data.len, digest);
+    const void *data;
+    size_t size;
+    if (inline_content (&f->view, content, &data, &size, NULL) <= 0) {
+        fsck_fault (f, "inline %s: its slot is missing", hex);
+        return;
+    }
+    f->counted_slots += content->slot != 0;
+    digest_sha256 (data, size, digest);
     if (memcmp (digest, key, 32) != 0)
         fsck_fault (f, "inline %s: the content does not match its digest", hex);
     uint64_t found = tally_get (f->map, TALLY_INLINE, key, 32);
@@ -292,7 +300,7 @@ static void compare_inline (fsck_t *f, const uint8_t *key, size_t len, void *rec
                     "inline %s: %" PRIu64 " references recorded, but %" PRIu64 " found",
                     hex, content->refs, found);
     f->counted[C_INLINE]++;
-    f->counted[C_INLINE_BYTES] += content->data.len;
+    f->counted[C_INLINE_BYTES] += size;
 }
 
 static void compare_session (fsck_t *f, const uint8_t *key, size_t len, void *rec)
@@ -363,6 +371,8 @@ int fsck_compare_all (fsck_t *f)
                     f->found_free, f->counted_free);
     if (rc == 0)
         rc = fsck_each (f, T_INLINE, &dfs__rec_inline__descriptor, compare_inline);
+    if (rc == 0 && f->counted_slots != table_size (&f->view, T_INLINE_DATA))
+        fsck_fault (f, "inline_data: some slots belong to no inline content");
     if (rc == 0)
         rc = fsck_each (f, T_SESSION, &dfs__rec_session__descriptor, compare_session);
     if (rc == 0)

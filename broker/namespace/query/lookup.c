@@ -7,6 +7,7 @@
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
+#include "broker/namespace/content/inline.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/reword.h"
@@ -194,9 +195,8 @@ int namespace_inline (namespace_t *self, const uint8_t digest[32], const void **
                       size_t *len, dfs_error_t *err)
 {
     int rc = ready (self, err);
-    return rc < 0
-               ? rc
-               : inline_read (&self->view, self->scratch, digest, data, len, NULL, err);
+    return rc < 0 ? rc
+                  : inline_read (&self->view, self->scratch, digest, data, len, err);
 }
 
 int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *facts,

@@ -23,6 +23,16 @@
 /* the tail of such a write is buffered nevertheless */
 #define TAIL_MAX (128 * 1024)
 
+/* IDs need to be unique, but not secret. */
+static uint64_t new_request_id (void)
+{
+    static _Thread_local rng_t ids;
+
+    if (ids.state == 0)
+        rng_seed (&ids, rng_secret_u64 ());
+    return rng_next (&ids);
+}
+
 request_t *exchange_new (const char *target)
 {
     request_t *self = calloc (1, sizeof *self);
@@ -32,7 +42,7 @@ request_t *exchange_new (const char *target)
     self->head.query = strdup (target[path] ? target + path + 1 : "");
     assert (self->head.path && self->head.query);
     self->start_ns = clock_mono ();
-    snprintf (self->id, sizeof self->id, "%016" PRIX64, rng_secret_u64 ());
+    snprintf (self->id, sizeof self->id, "%016" PRIX64, new_request_id ());
     self->in.cap = BODY_BUFFER;
     self->out.cap = REPLY_BUFFER;
     self->operation = "other";
@@ -224,8 +234,13 @@ static void begin (request_t *self, unsigned status, uint64_t length, void *buff
     self->length = length;
     self->buffer = buffer;
     self->finished = length == 0 || buffer;
-    exchange_resume (self);
+    bool suspended = self->suspended;
+    self->suspended = false;
     pthread_mutex_unlock (&self->lock);
+    /* The library's thread needs the lock when it wakes. It cannot close a suspended
+     * connection meanwhile. */
+    if (suspended)
+        MHD_resume_connection (self->connection);
 }
 
 void reply_begin (request_t *self, unsigned status, uint64_t length)

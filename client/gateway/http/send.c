@@ -9,6 +9,9 @@
 #include "common/error.h"
 #include "common/log.h"
 
+/* A body up to this size is copied, and leaves in one write with the headers. */
+#define COPIED_MAX (64 * 1024)
+
 typedef struct sending {
     request_t *request;
     unsigned status;
@@ -20,6 +23,10 @@ typedef struct sending {
 static int write_body (const void *data, size_t len, void *arg)
 {
     const sending_t *self = arg;
+    if (len == self->length && len <= COPIED_MAX) {
+        reply_send (self->request, self->status, NULL, data, len);
+        return 0;
+    }
     if (!reply_status (self->request))
         reply_begin (self->request, self->status, self->length);
     return reply_write (self->request, data, len);

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/get/get.h"
+#include "client/lib/namespace/xattr.h"
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
@@ -28,9 +30,16 @@ static bool has_newest_key (const dfs_file_t *self, const Dfs__KeyInfo *info)
     return rc == 0;
 }
 
+typedef struct load {
+    dfs_file_t *file;
+    dfs_xattr_t *xattrs;
+    size_t n_xattrs;
+} load_t;
+
 static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err)
 {
-    dfs_file_t *self = arg;
+    const load_t *load = arg;
+    dfs_file_t *self = load->file;
     extents_t extents = {0};
 
     if (!result->attr || !result->has_handle ||
@@ -60,11 +69,14 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
     }
     pthread_mutex_unlock (&self->lock);
     extents_clear (&extents);
+    if (load->n_xattrs > 0)
+        xattr_copy_values (self->dfs, result->attr, load->xattrs, load->n_xattrs);
     return rc;
 }
 
-int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
+static int run_load (load_t *load, open_options_t options, dfs_error_t *err)
 {
+    dfs_file_t *self = load->file;
     call_t call;
     int rc = call_begin (&call, self->dfs, err);
 
@@ -72,9 +84,32 @@ int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
         return rc;
     rc = dirkeys_refresh (self->dfs->keys, err);
     if (rc == 0)
-        rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, generation,
-                                take_open, self, err);
+        rc = lookup_batch_open (&call, (dfs_at_t){self->inode, self->path}, options,
+                                take_open, load, err);
     call_end (&call);
+    return rc;
+}
+
+int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err)
+{
+    return run_load (&(load_t){.file = self},
+                     (open_options_t){.generation = generation}, err);
+}
+
+int file_load_for_reading (dfs_file_t *self, bool prefetch, dfs_xattr_t *xattrs,
+                           size_t n, dfs_error_t *err)
+{
+    prefetch_t content = {0};
+    const open_options_t options = {.xattrs = n > 0,
+                                    .prefetch = prefetch ? &content : NULL};
+    int rc = run_load (&(load_t){self, xattrs, n}, options, err);
+
+    if (!content.arrived)
+        return rc;
+    extent_t *extent = self->extents.list;
+    if (rc == 0 && self->extents.n == 1 && !extent->data)
+        extent->data = get_verify_prefetch (&content, extent);
+    zmq_msg_close (&content.bytes);
     return rc;
 }
 

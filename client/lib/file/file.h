@@ -87,6 +87,10 @@ void file_free (dfs_file_t **self_p);
  * meanwhile. With a GENERATION, a file that was replaced or removed yields the last
  * version of that generation. */
 int file_load (dfs_file_t *self, const uint64_t *generation, dfs_error_t *err);
+/* Loads a new file that no other thread uses yet; see dfs_file_open_read. The values of
+ * XATTRS may be set even after a failure. */
+int file_load_for_reading (dfs_file_t *self, bool prefetch, dfs_xattr_t *xattrs,
+                           size_t n, dfs_error_t *err);
 /* Calls file_load with the file's generation, so that its content is never mixed with
  * the content of a replacement. */
 int file_reload (dfs_file_t *self, dfs_error_t *err);
@@ -124,6 +128,10 @@ int file_read_range (call_t *call, const char *path, uint64_t inode,
                      const file_version_t *version, extents_t *cached, file_sink_t to,
                      size_t len, uint64_t offset, const dfs_get_options_t *options,
                      dfs_error_t *err);
+/* Fills the start of the range from holes, and from extents of CACHED that hold their
+ * data. Returns the number of bytes filled. */
+size_t file_read_cached (const dfs_file_t *self, const extents_t *cached, uint8_t *buf,
+                         size_t len, uint64_t offset);
 /* file_copy.c: Adds a page of the extents of VERSION to EXTENTS. The page starts with
  * the extent that contains OFFSET, and must continue EXTENTS unless that is empty. */
 int file_fetch_extents (dfs_t *dfs, const file_version_t *version, uint64_t offset,

@@ -244,6 +244,26 @@ dfs_file_t *dfs_file_open_at (dfs_t *dfs, dfs_at_t at, int flags,
     return self;
 }
 
+dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
+                                dfs_xattr_t *xattrs, size_t n, dfs_error_t *err)
+{
+    for (size_t i = 0; i < n; i++)
+        xattrs[i] = (dfs_xattr_t){.name = xattrs[i].name};
+    if (at_check (dfs, err) < 0)
+        return NULL;
+    dfs_file_t *self = file_new (dfs, at);
+    if (file_load_for_reading (self, prefetch, xattrs, n, err) == 0) {
+        finish_open (self, false);
+        return self;
+    }
+    for (size_t i = 0; i < n; i++) {
+        free (xattrs[i].value);
+        xattrs[i] = (dfs_xattr_t){.name = xattrs[i].name};
+    }
+    file_free (&self);
+    return NULL;
+}
+
 void dfs_file_discard (dfs_file_t *self)
 {
     pthread_mutex_lock (&self->lock);

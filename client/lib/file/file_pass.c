@@ -37,8 +37,10 @@ static int pass_range (dfs_file_t *self, call_t *call, const file_version_t *ver
     if (version->layout == self->attr.layout)
         extents_copy (&self->extents, offset, offset + len, &cached);
     pthread_mutex_unlock (&self->lock);
-    int rc = file_read_range (call, self->path, self->inode, version, &cached, to, len,
-                              offset, NULL, err);
+    bool filled = data && file_read_cached (self, &cached, data, len, offset) == len;
+    int rc = filled ? 0
+                    : file_read_range (call, self->path, self->inode, version, &cached,
+                                       to, len, offset, NULL, err);
     if (data && rc == 0 && take (data, len, arg) != 0)
         rc = fail (err, DFS_ECANCELED, "canceled");
     free (data);

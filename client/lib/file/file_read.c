@@ -196,8 +196,8 @@ static size_t copy_read_ahead (dfs_file_t *self, const view_t *view, uint8_t *bu
     return got;
 }
 
-/* Copies LEN bytes from offset FROM of an inline chunk, whose data was verified on
- * arrival. After a failure, the download engine reports the reason. */
+/* Copies LEN bytes from offset FROM of an inline or prefetched chunk, whose data was
+ * verified on arrival. After a failure, the download engine reports the reason. */
 static bool copy_inline (const dfs_file_t *self, const extent_t *extent, uint64_t from,
                          size_t len, uint8_t *out)
 {
@@ -217,10 +217,8 @@ static bool copy_inline (const dfs_file_t *self, const extent_t *extent, uint64_
     return rc == 0;
 }
 
-/* Fills the start of the range from holes and inline extents. Returns the number of
- * bytes filled. */
-static size_t copy_from_extents (const dfs_file_t *self, const extents_t *cached,
-                                 uint8_t *buf, size_t len, uint64_t offset)
+size_t file_read_cached (const dfs_file_t *self, const extents_t *cached, uint8_t *buf,
+                         size_t len, uint64_t offset)
 {
     const extent_t *extent;
     size_t got = 0;
@@ -244,8 +242,8 @@ static int read_part (dfs_file_t *self, call_t *call, const view_t *view, part_t
     buf += part->at;
     offset += part->at;
     size_t got = copy_read_ahead (self, view, buf, part->len, offset);
-    got += copy_from_extents (self, &part->extents, buf + got, part->len - got,
-                              offset + got);
+    got += file_read_cached (self, &part->extents, buf + got, part->len - got,
+                             offset + got);
     if (got == part->len)
         return 0;
     extents_trim (&part->extents, offset + got);

@@ -220,7 +220,7 @@ static void on_lock_result (void *arg, const Dfs__OpResult *result)
 static bool sleep_interruptibly (call_t *call, uint64_t ns)
 {
     pthread_mutex_lock (&call->dfs->lock);
-    while (!call->interrupted && thread_cond_wait (&call->wake, &call->dfs->lock, ns))
+    while (!call->interrupted && call_sleep (call, ns))
         ;
     bool completed = !call->interrupted;
     pthread_mutex_unlock (&call->dfs->lock);

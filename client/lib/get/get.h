@@ -344,6 +344,9 @@ void get_receive (dfs_t *dfs);
  * opens. */
 void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
                 const aead_body_t *seal);
+/* Returns the owned bytes of EXTENT's chunk if the frame that has arrived in PREFETCH
+ * matches its SHA-256, and otherwise NULL. Any thread may call this function. */
+uint8_t *get_verify_prefetch (prefetch_t *prefetch, const extent_t *extent);
 /* PIECE has all it needs without a worker (a hole, inline bytes in its inbox). */
 void get_piece_local (get_piece_t *piece);
 void get_write_order (get_t *get);

@@ -324,6 +324,8 @@ bool get_goes_beside (const get_piece_t *piece, uint64_t bytes)
 void get_check_job (get_piece_t *piece)
 {
     piece->job.run = check_run;
+    piece->job.brief =
+        piece->file->target.kind == TARGET_MEMORY && piece->flight <= JOB_BRIEF_BYTES;
     piece->job.together =
         get_goes_beside (piece, piece->work_bytes) ? check_batch : NULL;
 }

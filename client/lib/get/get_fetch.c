@@ -19,6 +19,8 @@
     (3 * SEC)                /* for a replica whose worker is only away for a moment */
 #define SETTLE    (15 * SEC) /* after a reconnection the broker may not know all yet */
 #define BACK_WAIT (10 * SEC) /* for a worker that is taken for dead midway */
+/* A follower or a new leader may not have received the report of a new replica yet. */
+#define REPORT_WAIT (300 * MS)
 
 /* --- attempts --- */
 
@@ -260,7 +262,8 @@ static void nowhere (get_piece_t *piece, int code, const char *text)
     bool back_soon =
         get->came > 0 && !piece->damaged && now - piece->failed_at < BACK_WAIT;
     bool passing = code == DFS_EAGAIN || code == DFS_EUNAVAIL ||
-                   (code == DFS_ELOST && (settling || back_soon));
+                   (code == DFS_ELOST &&
+                    (settling || back_soon || now - piece->failed_at < REPORT_WAIT));
     if (piece->damaged && !piece->soft && code != DFS_EDAMAGED &&
         now - piece->failed_at > DAMAGED_WAIT) {
         chunk_failed (piece, DFS_EDAMAGED, "every replica is damaged");

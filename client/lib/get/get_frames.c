@@ -7,10 +7,11 @@
 
 #include "client/lib/get/get.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define SPOILT_MAX  16       /* the same bytes may come damaged so often on their way */
-#define BESIDE_NS   (6 * MS) /* that frames wait for those of each other piece */
+#define BESIDE_NS   (20 * MS) /* that frames wait for those of each other piece */
 #define WRITING_MAX 2        /* pieces of a stream: one waits for the other */
 
 void get_frames_free (get_frame_t **list)
@@ -315,12 +316,63 @@ static bool fits (const get_piece_t *piece, const frame_t *frame)
     return frame->offset >= piece->begin && frame->offset + frame->length <= piece->end;
 }
 
+/* Takes the content of BYTES. */
+static get_frame_t *new_frame (const frame_t *frame, zmq_msg_t *bytes,
+                               const aead_body_t *seal)
+{
+    get_frame_t *copy = memory_zalloc (sizeof *copy);
+
+    copy->offset = frame->offset;
+    copy->length = frame->length;
+    copy->seal = *seal;
+    copy->stored_len = frame->encoding == ENCODING_CELLS ? frame->stored_len : 0;
+    copy->attempt = frame->seq;
+    copy->n_crcs = frame->n_crcs;
+    memcpy (copy->crcs, frame->crcs, frame->n_crcs * sizeof *copy->crcs);
+    zmq_msg_init (&copy->bytes);
+    zmq_msg_move (&copy->bytes, bytes);
+    return copy;
+}
+
+uint8_t *get_verify_prefetch (prefetch_t *prefetch, const extent_t *extent)
+{
+    const uint64_t length = extent->chunk_length;
+    get_file_t file = {.target.kind = TARGET_MEMORY};
+    get_piece_t piece = {.file = &file,
+                         .kind = EXTENT_CHUNK,
+                         .whole = true,
+                         .chunk_length = length,
+                         .hi = length,
+                         .end = length};
+
+    if (extent->kind != EXTENT_CHUNK || length > DIGEST_BLOCK ||
+        prefetch->frame.kind != FRAME_DATA || prefetch->frame.offset != 0 ||
+        !fits (&piece, &prefetch->frame))
+        return NULL;
+    memcpy (piece.key.digest, extent->digest, sizeof piece.key.digest);
+    file.target.memory = memory_zalloc (length);
+    piece.work = new_frame (&prefetch->frame, &prefetch->bytes, &prefetch->seal);
+    piece.digest = digest_new ();
+    get_check_job (&piece);
+    piece.job.run (&piece.job, NULL);
+    get_decode_reset (&piece);
+    get_frames_free (&piece.work);
+    digest_destroy (&piece.digest);
+    free (piece.why);
+    if (piece.code == 0 && piece.next == length)
+        return file.target.memory;
+    free (file.target.memory);
+    return NULL;
+}
+
 void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
                 const aead_body_t *seal)
 {
     get_attempt_t *attempt = get_attempt_find (dfs, frame->seq);
     get_piece_t *piece = attempt ? attempt->piece : NULL;
 
+    if (!piece)
+        prefetch_receive (&dfs->prefetches, frame, bytes, seal);
     if (!piece || piece->get->aborting || piece->state == PIECE_LOCAL ||
         copykey_cmp (&piece->key, &frame->key))
         return; /* a duplicate, or of a piece that is given up */
@@ -346,21 +398,8 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     piece->heard_at = clock_mono ();
     if (piece->bucket_worker != 0)
         get->bucket_heard_at = piece->heard_at;
-    get_frame_t *copy = malloc (sizeof *copy);
-    assert (copy);
-    copy->next = NULL;
-    copy->len = copy->at = 0;
+    get_frame_t *copy = new_frame (frame, bytes, seal);
     copy->second = piece->second == attempt;
-    copy->offset = frame->offset;
-    copy->length = frame->length;
-    copy->seal = *seal;
-    copy->stored_len = frame->encoding == ENCODING_CELLS ? frame->stored_len : 0;
-    copy->attempt = attempt->id;
-    copy->decoded = false;
-    copy->n_crcs = frame->n_crcs;
-    memcpy (copy->crcs, frame->crcs, frame->n_crcs * sizeof *copy->crcs);
-    zmq_msg_init (&copy->bytes);
-    zmq_msg_move (&copy->bytes, bytes);
     *piece->inbox_tail = copy;
     piece->inbox_tail = &copy->next;
     piece->inbox_bytes += frame->length;

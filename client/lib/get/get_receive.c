@@ -9,8 +9,9 @@
 
 bool get_receives (const dfs_t *dfs)
 {
-    return loop_transfers (dfs, TRANSFER_GET) > 0 &&
-           dfs->gets->frames_queued < get_window (dfs) / 4 * 3;
+    return loop_transfers (dfs, TRANSFER_GET) > 0
+               ? dfs->gets->frames_queued < get_window (dfs) / 4 * 3
+               : prefetch_any_expected (&dfs->prefetches);
 }
 
 /* Decrypts the bundle in BYTES, and dispatches its frames. Returns 1 or an error. */

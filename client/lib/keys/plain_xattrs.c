@@ -51,7 +51,8 @@ static int open_for_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
         return rc;
     rc = dirkeys_refresh (dfs->keys, err);
     if (rc == 0)
-        rc = lookup_batch_open (&call, at, NULL, accept_key, dfs->keys, err);
+        rc = lookup_batch_open (&call, at, (open_options_t){0}, accept_key, dfs->keys,
+                                err);
     call_end (&call);
     return rc;
 }

@@ -38,7 +38,7 @@ static void queue_event (watch_t *self, const uint64_t *inodes, size_t n)
     }
     self->pending = true;
     self->pending_live = self->live;
-    pthread_cond_signal (&self->op.call->wake);
+    sem_post (self->op.call->wake);
     pthread_mutex_unlock (&self->op.dfs->lock);
 }
 
@@ -139,7 +139,7 @@ static int deliver_events (watch_t *self, call_t *call, dfs_changed_f *changed,
             op_cancel (&self->op);
             pthread_mutex_lock (&dfs->lock);
         } else
-            pthread_cond_wait (&call->wake, &dfs->lock);
+            call_sleep (call, UINT64_MAX);
     }
     pthread_mutex_unlock (&dfs->lock);
     return rc;

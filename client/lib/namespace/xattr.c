@@ -10,6 +10,7 @@
 #include "client/lib/keys/content_xattrs.h"
 #include "client/lib/keys/key_lookup.h"
 #include "client/lib/keys/plain_xattrs.h"
+#include "client/lib/namespace/xattr.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "msgs/path.h"
@@ -148,6 +149,15 @@ static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
         to->value[to->size] = 0;
     }
     return 0;
+}
+
+void xattr_copy_values (dfs_t *dfs, const Dfs__Attr *attr, dfs_xattr_t *xattrs,
+                        size_t n)
+{
+    query_t query = {xattrs, n, NULL};
+    decryption_t decryption = {.dfs = dfs, .use = copy_xattrs, .arg = &query};
+
+    use_decrypted (&decryption, attr, NULL);
 }
 
 int dfs_xattr_many (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,

@@ -16,7 +16,7 @@
 
 #define PAGES_MAX   8          /* of one file, not yet staged */
 #define GREEDY_COST (16 * MIB) /* chunks from here on take memory as it comes */
-#define BESIDE_NS   (20 * MS)  /* that a chunk waits for each other one, to be hashed */
+#define BESIDE_NS   (40 * MS)  /* that a chunk waits for each other one, to be hashed */
 #define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
 
 void put_submit (put_t *put, job_t *job)

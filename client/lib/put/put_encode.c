@@ -70,7 +70,8 @@ static void compress_chunk (job_t *job, digest_t *digest)
 
 void put_encode_job (put_chunk_t *chunk)
 {
-    chunk->job = (job_t){.run = compress_chunk};
+    chunk->job =
+        (job_t){.run = compress_chunk, .brief = chunk->size <= JOB_BRIEF_BYTES};
 }
 
 slice_t *put_encode_frame (const put_chunk_t *chunk, frame_t *frame)

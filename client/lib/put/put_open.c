@@ -106,6 +106,8 @@ bool put_open (put_t *put)
     file->first->reserved = PUT_SMALL;
     file->job.run = open_run;
     file->job.done = open_done;
+    file->job.brief = file->task->source.kind == PUT_SOURCE_MEMORY &&
+                      file->task->source.size <= JOB_BRIEF_BYTES;
     put_submit (put, &file->job);
     return true;
 }

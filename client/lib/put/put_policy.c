@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "client/lib/namespace/stat.h"
 #include "client/lib/put/put.h"
@@ -72,7 +71,7 @@ int put_policies (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatabl
 
     for (size_t i = 0; i < n; i++)
         tasks[i]->placement.policy = (put_policy_t){options->policy, options->replicas};
-    if (options->policy || !dfs || dfs->pid != getpid ())
+    if (options->policy || client_check (dfs, NULL) < 0)
         return 0;
     const conn_facts_t facts = client_facts (dfs);
     for (size_t i = 0; i < n; i++)

@@ -281,5 +281,6 @@ void put_read_job (put_chunk_t *chunk)
             (put->n_chunks > 1 || loop_transfers (put->dfs, TRANSFER_PUT) > 1);
     chunk->job.run = chunk->unhashed && !chunk->held ? read_only : read_run;
     chunk->job.waits = waits;
+    chunk->job.brief = false;
     chunk->job.together = batched && !waits ? read_batch : NULL;
 }

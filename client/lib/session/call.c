@@ -14,6 +14,7 @@
 #include "client/lib/session/client.h"
 #include "common/clock.h"
 #include "common/memory.h"
+#include "common/process_id.h"
 #include "common/rng.h"
 #include "common/thread/thread.h"
 
@@ -28,9 +29,16 @@ typedef struct log_line {
     char text[];
 } log_line_t;
 
+typedef struct call_semaphore {
+    sem_t sem; /* must be the first member */
+    SLIST_ENTRY (call_semaphore) link;
+} call_semaphore_t;
+
 /* The lock of the handle guards all members. */
 struct call_table {
     TAILQ_HEAD (, call) active;
+    SLIST_HEAD (, call_semaphore) unused;
+    rng_t numbers; /* of calls; they need to be unique, but not secret */
     conn_facts_t facts;
     log_line_t *lines, **last_line;
     size_t n_lines;
@@ -42,8 +50,22 @@ struct call_table *call_table_new (void)
     struct call_table *self = memory_zalloc (sizeof *self);
 
     TAILQ_INIT (&self->active);
+    rng_seed (&self->numbers, rng_secret_u64 ());
     self->last_line = &self->lines;
     return self;
+}
+
+static sem_t *take_semaphore (struct call_table *self)
+{
+    call_semaphore_t *semaphore = SLIST_FIRST (&self->unused);
+
+    if (semaphore)
+        SLIST_REMOVE_HEAD (&self->unused, link);
+    else {
+        semaphore = memory_zalloc (sizeof *semaphore);
+        sem_init (&semaphore->sem, 0, 0);
+    }
+    return &semaphore->sem;
 }
 
 void call_table_destroy (struct call_table **self_p)
@@ -54,6 +76,11 @@ void call_table_destroy (struct call_table **self_p)
         log_line_t *line = self->lines;
         self->lines = line->next;
         free (line);
+    }
+    while (!SLIST_EMPTY (&self->unused)) {
+        sem_t *sem = take_semaphore (self);
+        sem_destroy (sem);
+        free (sem);
     }
     free (self);
     *self_p = NULL;
@@ -69,7 +96,7 @@ static void wake_one (dfs_t *dfs)
 
     TAILQ_FOREACH (call, &dfs->calls->active, link)
     if (call->waits) {
-        pthread_cond_signal (&call->wake);
+        sem_post (call->wake);
         break;
     }
 }
@@ -132,7 +159,8 @@ int client_check (const dfs_t *dfs, dfs_error_t *err)
 {
     if (!dfs)
         return fail (err, DFS_EINVAL, "the dfs handle is NULL");
-    return dfs->pid == getpid () ? 0 : fail (err, DFS_EFORK, "handle used after fork");
+    return dfs->pid == process_id () ? 0
+                                     : fail (err, DFS_EFORK, "handle used after fork");
 }
 
 int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
@@ -145,13 +173,13 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
     memset (call, 0, sizeof *call);
     call->dfs = dfs;
     call->thread = pthread_self ();
-    call->number = rng_secret_u64 ();
-    thread_cond_init (&call->wake);
     if (dfs->trace_done) {
         call->hops = trace_new ();
         trace_begin (call->hops);
     }
     pthread_mutex_lock (&dfs->lock);
+    call->wake = take_semaphore (dfs->calls);
+    call->number = rng_next (&dfs->calls->numbers);
     /* A nested call inherits the interruption of the call around it. */
     TAILQ_FOREACH (other, &dfs->calls->active, link)
     if (other->interrupted && pthread_equal (other->thread, call->thread))
@@ -167,9 +195,9 @@ void call_end (call_t *call)
 
     pthread_mutex_lock (&dfs->lock);
     TAILQ_REMOVE (&dfs->calls->active, call, link);
+    SLIST_INSERT_HEAD (&dfs->calls->unused, (call_semaphore_t *)call->wake, link);
     flush_log (dfs);
     pthread_mutex_unlock (&dfs->lock);
-    pthread_cond_destroy (&call->wake);
     if (call->hops) {
         size_t n;
         uint64_t ns;
@@ -180,17 +208,25 @@ void call_end (call_t *call)
     }
 }
 
+bool call_sleep (call_t *call, uint64_t ns)
+{
+    pthread_mutex_unlock (&call->dfs->lock);
+    bool woken = thread_sem_wait (call->wake, ns);
+    pthread_mutex_lock (&call->dfs->lock);
+    return woken;
+}
+
 void dfs_interrupt (dfs_t *dfs, pthread_t thread)
 {
     call_t *call;
 
-    if (!dfs || dfs->pid != getpid ())
+    if (!dfs || dfs->pid != process_id ())
         return;
     pthread_mutex_lock (&dfs->lock);
     TAILQ_FOREACH (call, &dfs->calls->active, link)
     if (pthread_equal (call->thread, thread)) {
         call->interrupted = true;
-        pthread_cond_signal (&call->wake);
+        sem_post (call->wake);
     }
     pthread_mutex_unlock (&dfs->lock);
     dfs->hooks->interrupt (dfs, thread);
@@ -240,7 +276,7 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
             break;
         else if (!cancel || canceled) {
             call->waits = true;
-            pthread_cond_wait (&call->wake, &dfs->lock);
+            call_sleep (call, UINT64_MAX);
             call->waits = false;
         }
         if (cancel && !canceled && !op->ended) {

@@ -5,6 +5,7 @@
 #define CLIENT_LIB_SESSION_CLIENT_H
 
 #include <pthread.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,6 +15,7 @@
 #include "client/lib/session/change.h"
 #include "client/lib/session/conn.h"
 #include "client/lib/session/op.h"
+#include "client/lib/session/prefetch.h"
 #include "client/lib/session/request.h"
 #include "client/lib/session/streams.h"
 #include "client/lib/session/uplink.h"
@@ -36,7 +38,9 @@ struct call {
     trace_t *hops;   /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */
-    pthread_cond_t wake; /* an operation ended, or there is something to tell */
+    /* Signals the end of an operation, or a pending callback. It lives as long as the
+     * handle, so it may be posted after the lock is released. */
+    sem_t *wake;
     bool interrupted;
     bool waits;
     bool used; /* it had an operation */
@@ -89,6 +93,7 @@ struct dfs {
     requests_t *requests;
     changes_t *changes;
     streams_t *streams;
+    prefetch_table_t prefetches;
     uplinks_t *uplinks;
     pool_t *pool;         /* made when first needed */
     slice_pool_t *slices; /* same */
@@ -115,6 +120,9 @@ int call_begin (call_t *call, dfs_t *dfs, dfs_error_t *err);
 void call_end (call_t *call);
 /* Whether a call that this thread is in was interrupted. */
 bool client_interrupted (dfs_t *dfs);
+/* Releases the lock of the handle, and waits at most NS for a post of CALL's WAKE.
+ * Returns false after a timeout. A wake-up may be spurious. */
+bool call_sleep (call_t *call, uint64_t ns);
 /* Starts OP and waits for its end. Returns its code, and its text in ERR. */
 int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err);
 /* Waits for the end of one that was started for CALL. */

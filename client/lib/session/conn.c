@@ -36,6 +36,7 @@ struct conn {
     void *sock;    /* NULL: waits for retry_at */
     void *monitor; /* PAIR of sock */
     bool greeted;  /* hello is sent: the socket takes nothing before it is connected */
+    bool drained;  /* see sock_input_item */
     bool up;
     bool failed;       /* for good */
     bool absent;       /* the one tried last refuses connections, or has no port */
@@ -83,7 +84,7 @@ static void drop (conn_t *self)
         sock_monitor_close (self->sock, &self->monitor);
     sock_close (&self->sock);
     self->up = false;
-    self->greeted = false;
+    self->greeted = self->drained = false;
 }
 
 void conn_destroy (conn_t **self_p)
@@ -200,6 +201,7 @@ static int greet (conn_t *self)
     const hello_t who = {self->cluster, self->id, self->user, self->as, self->stale};
     self->resumes =
         self->facts.session && !(self->fresh && self->fresh (self->fresh_arg));
+    self->drained = false;
     return hello_send (self->sock, &who, self->resumes ? self->facts.session : 0);
 }
 
@@ -302,6 +304,7 @@ static enum conn_news listen_for (conn_t *self, uint64_t now)
         env.body_case = DFS__ENVELOPE__BODY_PING;
         env.ping = &body;
         envelope_send (self->sock, NULL, 0, &env);
+        self->drained = false;
         self->pinged_at = now;
     } else if (now >= self->pinged_at + (QUIET_WAIT << doublings)) {
         self->silences++;
@@ -312,7 +315,7 @@ static enum conn_news listen_for (conn_t *self, uint64_t now)
     return CONN_NOTHING;
 }
 
-enum conn_news conn_tick (conn_t *self, uint64_t now)
+enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now)
 {
     enum conn_news news = CONN_NOTHING;
 
@@ -324,7 +327,7 @@ enum conn_news conn_tick (conn_t *self, uint64_t now)
         fail (&self->why, DFS_EEXPIRED, "session has expired");
         news = self->up ? CONN_DOWN : CONN_NOTHING;
         retry (self, self->why.text, now);
-    } else if (self->sock)
+    } else if (self->sock && read_monitor)
         news = watch (self, now);
     if (self->sock && !self->greeted)
         self->greeted = greet (self) == 0;
@@ -348,8 +351,9 @@ int conn_poll (conn_t *self, zmq_pollitem_t *items)
 {
     if (!self->sock)
         return 0;
-    short events = self->greeted ? ZMQ_POLLIN : ZMQ_POLLIN | ZMQ_POLLOUT;
-    items[0] = (zmq_pollitem_t){.socket = self->sock, .events = events};
+    items[0] = sock_input_item (self->sock, self->greeted && self->drained);
+    if (!self->greeted)
+        items[0].events |= ZMQ_POLLOUT;
     items[1] = sock_monitor_item (self->monitor);
     return 2;
 }
@@ -385,6 +389,7 @@ void conn_renew (conn_t *self)
 
 int conn_send (conn_t *self, zmq_msg_t *msg)
 {
+    self->drained = false;
     if (!self->up || zmq_msg_send (msg, self->sock, ZMQ_DONTWAIT) < 0)
         return DFS_EAGAIN;
     self->used = true;
@@ -468,6 +473,7 @@ int conn_recv (conn_t *self, arena_t *arena, Dfs__Envelope **env, enum conn_news
     if (!self->sock)
         return 0;
     int rc = envelope_recv (self->sock, false, false, arena, &from, env, NULL);
+    self->drained = rc == 0;
     if (rc != 1)
         return rc;
     if (!self->up) {

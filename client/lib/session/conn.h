@@ -71,13 +71,14 @@ int conn_send (conn_t *self, zmq_msg_t *msg);
 /* Next message into ARENA, 0 when there is none; DFS_EPROTO for garbage. Hello, welcome
  * and their like are not shown. *NEWS tells what they did. */
 int conn_recv (conn_t *self, arena_t *arena, Dfs__Envelope **env, enum conn_news *news);
-/* Looks at what happened to the connection, and connects again when it is time. */
-enum conn_news conn_tick (conn_t *self, uint64_t now);
+/* Looks at what happened to the connection, and connects again when it is time.
+ * READ_MONITOR may be false if a poll has just found no event on the monitor. */
+enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now);
 /* When the broker was heard last, by clock_mono. */
 uint64_t conn_heard (const conn_t *self);
 /* When conn_tick wants to be called at the latest. */
 uint64_t conn_next (const conn_t *self);
-/* Appends what to poll (at most 2). */
+/* Appends the poll items of the socket and of its monitor, or none. */
 int conn_poll (conn_t *self, zmq_pollitem_t *items);
 /* Why it is down, or was refused for good. */
 int conn_failure (const conn_t *self, dfs_error_t *err);

@@ -13,6 +13,7 @@
 
 #define LOOKUPS_MAX  64 /* in one message */
 #define MESSAGES_MAX 2  /* in flight; full messages may exceed the limit */
+#define PREFETCH_WAIT (250 * MS) /* like the shortest delay of a hedged read */
 
 typedef struct bundle bundle_t;
 
@@ -27,7 +28,9 @@ typedef struct lookup {
     const dfs_at_t *other;      /* for a stat: a second path, or NULL */
     uint64_t *other_inode;      /* receives the inode of OTHER */
     size_t result;              /* index of its first result in the reply */
-    uint64_t since;
+    prefetch_t *prefetch;       /* for an open, or NULL */
+    uint32_t sender; /* not 0: the reply is done, and this worker's frame is due */
+    uint64_t since;  /* the start of the wait in the queue, or for the frame */
     TAILQ_ENTRY (lookup) link; /* while the lookup is queued */
     bundle_t *bundle;          /* the bundle it was sent in; NULL: queued */
     size_t slot;               /* its index in the bundle */
@@ -71,6 +74,12 @@ static void bundle_free (bundle_t *bundle)
     free (bundle);
 }
 
+static void end_lookup (lookup_t *lookup, int code, const char *text)
+{
+    prefetch_end (lookup->prefetch);
+    op_end (&lookup->op, code, text, NULL, 0);
+}
+
 /* --- replies --- */
 
 static void finish_stat (lookup_t *lookup, Dfs__StatResult *const *results)
@@ -85,7 +94,7 @@ static void finish_stat (lookup_t *lookup, Dfs__StatResult *const *results)
                          result->text ? result->text : dfs_error_text (result->code))
                  : lookup->stat (lookup->arg, result->attr, &err);
 
-    op_end (&lookup->op, rc, err.text, NULL, 0);
+    end_lookup (lookup, rc, err.text);
 }
 
 static void finish_open (lookup_t *lookup, const Dfs__OpenResult *result)
@@ -96,7 +105,12 @@ static void finish_open (lookup_t *lookup, const Dfs__OpenResult *result)
                          result->text ? result->text : dfs_error_text (result->code))
                  : lookup->open (lookup->arg, result, &err);
 
-    op_end (&lookup->op, rc, err.text, NULL, 0);
+    if (rc < 0 || !lookup->prefetch || !result->sender) {
+        end_lookup (lookup, rc, err.text);
+        return;
+    }
+    lookup->sender = result->sender;
+    lookup->since = clock_mono ();
 }
 
 /* Queues LOOKUP again, because its result did not fit into the reply. */
@@ -117,6 +131,16 @@ static size_t count_results (const bundle_t *bundle, const Dfs__Envelope *reply)
     return 0;
 }
 
+/* A full reply omits the remaining opens, and refuses the remaining stats. */
+static bool has_result (const lookup_t *lookup, const Dfs__Envelope *reply,
+                        size_t n_results)
+{
+    size_t last = lookup->result + (lookup->other != NULL);
+
+    return last < n_results && (lookup->open || lookup->result == 0 ||
+                                reply->stat_reply->results[last]->code != DFS_ETOOBIG);
+}
+
 static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
                       const dfs_error_t *err)
 {
@@ -135,8 +159,8 @@ static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
             continue;
         self->n_sent--;
         if (code < 0)
-            op_end (&lookup->op, code, text, NULL, 0);
-        else if (lookup->result + (lookup->other != NULL) >= n_results)
+            end_lookup (lookup, code, text);
+        else if (!has_result (lookup, reply, n_results))
             requeue (self, lookup);
         else if (bundle->open_files)
             finish_open (lookup, reply->opened->results[lookup->result]);
@@ -148,16 +172,11 @@ static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
 
 /* --- requests --- */
 
-/* A reply with extended attributes may be long, and a traced lookup needs its own
- * timing. */
-static bool needs_own_message (const lookup_t *lookup)
-{
-    return lookup->xattrs || op_hops (&lookup->op);
-}
-
+/* A traced lookup needs its own timing. */
 static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
 {
-    return !needs_own_message (lookup) && !needs_own_message (first) &&
+    return !op_hops (&lookup->op) && !op_hops (&first->op) &&
+           lookup->xattrs == first->xattrs && !lookup->prefetch == !first->prefetch &&
            lookup->follow == first->follow && !lookup->open == !first->open &&
            !lookup->generation == !first->generation;
 }
@@ -202,6 +221,8 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
         lookup_t *lookup = bundle->lookups[i];
         const dfs_at_t *ats[] = {&lookup->at, lookup->other};
         lookup->result = n;
+        if (lookup->prefetch)
+            prefetch_expect (&dfs->prefetches, lookup->prefetch);
         generations[i] = lookup->generation ? *lookup->generation : 0;
         for (size_t k = 0; k < 2 && ats[k]; k++, n++) {
             paths[n] = at_path (*ats[k]);
@@ -217,7 +238,12 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
     open.n_generations = first->generation ? n : 0;
     stat.has_follow = true;
     stat.follow = first->follow;
-    stat.has_xattrs = stat.xattrs = first->xattrs;
+    stat.has_xattrs = stat.xattrs = open.has_xattrs = open.xattrs = first->xattrs;
+    if (first->prefetch) {
+        open.has_prefetch = open.has_cipher = true;
+        open.prefetch = first->prefetch->piece;
+        open.cipher = dfs->id.secure ? aead_best () : AEAD_NONE;
+    }
     if (first->open) {
         env.body_case = DFS__ENVELOPE__BODY_OPEN;
         env.open = &open;
@@ -268,11 +294,16 @@ static void lookup_begin (op_t *op)
  * bundles before it, and shares their progress. */
 static void lookup_turn (op_t *op, uint64_t now)
 {
-    const lookup_t *lookup = (lookup_t *)op;
+    lookup_t *lookup = (lookup_t *)op;
     const bundle_t *bundle = lookup->bundle;
     lookup_batch_t *self = op->dfs->looks;
 
-    (void)now;
+    if (lookup->sender) {
+        op_progress (op);
+        if (lookup->prefetch->arrived || now >= lookup->since + PREFETCH_WAIT)
+            end_lookup (lookup, 0, NULL);
+        return;
+    }
     if (bundle && bundle->op.busy_at > self->progress_at)
         self->progress_at = bundle->op.busy_at;
     uint64_t progress_at = bundle ? bundle->op.progress_at : self->progress_at;
@@ -286,6 +317,10 @@ static void lookup_abort (op_t *op, int code, const char *text)
     lookup_batch_t *self = op->dfs->looks;
     bundle_t *bundle = lookup->bundle;
 
+    if (lookup->sender) { /* the open itself has succeeded */
+        end_lookup (lookup, code == DFS_ECANCELED ? code : 0, text);
+        return;
+    }
     if (!bundle) {
         TAILQ_REMOVE (&self->wait, lookup, link);
         self->n_wait--;
@@ -297,13 +332,23 @@ static void lookup_abort (op_t *op, int code, const char *text)
             bundle_free (bundle);
         }
     }
-    op_end (op, code, text, NULL, 0);
+    end_lookup (lookup, code, text);
+}
+
+static void lookup_stream_ended (op_t *op, uint32_t worker)
+{
+    lookup_t *lookup = (lookup_t *)op;
+
+    if (lookup->sender == worker)
+        lookup->since = 0; /* the wait ends in the next turn */
 }
 
 static int run_lookup (call_t *call, lookup_t *lookup, dfs_error_t *err)
 {
-    static const op_kind_t kind = {
-        .begin = lookup_begin, .turn = lookup_turn, .abort = lookup_abort};
+    static const op_kind_t kind = {.begin = lookup_begin,
+                                   .turn = lookup_turn,
+                                   .abort = lookup_abort,
+                                   .stream_ended = lookup_stream_ended};
 
     if (at_path (lookup->at).len > PATH_MAX_LEN ||
         (lookup->other && at_path (*lookup->other).len > PATH_MAX_LEN))
@@ -330,10 +375,15 @@ int lookup_batch_stat_two (call_t *call, dfs_at_t at, at_lookup_f *use, void *ar
     return run_lookup (call, &lookup, err);
 }
 
-int lookup_batch_open (call_t *call, dfs_at_t at, const uint64_t *generation,
+int lookup_batch_open (call_t *call, dfs_at_t at, open_options_t options,
                        lookup_open_f *use, void *arg, dfs_error_t *err)
 {
-    lookup_t lookup = {.at = at, .generation = generation, .open = use, .arg = arg};
+    lookup_t lookup = {.at = at,
+                       .generation = options.generation,
+                       .xattrs = options.xattrs,
+                       .prefetch = options.prefetch,
+                       .open = use,
+                       .arg = arg};
 
     return run_lookup (call, &lookup, err);
 }

@@ -26,9 +26,13 @@ int lookup_batch_stat_two (call_t *call, dfs_at_t at, at_lookup_f *use, void *ar
                            dfs_at_t other, uint64_t *other_inode, dfs_error_t *err);
 typedef int (lookup_open_f) (void *arg, const Dfs__OpenResult *result,
                              dfs_error_t *err);
-/* Opens AT, and passes the result to USE in the same way. GENERATION may be NULL; see
- * Open.generations in control.proto. */
-int lookup_batch_open (call_t *call, dfs_at_t at, const uint64_t *generation,
+typedef struct open_options {
+    const uint64_t *generation; /* may be NULL; see Open.generations in control.proto */
+    bool xattrs;
+    prefetch_t *prefetch; /* if not NULL, the open also waits briefly for this frame */
+} open_options_t;
+/* Opens AT, and passes the result to USE in the same way. */
+int lookup_batch_open (call_t *call, dfs_at_t at, open_options_t options,
                        lookup_open_f *use, void *arg, dfs_error_t *err);
 
 #endif

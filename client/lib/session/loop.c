@@ -149,14 +149,22 @@ static void watch_workers (dfs_t *dfs)
 
 /* --- one turn --- */
 
-static void sleep_until (dfs_t *dfs, uint64_t deadline)
+/* The sockets that need attention. Reading an empty socket costs a system call. */
+typedef struct ready_sockets {
+    bool broker, broker_monitor, frames, worker_monitors;
+} ready_sockets_t;
+
+static ready_sockets_t sleep_until (dfs_t *dfs, uint64_t deadline)
 {
     zmq_pollitem_t items[POLL_ITEMS];
-    int n = conn_poll (dfs->conn, items), slices = -1;
+    const int n_broker = conn_poll (dfs->conn, items);
+    const int n_frames = dfs->hooks->wants_frames (dfs)
+                             ? streams_poll_frames (dfs->streams, items + n_broker)
+                             : 0;
+    int n = n_broker + n_frames, slices = -1;
 
     items[n++] =
         (zmq_pollitem_t){.fd = mailbox_fd (dfs->loop->mail), .events = ZMQ_POLLIN};
-    n += streams_poll (dfs->streams, dfs->hooks->wants_frames (dfs), items + n);
     if (dfs->pool)
         items[n++] = (zmq_pollitem_t){.fd = pool_fd (dfs->pool), .events = ZMQ_POLLIN};
     if (dfs->slices) {
@@ -164,6 +172,8 @@ static void sleep_until (dfs_t *dfs, uint64_t deadline)
         items[n++] =
             (zmq_pollitem_t){.fd = slice_pool_fd (dfs->slices), .events = ZMQ_POLLIN};
     }
+    const int monitors = n;
+    n += streams_poll_monitors (dfs->streams, items + n);
     n += (int)uplinks_poll (dfs->uplinks, items + n, POLL_ITEMS - (size_t)n);
     uint64_t now = clock_mono ();
     uint64_t longest = now + uplinks_patience (dfs->uplinks, TICK);
@@ -172,6 +182,11 @@ static void sleep_until (dfs_t *dfs, uint64_t deadline)
     int64_t wait = deadline > now ? (int64_t)(deadline - now) : 0;
     if (sock_poll_ns (items, n, wait) > 0 && slices >= 0 && items[slices].revents)
         eventfd_read (slice_pool_fd (dfs->slices), &(eventfd_t){0});
+    return (ready_sockets_t){.broker = n_broker && items[0].revents,
+                             .broker_monitor = n_broker && items[1].revents,
+                             .frames = sock_any_ready (items + n_broker, n_frames),
+                             .worker_monitors =
+                                 sock_any_ready (items + monitors, n - monitors)};
 }
 
 static void abort_op (op_t *op, int code, const char *text)
@@ -208,16 +223,23 @@ static void step (dfs_t *dfs)
     next = dfs->hooks->submit_due_jobs (dfs, now);
     deadline = next < deadline ? next : deadline;
     uplinks_flush (dfs->uplinks);
-    sleep_until (dfs, dfs->loop->skip_wait ? 0 : deadline);
+    ready_sockets_t ready = sleep_until (dfs, dfs->loop->skip_wait ? 0 : deadline);
     dfs->loop->skip_wait = false;
 
     now = clock_mono ();
+    /* A connection's last messages are read before the event of its end. */
+    bool refused = (ready.broker || ready.broker_monitor) && !drain_control (dfs, now);
     enum conn_news event =
-        drain_control (dfs, now) ? conn_tick (dfs->conn, now) : CONN_FAILED;
+        refused ? CONN_FAILED : conn_tick (dfs->conn, ready.broker_monitor, now);
     if (event == CONN_DOWN)
         on_disconnect (dfs);
-    dfs->hooks->receive_frames (dfs);
-    watch_workers (dfs);
+    ready.worker_monitors |= now >= dfs->loop->workers_due;
+    if (ready.frames || ready.worker_monitors)
+        dfs->hooks->receive_frames (dfs);
+    if (ready.worker_monitors) {
+        watch_workers (dfs);
+        dfs->loop->workers_due = now + TICK;
+    }
     if (dfs->pool)
         pool_collect (dfs->pool);
     if (event == CONN_FAILED)
@@ -292,7 +314,8 @@ static void begin (dfs_t *dfs, op_t *op)
     if (TAILQ_EMPTY (&dfs->loop->ops)) {
         if (conn_begin (dfs->conn))
             changes_expire (dfs->changes);
-        if (conn_tick (dfs->conn, op->progress_at) == CONN_DOWN)
+        if (conn_tick (dfs->conn, !dfs->loop->monitor_empty, op->progress_at) ==
+            CONN_DOWN)
             on_disconnect (dfs);
     }
     TAILQ_INSERT_TAIL (&dfs->loop->ops, op, link);
@@ -314,6 +337,21 @@ static bool drain_mailbox (dfs_t *dfs)
     return check_cancel;
 }
 
+/* Waits for the next operation. An event of the broker connection stays queued until
+ * then. */
+static void sleep_while_idle (dfs_t *dfs)
+{
+    zmq_pollitem_t broker[2] = {[1].fd = -1};
+
+    conn_poll (dfs->conn, broker);
+    struct pollfd items[] = {{.fd = mailbox_fd (dfs->loop->mail), .events = POLLIN},
+                             {.fd = broker[1].fd, .events = POLLIN}};
+    poll (items, 2, -1);
+    dfs->loop->monitor_empty = items[0].revents && !items[1].revents;
+    if (!items[0].revents)
+        poll (items, 1, -1);
+}
+
 static void *io_thread_main (void *arg)
 {
     dfs_t *dfs = arg;
@@ -322,6 +360,7 @@ static void *io_thread_main (void *arg)
         if (atomic_load (&dfs->loop->holds))
             dfs->hooks->keep_alive (dfs);
         bool check_cancel = drain_mailbox (dfs);
+        dfs->loop->monitor_empty = false;
         /* Check STOP after the mailbox, because draining it may have consumed the
          * wakeup for STOP. */
         if (atomic_load (&dfs->loop->stop))
@@ -331,8 +370,7 @@ static void *io_thread_main (void *arg)
             step (dfs);
             continue;
         }
-        struct pollfd item = {.fd = mailbox_fd (dfs->loop->mail), .events = POLLIN};
-        poll (&item, 1, -1);
+        sleep_while_idle (dfs);
     }
     /* Close the sockets in the thread that used them. */
     streams_destroy (&dfs->streams);

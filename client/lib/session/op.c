@@ -48,7 +48,7 @@ void op_report (op_t *op, const dfs_progress_t *progress, bool always)
     pthread_mutex_lock (&op->dfs->lock);
     op->shown = *progress;
     op->news = true;
-    pthread_cond_signal (&op->call->wake);
+    sem_post (op->call->wake);
     pthread_mutex_unlock (&op->dfs->lock);
 }
 
@@ -63,10 +63,11 @@ void op_finish (op_t *op)
             op->kind->ended (op);
         return;
     }
+    sem_t *wake = op->call->wake;
     pthread_mutex_lock (&dfs->lock);
     op->ended = true;
-    pthread_cond_signal (&op->call->wake);
     pthread_mutex_unlock (&dfs->lock);
+    sem_post (wake); /* the caller needs the lock when it wakes */
 }
 
 void op_end (op_t *op, int code, const char *text, const char *linger, uint64_t n)

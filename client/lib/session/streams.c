@@ -31,6 +31,7 @@ struct streams {
     void *ctx;
     const sock_identity_t *id;
     void *pull[WAYS]; /* made with the first stream */
+    bool drained[WAYS]; /* see sock_input_item */
     void *monitor[WAYS];
     stream_t streams[STREAMS];
 };
@@ -91,6 +92,7 @@ static bool is_open (const stream_t *stream, const Dfs__Worker *worker)
 static void drop_stream (streams_t *self, stream_t *stream)
 {
     zmq_disconnect (self->pull[stream->way], stream->endpoint);
+    self->drained[stream->way] = false;
     stream->last_worker = stream->worker;
     stream->worker = 0;
 }
@@ -181,6 +183,7 @@ int streams_open (streams_t *self, const Dfs__StreamReady *ready, dfs_error_t *e
         return fail (err, DFS_EAGAIN, "cannot read from more than %d workers at once",
                      STREAMS);
     at->way = way;
+    self->drained[way] = false;
     rc = connect_stream (self, at, host, worker, &key, err);
     if (rc < 0)
         return rc;
@@ -214,7 +217,9 @@ static int recv_from (streams_t *self, enum way way, frame_t *frame, zmq_msg_t *
 
     body->key.cipher = AEAD_NONE;
     zmq_msg_init (&head);
+    self->drained[way] = false;
     if (zmq_msg_recv (&head, self->pull[way], ZMQ_DONTWAIT) < 0) {
+        self->drained[way] = errno == EAGAIN;
         zmq_msg_close (&head);
         return errno == EAGAIN || errno == EINTR
                    ? 0
@@ -281,17 +286,22 @@ uint32_t streams_ended (streams_t *self)
     return 0;
 }
 
-int streams_poll (streams_t *self, bool reading, zmq_pollitem_t *items)
+int streams_poll_frames (const streams_t *self, zmq_pollitem_t *items)
 {
     int n = 0;
 
-    for (int way = 0; way < WAYS; way++) {
-        if (!self->pull[way])
-            continue;
-        if (reading)
-            items[n++] =
-                (zmq_pollitem_t){.socket = self->pull[way], .events = ZMQ_POLLIN};
-        items[n++] = sock_monitor_item (self->monitor[way]);
-    }
+    for (int way = 0; way < WAYS; way++)
+        if (self->pull[way])
+            items[n++] = sock_input_item (self->pull[way], self->drained[way]);
+    return n;
+}
+
+int streams_poll_monitors (const streams_t *self, zmq_pollitem_t *items)
+{
+    int n = 0;
+
+    for (int way = 0; way < WAYS; way++)
+        if (self->pull[way])
+            items[n++] = sock_monitor_item (self->monitor[way]);
     return n;
 }

@@ -22,7 +22,7 @@ typedef struct extent {
     /* Of an encrypted chunk. DIGEST, CHUNK_LENGTH and DATA then refer to the
      * ciphertext, and the other members to the plaintext. */
     chunk_cipher_t cipher;
-    uint8_t *data; /* inline: chunk_length bytes, owned */
+    uint8_t *data; /* inline or prefetched: chunk_length bytes, owned */
 } extent_t;
 
 /* Describes SELF at the file offset OFFSET. TO and ENCRYPTION borrow from SELF. */

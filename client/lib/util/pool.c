@@ -36,6 +36,7 @@ struct pool {
     job_t **tail;
     job_t *done; /* finished, in order */
     job_t **done_tail;
+    digest_t *digest; /* for brief jobs */
     size_t lanes;
     int fd;
 };
@@ -114,6 +115,15 @@ static void set_waiting (pool_t *self, bool waits)
     start_runners (self);
 }
 
+/* With the lock held: offers the chain from FIRST to LAST to pool_collect. */
+static void add_done (pool_t *self, job_t *first, job_t *last)
+{
+    if (!self->done)
+        eventfd_write (self->fd, 1);
+    *self->done_tail = first;
+    self->done_tail = &last->next;
+}
+
 static void run_jobs (void *task, void *arg)
 {
     runner_t *runner = task;
@@ -134,14 +144,7 @@ static void run_jobs (void *task, void *arg)
         pthread_mutex_lock (&self->lock);
         if (waits)
             set_waiting (self, false);
-        bool first = self->done == NULL;
-        *self->done_tail = jobs;
-        self->done_tail = &last->next;
-        if (first) {
-            uint64_t one = 1;
-            ssize_t rc = write (self->fd, &one, sizeof one);
-            (void)rc;
-        }
+        add_done (self, jobs, last);
     }
     self->running--;
     runner->next = self->unused;
@@ -155,6 +158,7 @@ pool_t *pool_new (size_t threads, dfs_error_t *err)
 
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
+    self->digest = digest_new ();
     self->tail = &self->head;
     self->done_tail = &self->done;
     self->lanes =
@@ -192,6 +196,7 @@ void pool_destroy (pool_t **self_p)
             digest_destroy (&runner->digests[i]);
         free (runner);
     }
+    digest_destroy (&self->digest);
     if (self->fd >= 0)
         close (self->fd);
     pthread_mutex_destroy (&self->lock);
@@ -229,10 +234,15 @@ void pool_submit (pool_t *self, job_t *jobs)
     if (n == 0)
         return;
     pthread_mutex_lock (&self->lock);
-    *self->tail = jobs;
-    self->tail = &last->next;
-    self->queued += n;
-    start_runners (self);
+    if (n == 1 && jobs->brief && self->running == 0 && !self->head) {
+        jobs->run (jobs, self->digest);
+        add_done (self, jobs, last);
+    } else {
+        *self->tail = jobs;
+        self->tail = &last->next;
+        self->queued += n;
+        start_runners (self);
+    }
     pthread_mutex_unlock (&self->lock);
 }
 

@@ -11,6 +11,8 @@
 #include "common/error.h"
 #include "common/hash/digest.h"
 
+#define JOB_BRIEF_BYTES (64 * 1024)
+
 typedef struct pool pool_t;
 
 /* Part of the owner's object. The pool touches it from submit until it is collected. */
@@ -28,6 +30,10 @@ typedef struct job {
     /* It may wait for somebody else for as long as that one likes (a pipe): others get
      * a thread all the same. */
     bool waits;
+    /* It never blocks, and works on at most JOB_BRIEF_BYTES in memory. If the pool has
+     * no other job, pool_submit runs it directly, which is cheaper than waking a
+     * thread. */
+    bool brief;
 } job_t;
 
 pool_t *pool_new (size_t threads, dfs_error_t *err);

@@ -10,6 +10,7 @@
 #include "client/gateway/s3/protocol/mime.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/storage/acl.h"
+#include "client/lib/dfs_fs.h"
 
 #define COUNT(a)    (sizeof (a) / sizeof (a)[0])
 #define USER_PREFIX "x-amz-meta-"
@@ -139,6 +140,14 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
     return failure;
 }
 
+static char *take_text (const dfs_xattr_t *xattr)
+{
+    char *text = xattr->value ? xattr->value : strdup ("");
+
+    assert (text);
+    return text;
+}
+
 int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
                          char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err)
 {
@@ -147,10 +156,8 @@ int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
     for (size_t i = 0; i < n; i++)
         found[i] = (dfs_xattr_t){.name = names[i]};
     int rc = dfs_xattr_many (dfs, at, found, n, attr, err);
-    for (size_t i = 0; rc == 0 && i < n; i++) {
-        texts[i] = found[i].value ? found[i].value : strdup ("");
-        assert (texts[i]);
-    }
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        texts[i] = take_text (&found[i]);
     return rc;
 }
 
@@ -165,6 +172,20 @@ int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
     if (content)
         *content = texts[METADATA_KINDS];
     return rc;
+}
+
+dfs_file_t *metadata_open (dfs_t *dfs, dfs_at_t at, bool prefetch, metadata_t *self,
+                           char **content, dfs_error_t *err)
+{
+    dfs_xattr_t found[READ_MAX];
+
+    for (size_t i = 0; i < READ_MAX; i++)
+        found[i] = (dfs_xattr_t){.name = xattrs[i]};
+    dfs_file_t *file = dfs_file_open_read (dfs, at, prefetch, found, READ_MAX, err);
+    for (int kind = 0; kind < METADATA_KINDS; kind++)
+        self->text[kind] = take_text (&found[kind]);
+    *content = take_text (&found[METADATA_KINDS]);
+    return file;
 }
 
 int metadata_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,

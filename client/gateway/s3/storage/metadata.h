@@ -28,6 +28,10 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self);
  * extended attribute CONTENT_XATTR in one request. The caller frees *CONTENT. */
 int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
                    dfs_attr_t *attr, dfs_error_t *err);
+/* Like metadata_read, but the request also opens the file; see dfs_file_open_read. The
+ * caller frees SELF and *CONTENT even after a failure. */
+dfs_file_t *metadata_open (dfs_t *dfs, dfs_at_t at, bool prefetch, metadata_t *self,
+                           char **content, dfs_error_t *err);
 /* Like metadata_read, but for the N extended attributes in NAMES. The caller frees
  * TEXTS, which are "" for missing attributes. */
 int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,

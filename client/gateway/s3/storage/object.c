@@ -158,24 +158,25 @@ static int find_key (dfs_t *dfs, const dfs_attr_t *attr, bool decrypted,
 }
 
 /* Reads the extended attributes of the file AT into OBJECT, and opens the file unless
- * FILE is NULL. Sets *SAME if all results belong to one version, and that version
- * matches any earlier lookup in OBJECT. */
+ * FILE is NULL. Sets *SAME if it is a regular file whose version matches any earlier
+ * lookup in OBJECT. */
 static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **file,
-                     bool *same, dfs_error_t *err)
+                     bool prefetch, bool *same, dfs_error_t *err)
 {
     metadata_t metadata;
     char *content;
-    dfs_attr_t attr, now;
-    int rc = metadata_read (dfs, at, &metadata, &content, &attr, err);
+    dfs_attr_t attr = {0};
+    int rc;
+
+    if (file) {
+        *file = metadata_open (dfs, at, prefetch, &metadata, &content, err);
+        rc = *file ? dfs_file_stat (*file, &attr, err) : err->code;
+    } else
+        rc = metadata_read (dfs, at, &metadata, &content, &attr, err);
     *same = rc == 0 && S_ISREG (attr.mode);
     if (*same && !object->st.inode)
         attr_to_stat (&attr, &object->st);
     *same = *same && attr.version == object->st.version;
-    if (*same && file) {
-        *file = dfs_file_open_at (dfs, (dfs_at_t){attr.inode, ""}, O_RDONLY, NULL, err);
-        rc = *file ? dfs_file_stat (*file, &now, err) : err->code;
-        *same = rc == 0 && now.version == attr.version;
-    }
     if (*same) {
         rc = find_key (dfs, &attr, *content || file, object, err);
         *same = rc == 0;
@@ -197,8 +198,8 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
     for (int i = 0; i < LOAD_TRIES && object->st.type == DFS_FILE; i++) {
         dfs_error_t err = {0};
         bool same;
-        int rc =
-            read_all (dfs, (dfs_at_t){object->st.inode, ""}, object, file, &same, &err);
+        int rc = read_all (dfs, (dfs_at_t){object->st.inode, ""}, object, file, false,
+                           &same, &err);
         if (same)
             return NULL;
         if (rc == 0 || rc == DFS_ESTALE) /* the file was replaced */
@@ -218,6 +219,12 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
     return NULL;
 }
 
+/* Such a request usually gets status 304 and no data. */
+static bool is_revalidation (const head_t *head)
+{
+    return head_field (head, "if-none-match") || head_field (head, "if-modified-since");
+}
+
 const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
                               dfs_file_t **file)
 {
@@ -225,8 +232,8 @@ const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
     bool same;
     /* Most objects are plain files, for which one request is enough. */
     object_init (self, self->bucket, self->key, object);
-    int rc =
-        read_all (dfs, (dfs_at_t){0, object->data_path}, object, file, &same, &err);
+    int rc = read_all (dfs, (dfs_at_t){0, object->data_path}, object, file,
+                       !is_revalidation (self->head), &same, &err);
     if (same)
         return NULL;
     bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder;

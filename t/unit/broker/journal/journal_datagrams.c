@@ -78,7 +78,9 @@ static void test_both_ways (void **state)
     meet ();
     /* The peer has not yet confirmed that it receives datagrams. */
     assert_false (datagrams_send (a, "b", PEERS_HELLO, "one", 3, 60 * SEC));
+    assert_false (datagrams_accepts_pings (b, "a"));
     assert_true (hears (b, &got));
+    assert_true (datagrams_accepts_pings (b, "a"));
     assert_string_equal (got.name, "a");
     assert_int_equal (got.kind, PEERS_HELLO);
     assert_int_equal (got.len, 3);

@@ -162,8 +162,15 @@ static int nowhere (const char *name, char *host, size_t cap, uint16_t *port, vo
     return DFS_EUNAVAIL;
 }
 
-/* Nothing is heard before the start, which comes when all is there that it is for, nor
- * after the stop, when that goes. */
+static void poll_peers (peers_t *peers)
+{
+    zmq_pollitem_t items[PEERS_POLL_ITEMS];
+
+    sock_poll (items, peers_poll_items (peers, items), 0);
+    peers_work (peers, items);
+}
+
+/* Messages are delivered only while the owner polls the sockets. */
 static void test_start_and_stop (void **state)
 {
     (void)state;
@@ -186,9 +193,8 @@ static void test_start_and_stop (void **state)
     for (int i = 0; i < 10; i++, usleep (20000))
         peers_send_on (b.sock, "b2", PEERS_ASK, "what?", 5);
     assert_int_equal (n_heard, 0);
-    assert_int_equal (peers_start (peers, &err), DFS_OK);
-    SAY_UNTIL (n_heard >= 10, peers_send_on (b.sock, "b2", PEERS_ASK, "what?", 5));
-    peers_stop (peers);
+    SAY_UNTIL (n_heard >= 10, peers_send_on (b.sock, "b2", PEERS_ASK, "what?", 5),
+               poll_peers (peers));
     unsigned heard = n_heard;
     for (int i = 0; i < 10; i++, usleep (20000))
         peers_send_on (b.sock, "b2", PEERS_ASK, "what?", 5);
@@ -264,27 +270,20 @@ static void test_asked_at_the_end (void **state)
 
 /* --- datagrams --- */
 
-/* A follower that has heard its leader looks again in time, whatever else wakes it, and
- * a few times more when the leader is late. */
-static void test_looks (void **state)
+static void test_datagrams_wake_all_but_an_idle_leader (void **state)
 {
-    static const struct {
-        uint64_t now;
-        bool found;
-        uint64_t next;
-    } looks[] = {
-        {1000, false, 0},    {1000, true, 1150},  {1020, false, 1150},
-        {1150, false, 1200}, {1200, true, 1350},  {1350, false, 1400},
-        {1400, false, 1450}, {1450, false, 1500}, {1500, false, 0},
-        {1550, false, 0},
-    };
     journal_t *journal = calloc (1, sizeof *journal);
     (void)state;
     assert_non_null (journal);
-    for (size_t i = 0; i < sizeof looks / sizeof *looks; i++) {
-        engine_looked (journal, looks[i].now, looks[i].found);
-        assert_int_equal (journal->listen_at, looks[i].next);
-    }
+    journal->datagrams = datagrams_new ("127.0.0.1", 0);
+    journal->clock = 5000;
+    journal->role = JOURNAL_FOLLOWER;
+    assert_int_equal (engine_datagram_fd (journal), datagrams_fd (journal->datagrams));
+    journal->role = JOURNAL_LEADER;
+    assert_int_equal (engine_datagram_fd (journal), -1);
+    journal->active_at = journal->clock;
+    assert_int_equal (engine_datagram_fd (journal), datagrams_fd (journal->datagrams));
+    datagrams_destroy (&journal->datagrams);
     free (journal);
 }
 
@@ -409,7 +408,7 @@ int main (int argc, char **argv)
         cmocka_unit_test (test_first_set),
         cmocka_unit_test (test_start_and_stop),
         cmocka_unit_test (test_asked_at_the_end),
-        cmocka_unit_test (test_looks),
+        cmocka_unit_test (test_datagrams_wake_all_but_an_idle_leader),
         cmocka_unit_test (test_no_overtaking),
         cmocka_unit_test (test_replace_whom),
     };

@@ -159,6 +159,8 @@ static void fsck_finds_what_is_wrong (void **state)
         {T_PAGE_REFS, "references recorded"},
         {T_CHUNK, "is missing"},
         {T_INLINE, "is missing"},
+        {T_INLINE, "slots belong to no inline content"},
+        {T_INLINE_DATA, "its slot is missing"},
         {T_PAST_INODE, "is missing"},
         {T_DUE, "is missing from the history log"},
         {T_SESSION, "request: the session of a stored result is missing"},
@@ -193,11 +195,40 @@ static void fsck_finds_what_is_wrong (void **state)
     }
 }
 
+static void inline_contents_of_both_levels_coexist (void **state)
+{
+    ns_fixture_t fx;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLevel level = DFS__OP_LEVEL__INIT;
+    (void)state;
+    ns_make (&fx);
+    fx.level = 2;
+    ns_seed (&fx);
+    assert_ok (ns_put (&fx, "ci", "/old", "1"));
+    assert_int_equal (table_size (&fx.ns->view, T_INLINE_DATA), 0);
+    level.level = 3;
+    op.op_case = DFS__OP__OP_LEVEL;
+    op.level = &level;
+    assert_ok (ns_code (ns_apply (&fx, &op)));
+    assert_ok (ns_put (&fx, "ci", "/new", "1232"));
+    assert_int_equal (table_size (&fx.ns->view, T_INLINE_DATA), 2);
+    assert_int_equal (ns_faults (&fx), 0); /* this verifies each content */
+    assert_ok (ns_rm (&fx, "/old"));
+    assert_ok (ns_rm (&fx, "/new"));
+    fx.time += 400 * 24 * 3600 * SECOND;
+    for (int i = 0; i < 3; i++)
+        assert_ok (ns_code (ns_prune (&fx, namespace_applied (fx.ns), 1000)));
+    assert_int_equal (table_size (&fx.ns->view, T_INLINE), 0);
+    assert_int_equal (table_size (&fx.ns->view, T_INLINE_DATA), 0);
+    ns_unmake (&fx);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (equal_entries_give_equal_states),
         cmocka_unit_test (fsck_finds_what_is_wrong),
+        cmocka_unit_test (inline_contents_of_both_levels_coexist),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("namespace random", tests, NULL, NULL);

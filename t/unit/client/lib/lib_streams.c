@@ -45,8 +45,10 @@ static void offer (sender_t *self, streams_t *streams)
 static void wait_for (streams_t *streams)
 {
     zmq_pollitem_t items[8];
+    int n = streams_poll_frames (streams, items);
 
-    assert_true (zmq_poll (items, streams_poll (streams, true, items), 60000) > 0);
+    n += streams_poll_monitors (streams, items + n);
+    assert_true (zmq_poll (items, n, 60000) > 0);
 }
 
 /* Sends a frame, and returns the result of receiving it. */

@@ -62,6 +62,7 @@ typedef struct fake_knobs {
     atomic_int spoil;        /* frames that still come damaged, from whomever */
     atomic_int away;         /* pieces that no worker can send just now */
     atomic_int dead;     /* … as all who have them are dead, but for the first few */
+    atomic_int unreported; /* the broker knows no replica of the next piece yet */
     atomic_uint refuse;  /* bit per worker: sends FRAME_REFUSE */
     atomic_uint overtake; /* frames arrive before the reply that names their worker */
     atomic_uint silent;  /* bit per worker: takes orders, sends nothing */
@@ -159,6 +160,8 @@ void fake_send (fake_t *self, Dfs__Envelope *env);
 void fake_hang_up (fake_t *self);
 void fake_ingest (fake_t *self, int worker);
 void fake_fetch (fake_t *self, const Dfs__Envelope *env);
+/* Worker 1 sends the first chunk of FILE as the piece ID. */
+void fake_prefetch (fake_t *self, const fake_file_t *file, uint64_t id);
 void fake_open (fake_t *self, const Dfs__Envelope *env);
 void fake_key_lookup (fake_t *self, const Dfs__Envelope *env);
 void fake_extents (fake_t *self, const Dfs__Envelope *env);

@@ -282,6 +282,17 @@ static const fake_chunk_t *chunk_of (fake_t *self, const Dfs__Fetch *ask,
     return NULL;
 }
 
+void fake_prefetch (fake_t *self, const fake_file_t *file, uint64_t id)
+{
+    const fake_chunk_t *chunk = fake_chunk (self, file->extents[0].digest, false);
+
+    if (!self->stream[0])
+        open_stream (self, 0);
+    send_piece (self, 0, id, chunk, 0, chunk->length);
+    if (self->knobs.overtake)
+        usleep (20000);
+}
+
 void fake_fetch (fake_t *self, const Dfs__Envelope *asked)
 {
     const Dfs__Fetch *ask = asked->fetch;
@@ -296,7 +307,8 @@ void fake_fetch (fake_t *self, const Dfs__Envelope *asked)
         self->counts.seconds += ask->pieces[i]->has_second && ask->pieces[i]->second;
         pieces[i].worker = pick (self, ask->pieces[i]);
         pieces[i].code = DFS_EUNAVAIL;
-        if (self->counts.fetches > 1 && self->knobs.dead-- > 0) {
+        if ((self->counts.fetches > 1 && self->knobs.dead-- > 0) ||
+            atomic_exchange (&self->knobs.unreported, 0)) {
             pieces[i].worker = 0;
             pieces[i].code = DFS_ELOST;
         }

@@ -100,6 +100,10 @@ void fake_open (fake_t *self, const Dfs__Envelope *asked)
                          &results[i].n_inline_, &more);
         results[i].has_more = true;
         results[i].more = more;
+        if (asked->open->prefetch) {
+            message_set (&results[i], sender, 1);
+            fake_prefetch (self, file, asked->open->prefetch + i);
+        }
     }
     envelope_answer (&env, asked);
     body.results = list;

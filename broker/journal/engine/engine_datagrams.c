@@ -1,20 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reduces wakeups while the cluster is idle, by sending heartbeats and hellos as
- * datagrams (datagrams.h). This code runs on the engine thread.
+/* Chooses between datagrams (datagrams.h) and connections, on the engine thread. A
+ * datagram wakes fewer threads. It carries only messages that are repeated if they are
+ * lost: hellos, the heartbeats of an idle cluster, and the pings that confirm reads.
  *
- * A follower polls for datagrams often enough that the leader receives its replies in
- * time. Raft receives each datagram with its arrival time, so the Raft timers behave as
- * if every datagram had woken the engine. */
+ * An idle leader reads datagrams only when its own timer wakes it. Raft receives each
+ * datagram with its arrival time, so the Raft timers behave as if every datagram had
+ * woken the engine. */
 #include <string.h>
 
 #include "common/units.h"
 
 #include "broker/journal/engine/journal_private.h"
 
-#define IDLE_MS      1000 /* time without work after which a leader is idle */
-#define POLL_MS      150  /* poll interval: half of the shortest election timeout */
-#define RETRY_MS     50   /* poll interval while the leader's heartbeat is late */
-#define LATE_MS      300  /* end of those retries; the leader then uses TCP */
+#define IDLE_MS      1000       /* time without work after which a leader is idle */
 #define HEARTBEAT_NS (250 * MS) /* maximum age of a confirmation for UDP heartbeats */
 #define HELLO_NS     (1200 * MS)
 
@@ -23,24 +21,18 @@ static bool is_idle_leader (const journal_t *self)
     return self->role == JOURNAL_LEADER && self->clock > self->active_at + IDLE_MS;
 }
 
-/* Schedules the next poll. A poll stays scheduled even if another event wakes the
- * engine earlier, and an empty poll is retried, because the leader must learn that its
- * datagrams arrive. */
-void engine_looked (journal_t *self, uint64_t now, bool found)
+int engine_datagram_fd (const journal_t *self)
 {
-    if (found) {
-        self->beat_at = now;
-        self->listen_at = now + POLL_MS;
-    } else if (self->listen_at && self->listen_at <= now)
-        self->listen_at = now < self->beat_at + LATE_MS ? now + RETRY_MS : 0;
+    return self->datagrams && !is_idle_leader (self) ? datagrams_fd (self->datagrams)
+                                                     : -1;
 }
 
 void engine_listen (journal_t *self, uint64_t now)
 {
     datagram_t d;
-    bool found = false;
     raft_driver_calm (self->driver, is_idle_leader (self));
-    while (self->datagrams && datagrams_read (self->datagrams, &d)) {
+    while (self->datagrams && self->datagrams_due &&
+           datagrams_read (self->datagrams, &d)) {
         note_t note = {.kind = d.kind == PEERS_HELLO ? NOTE_HELLO : NOTE_PACKET,
                        .bytes = d.bytes,
                        .len = d.len};
@@ -51,14 +43,28 @@ void engine_listen (journal_t *self, uint64_t now)
         self->answers = true;
         engine_take (self, &note, self->clock);
         self->answers = false;
-        found |= d.kind == PEERS_PACKET && self->role != JOURNAL_LEADER;
     }
-    engine_looked (self, now, found);
+}
+
+/* Returns true if the packet is a ping or a pong, and a datagram is enough for it. A
+ * repeated ping uses the connection, and a pong takes the same path as its ping. */
+static bool send_confirmation (journal_t *self, const char *name, const void *bytes,
+                               size_t len)
+{
+    const uint32_t kind = wire_kind (bytes, len);
+    const bool suitable = kind == WIRE_PING ? !raft_driver_reads_late (self->driver)
+                                            : kind == WIRE_PONG && self->answers;
+
+    return suitable && self->datagrams &&
+           datagrams_accepts_pings (self->datagrams, name) &&
+           datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HELLO_NS);
 }
 
 void engine_send (journal_t *self, const char *name, const void *bytes, size_t len)
 {
     bool heartbeat = wire_is_beat (bytes, len);
+    if (send_confirmation (self, name, bytes, len))
+        return;
     if ((self->answers || is_idle_leader (self)) && self->datagrams && heartbeat &&
         datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HEARTBEAT_NS))
         return;
