@@ -51,7 +51,7 @@ test_expect_success 'a new object is readable through a follower and through a n
         for i in 1 2 3 4; do random_file new$i 9000 "${broker#b}$i" || return 1; done &&
         s3_curl -T "new[1-4]" "$s3/plain/$broker/" && wait_until 60 leads_when_asked $broker &&
         reads_back plain/$broker/new4 new4 && wait_until 60 dfs-client stat --stale /plain/$broker/new4 &&
-        dfs-client cat --stale /plain/$broker/new4 >back && cmp new4 back || return 1
+        dfs-client get --stale /plain/$broker/new4 stale.$broker && cmp new4 stale.$broker || return 1
     done
 '
 

@@ -216,8 +216,8 @@ static void inline_contents_of_both_levels_coexist (void **state)
     assert_ok (ns_rm (&fx, "/old"));
     assert_ok (ns_rm (&fx, "/new"));
     fx.time += 400 * 24 * 3600 * SECOND;
-    for (int i = 0; i < 3; i++)
-        assert_ok (ns_code (ns_prune (&fx, namespace_applied (fx.ns), 1000)));
+    while (namespace_oldest_past (fx.ns) != UINT64_MAX)
+        assert_ok (ns_code (ns_prune (&fx, fx.time, 1000)));
     assert_int_equal (table_size (&fx.ns->view, T_INLINE), 0);
     assert_int_equal (table_size (&fx.ns->view, T_INLINE_DATA), 0);
     ns_unmake (&fx);
