@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/io.h"
+#include "common/process_id.h"
 
 #define SECTOR 512
 
@@ -440,7 +441,7 @@ int io_lock (const char *path, dfs_error_t *err)
         return fail_errno (err, "lock %s", path);
     }
     char text[32];
-    int n = snprintf (text, sizeof text, "%d\n", (int)getpid ());
+    int n = snprintf (text, sizeof text, "%d\n", (int)process_id ());
     /* Written before it is cut: a full disk would not give back what it had. */
     if ((pwrite (fd, text, (size_t)n, 0) != n || ftruncate (fd, n) < 0) &&
         !error_full (error_from_errno (errno))) {
