@@ -215,7 +215,7 @@ void engine_take (journal_t *self, note_t *note, uint64_t now);
 /* What journal_stats says of the brokers is what they are now. Comes before any event
  * that makes somebody look. */
 void engine_show_members (journal_t *self, uint64_t now);
-/* engine_datagrams.c: what is said again anyway, by datagrams while that is enough.
+/* engine_datagrams.c: sends repeatable messages as datagrams where possible.
  * Reads those that came. */
 void engine_listen (journal_t *self, uint64_t now);
 /* Returns the descriptor on which datagrams must wake the engine now, or -1. */
