@@ -3,6 +3,7 @@
 test_description="A small GET needs one request to the leader, and stays correct with every stored form and fault"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/two_clusters.sh"
 
 reads_back () { # KEY FILE
     s3_curl -o back "$s3/$1" && cmp "$2" back
@@ -44,6 +45,31 @@ test_expect_success 'concurrent requests each get their own data and ETag' '
     s3_curl -Z -T "many/[1-48]" "$s3/secret/many/" && (cd many && md5sum -- *) | sort >expected &&
     s3_curl -Z --parallel-immediate -o "out/#1" -w "%header{etag}  %{url}\n" "$s3/secret/many/[1-48]" >etags &&
     diff -r many out && sed "s/\"//g; s,http.*/,," etags | sort | test_cmp expected -
+'
+
+test_expect_success 'a GET returns the restored content, and a snapshot keeps the old content' '
+    random_file newer 16384 2 && dfs-client snapshot create before &&
+    for key in plain/random secret/random; do
+        s3_curl -T newer "$s3/$key" && reads_back $key newer && dfs-client cat --at before /$key | cmp - random &&
+        dfs-client restore --at before /$key && reads_back $key random &&
+        s3_curl -X DELETE "$s3/$key" && test "$(s3_status "$s3/$key")" = 404 && dfs-client restore /$key &&
+        reads_back $key random && wait_until 60 reads_without_fetch $key random || return 1
+    done
+'
+
+test_expect_success 'a PUT that exceeds a quota leaves the old object readable' '
+    dfs-client mkdir /tight && dfs-client quota /tight 16KiB && s3_curl -T random "$s3/tight/file" &&
+    ! s3_curl -T text "$s3/tight/file" >error && grep -i quota error && reads_back tight/file random &&
+    wait_until 60 reads_without_fetch tight/file random
+'
+
+test_expect_success 'a GET follows the updates of a mirror' '
+    (cluster_make away --workers 1 --replicas 1 --base-port $away_port) && dfs-cluster start away &&
+    away dfs-client put -p random /source/file && away dfs-client admin cluster card >card &&
+    dfs-client admin cluster add card && dfs-client admin tree follow away:/source /mirror &&
+    { dfs-link --config "$PWD/c/cluster.cfg" --node l1 2>link.log & } && link=$! &&
+    wait_until 60 reads_without_fetch mirror/file random && away dfs-client put newer /source/file &&
+    wait_until 60 reads_without_fetch mirror/file newer && kill $link && wait $link && away cluster_down away
 '
 
 test_expect_success 'a new object is readable through a follower and through a new leader' '
