@@ -87,6 +87,23 @@ const tool_verb_t file_verbs[] = {
                  "dfs-client get -r /photos photos\n"
                  "# Download the file as it was two hours ago.\n"
                  "dfs-client get --at 2h /docs/report.pdf old-report.pdf\n"},
+    {.name = "sync",
+     .args = "SRC DEST",
+     .help = "upload or download only the changes in a tree",
+     .options = sync_options,
+     .json = true,
+     .run = verb_sync,
+     .description =
+         "Make DEST match SRC, and copy only the files whose size or modification time "
+         "differs. One operand is local. Write the other as :/PATH for this cluster, "
+         "or as CLUSTER:/PATH for another one.\n\n"
+         "Paths and patterns follow rsync: SRC with a trailing slash means the "
+         "contents of the directory, and without one the directory itself. If an entry "
+         "cannot be read or copied, the extra entries are not deleted. Repeat the "
+         "command to continue after an interruption.",
+     .examples = "dfs-client sync photos/ :/photos\n"
+                 "# Preview a download that also deletes local files.\n"
+                 "dfs-client sync -n --delete --exclude '*.tmp' :/photos/ photos\n"},
     {.name = "cat",
      .args = "PATH…",
      .help = "write files to standard output",

@@ -57,6 +57,16 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/transfer/put_tree.c client/cli/transfer/put_tree.h \
 	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
 	client/cli/transfer/walk.c client/cli/transfer/walk.h \
+	client/cli/sync/apply.c \
+	client/cli/sync/command.c \
+	client/cli/sync/content.c \
+	client/cli/sync/filter.c client/cli/sync/filter.h \
+	client/cli/sync/operands.c \
+	client/cli/sync/plan.c \
+	client/cli/sync/report.c \
+	client/cli/sync/scan.c \
+	client/cli/sync/spool.c client/cli/sync/spool.h \
+	client/cli/sync/sync.h \
 	client/cli/status/analyze.c \
 	client/cli/status/layout.c client/cli/status/layout.h \
 	client/cli/status/what_if.c client/cli/status/what_if.h \

@@ -10,7 +10,8 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     stat_options[], rm_options[], move_options[], cp_options[], mkdir_options[],
     history_options[], restore_options[], snapshot_create_options[], analyze_options[],
     monitor_options[], login_options[], key_add_options[], quota_options[],
-    share_options[], unshare_options[], rekey_options[], vault_forget_options[];
+    share_options[], unshare_options[], rekey_options[], vault_forget_options[],
+    sync_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],
@@ -20,6 +21,7 @@ int verb_put (int argc, char **argv);
 int verb_update (int argc, char **argv);
 int verb_append (int argc, char **argv);
 int verb_get (int argc, char **argv);
+int verb_sync (int argc, char **argv);
 int verb_cat (int argc, char **argv);
 int verb_ls (int argc, char **argv);
 int verb_stat (int argc, char **argv);

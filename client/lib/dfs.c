@@ -233,3 +233,8 @@ void dfs_close (dfs_t **dfs_p)
     free (self->as);
     free (self);
 }
+
+void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
+{
+    atomic_store (&dfs->bandwidth.rate, rate);
+}

@@ -48,6 +48,10 @@ int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *opt
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                      dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
 
+/* Limits the uploads and downloads of DFS to an average of RATE bytes per second. Call
+ * this function before the first request. A RATE of 0 means no limit. */
+void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
+
 /* --- copying files between clusters --- */
 
 typedef struct read_window {
@@ -154,6 +158,10 @@ int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t vers
 void changed_dir_clear (changed_dir_t *dir);
 
 /* --- mirrors and remote links --- */
+
+/* These bits of an inode number identify the cluster behind a remote link. No cluster
+ * has enough inodes to need them. */
+#define INODE_TAG_MASK 0xffffff0000000000ULL
 
 /* Makes the directory PATH a mirror of PRIMARY, such as "a:/docs". From then on, only
  * the user of DFS can change its content. An empty PRIMARY restores the normal

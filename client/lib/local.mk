@@ -119,6 +119,7 @@ libdfs_sources = \
 	client/lib/upload/compose.c \
 	client/lib/upload/upload.c client/lib/upload/upload.h \
 	client/lib/util/attr.c client/lib/util/attr.h \
+	client/lib/util/bandwidth.c client/lib/util/bandwidth.h \
 	client/lib/util/buffer_cache.c client/lib/util/buffer_cache.h \
 	client/lib/util/extents.c client/lib/util/extents.h \
 	client/lib/util/job_batch.c client/lib/util/job_batch.h \

@@ -66,12 +66,16 @@ static void normalize_newlines (char *text)
 char *text_load (const char *path, size_t max, dfs_error_t *err)
 {
     void *data = NULL;
-    size_t len = 0, mark;
+    size_t len = 0;
     int rc = io_slurp (path, max, &data, &len, err);
     if (rc == DFS_EISDIR)
         fail (err, DFS_ECONFIG, "%s: is a directory", path);
-    if (rc < 0)
-        return NULL;
+    return rc < 0 ? NULL : text_decode (path, data, len, err);
+}
+
+char *text_decode (const char *path, void *data, size_t len, dfs_error_t *err)
+{
+    size_t mark;
     const char *encoding = encoding_of (data, len, &mark);
     char *text = data;
     if (strcmp (encoding, "UTF-8")) {

@@ -15,6 +15,9 @@
  * frees the result. Returns NULL on failure, with DFS_ECONFIG if the file is not
  * text. */
 char *text_load (const char *path, size_t max, dfs_error_t *err);
+/* Works like text_load for LEN bytes that were read from PATH and are followed by a
+ * NUL. The function takes the heap buffer DATA, even on failure. */
+char *text_decode (const char *path, void *data, size_t len, dfs_error_t *err);
 
 /* A look-alike character that a word processor, a web page or a phone substitutes for
  * an ASCII character. */

@@ -70,22 +70,18 @@ static void print_summary (const link_progress_t *sum)
 
 /* --- copying --- */
 
-/* Limits deletions, so that an empty or mistyped source does not wipe the
- * destination. */
-static int check_removal (const copying_t *self, const link_plan_t *plan,
+int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
                           dfs_error_t *err)
 {
-    uint64_t limit = self->options->remove_max;
-
     if (limit == 0)
-        limit = plan->dest_names / 3 > REMOVE_MAX ? plan->dest_names / 3 : REMOVE_MAX;
-    if (!self->options->remove || plan->removed <= limit)
+        limit = total / 3 > REMOVE_MAX ? total / 3 : REMOVE_MAX;
+    if (deleted <= limit)
         return 0;
     return fail (err, DFS_ECONFLICT,
                  "--delete would delete %" PRIu64 " of the %" PRIu64
                  " paths in the destination, so nothing was changed; to allow it, add "
                  "--delete-max %" PRIu64,
-                 plan->removed, plan->dest_names, plan->removed);
+                 deleted, total, deleted);
 }
 
 /* Applies PLAN. If PLAN is NULL, the trees are compared to produce one. */
@@ -103,8 +99,9 @@ static void copy (copying_t *self, const char *from, const char *to,
     dfs_error_t err = {0};
     int rc = plan ? 0 : link_compare (&source, &dest, &found, &err);
 
-    if (rc == 0)
-        rc = check_removal (self, &found, &err);
+    if (rc == 0 && self->options->remove)
+        rc = copy_check_deletions (self->options->remove_max, found.removed,
+                                   found.dest_names, &err);
     if (rc == 0 &&
         link_apply (&source, &dest, plan ? plan : &found, &options, &done, &err) < 0 &&
         self->status == 0)

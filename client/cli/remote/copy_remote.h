@@ -8,6 +8,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/error.h"
+
+#define COPY_DELETE_MAX_HELP                                                           \
+    "change nothing if --delete would delete more than N entries (default: 1000 or a " \
+    "third of DEST, whichever is more)"
+
 enum { COPY_DELETE = 256, COPY_DELETE_MAX };
 
 typedef struct copy_remote {
@@ -21,6 +27,11 @@ typedef struct copy_remote {
  * in "b:/docs". The exit status is then in *STATUS. */
 bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
                   int *status);
+
+/* Fails if DELETED of the TOTAL entries exceed the --delete-max LIMIT (0: the default),
+ * so that an empty or mistyped source does not wipe the destination. */
+int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
+                          dfs_error_t *err);
 
 /* This is the progress callback for link_apply_options_t. It updates the progress bar,
  * and returns nonzero if the user has interrupted the command. */

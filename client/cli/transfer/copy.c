@@ -34,9 +34,7 @@ const tool_option_t cp_options[] = {
      "snapshot name"},
     {COPY_DELETE, "delete", NULL,
      "delete the entries in DEST that SRC does not have (only between clusters)"},
-    {COPY_DELETE_MAX, "delete-max", "N",
-     "change nothing if --delete would delete more than N entries (default: 1000 or a "
-     "third of DEST, whichever is more)"},
+    {COPY_DELETE_MAX, "delete-max", "N", COPY_DELETE_MAX_HELP},
     {0, NULL, NULL, NULL},
 };
 

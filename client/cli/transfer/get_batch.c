@@ -79,7 +79,9 @@ static void finish (get_batch_t *self, dfs_get_item_t *item)
     } else {
         self->files++;
         self->bytes += item->size;
-        if (tool_common.verbose && item->dest) {
+        if (self->done)
+            self->done (item->dest, item->size, self->arg);
+        else if (tool_common.verbose && item->dest) {
             char *from = tool_shown (item->source), *to = tool_shown (item->dest);
             progress_clear ();
             printf ("%s -> %s: version %" PRIu64 ", %" PRIu64 " bytes\n", from, to,

@@ -21,6 +21,9 @@ typedef struct get_batch {
     uint64_t files, bytes;             /* done */
     uint64_t bytes_total, files_total; /* for the bar, 0: not known */
     claims_t claims;                   /* of all that goes through here */
+    /* If not NULL, receives each finished file, and the batch does not print it. */
+    void (*done) (const char *dest, uint64_t size, void *arg);
+    void *arg;
 } get_batch_t;
 
 void get_batch_init (get_batch_t *self, dfs_t *dfs, bool sync);

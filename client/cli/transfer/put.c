@@ -95,19 +95,6 @@ static void read_options (order_t *order, int argc, char **argv)
         }
 }
 
-/* A write with fewer copies than the policy wants is acknowledged only while workers
- * are dead; the user should know. */
-static void warn_copies (const put_batch_t *batch)
-{
-    if (batch->short_files == 0 || tool_common.quiet)
-        return;
-    tool_error (NULL,
-                "warning: %s stored with only %u of %u replicas, because too few "
-                "workers are available",
-                batch->short_files == batch->files ? "the data was" : "some files were",
-                batch->copies, batch->wanted);
-}
-
 static void say_sum (const put_batch_t *batch)
 {
     char size[32], sent[64];
@@ -252,7 +239,7 @@ static int run (order_t *order, char **sources, int n, const char *dest)
         resume_hint_after_stop ("put", batch.first_copy, dest);
     if (tool_common.json)
         out_array_end (&batch.json);
-    warn_copies (&batch);
+    put_batch_warn_replicas (&batch);
     say_sum (&batch);
     int status = batch.status;
     if (status == 0)

@@ -142,7 +142,9 @@ static void finish (put_batch_t *self, dfs_put_item_t *item)
             self->wanted = item->wanted;
         }
     }
-    if (tool_common.json)
+    if (self->done)
+        self->done (item->dest, item->size, self->arg);
+    else if (tool_common.json)
         print_json (self, item);
     else if (tool_common.verbose) {
         char *shown = tool_shown (item->dest);
@@ -198,4 +200,15 @@ void put_batch_flush (put_batch_t *self)
     if (nobody || rc == DFS_ECANCELED || progress_interrupted ())
         self->canceled = true;
     self->n = 0;
+}
+
+void put_batch_warn_replicas (const put_batch_t *self)
+{
+    if (self->short_files == 0 || tool_common.quiet)
+        return;
+    tool_error (NULL,
+                "warning: %s stored with only %u of %u replicas, because too few "
+                "workers are available",
+                self->short_files == self->files ? "the data was" : "some files were",
+                self->copies, self->wanted);
 }

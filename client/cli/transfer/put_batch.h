@@ -30,6 +30,9 @@ typedef struct put_batch {
     uint64_t bytes_total, files_total; /* for the bar, 0: not known */
     claims_t claims;                   /* of all that goes through here */
     out_array_t json;
+    /* If not NULL, receives each finished file, and the batch does not print it. */
+    void (*done) (const char *dest, uint64_t size, void *arg);
+    void *arg;
 } put_batch_t;
 
 void put_batch_init (put_batch_t *self, dfs_t *dfs, int flags, uint64_t chunk_size);
@@ -38,6 +41,8 @@ void put_batch_init (put_batch_t *self, dfs_t *dfs, int flags, uint64_t chunk_si
 void put_batch_add (put_batch_t *self, const char *source, int fd, const char *dest,
                     uint64_t if_version);
 void put_batch_flush (put_batch_t *self);
+/* Warns if files were stored with too few replicas, because workers are down. */
+void put_batch_warn_replicas (const put_batch_t *self);
 void put_batch_clear (put_batch_t *self);
 
 #endif

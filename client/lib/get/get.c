@@ -274,7 +274,8 @@ static void get_turn (op_t *op, uint64_t now)
         progress.bytes_total = 0; /* not known yet */
     op_report (op, &progress, done);
     /* a slow reader or disk of ours is not the network's fault */
-    if (get->writing || !TAILQ_EMPTY (&get->files[FILE_ENDING]))
+    if (get->writing || !TAILQ_EMPTY (&get->files[FILE_ENDING]) ||
+        !bandwidth_is_available (&get->dfs->bandwidth))
         op_progress (op);
     if (done)
         get_end (get);

@@ -119,7 +119,7 @@ static bool room (const get_t *get, const get_file_t *file, uint64_t length)
     uint64_t others = get->dfs->gets->pieces_flight - get->flight;
     uint64_t all = flight_all (get->dfs);
 
-    if (get->n_pieces >= PIECES_MAX)
+    if (get->n_pieces >= PIECES_MAX || !bandwidth_is_available (&get->dfs->bandwidth))
         return false;
     if (get->n_pieces == 0)
         return true;
@@ -182,6 +182,7 @@ static get_piece_t *new_piece (get_file_t *file, const extent_t *extent,
         piece->ordered = true;
         TAILQ_INSERT_TAIL (&get->order, piece, order);
     }
+    bandwidth_charge (&get->dfs->bandwidth, piece->flight);
     get->flight += piece->flight;
     get->dfs->gets->pieces_flight += piece->flight;
     get->dfs->gets->pieces_beside += is_awaited (piece);

@@ -257,7 +257,8 @@ static void admit (put_t *put)
         while (cut (put, file) == CUT_MORE)
             ;
     }
-    while (put->next_item < put->n_items && TAILQ_EMPTY (&put->big) && put_open (put))
+    while (put->next_item < put->n_items && TAILQ_EMPTY (&put->big) &&
+           bandwidth_is_available (&put->dfs->bandwidth) && put_open (put))
         ;
 }
 
@@ -381,7 +382,7 @@ static void put_turn (op_t *op, uint64_t now)
     put_place (put, now);
     put_timeouts (put, now);
     op_report (op, &put->progress, put->done_items == put->n_items);
-    if (others_are_slow (put))
+    if (others_are_slow (put) || !bandwidth_is_available (&put->dfs->bandwidth))
         op_progress (op);
     follow_progress (put);
     if (put->done_items == put->n_items)

@@ -26,6 +26,7 @@ void put_inline_keep (put_file_t *file, put_chunk_t *chunk)
     assert (file->inline_data);
     memcpy (file->inline_data, chunk->slices[0]->data, chunk->size);
     file->put->progress.bytes += chunk->length;
+    bandwidth_charge (&file->put->dfs->bandwidth, chunk->size);
     put_chunk_free (chunk);
 }
 

@@ -52,6 +52,9 @@ static void place_batch (put_t *put, size_t max, uint64_t now)
         items[n].n_avoid = chunk->n_avoid;
         list[n] = &items[n];
         chunks[n++] = chunk;
+        bandwidth_charge (&put->dfs->bandwidth, chunk->size);
+        if (!bandwidth_is_available (&put->dfs->bandwidth))
+            break;
     }
     body.upload = put->upload + policy; /* an upload has one */
     body.has_policy = policy != 0;
@@ -87,6 +90,7 @@ void put_place (put_t *put, uint64_t now)
     TAILQ_FOREACH (chunk, &put->queues[CHUNK_PLACE], link)
     waiting++;
     while (waiting > 0 && put->placing < PLACES_MAX &&
+           bandwidth_is_available (&put->dfs->bandwidth) &&
            (put->placing < PLACES_ANY || waiting >= PLACE_BATCH)) {
         place_batch (put, max, now);
         waiting -= waiting < max ? waiting : max;
@@ -139,6 +143,8 @@ static void placed_item (put_t *put, const Dfs__PlacedItem *item)
         !(chunk = put_chunk_find (put, &key)) || chunk->state != CHUNK_PLACING)
         return;
     op_progress (&put->op);
+    if (!item->has_grant)
+        bandwidth_refund (&put->dfs->bandwidth, chunk->size);
     if (item->has_code && item->code == DFS_ENOENT && only_looks (chunk)) {
         put_chunk_move (chunk, CHUNK_MEMORY);
         return;

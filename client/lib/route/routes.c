@@ -19,7 +19,6 @@
 #define UNREACHABLE_DELAY (10 * SEC)
 #define STEPS_MAX         16 /* redirects and retries of one call */
 #define DEPTH_MAX         8  /* clusters in one chain of remote links */
-#define INODE_TAG_MASK    0xffffff0000000000ULL /* no cluster has that many inodes */
 
 typedef struct remote_cluster {
     char *name;
@@ -164,6 +163,7 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
     else
         there = dfs->routes->open (&options, err);
     if (there) {
+        atomic_store (&there->bandwidth.rate, atomic_load (&dfs->bandwidth.rate));
         there->routes->depth = dfs->routes->depth + 1;
         there->routes->tag = (rng_secret_u64 () | 1ULL << 63) & INODE_TAG_MASK;
     }

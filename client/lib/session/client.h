@@ -19,6 +19,7 @@
 #include "client/lib/session/request.h"
 #include "client/lib/session/streams.h"
 #include "client/lib/session/uplink.h"
+#include "client/lib/util/bandwidth.h"
 #include "client/lib/util/pool.h"
 #include "client/lib/util/slice.h"
 #include "client/lib/util/trace.h"
@@ -95,6 +96,7 @@ struct dfs {
     streams_t *streams;
     prefetch_table_t prefetches;
     uplinks_t *uplinks;
+    bandwidth_t bandwidth;
     pool_t *pool;         /* made when first needed */
     slice_pool_t *slices; /* same */
 

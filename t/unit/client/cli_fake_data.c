@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/internal.h"
 #include "t/unit/client/cli_fake_private.h"
 
 /* Copies the LENGTH bytes at OFFSET; negative errno. */
@@ -201,4 +202,20 @@ int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
 {
     return dfs_layout (dfs, path, false, pass_chunk, &(chunk_receiver_t){each, arg},
                        err);
+}
+
+void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
+{
+}
+
+dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    fail (err, DFS_EVERSION, "the fake has no open files");
+    return NULL;
+}
+
+int64_t dfs_file_pass (dfs_file_t *file, uint64_t len, uint64_t offset,
+                       dfs_take_f *take, void *arg, dfs_error_t *err)
+{
+    return fail (err, DFS_EVERSION, "the fake has no open files");
 }

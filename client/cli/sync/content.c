@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Compares a local file with a stored one, for "sync --checksum". An equal sha256_tree
+ * proves equal content without a download. A different one proves nothing, because it
+ * depends on how the file was written, so the bytes are compared in that case. */
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/sync/sync.h"
+#include "client/tool/paths.h"
+#include "common/bytes.h"
+#include "common/hash/digest.h"
+#include "common/io.h"
+#include "common/units.h"
+#include "msgs/entry.pb-c.h"
+
+#define BLOCK_SIZE (64 * KIB)
+/* doc/format/namespace.md defines sha256_tree. */
+#define GROUP_EXTENTS 512
+#define EXTENT_SIZE   (1 + 3 * 8 + DIGEST_LEN)
+
+static uint64_t smaller (uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static bool hash_range (int fd, uint64_t offset, uint64_t length,
+                        uint8_t out[DIGEST_LEN])
+{
+    uint8_t block[BLOCK_SIZE];
+    digest_t *digest = digest_new ();
+    bool ok = true;
+
+    digest_start (digest);
+    for (uint64_t at = 0; ok && at < length; at += BLOCK_SIZE) {
+        size_t len = smaller (length - at, BLOCK_SIZE);
+        ok = io_pread (fd, block, len, offset + at, NULL) == 0;
+        if (ok)
+            digest_update (digest, block, len);
+    }
+    digest_finish (digest, out);
+    digest_destroy (&digest);
+    return ok;
+}
+
+/* Returns true if FD has the digest of STORED when it is split into whole chunks of
+ * KIND. */
+static bool has_digest (int fd, const sync_entry_t *stored, Dfs__ExtentKind kind)
+{
+    uint8_t group[GROUP_EXTENTS][EXTENT_SIZE], chain[DIGEST_LEN], link[2 * DIGEST_LEN];
+
+    digest_sha256 ("", 0, chain);
+    for (uint64_t offset = 0; offset < stored->size;) {
+        size_t n = 0;
+        for (; n < GROUP_EXTENTS && offset < stored->size; n++) {
+            uint64_t length = smaller (stored->size - offset, stored->chunk_size);
+            group[n][0] = (uint8_t)kind;
+            put_be64 (group[n] + 1, length);
+            put_be64 (group[n] + 9, 0); /* the offset in the chunk */
+            put_be64 (group[n] + 17, length);
+            if (!hash_range (fd, offset, length, group[n] + 25))
+                return false;
+            offset += length;
+        }
+        memcpy (link, chain, DIGEST_LEN);
+        digest_sha256 (group, n * EXTENT_SIZE, link + DIGEST_LEN);
+        digest_sha256 (link, sizeof link, chain);
+    }
+    return memcmp (chain, stored->digest, DIGEST_LEN) == 0;
+}
+
+typedef struct comparison {
+    int fd;
+    uint64_t offset;
+    bool differs; /* also set by a local read error, which the copy then reports */
+} comparison_t;
+
+static int compare_piece (const void *data, size_t len, void *arg)
+{
+    comparison_t *self = arg;
+    uint8_t block[BLOCK_SIZE];
+
+    for (size_t at = 0; at < len && !self->differs; at += BLOCK_SIZE) {
+        size_t part = smaller (len - at, BLOCK_SIZE);
+        self->differs = io_pread (self->fd, block, part, self->offset + at, NULL) < 0 ||
+                        memcmp (block, (const uint8_t *)data + at, part) != 0;
+    }
+    self->offset += len;
+    return self->differs;
+}
+
+static int compare_bytes (dfs_t *dfs, const char *path, int fd, uint64_t size,
+                          dfs_error_t *err)
+{
+    comparison_t comparison = {.fd = fd};
+    dfs_file_t *file = dfs_file_open (dfs, path, err);
+
+    if (!file)
+        return err->code;
+    int64_t passed = dfs_file_pass (file, size, 0, compare_piece, &comparison, err);
+    dfs_file_close (&file);
+    if (comparison.differs)
+        return 0;
+    return passed < 0 ? (int)passed : comparison.offset == size;
+}
+
+int sync_same_content (const sync_t *self, const sync_entry_t *stored, dfs_error_t *err)
+{
+    bool upload = self->dest.in_cluster;
+    char *local = path_join (upload ? self->source.top : self->dest.top, stored->path);
+    char *remote = path_join (upload ? self->dest.top : self->source.top, stored->path);
+    int fd = io_open (local, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0, err), rc = fd;
+
+    if (fd >= 0) {
+        bool proven = stored->chunk_size &&
+                      (has_digest (fd, stored, DFS__EXTENT_KIND__EXTENT_CHUNK) ||
+                       (stored->size <= BLOCK_SIZE &&
+                        has_digest (fd, stored, DFS__EXTENT_KIND__EXTENT_INLINE)));
+        rc = proven ? 1 : compare_bytes (self->dfs, remote, fd, stored->size, err);
+        io_close (fd);
+    }
+    free (local);
+    free (remote);
+    return rc;
+}
