@@ -14,9 +14,10 @@
 #define MS  1000000ULL /* nanoseconds in a millisecond */
 #define SEC 1000000000ULL
 
-/* "4MiB", "64KiB", "1GiB", "123" (bytes), also TiB; no sign, no fraction. */
+/* Parses "123" (bytes), "1.5GiB", "3G" (also binary) or "3 GB" (decimal), in any case.
+ */
 int units_parse_size (const char *text, uint64_t *bytes, dfs_error_t *err);
-/* "500ms", "2s", "10m", "24h", "7d"; result in nanoseconds. */
+/* Parses "500ms", "1.5h", "1h30m", "1w" or "1y" (365 days) into nanoseconds. */
 int units_parse_duration (const char *text, uint64_t *ns, dfs_error_t *err);
 /* "1.5 MiB", "312 B"; returns BUF. */
 const char *units_format_size (char *buf, size_t cap, uint64_t bytes);

@@ -33,29 +33,6 @@ static int set_time (time_t second, const char *text, Dfs__Moment *out,
     return 0;
 }
 
-/* Parses an age such as "2h30m" into nanoseconds. Returns 1 on success, and 0 if TEXT
- * is not an age. */
-static int parse_age (const char *text, uint64_t *out)
-{
-    static const char letters[] = "smhdw";
-    static const uint64_t seconds[] = {1, 60, 3600, DAY, 7 * DAY};
-    uint64_t sum = 0;
-    while (*text) {
-        char *end;
-        errno = 0;
-        unsigned long long n = strtoull (text, &end, 10);
-        const char *unit = end > text && *end ? strchr (letters, *end) : NULL;
-        if (!isdigit ((unsigned char)*text) || !unit || errno || n > 1000000)
-            return 0;
-        sum += n * seconds[unit - letters];
-        if (sum > UINT64_MAX / SEC)
-            return 0;
-        text = end + 1;
-    }
-    *out = sum * SEC;
-    return 1;
-}
-
 /* --- components --- */
 
 /* Parses a number of at most MAX_DIGITS digits, and advances *TEXT past it. */
@@ -270,7 +247,7 @@ int time_spec_parse (const char *text, uint64_t now_ns, Dfs__Moment *out,
         out->index = strtoull (text, NULL, 10);
         return errno || out->index == 0 ? fail_invalid (text, err) : 0;
     }
-    out->has_ago_ns = parse_age (text, &out->ago_ns);
+    out->has_ago_ns = units_parse_duration (text, &out->ago_ns, NULL) == 0;
     if (out->has_ago_ns)
         return 0;
     if (isalpha ((unsigned char)*text) && !parse_keyword (text, now, &tm)) {

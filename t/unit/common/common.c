@@ -101,15 +101,35 @@ static void test_units (void **state)
     assert_int_equal (v, 4 << 20);
     assert_int_equal (units_parse_size ("123", &v, NULL), 0);
     assert_int_equal (v, 123);
-    static const char *const bad_sizes[] = {"99999999TiB", "4 MiB", "-1", "",
-                                            "MiB",         "1.5MiB"};
+    static const struct {
+        const char *text;
+        uint64_t value;
+    } sizes[] = {{"3G", 3 * GIB},    {"3GB", 3000000000},     {"1.5GiB", 1536 * MIB},
+                 {"4 mib", 4 * MIB}, {"0.1tb", 100000000000}, {"0.0001K", 1}},
+      durations[] = {{"1w", 604800 * SEC},
+                     {"1y", 31536000 * SEC},
+                     {"1.5h", 5400 * SEC},
+                     {"1h 30min", 5400 * SEC},
+                     {"1d00h", 86400 * SEC}};
+    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
+        assert_int_equal (units_parse_size (sizes[i].text, &v, NULL), 0);
+        assert_int_equal (v, sizes[i].value);
+    }
+    for (size_t i = 0; i < sizeof durations / sizeof durations[0]; i++) {
+        assert_int_equal (units_parse_duration (durations[i].text, &v, NULL), 0);
+        assert_int_equal (v, durations[i].value);
+    }
+    static const char *const bad_sizes[] = {
+        "99999999TiB", "-1", "", "MiB", "1.5", "1,5G", "1.G", "1G5M", "1 000", "5Mbit"};
     for (size_t i = 0; i < sizeof bad_sizes / sizeof bad_sizes[0]; i++)
         assert_int_equal (units_parse_size (bad_sizes[i], &v, NULL), DFS_EINVAL);
     assert_int_equal (units_parse_duration ("2500ms", &v, NULL), 0);
     assert_int_equal (v, 2500 * MS);
     assert_int_equal (units_parse_duration ("7d", &v, NULL), 0);
     assert_int_equal (v, 7 * 24 * 3600 * SEC);
-    assert_int_equal (units_parse_duration ("1y", &v, NULL), DFS_EINVAL);
+    assert_int_equal (units_parse_duration ("1M", &v, NULL), DFS_EINVAL);
+    assert_int_equal (units_parse_duration ("1h30", &v, NULL), DFS_EINVAL);
+    assert_int_equal (units_parse_duration ("500y500y", &v, NULL), DFS_EINVAL);
     char text[32];
     assert_string_equal (units_format_size (text, sizeof text, 1536 * 1024),
                          "1.50 MiB");
