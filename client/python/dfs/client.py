@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import IO, Any, Literal, Optional, Union
 
 from dfs import library
-from dfs.connection import Connections
+from dfs.connection import Connections, PointInTime
 from dfs.file import BUFFER, Reader, Writer, buffered, text_of
 
 Path = Union[str, bytes, "os.PathLike[str]"]
@@ -82,12 +82,20 @@ class Client:
             ~/.config/dfs/cluster.cfg and /etc/dfs/cluster.cfg.
         user: The user to authenticate as. The default is the same as for dfs-client.
         timeout: The number of seconds that a call may make no progress before it fails.
+        at: An earlier state to read: a version, a snapshot name, a datetime, or a text that
+            `dfs-client --at` accepts, such as "2h". The client is then read-only, and its
+            attribute `at` is the version of that state.
     """
 
     def __init__(
-        self, config: Optional[str] = None, user: Optional[str] = None, timeout: float = 30
+        self,
+        config: Optional[str] = None,
+        user: Optional[str] = None,
+        timeout: float = 30,
+        at: Optional[PointInTime] = None,
     ) -> None:
-        self._connections = Connections(config, user, timeout)
+        self._connections = Connections(config, user, timeout, at)
+        self.at = self._connections.get().version
 
     def _call(self, name: str, path: Path, *arguments: Any) -> None:
         self._connections.get().call(name, _encode(path), *arguments, path=path)
@@ -101,11 +109,13 @@ class Client:
         encoding: Optional[str] = None,
         errors: Optional[str] = None,
         newline: Optional[str] = None,
+        at: Optional[PointInTime] = None,
     ) -> IO[Any]:
         """Open a file, like the built-in `open`. The default text encoding is UTF-8.
 
         Writes go to a local temporary file, which `close` stores in the cluster atomically.
         Nothing is stored if a `with` block ends with an exception or the file is never closed.
+        `at` reads an earlier state, as it does for a whole client.
         """
         letters = set(mode)
         action = letters & set("rwax")
@@ -113,16 +123,18 @@ class Client:
             raise ValueError(f"invalid mode: {mode!r}")
         if {"b", "t"} <= letters or ("b" in letters and (encoding or errors or newline)):
             raise ValueError("binary mode cannot be combined with 't', encoding, errors or newline")
-        binary = self._open(path, action.pop(), "+" in letters)
+        binary = self._open(path, action.pop(), "+" in letters, at)
         if "b" in letters:
             return binary
         return text_of(binary, encoding, errors, newline)
 
-    def _open(self, path: Path, action: str, update: bool) -> IO[bytes]:
+    def _open(self, path: Path, action: str, update: bool, at: Optional[PointInTime]) -> IO[bytes]:
+        connection = self._connections.get() if at is None else self._connections.at(at)
         shown = _decode(_encode(path))
         if action == "r" and not update:
-            reader = Reader(self._connections.get(), shown, _encode(path))
+            reader = Reader(connection, shown, _encode(path))
             return io.BufferedReader(reader, BUFFER)
+        connection.check_writable(shown)
         target, there = self._behind(shown)
         if action == "x" and (there or target != shown):
             raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST), shown)

@@ -7,9 +7,12 @@ import os
 import threading
 import weakref
 from ctypes import byref
-from typing import Any, Optional
+from datetime import datetime
+from typing import Any, Optional, Union
 
 from dfs import library
+
+PointInTime = Union[str, int, datetime]
 
 
 class Connection:
@@ -18,7 +21,7 @@ class Connection:
     The handle is closed when no client or open file refers to it any more.
     """
 
-    def __init__(self, options: library.Options) -> None:
+    def __init__(self, options: library.Options, at: Optional[PointInTime] = None) -> None:
         self._library = library.load()
         self.process = os.getpid()
         error = library.Error()
@@ -27,6 +30,18 @@ class Connection:
             raise library.failure(error)
         # At the end of the program a daemon thread may be in a call: nothing is closed then.
         weakref.finalize(self, self._library.dfs_close, byref(self._handle)).atexit = False
+        self.version: Optional[int] = None  # the state that is read, or None for the present
+        if at is not None:
+            moment = library.Moment()
+            when = f"@{int(at.timestamp())}" if isinstance(at, datetime) else str(at)
+            self.call("dfs_moment", when.encode(), byref(moment))
+            self._library.dfs_read_at(self._handle, moment.version)
+            self.version = moment.version
+
+    def check_writable(self, path: object) -> None:
+        """Raise OSError if this connection reads an earlier state."""
+        if self.version is not None:
+            raise OSError(errno.EROFS, "history is read-only: omit 'at' to make changes", path)
 
     def call(self, name: str, *arguments: Any, path: object = None, file: Any = None) -> int:
         """Call a libdfs function, with `file` or the handle as its first argument.
@@ -36,6 +51,8 @@ class Connection:
         if self.process != os.getpid():
             text = b"the file was opened before a fork: open it again in this process"
             raise library.failure(library.Error(-34, text), path)
+        if name in library.CHANGES:
+            self.check_writable(path)
         if not hasattr(self._library, name):
             raise OSError(errno.ENOSYS, f"libdfs has no function {name}: install libdfs0 0.3 or later")
         error = library.Error()
@@ -85,16 +102,22 @@ class Connection:
 class Connections:
     """Holds the connection of a client, and opens a new one in a child process after a fork."""
 
-    def __init__(self, config: Optional[str], user: Optional[str], timeout: float) -> None:
+    def __init__(
+        self, config: Optional[str], user: Optional[str], timeout: float, at: Optional[PointInTime] = None
+    ) -> None:
         self._options = library.Options(
             config=os.fsencode(config) if config else None,
             user=user.encode() if user else None,
             timeout_ms=round(timeout * 1000),
         )
-        self._mine = Connection(self._options)  # says at once what is wrong with the config
+        self._mine = Connection(self._options, at)  # says at once what is wrong with the config
+
+    def at(self, at: PointInTime) -> Connection:
+        """Open another connection, which reads an earlier state."""
+        return Connection(self._options, at)
 
     def get(self) -> Connection:
         """Return the connection of the current process."""
         if self._mine.process != os.getpid():
-            self._mine = Connection(self._options)
+            self._mine = Connection(self._options, self._mine.version)
         return self._mine

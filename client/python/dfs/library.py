@@ -119,6 +119,10 @@ class Rights(ctypes.Structure):
     _fields_ = [("right", c_int), ("admin", c_bool), ("is_private", c_bool), ("reserved", c_uint64 * 8)]
 
 
+class Moment(ctypes.Structure):
+    _fields_ = [("version", c_uint64), ("time_ns", c_uint64), ("reserved", c_uint64 * 8)]
+
+
 class At(ctypes.Structure):
     _fields_ = [("inode", c_uint64), ("path", c_char_p)]
 
@@ -164,11 +168,17 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_symlink": (c_int, [c_char_p, c_char_p, c_bool]),
     "dfs_setattr": (c_int, [c_char_p, c_uint32, c_uint64]),
     "dfs_rights": (c_int, [c_char_p, c_char_p, POINTER(Rights), c_void_p, c_void_p]),
+    "dfs_moment": (c_int, [c_char_p, POINTER(Moment)]),
     "dfs_put": (c_int, [POINTER(PutItem), c_size_t, POINTER(PutOptions)]),
     "dfs_get": (c_int, [POINTER(GetItem), c_size_t, POINTER(GetOptions)]),
     "dfs_file_open": (c_void_p, [c_char_p]),
     "dfs_file_read": (c_ssize_t, [c_void_p, c_size_t, c_uint64]),
 }
+# These change the cluster, which a client that reads history must not do.
+CHANGES = frozenset(
+    "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_clone dfs_symlink dfs_setattr dfs_put "
+    "dfs_mkdir_encrypted dfs_upload_start".split()
+)
 # These are used only if libdfs supports encryption.
 _ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_key_info": (c_int, [At, POINTER(KeyInfo)]),
@@ -245,6 +255,8 @@ def load() -> ctypes.CDLL:
     library.dfs_open.argtypes = [POINTER(Options), POINTER(Error)]
     library.dfs_close.restype = None
     library.dfs_close.argtypes = [POINTER(c_void_p)]
+    library.dfs_read_at.restype = None
+    library.dfs_read_at.argtypes = [c_void_p, c_uint64]
     library.dfs_interrupt.restype = None
     library.dfs_interrupt.argtypes = [c_void_p, ctypes.c_ulong]
     library.dfs_stat_clear.restype = None

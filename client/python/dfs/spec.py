@@ -17,7 +17,14 @@ from fsspec.core import get_compression
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 
 from dfs.client import Client, Entry
+from dfs.connection import PointInTime
 from dfs.file import Compressed, text_of
+
+# fsspec and the libraries that use it pass these options to any file system.
+_FSSPEC_OPTIONS = {
+    "asynchronous", "batch_size", "listings_expiry_time", "loop", "max_paths", "skip_instance_cache",
+    "use_listings_cache",
+}
 
 
 def _info(entry: Entry) -> dict[str, Any]:
@@ -53,10 +60,21 @@ class _CachedFile(AbstractBufferedFile):  # type: ignore[misc]
         super().close()
 
 
-class DfsFileSystem(AbstractFileSystem):  # type: ignore[misc]
+class _InstanceCache(type(AbstractFileSystem)):  # type: ignore[misc]
+    """Keeps fsspec from reusing a file system with `at`, because "2h" changes its meaning."""
+
+    def __call__(cls, *arguments: Any, **options: Any) -> Any:
+        if options.get("at") is None:
+            return super().__call__(*arguments, **options)
+        fs = super().__call__(*arguments, **{**options, "skip_instance_cache": True})
+        fs.storage_options["at"] = fs.client.at  # a copy in another process reads the same state
+        return fs
+
+
+class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: ignore[misc]
     """An fsspec file system for one dfs cluster.
 
-    `config`, `user` and `timeout` have the same meaning as in dfs.Client. With `auto_mkdir`,
+    `config`, `user`, `timeout` and `at` have the same meaning as in dfs.Client. With `auto_mkdir`,
     writing a file creates its missing parent directories.
     """
 
@@ -69,10 +87,14 @@ class DfsFileSystem(AbstractFileSystem):  # type: ignore[misc]
         user: Optional[str] = None,
         timeout: float = 30,
         auto_mkdir: bool = False,
+        *,
+        at: Optional[PointInTime] = None,
         **options: Any,
     ) -> None:
+        if unknown := ", ".join(sorted(set(options) - _FSSPEC_OPTIONS)):
+            raise TypeError(f"unknown option {unknown}: dfs accepts config, user, timeout, auto_mkdir and at")
         super().__init__(**options)
-        self.client = Client(config, user, timeout)
+        self.client = Client(config, user, timeout, at)
         self.auto_mkdir = auto_mkdir
 
     @classmethod
@@ -131,7 +153,7 @@ class DfsFileSystem(AbstractFileSystem):  # type: ignore[misc]
             raise NotImplementedError("dfs does not support fsspec transactions (autocommit=False)")
         if self.auto_mkdir and "r" not in mode:
             self.makedirs(self._parent(name), exist_ok=True)
-        file: Any = self.client.open(name, mode)
+        file: Any = self.client.open(name, mode, at=options.get("at"))
         if mode != "rb":
             file.raw.store_when_dropped = True  # DuckDB never closes a compressed file
         elif options.get("cache_type"):

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Reading an earlier state with `at`."""
+
+import errno
+import os
+import pickle
+import subprocess
+from datetime import datetime, timezone
+
+import pytest
+
+import dfs
+from dfs.spec import DfsFileSystem
+
+
+def write(client, path, text):
+    with client.open(path, "w") as f:
+        f.write(text)
+    return client.stat(path).version
+
+
+def test_versions_and_snapshots(client, config):
+    client.mkdir_encrypted("/t/secret")
+    version = write(client, "/t/secret/f", "old")
+    subprocess.run(["dfs-client", "snapshot", "create", "--config", config, "monday"], check=True)
+    write(client, "/t/secret/f", "newer")
+    for at in version, str(version), "monday":
+        assert dfs.open("/t/secret/f", config=config, at=at).read() == "old"
+        assert DfsFileSystem(config, at=at).cat("/t/secret/f") == b"old"
+        assert DfsFileSystem(config, at=at).size("/t/secret/f") == 3
+        assert DfsFileSystem(config).open("/t/secret/f", at=at).read() == b"old"
+    assert dfs.open("/t/secret/f", config=config).read() == "newer"
+
+
+def test_an_age_is_resolved_once(client, config):
+    write(client, "/t/f", "old")
+    fs = DfsFileSystem(config, at="0s")
+    write(client, "/t/f", "new")
+    assert pickle.loads(pickle.dumps(fs)).cat("/t/f") == b"old"
+    assert DfsFileSystem(config, at="0s").cat("/t/f") == b"new"
+    if (child := os.fork()) == 0:
+        os._exit(fs.client.open("/t/f").read() != "old")
+    assert os.waitpid(child, 0)[1] == 0
+
+
+def test_history_is_read_only(client, config):
+    past = dfs.Client(config, at=write(client, "/t/f", "old"))
+    for change in past.remove, past.mkdir, lambda path: past.open(path, "r+"), lambda path: past.put(__file__, path):
+        with pytest.raises(OSError) as caught:
+            change("/t/f")
+        assert caught.value.errno == errno.EROFS
+    assert client.open("/t/f").read() == "old"
+
+
+def test_mistakes_are_refused(client, config):
+    write(client, "/t/f", "present")
+    for at in "no-such-snapshot", "", 0, datetime(2001, 1, 1, tzinfo=timezone.utc):
+        with pytest.raises(OSError):
+            dfs.open("/t/f", config=config, at=at)
+    with pytest.raises(TypeError, match="snapshot"):
+        DfsFileSystem(config, snapshot="monday")
