@@ -40,6 +40,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/workers/backend_backup.c \
 	broker/links/workers/backend_heartbeat.c \
 	broker/links/workers/backend_reports.c \
+	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \
 	broker/links/status/status.c broker/links/status/status.h \
 	broker/links/status/status_brokers.c \
@@ -73,7 +74,7 @@ broker_libbroker_a_SOURCES = \
 	broker/state/storage.c broker/state/storage.h broker/state/storage_private.h \
 	broker/state/core_steps.c broker/state/storage_reader.c \
 	broker/state/storage_space.c broker/state/storage_state.c
-broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS)
+broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS) $(JANSSON_LIBS)
 
 dist_man_MANS += doc/man/dfs-broker.8
 bin_PROGRAMS += broker/dfs-broker

@@ -16,6 +16,7 @@ common_libcommon_la_SOURCES = \
 	common/memory.c common/memory.h \
 	common/process_id.c common/process_id.h \
 	common/rng.c common/rng.h \
+	common/shell.c common/shell.h \
 	common/timer.c common/timer.h \
 	common/units.c common/units.h \
 	common/thread/mailbox.c common/thread/mailbox.h \

@@ -20,3 +20,8 @@ EXTRA_DIST += etc/container/build etc/container/dfs-node etc/container/Container
 # For those who watch it with Prometheus and Grafana.
 dfsmonitoringdir = $(docdir)/monitoring
 dist_dfsmonitoring_DATA = etc/prometheus/dfs.rules.yml etc/grafana/dfs.json
+# Commands for the section "alarm" of cluster.cfg, and the rules for logrotate.
+dfsalarmdir = $(pkgdatadir)
+dist_dfsalarm_SCRIPTS = etc/alarm/alarm-mail etc/alarm/alarm-webhook
+dfslogrotatedir = $(pkgdatadir)/logrotate
+dist_dfslogrotate_DATA = etc/logrotate/dfs

@@ -26,6 +26,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/rate_limit.h \
 	msgs/path.c msgs/path.h \
 	msgs/unpack.c msgs/unpack.h \
+	msgs/verdict.c msgs/verdict.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
 	msgs/config/cluster_check.c \
 	msgs/config/cluster_bucket.c \

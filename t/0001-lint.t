@@ -151,6 +151,7 @@ keyring
 maintenance
 lost
 status
+alarm
 feed
 login
 verify

@@ -104,6 +104,7 @@ struct links {
     struct state_check *check;
     struct stall *stall;
     struct feed *feed;
+    struct alarm *alarm;
     list_t broker_ops; /* leadership transfers and replacements (frontend_brokers.c) */
 };
 

@@ -16,6 +16,7 @@
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
+#include "broker/links/status/alarm.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/probe.h"
 #include "common/clock.h"
@@ -80,6 +81,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->clients = clients_new ();
     self->pending = pending_new ();
     self->lost_files = lost_files_new ();
+    self->alarm = alarm_new ();
     self->reads = reads_new ();
     self->throttle = throttle_new (frontend_serve_held);
     self->registry = registry_new ();
@@ -170,6 +172,7 @@ void links_destroy (links_t **self_p)
     pending_destroy (&self->pending);
     feed_destroy (&self->feed);
     lost_files_destroy (&self->lost_files);
+    alarm_destroy (&self->alarm);
     reads_destroy (&self->reads);
     throttle_destroy (&self->throttle);
     frontend_broker_ops_clear (self);

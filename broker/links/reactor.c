@@ -17,6 +17,7 @@
 #include "broker/links/membership/maintenance.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
+#include "broker/links/status/alarm.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/outbox.h"
 #include "broker/links/transport/reply.h"
@@ -275,6 +276,7 @@ static void tick (links_t *self)
     maintenance_scan (self);
     reads_tick (self);
     lost_files_tick (self);
+    alarm_tick (self);
     look_at_fitness (self);
 }
 

@@ -15,11 +15,19 @@ static const tool_option_t at_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+static const tool_option_t status_options[] = {
+    {256, "check", NULL,
+     "print one line, and exit as a monitoring plugin does: 0 (OK), 1 (WARNING), 2 "
+     "(CRITICAL) or 3 (UNKNOWN)"},
+    {0, NULL, NULL, NULL},
+};
+
 const tool_verb_t status_verbs[] = {
     {.name = "status",
      .args = "",
      .help = "show the health of the cluster",
      .json = true,
+     .options = status_options,
      .run = verb_status,
      .description =
          "Show the health of the cluster (ok, degraded or critical), its brokers and "

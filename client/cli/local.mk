@@ -68,6 +68,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/spool.c client/cli/sync/spool.h \
 	client/cli/sync/sync.h \
 	client/cli/status/analyze.c \
+	client/cli/status/check.c client/cli/status/check.h \
 	client/cli/status/layout.c client/cli/status/layout.h \
 	client/cli/status/what_if.c client/cli/status/what_if.h \
 	client/cli/status/contents.c client/cli/status/contents.h \

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/cluster/hosts.h"
 #include "client/cluster/node.h"
@@ -79,6 +80,24 @@ static source_t *oldest (source_t *all, size_t n)
         if (all[i].line && (!best || strcmp (all[i].line, best->line) < 0))
             best = &all[i];
     return best;
+}
+
+/* Closes a log that was rotated, after its last line. The next read opens the new file.
+ */
+static void follow_rotation (source_t *source)
+{
+    struct stat current, named;
+
+    if (!source->file || !source->path || stat (source->path, &named) < 0 ||
+        fstat (fileno (source->file), &current) < 0)
+        return;
+    if (current.st_ino != named.st_ino && named.st_size > 0) {
+        advance (source);
+        if (source->line)
+            return;
+        fclose (source->file);
+        source->file = NULL;
+    }
 }
 
 static void print_all (source_t *all, size_t n)
@@ -218,6 +237,8 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
         }
     while (call->follow && !ferror (stdout)) {
         process_pause (FOLLOW_MS);
+        for (size_t i = 0; i < n; i++)
+            follow_rotation (&all[i]);
         print_all (all, n);
     }
     for (size_t i = 0; i < n; i++) {

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -34,8 +35,45 @@ static sigset_t taken_signals (void)
     return set;
 }
 
+static char log_path[PATH_MAX]; /* the file behind standard error at the start, or "" */
+
+static void remember_log (void)
+{
+    struct stat st;
+
+    if (fstat (STDERR_FILENO, &st) < 0 || !S_ISREG (st.st_mode) ||
+        !realpath ("/proc/self/fd/2", log_path))
+        log_path[0] = 0;
+}
+
+static bool is_same_file (const struct stat *a, const struct stat *b)
+{
+    return a->st_ino == b->st_ino && a->st_dev == b->st_dev;
+}
+
+/* Continues the log under its original name if the file was renamed or deleted. */
+static void reopen_log (void)
+{
+    struct stat old, other;
+
+    if (!*log_path || fstat (STDERR_FILENO, &old) < 0 ||
+        (stat (log_path, &other) == 0 && is_same_file (&old, &other)))
+        return;
+    int fd = open (log_path, O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC,
+                   old.st_mode & 0666);
+    if (fd < 0) {
+        log_error ("log_not_reopened", "err=\"%s\"", strerror (errno));
+        return;
+    }
+    if (fstat (STDOUT_FILENO, &other) == 0 && is_same_file (&old, &other))
+        dup2 (fd, STDOUT_FILENO);
+    dup2 (fd, STDERR_FILENO);
+    close (fd);
+}
+
 int daemon_signals (void)
 {
+    remember_log ();
     const sigset_t set = taken_signals ();
     pthread_sigmask (SIG_BLOCK, &set, NULL);
     signal (SIGPIPE, SIG_IGN);
@@ -136,6 +174,7 @@ static int wait_end (int signal_fd, int fatal_fd, const char *ready_path,
         struct signalfd_siginfo info;
         while (read (signal_fd, &info, sizeof info) == sizeof info) {
             if (info.ssi_signo == SIGHUP) {
+                reopen_log ();
                 log_info ("reload", "from=%u", info.ssi_pid);
                 if (reload)
                     reload (ctx);
@@ -153,7 +192,7 @@ static void remove_ready (const char *path, const struct stat *mine)
 {
     struct stat st;
 
-    if (stat (path, &st) == 0 && st.st_ino == mine->st_ino && st.st_dev == mine->st_dev)
+    if (stat (path, &st) == 0 && is_same_file (&st, mine))
         io_retire (path);
 }
 

@@ -94,6 +94,12 @@ static const schema_key_t log_keys[] = {
     {"slow", SCHEMA_DURATION, offsetof (cluster_t, slow_ns), "1s", 0, 0, NULL},
 };
 
+static const schema_key_t alarm_keys[] = {
+    {"command", SCHEMA_TEXT, offsetof (cluster_t, alarm_command), NULL, 0, 0, NULL},
+    {"delay", SCHEMA_DURATION, offsetof (cluster_t, alarm_delay_ns), "30s", SEC,
+     3600 * SEC, NULL},
+};
+
 static const schema_key_t broker_keys[] = {
     {"host", SCHEMA_TEXT, offsetof (node_draft_t, node.host), "127.0.0.1", 0, 0, NULL},
     {"bind", SCHEMA_TEXT, offsetof (node_draft_t, node.bind), "*", 0, 0, NULL},
@@ -136,6 +142,7 @@ static const struct section {
     {"scrub", scrub_keys, COUNT (scrub_keys)},
     {"cache", cache_keys, COUNT (cache_keys)},
     {"log", log_keys, COUNT (log_keys)},
+    {"alarm", alarm_keys, COUNT (alarm_keys)},
 };
 
 static void node_clear (cluster_node_t *node)
@@ -172,6 +179,7 @@ static void cluster_clear (cluster_t *self)
     free (self->keys_dir);
     free (self->master_key_file);
     free (self->master_key_command);
+    free (self->alarm_command);
     free (self->run_dir);
     free (self->log_dir);
 }
@@ -414,6 +422,8 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     schema_print (cluster_keys, COUNT (cluster_keys) - !self->master_key_timeout_ns,
                   &draft, 4, file);
     for (size_t i = 0; i < COUNT (sections); i++) {
+        if (sections[i].keys == alarm_keys && !self->alarm_command)
+            continue; /* older releases refuse this section */
         fprintf (file, "%s\n", sections[i].name);
         schema_print (sections[i].keys, sections[i].n, self, 4, file);
     }

@@ -86,6 +86,8 @@ typedef struct cluster {
     unsigned log_level;        /* enum log_level */
     uint64_t slow_ns;          /* operations that take longer are logged; 0: none */
     bool memory_durability;    /* durability = memory */
+    char *alarm_command;       /* NULL: none */
+    uint64_t alarm_delay_ns;
     cluster_node_t *brokers;
     size_t n_brokers;
     cluster_node_t *workers;

@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,6 +17,7 @@
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/shell.h"
 #include "common/units.h"
 
 #define DEFAULT_TIMEOUT (30 * SEC)
@@ -47,32 +47,6 @@ void key_source_clear (key_source_t *self)
 }
 
 /* --- the command --- */
-
-/* Returns 0 or an errno value. The command inherits stderr, which is the log. */
-static int spawn (const key_source_t *self, int out, pid_t *pid)
-{
-    char *const argv[] = {(char *)"sh", (char *)"-c", self->command, NULL};
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t none, all;
-
-    sigemptyset (&none);
-    sigfillset (&all);
-    posix_spawn_file_actions_init (&actions);
-    posix_spawn_file_actions_addopen (&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2 (&actions, out, STDOUT_FILENO);
-    posix_spawn_file_actions_addchdir_np (&actions, self->dir);
-    posix_spawnattr_init (&attributes);
-    posix_spawnattr_setsigmask (&attributes, &none);
-    posix_spawnattr_setsigdefault (&attributes, &all);
-    posix_spawnattr_setflags (&attributes, POSIX_SPAWN_SETPGROUP |
-                                               POSIX_SPAWN_SETSIGMASK |
-                                               POSIX_SPAWN_SETSIGDEF);
-    int rc = posix_spawn (pid, "/bin/sh", &actions, &attributes, argv, environ);
-    posix_spawnattr_destroy (&attributes);
-    posix_spawn_file_actions_destroy (&actions);
-    return rc;
-}
 
 /* Reads the output of PID from FD until the process exits. A daemon that the command
  * has started may keep the pipe open, so the end of the pipe is not awaited. */
@@ -124,7 +98,7 @@ static int run_command (const key_source_t *self, const atomic_bool *cancel,
 
     if (pipe2 (ends, O_CLOEXEC) < 0)
         return fail_errno (err, "cannot run master-key-command");
-    int rc = spawn (self, ends[1], &pid);
+    int rc = shell_spawn (self->command, self->dir, -1, ends[1], &pid);
     close (ends[1]);
     rc = rc ? fail (err, DFS_ENOKEY, "cannot run master-key-command: %s", strerror (rc))
             : collect (self, cancel, pid, ends[0], text, &len, err);

@@ -214,7 +214,7 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
     out->rebalance_ended_ago_ns = core->rebalance_ended_ns;
 }
 
-void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
+Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail)
 {
     const core_status_t *core = &mail->core;
     Dfs__ClusterStatusReply *out;
@@ -234,14 +234,21 @@ void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
     for (size_t i = 0; i < out->n_workers; i++)
         if (out->workers[i]->id == core->fill_farthest_worker)
             out->fill_farthest_worker = out->workers[i]->name;
-    lost_files_fill_status (self, out);
-    if (!registry_can_read_all (self->registry, job->user))
-        out->n_lost_paths = 0;
     upgrade_fill_status (self, out);
     status_notes (self, mail, out);
     out->policy = self->registry->directory->policy;
     out->security =
         links_strdup (self, self->config.cluster->secure ? "curve" : "none");
+    return out;
+}
+
+void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
+{
+    Dfs__ClusterStatusReply *out = status_build (self, mail);
+
+    lost_files_fill_status (self, out);
+    if (!registry_can_read_all (self->registry, job->user))
+        out->n_lost_paths = 0;
     reply_with (self, job, &out->base);
     job_release (job);
 }

@@ -6,6 +6,8 @@
 
 #include "broker/links/context.h"
 
+/* Returns the status for the totals in MAIL, without the list of lost files. */
+Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail);
 /* Replies to JOB and releases the caller's reference to it. MAIL holds the totals,
  * which may be cached. */
 void status_reply (links_t *self, job_t *job, const mail_totals_t *mail);

@@ -8,6 +8,7 @@
 
 #include "client/cli/access/quota.h"
 #include "client/cli/remote/mirror_status.h"
+#include "client/cli/status/check.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
@@ -30,19 +31,23 @@ int verb_status (int argc, char **argv)
 {
     dfs_status_t status;
     dfs_error_t err = {0};
+    bool check = false;
+    int exit_status = 0;
     while (tool_next (argc, argv, NULL) != -1)
-        continue;
+        check = true;
     tool_operands (argc, 0, 0);
     dfs_t *dfs = status_ask (&status, &err);
     if (!dfs)
-        return tool_fail (NULL, &err);
+        return check ? check_print_error (&err) : tool_fail (NULL, &err);
     node_versions_t programs;
     node_versions_query (dfs, &programs,
                          &err); /* the rest is worth showing without them */
     json_t *stuck = is_led (&status) ? mirror_status_stuck (dfs) : json_array ();
     if (json_array_size (stuck) > 0 && strcmp (status.health, "ok") == 0)
         snprintf (status.health, sizeof status.health, "degraded");
-    if (tool_common.json) {
+    if (check)
+        exit_status = check_print_status (&status);
+    else if (tool_common.json) {
         json_t *o = out_status_json (&status);
         node_versions_add_json (&programs, o);
         json_object_set (o, "trees_stuck", stuck);
@@ -56,7 +61,7 @@ int verb_status (int argc, char **argv)
     node_versions_clear (&programs);
     dfs_status_clear (&status);
     dfs_close (&dfs);
-    return 0;
+    return exit_status;
 }
 
 /* --- df --- */
