@@ -226,6 +226,9 @@ static void wait_and_ask (get_piece_t *piece)
 {
     uint64_t wait = WAIT_MIN << (piece->attempts < 5 ? piece->attempts : 5);
 
+    /* The retries must learn the cause of a failure before the operation times out. */
+    if (wait > piece->get->dfs->timeout_ns / 8)
+        wait = piece->get->dfs->timeout_ns / 8;
     piece->attempts++;
     piece->due = clock_mono () + (wait < WAIT_MAX ? wait : WAIT_MAX);
     get_piece_move (piece, PIECE_WAIT);
