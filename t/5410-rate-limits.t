@@ -89,9 +89,10 @@ test_expect_success 'a key has a limit of its own' '
 after_debt () {
     dfs-client --user carl stat $(seq -f /dir%g 8) >/dev/null && dfs-client --user carl "$@"
 }
+# The chunks of an upload are placed in any order, so each must be large enough to cause the debt.
 test_expect_success 'a wait that is longer than the timeout is no error, for any kind of request' '
     dfs-client admin user add carl --here --write / && limit anna --write 8KiB && limit ben --read 8KiB && limit carl --ops 1 &&
-    head -c 70000 f4 >two-chunks && dfs-client put two-chunks /two-chunks && head -c 70000 f5 >other &&
+    head -c 70000 f4 >two-chunks && dfs-client put two-chunks /two-chunks && head -c 131072 f5 >other &&
     { takes_at_least 700 anna put --timeout 5 other /other & put=$!; } &&
     { takes_at_least 700 dfs-client --user ben get --timeout 5 /two-chunks out & get=$!; } &&
     takes_at_least 690 after_debt mkdir --timeout 5 /late &&
