@@ -337,20 +337,20 @@ static int start_journal (void *ctx, dfs_error_t *err)
                                           .failed = give_up,
                                           .arg = self}};
 
-    if (n > 1)
-        config.peers = (journal_peers_t){
-            .zmq = self->zmq,
-            .secret = &self->id,
-            .zap = self->zap,
-            .bind = self->node->bind,
-            .port = self->node->port ? (uint16_t)(self->node->port + 4) : 0,
-            .brokers = brokers,
-            .n = n,
-            .address = on_address,
-            .copy_state = on_copy_state,
-            .check_state = on_check_state,
-            .take_state = on_take_state,
-            .arg = self};
+    /* A single broker listens too, so that others can be added without a restart. */
+    config.peers = (journal_peers_t){
+        .zmq = self->zmq,
+        .secret = &self->id,
+        .zap = self->zap,
+        .bind = self->node->bind,
+        .port = self->node->port ? (uint16_t)(self->node->port + 4) : 0,
+        .brokers = brokers,
+        .n = n,
+        .address = on_address,
+        .copy_state = on_copy_state,
+        .check_state = on_check_state,
+        .take_state = on_take_state,
+        .arg = self};
     pthread_mutex_lock (&self->sync);
     pthread_mutex_lock (&self->reading);
     self->journal = journal_open (&config, err);
@@ -396,21 +396,14 @@ const daemon_module_t broker_modules[] = {
     {"serving", start_serving, stop_serving}, {NULL, NULL, NULL},
 };
 
-/* The port for other brokers is named only where the configuration fixes it: alone,
- * this one does not listen there. */
 const char *broker_ready (void *ctx)
 {
     broker_t *self = ctx;
     uint16_t p[5];
-    char peers[16] = "";
 
     links_ports (self->links, p);
-    if (self->node->port)
-        snprintf (peers, sizeof peers, " %u", self->node->port + 4u);
-    else if (journal_port (self->journal))
-        snprintf (peers, sizeof peers, " %u", journal_port (self->journal));
-    snprintf (self->ready, sizeof self->ready, "pid %d\nports %u %u %u %u%s\n",
-              (int)getpid (), p[0], p[1], p[2], p[3], peers);
+    snprintf (self->ready, sizeof self->ready, "pid %d\nports %u %u %u %u %u\n",
+              (int)getpid (), p[0], p[1], p[2], p[3], journal_port (self->journal));
     return self->ready;
 }
 
@@ -429,7 +422,7 @@ void broker_reload (void *ctx)
     links_reload (self->links, cluster);
     if (peerlist_reload (self->peers, &err) < 0)
         log_error ("reload_failed", "err=\"%s\"", err.text);
-    else if (journal_port (self->journal)) {
+    else {
         journal_broker_t brokers[JOURNAL_MEMBERS];
         size_t n = peerlist_get (self->peers, brokers);
         journal_brokers (self->journal, brokers, n);

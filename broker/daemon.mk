@@ -32,6 +32,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \
 	broker/links/membership/keyring.c broker/links/membership/keyring.h \
 	broker/links/membership/maintenance.c broker/links/membership/maintenance.h \
+	broker/links/membership/maintenance_keys.c \
 	broker/links/membership/maintenance_rescue.c \
 	broker/links/membership/registry.c broker/links/membership/registry.h \
 	broker/links/membership/seed.c broker/links/membership/seed.h \

@@ -347,7 +347,7 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
     case DFS__OP__OP_LOGOUT:
         return DFS_OK;
     case DFS__OP__OP_KEY_EDIT:
-        return op->key_edit->remove
+        return op->key_edit->remove || op->key_edit->update
                    ? DFS_OK
                    : check_path (&op->key_edit->path, op->key_edit->path_base, err);
     case DFS__OP__OP_SHARE:

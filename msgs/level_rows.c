@@ -327,12 +327,25 @@ const level_field_t level_fields[] = {
     {&dfs__backup_reply__descriptor, "after", 3},
     {&dfs__envelope__descriptor, "master_key", 3},
     {&dfs__envelope__descriptor, "master_key_reply", 3},
+
+    {&dfs__policy_keep__descriptor, "yearly", 3},
+
+    /* Changes of owners, and the expiry and invitations of program keys. */
+    {&dfs__op_setattr__descriptor, "owner", 3},
+    {&dfs__user__descriptor, "expires_ns", 3},
+    {&dfs__op_key_edit__descriptor, "expires_ns", 3},
+    {&dfs__op_key_edit__descriptor, "invite_ns", 3},
+    {&dfs__op_key_edit__descriptor, "update", 3},
+
+    /* An older client uses only the brokers in its configuration. */
+    {&dfs__envelope__descriptor, "broker_list", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 
 const level_value_t level_values[] = {
-    /* An older leader rejects this action with an error message. */
+    /* An older leader rejects these actions with an error message. */
     {&dfs__admin_action__descriptor, "ADMIN_UPGRADE", LEVEL_FIRST},
+    {&dfs__admin_action__descriptor, "ADMIN_BROKERS_REMOVE", LEVEL_FIRST},
     {&dfs__job_kind__descriptor, "JOB_RESTORE", 2},
     {&dfs__job_kind__descriptor, "JOB_SNAPSHOT", 2},
     {&dfs__job_kind__descriptor, "JOB_ERASE", 2},

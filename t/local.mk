@@ -85,7 +85,7 @@ SHELL_TESTS += \
 	t/4000-strangers.t \
 	t/4010-brokers.t \
 	t/4020-chaos.t \
-	t/4030-replace.t \
+	t/4030-replace.t t/4035-resize.t t/4036-replace-node.t \
 	t/4040-partition.t \
 	t/4050-agree.t \
 	t/4060-five.t \
@@ -95,7 +95,7 @@ SHELL_TESTS += \
 	t/4200-faults.t \
 	t/4300-people.t \
 	t/4310-rights.t \
-	t/4320-keys.t \
+	t/4320-keys.t t/4340-owners.t t/4350-overviews.t t/5405-alarm.t \
 	t/4330-shut-out.t \
 	t/5000-json.t \
 	t/5010-library.t \
@@ -220,6 +220,7 @@ check-long:
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
 check-full-counts:
+	command -v mmdebstrap >/dev/null || $(top_srcdir)/quickstart deps package
 	DFS_LONG=1 $(MAKE) $(AM_MAKEFLAGS) check
 # The suites of the mount and of the gateway, in clusters whose root directory is encrypted.
 ENCRYPTED_TESTS = t/5100-mount.t t/5110-programs.t t/5140-promises.t t/5150-sharing.t t/5160-mount-model.t \

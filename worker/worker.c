@@ -382,7 +382,8 @@ void worker_reload (void *ctx)
     store_tune (self->store, fresh->scrub_rate, fresh->cache_size);
     log_info ("reloaded", "cache=%" PRIu64 " scrub=%" PRIu64, fresh->cache_size,
               fresh->scrub_rate);
-    cluster_destroy (&fresh);
+    if (broker_link_reload (self->link, fresh, &err) < 0)
+        log_error ("reload_failed", "err=\"%s\"", err.text);
 }
 
 uint16_t worker_port (const worker_t *self)

@@ -89,6 +89,8 @@ struct links {
     Dfs__Worker **directory; /* the workers, as last reported by the core */
     size_t n_directory;
     arena_t *directory_arena;
+    Dfs__BrokerList *broker_list; /* for clients; may be NULL */
+    arena_t *broker_list_arena;
 
     uint64_t log_tokens; /* remaining log lines about dropped messages */
     uint64_t log_filled; /* when log_tokens was last refilled */

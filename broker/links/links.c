@@ -92,6 +92,8 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->workers = map_new (rng_secret_u64 ());
     self->scratch = arena_new (SCRATCH_ARENA);
     self->directory_arena = arena_new (SCRATCH_ARENA);
+    self->broker_list_arena = arena_new (SCRATCH_ARENA);
+    frontend_announce_brokers (self);
     self->prober = prober_new (config->mail);
     /* Nobody gets in before the keys are known: handshakes begin with the bind. */
     if (config->directory) {
@@ -172,6 +174,7 @@ void links_destroy (links_t **self_p)
     pending_destroy (&self->pending);
     feed_destroy (&self->feed);
     lost_files_destroy (&self->lost_files);
+    arena_destroy (&self->broker_list_arena);
     alarm_destroy (&self->alarm);
     reads_destroy (&self->reads);
     throttle_destroy (&self->throttle);

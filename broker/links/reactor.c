@@ -139,6 +139,7 @@ static void reload (links_t *self, mail_reload_t *mail)
     self->config.cluster = mail->cluster;
     self->config.broker = broker;
     log_info ("reloaded", "workers=%zu", mail->cluster->n_workers);
+    frontend_announce_brokers (self);
     keyring_reload (self);
     if (self->config.master_keys)
         master_keys_reload (self->config.master_keys, mail->cluster);
@@ -274,6 +275,7 @@ static void tick (links_t *self)
     state_check_tick (self);
     key_check_update (self);
     maintenance_scan (self);
+    maintenance_expire_keys (self);
     reads_tick (self);
     lost_files_tick (self);
     alarm_tick (self);

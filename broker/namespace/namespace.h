@@ -237,6 +237,9 @@ uint64_t namespace_rights_lost (namespace_t *self);
 /* A page of the users that are asked for, from ARENA, as ASKER may see them. */
 int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err);
+/* Clients of release 2 assume that a key never has a lower ID than its owner. They see
+ * a key that was transferred to a newer user as its own owner. */
+void namespace_people_for_old_client (Dfs__UsersReply *reply);
 
 /* What a gateway must know of the program with key of access ID: the directory that it
  * reaches, the right that holds in all of that, and its secret, which follows from KEY.

@@ -433,7 +433,10 @@ static int do_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     if (ask->has_settings_of)
         return namespace_settings (tables->ns, &ask->settings_of, job->user, job->out,
                                    out, err);
-    return namespace_people (tables->ns, ask, job->user, job->out, out, err);
+    int rc = namespace_people (tables->ns, ask, job->user, job->out, out, err);
+    if (rc == 0 && job->old_client)
+        namespace_people_for_old_client (out);
+    return rc;
 }
 
 static int do_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)

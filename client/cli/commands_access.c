@@ -15,7 +15,7 @@ static const tool_verb_t key_commands[] = {
          "'--user NAME' selects it. With --s3, the command prints an access key ID and "
          "a secret instead. The secret is shown only once.",
      .examples = "# Create a key for a machine that sends backups.\n"
-                 "dfs-client key add --dir /backup --add nightly\n"
+                 "dfs-client key add --dir /backup --add --invite nightly\n"
                  "dfs-client key add --s3 --dir /photos rclone\n"},
     {.name = "list",
      .args = "",
@@ -23,6 +23,13 @@ static const tool_verb_t key_commands[] = {
      .description = "List your program keys and access keys. Administrators see the "
                     "keys of all users.",
      .examples = "dfs-client key list\n"},
+    {.name = "set",
+     .args = "NAME",
+     .help = "change the expiry or the owner of a key",
+     .options = key_set_options,
+     .description = "Change the key NAME without changing its secret. A later expiry "
+                    "makes an expired key work again.",
+     .examples = "dfs-client key set --expires 1y nightly\n"},
     {.name = "remove",
      .args = "NAME",
      .help = "revoke a key",
@@ -52,7 +59,8 @@ const tool_verb_t access_verbs[] = {
          "ones.",
      .examples = "dfs-client share /docs everyone\n"
                  "dfs-client share --write /projects anna\n"
-                 "dfs-client share --why anna /projects/bridge\n"},
+                 "dfs-client share --why anna /projects/bridge\n"
+                 "dfs-client share --reach anna\n"},
     {.name = "unshare",
      .args = "PATH WHO…",
      .help = "revoke permissions on a directory",
@@ -63,6 +71,34 @@ const tool_verb_t access_verbs[] = {
                     "a group or a parent directory. With --private, WHO is optional.",
      .examples = "dfs-client unshare /projects anna\n"
                  "dfs-client unshare --private /projects/bridge\n"},
+    {.name = "chmod",
+     .args = "MODE PATH…",
+     .help = "change the mode of files and directories",
+     .options = chmod_options,
+     .run = verb_chmod,
+     .description = "Set the mode of each PATH to MODE, which is octal or symbolic as "
+                    "for chmod(1). Modes apply in mounts and downloads. To control the "
+                    "access of dfs users, use 'dfs-client share'.",
+     .examples = "dfs-client chmod -R u=rwX,go=rX /docs\n"},
+    {.name = "chown",
+     .args = "OWNER PATH…",
+     .help = "change the owner of files and directories",
+     .options = chown_options,
+     .run = verb_chown,
+     .description = "Make the dfs user OWNER the owner of each PATH, so that it counts "
+                    "toward that user's quota. If OWNER has the form UID:GID, UID: or "
+                    ":GID, set the numeric IDs that mounts show instead. The command "
+                    "requires an administrator, and grants no permissions.",
+     .examples = "dfs-client chown -R ben /projects/bridge\n"
+                 "dfs-client chown -R 1000:1000 /home/ben\n"},
+    {.name = "whoami",
+     .args = "",
+     .help = "show your user, role, groups and cluster",
+     .json = true,
+     .run = verb_whoami,
+     .description = "Connect to the cluster, and show the user or program key that the "
+                    "configuration selects.",
+     .examples = "dfs-client whoami\n"},
     {.name = "quota",
      .args = "[PATH [SIZE|none]]",
      .help = "show or set the quota of a directory or user",

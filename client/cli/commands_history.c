@@ -24,6 +24,14 @@ static const tool_verb_t snapshot_commands[] = {
                     "time that the snapshot preserves, the user who created it, and "
                     "the time until it expires and until its lock ends.",
      .examples = "dfs-client snapshot list\n"},
+    {.name = "show",
+     .args = "NAME",
+     .help = "show the trees and the size of a snapshot",
+     .description =
+         "List the trees that the snapshot NAME covers, with the number and total size "
+         "of their files. Unchanged files share their data with the current ones; "
+         "'dfs-client df' shows the space that only snapshots use.",
+     .examples = "dfs-client snapshot show before-upgrade\n"},
     {.name = "remove",
      .args = "NAME…",
      .help = "delete snapshots",

@@ -6,6 +6,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/error_path.c client/cli/util/error_path.h \
 	client/cli/util/idset.c client/cli/util/idset.h \
 	client/cli/util/omitted.c client/cli/util/omitted.h \
+	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
 	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
 	client/cli/util/status_query.c client/cli/util/status_query.h \
 	client/cli/history/diff.c client/cli/history/diff.h \
@@ -14,6 +15,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/history/restore.c \
 	client/cli/history/retention.c client/cli/history/retention.h \
 	client/cli/history/snapshot.c \
+	client/cli/history/snapshot_show.c \
 	client/cli/access/audit.c client/cli/access/audit.h \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
@@ -25,6 +27,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/share.c \
 	client/cli/access/vault.c \
 	client/cli/access/users.c client/cli/access/users.h \
+	client/cli/access/whoami.c \
 	client/cli/remote/clusters.c client/cli/remote/clusters.h \
 	client/cli/remote/clusters_health.c \
 	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
@@ -67,6 +70,9 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/scan.c \
 	client/cli/sync/spool.c client/cli/sync/spool.h \
 	client/cli/sync/sync.h \
+	client/cli/owners/attributes.c client/cli/owners/attributes.h \
+	client/cli/owners/mode.c client/cli/owners/mode.h \
+	client/cli/owners/transfer.c \
 	client/cli/status/analyze.c \
 	client/cli/status/check.c client/cli/status/check.h \
 	client/cli/status/layout.c client/cli/status/layout.h \

@@ -11,7 +11,7 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     history_options[], restore_options[], snapshot_create_options[], analyze_options[],
     monitor_options[], login_options[], key_add_options[], quota_options[],
     share_options[], unshare_options[], rekey_options[], vault_forget_options[],
-    sync_options[];
+    sync_options[], key_set_options[], chmod_options[], chown_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],
@@ -50,6 +50,9 @@ int verb_monitor (int argc, char **argv);
 int verb_login (int argc, char **argv);
 int verb_share (int argc, char **argv);
 int verb_unshare (int argc, char **argv);
+int verb_chmod (int argc, char **argv);
+int verb_chown (int argc, char **argv);
+int verb_whoami (int argc, char **argv);
 int verb_join (int argc, char **argv);
 int verb_key (int argc, char **argv);
 int verb_rekey (int argc, char **argv);
@@ -60,6 +63,8 @@ int admin_brokers (char **operands, int n);
 /* Runs "admin encryption" with the N OPERANDS that follow these words. */
 int admin_encryption (char **operands, int n, bool force, bool recovery,
                       const char *recovery_key);
+int admin_user_transfer (const char *from, const char *to);
+int snapshot_show (const char *name);
 int admin_upgrade (dfs_t *dfs, bool dry_run);
 /* Puts PATH under POLICY; RECURSIVE: with all in it. Returns the exit status. */
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive);

@@ -28,7 +28,7 @@
 #define CLUSTERS "clusters" /* beside the config: a directory for each that is known */
 #define BROUGHT  ".deployed" /* in one that came by deploy */
 
-enum { KEY_PREFIX = 256, KEY_FROM, KEY_NEW };
+enum { KEY_PREFIX = 256, KEY_FROM, KEY_NEW, KEY_DRY_RUN };
 
 const tool_option_t deploy_options[] = {
     {KEY_PREFIX, "prefix", "P",
@@ -278,20 +278,18 @@ static int mark_here (const nodes_t *nodes, bool again)
     return status;
 }
 
-int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree)
+int deploy_files (nodes_t *nodes, const char *prefix, const char *tree)
 {
     const cluster_t *cluster = nodes->cluster;
     int status = 0;
     size_t n;
     dfs_error_t err = {0};
-    if (!hosts_any (nodes))
-        return mark_here (nodes, false);
     if (!keys_name (cluster)) {
         tool_error (cluster->keys_dir,
                     "cannot deploy a keys directory that is outside %s: copy the "
                     "configuration and keys to the hosts manually",
                     cluster->dir);
-        return TOOL_EXIT_USAGE;
+        exit (TOOL_EXIT_USAGE);
     }
     if (prefix) {
         remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
@@ -307,12 +305,20 @@ int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree)
         all[k].command = unpack (cluster);
         if (!(all[k].input = pack (nodes, all[k].host, &err))) {
             hosts_free (&all, n);
-            return tool_fail (NULL, &err);
+            exit (tool_fail (NULL, &err));
         }
     }
     tool_worst (&status, run_step (nodes, &all, n));
+    return status;
+}
+
+int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree)
+{
+    int status = hosts_any (nodes) ? deploy_files (nodes, prefix, tree) : 0;
+    size_t n;
+
     tool_worst (&status, mark_here (nodes, false));
-    all = hosts_plan (nodes, NULL, "mark", "", "", &n);
+    remote_t *all = hosts_plan (nodes, NULL, "mark", "", "", &n);
     int rc = n ? hosts_run (all, n, MARK_MS) : 0;
     for (size_t k = 0; k < n; k++)
         if (all[k].status == 0)
@@ -347,18 +353,50 @@ int verb_deploy (int argc, char **argv)
 const tool_option_t mark_options[] = {
     {KEY_NEW, "new", NULL,
      "label empty directories that were labeled before, after a disk was replaced"},
+    {KEY_DRY_RUN, "dry-run", NULL,
+     "only show which directories have a label and which are empty"},
     {NODE_HERE, "here", NULL, NODE_HERE_HELP},
     {0, NULL, NULL, NULL},
 };
 
+int deploy_mark (const nodes_t *nodes, bool again)
+{
+    int status = mark_here (nodes, again);
+
+    tool_worst (&status,
+                hosts_do (nodes, NULL, "mark", again ? "--new" : "", "", MARK_MS));
+    return status;
+}
+
+static int show_marks (const nodes_t *nodes)
+{
+    int status = 0;
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        for (size_t i = 0; node->chosen && node->local && i < node->config->n_data;
+             i++) {
+            dfs_error_t err = {0};
+            int rc = seed_has_mark (nodes->cluster, node->role, node->config, i, &err);
+            if (rc < 0)
+                tool_worst (&status, tool_fail (node->config->name, &err));
+            else
+                printf ("%s: %s\n", node->config->data[i],
+                        rc ? "has its label, and is kept" : DEPLOY_UNLABELED);
+        }
+    tool_worst (&status, hosts_do (nodes, NULL, "mark", "--dry-run", "", MARK_MS));
+    return status;
+}
+
 int verb_mark (int argc, char **argv)
 {
-    bool here = false, again = false;
+    bool here = false, again = false, dry_run = false;
     const char *value;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_NEW)
             again = true;
+        else if (key == KEY_DRY_RUN)
+            dry_run = true;
         else
             here = true;
     if (optind >= argc)
@@ -367,9 +405,7 @@ int verb_mark (int argc, char **argv)
         tool_usage ("--new requires a NODE: name each node whose disks were replaced");
     nodes_t *nodes =
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
-    int status = mark_here (nodes, again);
-    tool_worst (&status,
-                hosts_do (nodes, NULL, "mark", again ? "--new" : "", "", MARK_MS));
+    int status = dry_run ? show_marks (nodes) : deploy_mark (nodes, again);
     nodes_destroy (&nodes);
     return status;
 }

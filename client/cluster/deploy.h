@@ -9,6 +9,11 @@
  * NULL, the programs installed under TREE/PREFIX. Unchooses nodes whose host failed.
  * Returns an exit status. */
 int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree);
+/* These are the two steps of deploy_hosts. AGAIN has the meaning of "mark --new". */
+int deploy_files (nodes_t *nodes, const char *prefix, const char *tree);
+int deploy_mark (const nodes_t *nodes, bool again);
+/* "mark --dry-run" prints this text, and "replace" looks for it. */
+#define DEPLOY_UNLABELED "is empty or missing, and needs a label"
 /* NAME is a file in the keys directory. A node needs all public keys and its own secret
  * one, and a broker also the key that signs grants. */
 bool deploy_is_secret (const cluster_t *cluster, const char *name);

@@ -13,6 +13,8 @@
 
 /* Returns when every chosen node is serving, or TIMEOUT_MS is over. */
 int lifecycle_start (nodes_t *nodes, unsigned timeout_ms);
+/* Works like lifecycle_start, but a node that is already running is not an error. */
+int lifecycle_ensure (nodes_t *nodes);
 /* SIGTERM, and SIGKILL after TIMEOUT_MS. */
 int lifecycle_stop (nodes_t *nodes, unsigned timeout_ms);
 /* Restarts the chosen nodes one after the other, workers first; goes on only when the

@@ -1,5 +1,8 @@
 noinst_LIBRARIES += client/cluster/libcluster.a
 client_cluster_libcluster_a_SOURCES = \
+	client/cluster/membership/brokers.c client/cluster/membership/brokers.h \
+	client/cluster/membership/reconfigure.c client/cluster/membership/reconfigure.h \
+	client/cluster/membership/replace.c \
 	client/cluster/workers.c \
 	client/cluster/control.c \
 	client/cluster/deploy.c client/cluster/deploy.h client/cluster/export.c \

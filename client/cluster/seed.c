@@ -91,6 +91,20 @@ static int mark_one (const char *dir, const mark_t *mark, bool before, bool agai
     return mark_create (dir, mark, err);
 }
 
+int seed_has_mark (const cluster_t *cluster, const char *role,
+                   const cluster_node_t *node, size_t i, dfs_error_t *err)
+{
+    mark_t mark;
+    int rc = mark_expect (node->data[i], cluster->id, role, node->name, &mark, err);
+
+    if (rc != DFS_ENOTMARKED)
+        return rc < 0 ? rc : 1;
+    return is_empty (node->data[i])
+               ? 0
+               : fail (err, DFS_ENOTEMPTY, "%s has no label, but is not empty",
+                       node->data[i]);
+}
+
 int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t *node,
                 bool again, dfs_error_t *err)
 {

@@ -20,6 +20,10 @@ int seed_keys (const cluster_t *cluster, const char *role, const char *name,
  * lost; then it has to be empty, and becomes a new disk. */
 int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t *node,
                 bool again, dfs_error_t *err);
+/* Returns 1 if data directory I of NODE has its label, 0 if it is empty or missing, or
+ * an error. */
+int seed_has_mark (const cluster_t *cluster, const char *role,
+                   const cluster_node_t *node, size_t i, dfs_error_t *err);
 /* Loads TEXT as if it were PATH, without leaving anything. Errors name the line of
  * SOURCE, where TEXT comes from; when that is NULL the text is ours, and a bad value came
  * from an option. Returns owned. */

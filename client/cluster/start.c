@@ -181,7 +181,7 @@ static void tell_all_lost (const nodes_t *nodes)
              cluster->path);
 }
 
-int lifecycle_start (nodes_t *nodes, unsigned timeout_ms)
+static int start (nodes_t *nodes, unsigned timeout_ms, bool may_be_running)
 {
     uint64_t deadline = clock_mono () + timeout_ms * MS;
     size_t started = 0;
@@ -201,7 +201,7 @@ int lifecycle_start (nodes_t *nodes, unsigned timeout_ms)
     tool_worst (&status, start_role (nodes, "link", timeout_ms, deadline, &started));
     for (size_t i = 0; i < nodes->n; i++)
         started += nodes->all[i].started;
-    if (status == 0 && started == 0 && !nodes->here) {
+    if (status == 0 && started == 0 && !may_be_running) {
         tool_error (nodes->cluster->path, "all nodes are already running");
         return TOOL_EXIT_FAILED;
     }
@@ -210,4 +210,15 @@ int lifecycle_start (nodes_t *nodes, unsigned timeout_ms)
         tool_worst (&status, serving_wait (nodes, deadline));
     report (nodes);
     return status;
+}
+
+int lifecycle_start (nodes_t *nodes, unsigned timeout_ms)
+{
+    return start (nodes, timeout_ms, nodes->here);
+}
+
+int lifecycle_ensure (nodes_t *nodes)
+{
+    nodes->named = false;
+    return start (nodes, LIFECYCLE_START_MS, true);
 }

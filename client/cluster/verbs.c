@@ -146,6 +146,37 @@ static const tool_verb_t maintenance_verbs[] = {
                     "are not deleted. Drain the worker first with 'dfs-client admin "
                     "drain', and wait until the drain has finished.",
      .examples = "dfs-cluster remove-worker /srv/dfs w2\n"},
+    {.name = "add-broker",
+     .args = "DIR NAME",
+     .help = "add a broker to a running cluster",
+     .options = add_broker_options,
+     .run = verb_add_broker,
+     .description = "Add the broker NAME to cluster.cfg, deploy the file, start the "
+                    "broker, and give it a vote when it has all metadata. No other "
+                    "node is restarted. Add brokers until there are three or five. "
+                    "Repeat the command to continue after an interruption.",
+     .examples = "dfs-cluster add-broker --host s2 /srv/dfs b2\n"},
+    {.name = "remove-broker",
+     .args = "DIR NAME",
+     .help = "remove a broker from a running cluster",
+     .options = remove_broker_options,
+     .run = verb_remove_broker,
+     .description =
+         "Take the vote of the broker NAME away, stop it, and delete its key and its "
+         "entry in cluster.cfg. The broker may be dead. Its data directory is not "
+         "deleted. Repeat the command to continue after an interruption.",
+     .examples = "dfs-cluster remove-broker /srv/dfs b1\n"},
+    {.name = "replace",
+     .args = "DIR NODE",
+     .help = "put a node back into service with new disks or a new host",
+     .options = replace_options,
+     .run = verb_replace,
+     .description = "Run this command after you have mounted an empty file system in "
+                    "place of a failed disk of the worker or broker NODE. It shows the "
+                    "state of each data directory and a plan. With --go, it labels the "
+                    "new disks and starts the node.",
+     .examples = "dfs-cluster replace /srv/dfs w2\n"
+                 "dfs-cluster replace --go --host s4 /srv/dfs w3\n"},
     {.name = "mark",
      .args = "DIR [NODE…]",
      .help = "create data directories and write their disk labels",

@@ -8,7 +8,8 @@
 extern const tool_info_t cluster_info;
 extern const tool_option_t init_options[], add_options[], remove_options[],
     start_options[], restart_options[], here_options[], mark_options[], log_options[],
-    deploy_options[], upgrade_options[], resurrect_options[];
+    deploy_options[], upgrade_options[], resurrect_options[], add_broker_options[],
+    remove_broker_options[], replace_options[];
 
 int verb_init (int argc, char **argv);
 int verb_start (int argc, char **argv);
@@ -18,6 +19,9 @@ int verb_cluster_status (int argc, char **argv);
 int verb_kill (int argc, char **argv);
 int verb_add_worker (int argc, char **argv);
 int verb_remove_worker (int argc, char **argv);
+int verb_add_broker (int argc, char **argv);
+int verb_remove_broker (int argc, char **argv);
+int verb_replace (int argc, char **argv);
 int verb_logs (int argc, char **argv);
 int verb_deploy (int argc, char **argv);
 int verb_export (int argc, char **argv);

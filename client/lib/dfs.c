@@ -238,3 +238,13 @@ void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
 {
     atomic_store (&dfs->bandwidth.rate, rate);
 }
+
+const char *client_user (const dfs_t *dfs)
+{
+    return dfs->user;
+}
+
+bool client_lists_settings (dfs_t *dfs)
+{
+    return client_facts (dfs).level_max >= 3;
+}

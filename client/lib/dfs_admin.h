@@ -308,6 +308,10 @@ int dfs_broker_transfer (dfs_t *dfs, const char *broker, dfs_error_t *err);
  * to keep waiting. */
 int dfs_broker_replace (dfs_t *dfs, const char *broker, int (*each) (void *arg),
                         void *arg, dfs_error_t *err);
+/* Takes the vote of BROKER away, and stops sending it the log. It must not be the
+ * leader, and a majority of the other voters must be reachable. Removing a nonmember
+ * succeeds. */
+int dfs_broker_remove (dfs_t *dfs, const char *broker, dfs_error_t *err);
 /* The software that one node has reported to the brokers. */
 typedef struct dfs_program {
     const char *node;

@@ -139,10 +139,11 @@ typedef struct dfs_policy_past {
     uint64_t lock_ns;    /* a lower bound for history_ns that binds every user */
     uint32_t hourly, daily, weekly,
         monthly; /* the numbers of automatic snapshots to keep, by UTC */
-    bool keep;   /* dfs_policy_past_set changes these four counts only if true */
+    bool keep;   /* dfs_policy_past_set changes these counts and YEARLY only if true */
     uint64_t history_max_ns; /* a longer retention while there is free space */
     uint64_t variant_of; /* from dfs_policy_past: the base policy of a variant, or 0 */
-    uint64_t reserved[6];
+    uint64_t yearly;     /* like MONTHLY; it needs format level 3 */
+    uint64_t reserved[5];
 } dfs_policy_past_t;
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err);

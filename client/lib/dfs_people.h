@@ -89,6 +89,9 @@ int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err);
 
+/* Makes the user OWNER the owner of AT, without following a final symlink. */
+int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err);
+
 /* --- rate limits and priorities --- */
 
 /* Under contention, users are served in the proportion 1 : 4 : 16. */
@@ -135,7 +138,8 @@ typedef struct dfs_program_options {
     /* for a mount that serves all users of a machine and sets the owners of files; only
      * for administrators */
     bool mount;
-    uint64_t reserved[8];
+    uint64_t expires_ns; /* since 1970; 0: never; it needs format level 3 */
+    uint64_t reserved[7];
 } dfs_program_options_t;
 /* An access key, with which an S3 client authenticates. */
 typedef struct dfs_access {
@@ -149,6 +153,21 @@ typedef struct dfs_access {
  * the ID and the secret instead. */
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                      dfs_access_t *access, dfs_error_t *err);
+/* Creates a key like dfs_program_add, but saves no file. *INVITATION receives a token
+ * with which one machine can join as NAME within 3 days, and the caller frees it. */
+int dfs_program_invite (dfs_t *dfs, const char *name,
+                        const dfs_program_options_t *options, char **invitation,
+                        dfs_error_t *err);
+/* Changes the OWNER (NULL: unchanged; only for administrators) and the expiry time (0:
+ * never, UINT64_MAX: unchanged) of a key. A later time makes an expired key work again.
+ */
+int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
+                     uint64_t expires_ns, dfs_error_t *err);
+/* Calls EACH for every key that has an expiry time, with its ID as in dfs_users. EACH
+ * returns 0 to continue. */
+int dfs_program_expiries (dfs_t *dfs,
+                          int (*each) (uint32_t id, uint64_t expires_ns, void *arg),
+                          void *arg, dfs_error_t *err);
 /* Revokes the key on all nodes at once, and deletes its file from the key directory of
  * DFS. */
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err);

@@ -48,6 +48,10 @@ int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *opt
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                      dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
 
+/* Returns true if the broker reports the settings of directories in list_extra_t. */
+bool client_lists_settings (dfs_t *dfs);
+/* Returns the name under which DFS authenticates. */
+const char *client_user (const dfs_t *dfs);
 /* Limits the uploads and downloads of DFS to an average of RATE bytes per second. Call
  * this function before the first request. A RATE of 0 means no limit. */
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);

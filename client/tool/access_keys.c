@@ -130,6 +130,7 @@ typedef struct listing {
     access_keys_t *keys;
     char **names; /* user names, indexed by user ID */
     size_t n_names;
+    uint64_t *expiries; /* indexed like NAMES */
 } listing_t;
 
 static int add_user_key (const dfs_user_t *user, void *arg)
@@ -145,10 +146,20 @@ static int add_user_key (const dfs_user_t *user, void *arg)
     }
     listing->names[user->id] = strdup (user->name);
     assert (listing->names[user->id]);
-    if (user->dir && !user->removed) /* the listing has the owner before the key */
+    if (user->dir && !user->removed) {
         append (listing->keys, user->name, user->access ? user->access : "", user->dir,
-                listing->names[user->owner] ? listing->names[user->owner] : "",
-                user->most);
+                "", user->most);
+        listing->keys->all[listing->keys->n - 1].owner_id = user->owner;
+        listing->keys->all[listing->keys->n - 1].user_id = user->id;
+    }
+    return 0;
+}
+
+static int note_expiry (uint32_t id, uint64_t expires_ns, void *arg)
+{
+    listing_t *listing = arg;
+    if (id < listing->n_names)
+        listing->expiries[id] = expires_ns;
     return 0;
 }
 
@@ -160,9 +171,23 @@ int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
         return fail (err, rc, "%s", why.text);
     listing_t listing = {.keys = keys};
     rc = dfs_users (dfs, add_user_key, &listing, err);
+    listing.expiries = calloc (listing.n_names + 1, sizeof *listing.expiries);
+    assert (listing.expiries);
+    if (rc == 0)
+        rc = dfs_program_expiries (dfs, note_expiry, &listing, err);
+    for (size_t i = 0; i < keys->n; i++) {
+        access_key_t *key = &keys->all[i];
+        key->expires_ns = listing.expiries[key->user_id];
+        if (key->owner_id < listing.n_names && listing.names[key->owner_id]) {
+            free (key->owner);
+            key->owner = strdup (listing.names[key->owner_id]);
+            assert (key->owner);
+        }
+    }
     for (size_t i = 0; i < listing.n_names; i++)
         free (listing.names[i]);
     free (listing.names);
+    free (listing.expiries);
     if (rc < 0)
         access_keys_clear (keys);
     return rc;

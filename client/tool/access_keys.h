@@ -17,7 +17,10 @@ typedef struct access_key {
     char *id;   /* access key ID, or "" if the key is a key file */
     char *dir;  /* the key is restricted to this directory tree */
     char *owner;
+    uint32_t owner_id; /* 0 for a legacy key */
     enum dfs_right most;
+    uint32_t user_id;    /* the ID of the key itself in dfs_users */
+    uint64_t expires_ns; /* 0: never */
 } access_key_t;
 
 typedef struct access_keys {

@@ -172,3 +172,12 @@ json_t *out_removed_json (const char *path, const dfs_removed_t *removed)
     json_object_set_new (o, "removed_version", out_number (removed->version));
     return o;
 }
+
+json_t *out_optional_time (uint64_t ns)
+{
+    char text[64];
+
+    return ns ? json_string (out_time_json (ns, text, sizeof text)) : json_null ();
+}
+
+const char *const permission_names[] = {"nothing", "read", "add", "write", "manage"};

@@ -39,6 +39,11 @@ char *out_time (uint64_t ns, char *buf, size_t cap);
 char *out_time_zone (uint64_t ns, char *buf, size_t cap);
 char *out_time_json (uint64_t ns, char *buf, size_t cap);
 
+/* Returns the time as a JSON string, or null if NS is 0. The caller owns the result. */
+json_t *out_optional_time (uint64_t ns);
+/* The names of the values of enum dfs_right. */
+extern const char *const permission_names[];
+
 /* status: as text, or as the object of --json (returns owned). */
 void out_status (const dfs_status_t *status);
 /* Time that repair still takes, "-": not known. Returns BUF or a constant. */

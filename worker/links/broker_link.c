@@ -98,6 +98,7 @@ static void keep_names (broker_link_t *self)
 
 static void tick (broker_link_t *self)
 {
+    brokers_update (self);
     for (size_t i = 0; i < self->n; i++)
         peer_tick (self, &self->peers[i]);
     beat (self);
@@ -114,7 +115,7 @@ static long next_wait (const broker_link_t *self)
 {
     bool settled = true;
     for (size_t i = 0; i < self->n; i++)
-        settled &= self->peers[i].welcomed;
+        settled &= self->peers[i].welcomed || self->peers[i].retired;
     uint64_t next = settled ? self->beat_at : self->now + TICK_MS * MS;
     if (metadata_backup_busy (self->names))
         next = self->now + NAMES_MS * MS;
@@ -185,31 +186,6 @@ static void run (void *pipe, void *arg)
         peer_close (self, &self->peers[i]);
 }
 
-static int add_peers (broker_link_t *self, dfs_error_t *err)
-{
-    const cluster_t *cluster = self->config.cluster;
-    if (cluster->n_brokers > LINK_BROKERS)
-        return fail (
-            err, DFS_ECONFIG,
-            "the configuration lists %zu brokers, but a worker supports at most %d",
-            cluster->n_brokers, LINK_BROKERS);
-    for (size_t i = 0; i < cluster->n_brokers; i++) {
-        peer_t *peer = &self->peers[self->n];
-        peer->index = (int)self->n++;
-        peer->node = &cluster->brokers[i];
-        if (!self->config.identity->secure)
-            continue;
-        keypair_t pair;
-        int rc = keys_load_public (cluster->keys_dir, "broker", peer->node->name, &pair,
-                                   err);
-        if (rc < 0)
-            return rc;
-        memcpy (peer->key, pair.public_key, 32);
-        peer->has_key = true;
-    }
-    return DFS_OK;
-}
-
 broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
 {
     broker_link_t *self = calloc (1, sizeof *self);
@@ -225,7 +201,7 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
     self->n_disks = store_disks (config->store, self->disks, LINK_DISKS);
     self->condition = condition_of (self);
     self->now = clock_mono ();
-    if (add_peers (self, err) == DFS_OK &&
+    if (brokers_start (self, err) == DFS_OK &&
         (self->dial = thread_pool_new_serial (dial_work, free, self, err)) &&
         (self->history = thread_pool_new_serial (history_work, free, self, err)) &&
         (self->names = metadata_backup_new ((const char *const *)config->node->data,
@@ -253,6 +229,7 @@ void broker_link_destroy (broker_link_t **self_p)
         cluster_refused_remove (self->config.cluster, self->config.node->name);
     for (size_t i = 0; i < LINK_DISKS; i++)
         recent_destroy (&self->recent[i]);
+    brokers_clear (self);
     pulse_destroy (&self->pulse);
     arena_destroy (&self->arena);
     free (self);

@@ -162,6 +162,9 @@ typedef struct link_config {
 broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err);
 /* Sends what is in the notes, then ends. */
 void broker_link_destroy (broker_link_t **self_p);
+/* Makes the link use the brokers of CLUSTER from its next heartbeat on. The function
+ * takes CLUSTER, even on failure. */
+int broker_link_reload (broker_link_t *self, cluster_t *cluster, dfs_error_t *err);
 
 /* Brokers that have welcomed this worker. Any thread. */
 size_t broker_link_welcomed (broker_link_t *self);

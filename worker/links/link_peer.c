@@ -165,7 +165,7 @@ void peer_address (broker_link_t *self, peer_t *peer, const result_t *result)
 {
     peer->dialing = false;
     peer->dial_at = self->now + DIAL_NS;
-    if (result->code < 0)
+    if (result->code < 0 || peer->retired || result->node != peer->node)
         return;
     bool same = peer->dealer && strcmp (peer->address, result->address) == 0 &&
                 memcmp (peer->ports, result->ports, sizeof peer->ports) == 0;
@@ -278,6 +278,8 @@ static void connect_again (broker_link_t *self, peer_t *peer, enum link_socket w
 
 void peer_tick (broker_link_t *self, peer_t *peer)
 {
+    if (peer->retired)
+        return;
     if (!peer->connected && !peer->dialing && self->now >= peer->dial_at) {
         peer->dialing = true;
         result_t *job = job_new (RESULT_ADDRESS);

@@ -46,6 +46,7 @@ typedef struct peer {
     uint64_t again_at[LINK_SOCKETS]; /* refused: connect then; 0: not due */
     bool connected;
     bool welcomed;
+    bool retired;      /* cluster.cfg no longer lists it, and the slot is free */
     bool dialing;      /* its address is being looked up */
     unsigned refusals; /* of our key, in a row */
     bool backups;      /* its program gives names away */
@@ -67,6 +68,8 @@ struct broker_link {
         reports_due; /* when changes_feed must send the changes that it held back */
     peer_t peers[LINK_BROKERS];
     size_t n;
+    struct broker_set *sets; /* the reloaded configurations that peers have used */
+    struct broker_set *_Atomic next_set; /* handed over by the main thread */
     char leader[64]; /* name; empty: not known */
     arena_t *arena;
     hot_list_t hot;
@@ -131,6 +134,12 @@ typedef struct result {
     store_change_t changes[SEQUENCE_PAGE];
     broker_link_t *link;
 } result_t;
+
+/* --- link_brokers.c --- */
+int brokers_start (broker_link_t *self, dfs_error_t *err);
+/* Applies the configuration from broker_link_reload, if there is one. */
+void brokers_update (broker_link_t *self);
+void brokers_clear (broker_link_t *self);
 
 /* --- link_peer.c --- */
 /* Looks the broker up when that is due; says hello when that is due. */

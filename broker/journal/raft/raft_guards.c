@@ -160,10 +160,10 @@ int guard_change (const struct raft *r, uint64_t commit_term, dfs_error_t *err)
  * none any more by one that never gets committed, and its vote is needed, nobody is
  * ever elected (found by the simulator: two such entries, of two terms, on the two
  * brokers that they remove). So only one who has everything becomes a voter, one change
- * at a time, never down to two, and no leader takes its own vote away, as it may be the
- * only one with the log to be elected; and a candidate is answered all the same: who
- * votes is decided by the candidate's log, and the vote is as durable as a voter's, so
- * it cannot be given twice. One that has nothing, or has lost it, gives none. */
+ * at a time, no demotion down to two, and no leader takes its own vote away, as it may
+ * be the only one with the log to be elected; and a candidate is answered all the same:
+ * who votes is decided by the candidate's log, and the vote is as durable as a voter's,
+ * so it cannot be given twice. One that has nothing, or has lost it, gives none. */
 
 static const struct raft_server *server_of (const struct raft_configuration *c,
                                             raft_id id)
@@ -218,7 +218,10 @@ int guard_members (const struct raft *r, const struct raft_configuration *next,
             err, DFS_EINVAL,
             "the change affects %u brokers, but exactly one must change at a time",
             changed);
-    if (voters_of (next) < 3 && voters_of (next) < voters_of (now))
+    /* A demoted broker still receives the entry. If the leader then loses that entry,
+     * it may need the vote of a broker that has a longer log and cannot be elected
+     * itself. */
+    if (next->n == now->n && voters_of (next) < 3 && voters_of (next) < voters_of (now))
         return fail (err, DFS_EINVAL,
                      "the change would reduce the number of voting brokers to %u, "
                      "below the minimum of 3",

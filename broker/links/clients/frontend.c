@@ -269,12 +269,15 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (rc < 0)
         return rc;
     const Dfs__User *user = registry_user (self->registry, hello->name);
+    job->answer.broker_list = self->broker_list;
     bool stale = hello->stale && self->registry->directory->seeded;
     if (!links_is_serving (self) && !stale)
         return reply_not_leader (self, job);
     if (!user)
         return fail (&job->err, DFS_EAUTH, "no such user");
     enum keyring_status use = keyring_status (self, user, job->from.key);
+    if (user->expires_ns && user->expires_ns <= links_log_time (self))
+        return fail (&job->err, DFS_EAUTH, "key %s has expired", user->name);
     if (use == KEYRING_DISABLED)
         return fail (&job->err, DFS_EAUTH, "an administrator has disabled user %s",
                      user->name);

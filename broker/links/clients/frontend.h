@@ -31,6 +31,8 @@ void frontend_totals_done (links_t *self, mail_totals_t *mail);
  * replacement. frontend_broker_ops_clear discards all such operations. */
 void frontend_broker_op_done (links_t *self, const mail_journal_t *mail);
 void frontend_broker_ops_clear (links_t *self);
+/* Rebuilds the list of brokers from the configuration, and sends it to all sessions. */
+void frontend_announce_brokers (links_t *self);
 void frontend_verify_done (links_t *self, const action_t *action);
 
 /* Handles one action of an Admin request. Errors are returned as for link_handler_f. */

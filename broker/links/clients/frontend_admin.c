@@ -130,6 +130,7 @@ static frontend_admin_f *const actions[] = {
     [DFS__ADMIN_ACTION__ADMIN_RECLAIM_EXPLAIN] = frontend_reclaim_explain,
     [DFS__ADMIN_ACTION__ADMIN_BROKERS_TRANSFER] = frontend_brokers,
     [DFS__ADMIN_ACTION__ADMIN_BROKERS_REPLACE] = frontend_brokers,
+    [DFS__ADMIN_ACTION__ADMIN_BROKERS_REMOVE] = frontend_brokers,
     [DFS__ADMIN_ACTION__ADMIN_UPGRADE] = set_level,
 };
 

@@ -28,4 +28,7 @@ void maintenance_import_users (links_t *links);
  * this function proposes it as the key of the user `admin`. */
 void maintenance_rescue_admin (links_t *links);
 
+/* Call this function once a second. */
+void maintenance_expire_keys (links_t *links);
+
 #endif

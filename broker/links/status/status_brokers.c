@@ -169,7 +169,7 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
             continue;
         healthy = false;
     }
-    if (!links_is_replicated (self))
+    if (out->n_brokers == 1)
         status_note (self, out,
                      "the metadata is not replicated: the cluster has only one broker");
     else if (up < voters && up <= voters / 2)
@@ -182,6 +182,10 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
                      "%zu of %zu voting brokers are up: if one more fails, the cluster "
                      "loses its quorum and accepts no changes",
                      up, voters);
+    else if (voters == 2)
+        status_note (self, out,
+                     "the cluster stops if either of its two voting brokers fails (add "
+                     "a third with 'dfs-cluster add-broker')");
     if (self->role != JOURNAL_LEADER) {
         const char *leader = links_leader (self);
 

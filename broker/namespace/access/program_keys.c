@@ -185,22 +185,62 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     key.key = request->key;
     key.kind = DFS__KEY_KIND__KEY_MACHINE;
     set_field (&key, made_ns, op->time);
+    if (request->invite_ns) {
+        key.kind = DFS__KEY_KIND__KEY_INVITATION;
+        set_field (&key, ends_ns, op->time + request->invite_ns);
+    }
+    user.has_expires_ns = request->expires_ns != 0;
+    user.expires_ns = request->expires_ns;
     user.keys = &keys;
     user.n_keys = request->has_key;
     rc = catalog_write (op, T_USER, user.id, &user.base, err);
     return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
 }
 
+static int update_key (op_t *op, const Dfs__User *old, const Dfs__OpKeyEdit *request,
+                       dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__User user = *old;
+
+    if (request->owner) {
+        const Dfs__User *owner = NULL;
+        int rc = check_owner (op, request, &owner, err);
+        if (rc == 0)
+            rc = check_limits (catalog, owner->id, err);
+        if (rc == 0)
+            rc = permissions_note_revoked (op, err);
+        if (rc < 0)
+            return rc;
+        user.owner = owner->id;
+    }
+    if (request->has_expires_ns) {
+        if (old->expires_ns && old->expires_ns <= op->time)
+            user.has_disabled = user.disabled = false;
+        user.has_expires_ns = request->expires_ns != 0;
+        user.expires_ns = request->expires_ns;
+    }
+    /* The leader sends an empty update. The key may have been extended in the meantime.
+     */
+    if (user.expires_ns && user.expires_ns <= op->time)
+        set_field (&user, disabled, true);
+    return users_write (op, &user, err);
+}
+
 int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
 
-    if (!request->remove)
+    if (request->expires_ns && request->expires_ns <= op->time)
+        return fail (err, DFS_EINVAL, "the expiry time has already passed");
+    if (!request->remove && !request->update)
         return add_key (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || !old->owner ||
         (old->owner != op->user && !principal_is_admin (catalog, op->user)))
         return fail (err, DFS_ENOENT, "no such key");
+    if (request->update)
+        return update_key (op, old, request, err);
     int rc = write_removed (op, old, err);
     if (rc == 0)
         rc = purge_removed (op, err);

@@ -476,3 +476,10 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
     }
     return 0;
 }
+
+void namespace_people_for_old_client (Dfs__UsersReply *reply)
+{
+    for (size_t i = 0; i < reply->n_users; i++)
+        if (reply->users[i]->owner > reply->users[i]->id)
+            reply->users[i]->owner = reply->users[i]->id;
+}

@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/db/catalog.h"
@@ -60,8 +61,30 @@ static void append_user_edit (char *out, const Dfs__OpUserEdit *edit)
         append (out, " %s", edit->label ? edit->label : "''");
 }
 
+static void append_expiry (char *out, const Dfs__OpKeyEdit *key)
+{
+    time_t time = (time_t)(key->expires_ns / SEC);
+    char date[32] = "never";
+    struct tm tm;
+
+    if (time && gmtime_r (&time, &tm))
+        strftime (date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", &tm);
+    if (key->has_expires_ns)
+        append (out, " --expires %s", date);
+}
+
 static void append_key_edit (char *out, const Dfs__OpKeyEdit *key)
 {
+    if (key->update && !key->owner && !key->has_expires_ns) {
+        append (out, "key %s reached its expiry time", key->name);
+        return;
+    }
+    if (key->update) {
+        append (out, "key set %s%s%s", key->name, key->owner ? " --owner " : "",
+                key->owner ? key->owner : "");
+        append_expiry (out, key);
+        return;
+    }
     append (out, "key %s %s%s", key->remove ? "remove" : "add", key->name,
             key->access ? " --s3" : "");
     if (key->remove)
@@ -74,6 +97,9 @@ static void append_key_edit (char *out, const Dfs__OpKeyEdit *key)
         append (out, " --owner %s", key->owner);
     if (key->mount)
         append (out, " --mount");
+    if (key->invite_ns)
+        append (out, " --invite");
+    append_expiry (out, key);
 }
 
 static void append_share (char *out, const Dfs__OpShare *share)

@@ -15,6 +15,13 @@ const Dfs__User *principal_find (const catalog_t *catalog, const char *name)
     return NULL;
 }
 
+const Dfs__User *principal_find_user (const catalog_t *catalog, const char *name)
+{
+    const Dfs__User *found = principal_find (catalog, name);
+
+    return found && !found->group && !found->owner && !found->gateway ? found : NULL;
+}
+
 bool principal_is_admin (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *found = user ? catalog_user (catalog, user) : NULL;

@@ -10,6 +10,8 @@
 
 /* Returns the principal called NAME, or NULL if it does not exist or was removed. */
 const Dfs__User *principal_find (const catalog_t *catalog, const char *name);
+/* Works like principal_find, but finds only users, who can own files and keys. */
+const Dfs__User *principal_find_user (const catalog_t *catalog, const char *name);
 /* Returns the name of WHO: "everyone" for 0, and "?" for an unknown ID. */
 const char *principal_name (const catalog_t *catalog, uint32_t who);
 /* Returns true if NAME is the reserved name for all users. */

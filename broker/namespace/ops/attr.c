@@ -64,7 +64,7 @@ int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
     int rc = xattrs_drop_content (op, rec, err);
     if (rc < 0 || !set)
         return rc;
-    if (set->path_base || set->path.len || set->has_policy)
+    if (set->path_base || set->path.len || set->has_policy || set->owner)
         return fail (err, DFS_EINVAL,
                      "attributes of an operation name a path or policy");
     return change_attributes (op, set, rec, err);
@@ -92,6 +92,20 @@ static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
                      "only a key made with --mount gives files to users of a machine");
 }
 
+/* As on other file systems, an administrator may exceed the quota of the new owner. */
+static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
+                         dfs_error_t *err)
+{
+    const Dfs__User *owner = principal_find_user (&op->ns->catalog, name);
+
+    if (!principal_is_admin (&op->ns->catalog, op->user))
+        return fail (err, DFS_EPERM, "only administrators can change an owner");
+    if (!owner)
+        return fail (err, DFS_EINVAL, "the new owner '%.63s' is not a user", name);
+    set_field (rec, user, owner->id);
+    return 0;
+}
+
 int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
 {
     place_t at;
@@ -103,6 +117,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = check_ids (op, setattr, rec, err);
     if (rc == 0)
         rc = change_attributes (op, setattr, rec, err);
+    if (rc == 0 && setattr->owner)
+        rc = change_owner (op, setattr->owner, rec, err);
     if (rc < 0)
         return rc;
     bool remake = false;

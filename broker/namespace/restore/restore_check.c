@@ -8,6 +8,7 @@
  * around. */
 #include <string.h>
 
+#include "broker/namespace/records/inode.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/restore/restore_links.h"
@@ -115,6 +116,23 @@ static uint64_t bytes_of (const side_t *side)
     return sums_of (side->rec).n[D_BYTES];
 }
 
+/* A deleted entry that is restored in place comes back with its last owner. */
+static int charge_added (restore_t *r, const side_t *want, dfs_error_t *err)
+{
+    Dfs__RecInode *latest = NULL;
+    uint64_t end = 0;
+    int rc = r->state->in_place
+                 ? inode_latest (r->op->view, r->arena, want->id, &latest, &end, err)
+                 : 0;
+
+    if (rc < 0)
+        return rc;
+    const bool deleted = rc > 0 && end != 0;
+    if (deleted)
+        inode_part_owner (r->op, latest);
+    return charge (r, deleted ? latest : want->rec, bytes_of (want), 1, err);
+}
+
 /* Adds the growth that restoring PAIR causes. The removal of one hard link frees its
  * share of the file. */
 static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
@@ -131,7 +149,7 @@ static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (rc < 0 || !want->id || (rc = is_first_name (r, want, err)) <= 0)
         return rc;
     return keep ? charge (r, have->rec, bytes_of (want) - bytes_of (have), 0, err)
-                : charge (r, want->rec, bytes_of (want), 1, err);
+                : charge_added (r, want, err);
 }
 
 static sums_t growth (uint64_t bytes, uint64_t entries)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Computes the period boundaries of snapshot schedules, and applies changes to a
- * policy's retention settings. The classes 0 to 3 of a schedule stand for hours, days,
- * weeks and months in UTC. A week starts on Monday. */
+ * policy's retention settings. The classes 0 to 4 of a schedule stand for hours, days,
+ * weeks, months and years in UTC. A week starts on Monday. */
 #include "broker/namespace/retention/retention.h"
 
 #include <stdio.h>
@@ -9,11 +9,13 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
+#include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
 
-enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES = 4 };
+enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES = 5 };
 
 /* --- snapshot schedules --- */
 
@@ -22,11 +24,12 @@ static const Dfs__PolicyKeep none = DFS__POLICY_KEEP__INIT;
 static uint32_t snapshots_wanted (const Dfs__PolicyKeep *keep, int class)
 {
     const uint32_t counts[CLASSES] = {keep->hourly, keep->daily, keep->weekly,
-                                      keep->monthly};
+                                      keep->monthly, keep->yearly};
     return counts[class];
 }
 
-/* Returns the sequence number of the hour, day, week or month that contains SECOND. */
+/* Returns the sequence number of the hour, day, week, month or year that contains
+ * SECOND. */
 static uint64_t period_number (uint64_t second, int class)
 {
     static const uint64_t lengths[] = {HOUR, DAY, WEEK};
@@ -35,7 +38,8 @@ static uint64_t period_number (uint64_t second, int class)
     if (class < 3) /* the Unix epoch was a Thursday */
         return (second + (class == 2 ? WEEK - MONDAY : 0)) / lengths[class];
     gmtime_r (&time, &tm);
-    return (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon;
+    return class == 4 ? (uint64_t)tm.tm_year
+                      : (uint64_t)tm.tm_year * 12 + (uint64_t)tm.tm_mon;
 }
 
 /* Returns the first second of the period that contains SECOND. */
@@ -47,6 +51,8 @@ static uint64_t period_start (uint64_t second, int class)
     if (class < 3)
         return second - (second + (class == 2 ? WEEK - MONDAY : 0)) % lengths[class];
     gmtime_r (&time, &tm);
+    if (class == 4)
+        tm.tm_mon = 0;
     tm.tm_mday = 1;
     tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
     return (uint64_t)timegm (&tm);
@@ -66,6 +72,45 @@ bool retention_schedule_keeps (const catalog_t *catalog, uint32_t policy, uint64
     return false;
 }
 
+/* Returns true if the schedule of POLICY has already made the snapshot of the boundary
+ * TIME, or if that is unknown. Its name is irrelevant, because the policy may have been
+ * renamed. */
+static bool has_snapshot (namespace_t *self, uint32_t policy, uint64_t time)
+{
+    snapshot_row_t row = {.index = 0};
+    int rc;
+
+    do {
+        arena_reset (self->leaf);
+        rc = snapshot_next (&self->view, self->leaf, row.index, row.name, &row, NULL);
+    } while (rc > 0 && !(row.rec->rule && row.rec->time_ns == time &&
+                         snapshot_has_policy (row.rec, policy)));
+    return rc != 0;
+}
+
+/* Names a scheduled snapshot after its policy. If that gives an invalid or used name,
+ * the ID of the policy is used instead. Returns false if that name is used too. */
+static bool choose_name (namespace_t *self, const Dfs__Policy *policy, uint64_t second,
+                         namespace_boundary_t *out)
+{
+    time_t time = (time_t)second;
+    struct tm tm = {0};
+    uint64_t index;
+    char date[32];
+
+    gmtime_r (&time, &tm);
+    strftime (date, sizeof date, "%Y-%m-%dT%H", &tm);
+    snprintf (out->name, sizeof out->name, "%.64s-%s", policy->name ? policy->name : "",
+              date);
+    /* An older leader would not recognize the name, and would take a second snapshot.
+     */
+    if (namespace_level (self) >= 3 && snapshot_check_name (out->name, NULL) == 0 &&
+        snapshot_find (&self->view, self->leaf, out->name, &index, NULL) == 0)
+        return true;
+    snprintf (out->name, sizeof out->name, "policy%u-%s", policy->id, date);
+    return snapshot_find (&self->view, self->leaf, out->name, &index, NULL) == 0;
+}
+
 void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *out)
 {
     *out = (namespace_boundary_t){.index = 0};
@@ -75,17 +120,17 @@ void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *
         const Dfs__Policy *policy = self->catalog.policies[i];
         for (int class = 0; policy->keep && class < CLASSES; class ++) {
             uint64_t second = period_start (now / SEC, class), index;
-            time_t time = (time_t)second;
-            struct tm tm;
-            char date[64];
-            if (!snapshots_wanted (policy->keep, class) || !gmtime_r (&time, &tm))
-                continue;
-            strftime (date, sizeof date, "%Y-%m-%dT%H", &tm);
-            snprintf (out->name, sizeof out->name, "policy%u-%s", policy->id, date);
-            if (snapshot_find (&self->view, self->leaf, out->name, &index, NULL) != 0 ||
+            if (!snapshots_wanted (policy->keep, class) ||
+                has_snapshot (self, policy->id, second * SEC) ||
                 time_index_find (&self->view, second * SEC - 1, self->applied, &index,
                                  NULL) <= 0)
                 continue; /* the snapshot exists, or the cluster is newer */
+            /* A boundary whose history is gone would block the schedules after it. */
+            view_t then;
+            if (history_view (&self->view, index, self->applied, &then, NULL) < 0 ||
+                !history_is_complete (&then, self->leaf, policy->id) ||
+                !choose_name (self, policy, second, out))
+                continue;
             out->policy = policy->id;
             out->time_ns = second * SEC;
             out->index = index;

@@ -29,7 +29,7 @@ enum {
 
 /* --- creating and removing snapshots --- */
 
-static int check_name (const char *name, dfs_error_t *err)
+int snapshot_check_name (const char *name, dfs_error_t *err)
 {
     size_t len = strlen (name);
     bool valid = len <= 64 && isalpha ((unsigned char)name[0]);
@@ -133,7 +133,7 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
     at = PLANTED_HISTORY (HISTORY_BUG_SHORT_INDEX) ? (uint32_t)at : at;
     if (request->reader)
         return create_for_reader (op, at, err);
-    int rc = check_name (request->name, err);
+    int rc = snapshot_check_name (request->name, err);
     if (rc == 0)
         rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     if (rc > 0)

@@ -39,4 +39,6 @@ int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err);
  * exemption. */
 int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err);
 
+int snapshot_check_name (const char *name, dfs_error_t *err);
+
 #endif

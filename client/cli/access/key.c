@@ -5,15 +5,35 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/access/gateways.h"
+#include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
+#include "common/clock.h"
+#include "common/units.h"
 #include "msgs/path.h"
 
-enum { KEY_S3 = 256, KEY_DIR, KEY_READ, KEY_ADD, KEY_OWNER, KEY_MOUNT };
+enum {
+    KEY_S3 = 256,
+    KEY_DIR,
+    KEY_READ,
+    KEY_ADD,
+    KEY_OWNER,
+    KEY_MOUNT,
+    KEY_EXPIRES,
+    KEY_INVITE
+};
+
+#define OPTION_EXPIRES                                                                 \
+    {                                                                                  \
+        KEY_EXPIRES, "expires", "WHEN",                                                \
+            "disable the key after a time (90d), at the start of a day (2027-06-30), " \
+            "or 'never'"                                                               \
+    }
 
 const tool_option_t key_add_options[] = {
     {KEY_S3, "s3", NULL, "create an S3 access key, and print its ID and secret"},
@@ -26,18 +46,52 @@ const tool_option_t key_add_options[] = {
     {KEY_MOUNT, "mount", NULL,
      "create a key for a mount that all users of a machine share (administrators "
      "only)"},
+    OPTION_EXPIRES,
+    {KEY_INVITE, "invite", NULL,
+     "print an invitation token for the machine that will use the key, instead of "
+     "saving a file"},
     {0, NULL, NULL, NULL},
 };
 
-static const char *const permission_names[] = {"nothing", "read", "add", "write",
-                                               "manage"};
+const tool_option_t key_set_options[] = {
+    OPTION_EXPIRES,
+    {KEY_OWNER, "owner", "USER", "give the key to USER (administrators only)"},
+    {0, NULL, NULL, NULL},
+};
+
+static uint64_t parse_expiry (const char *text)
+{
+    struct tm tm = {.tm_isdst = -1};
+    const char *end = strptime (text, "%Y-%m-%d", &tm);
+    uint64_t ns, now = clock_wall ();
+    int day = tm.tm_mday;
+
+    if (strcmp (text, "never") == 0)
+        return 0;
+    if (units_parse_duration (text, &ns, NULL) == 0 && ns < INT64_MAX - now)
+        return now + ns;
+    time_t start = end && !*end ? mktime (&tm) : 0;
+    if (start <= 0 || tm.tm_mday != day || (uint64_t)start > INT64_MAX / SEC)
+        tool_usage (
+            "--expires: '%s' is not a duration (90d), a date (2027-06-30) or 'never'",
+            text);
+    return (uint64_t)start * SEC;
+}
+
+static const char *format_expiry (uint64_t ns, char text[64])
+{
+    if (ns == 0)
+        return "-";
+    return ns <= clock_wall () ? "expired" : out_time (ns, text, 64);
+}
 
 static json_t *key_json (const access_key_t *key)
 {
-    return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o}", "name", out_text (key->name),
-                      "id", key->id, "dir", out_text (key->dir), "read_only",
-                      key->most == DFS_RIGHT_READ, "right", permission_names[key->most],
-                      "owner", out_text (key->owner));
+    return json_pack ("{s:o, s:s, s:o, s:b, s:s, s:o, s:o}", "name",
+                      out_text (key->name), "id", key->id, "dir", out_text (key->dir),
+                      "read_only", key->most == DFS_RIGHT_READ, "right",
+                      permission_names[key->most], "owner", out_text (key->owner),
+                      "expires", out_optional_time (key->expires_ns));
 }
 
 static int list_keys (dfs_t *dfs, dfs_error_t *err)
@@ -52,15 +106,15 @@ static int list_keys (dfs_t *dfs, dfs_error_t *err)
             json_array_append_new (array, key_json (&keys.all[i]));
         out_json (array);
     } else {
-        table_t *table = table_new ("lllll", stdout);
+        table_t *table = table_new ("llllll", stdout);
         table_row (table, "KEY", "ACCESS KEY ID", "PERMISSION", "DIRECTORY", "OWNER",
-                   NULL);
+                   "EXPIRES", NULL);
         for (size_t i = 0; i < keys.n; i++) {
             const access_key_t *key = &keys.all[i];
-            char *name = tool_shown (key->name), *dir = tool_shown (key->dir);
+            char *name = tool_shown (key->name), *dir = tool_shown (key->dir), time[64];
             table_row (table, name, *key->id ? key->id : "-",
                        permission_names[key->most], dir, *key->owner ? key->owner : "-",
-                       NULL);
+                       format_expiry (key->expires_ns, time), NULL);
             free (name);
             free (dir);
         }
@@ -122,16 +176,33 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
     return 0;
 }
 
+static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
+                   dfs_error_t *err)
+{
+    char *token = NULL;
+    int rc = dfs_program_invite (dfs, name, options, &token, err);
+
+    users_show_invitation (name, token, 0);
+    free (token);
+    return rc;
+}
+
 int verb_key (int argc, char **argv)
 {
     dfs_program_options_t options = {.most = DFS_RIGHT_WRITE};
     char dir[PATH_MAX_LEN + 1] = "/";
     dfs_error_t err = {0};
     const char *value;
+    bool invites = false;
+    uint64_t new_expiry = UINT64_MAX;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1) {
         if (key == KEY_S3)
             options.access = true;
+        else if (key == KEY_INVITE)
+            invites = true;
+        else if (key == KEY_EXPIRES)
+            options.expires_ns = new_expiry = parse_expiry (value);
         else if (key == KEY_MOUNT)
             options.mount = true;
         else if (key == KEY_READ || key == KEY_ADD) {
@@ -151,7 +222,10 @@ int verb_key (int argc, char **argv)
     if (options.access && options.mount)
         tool_usage ("--s3 and --mount cannot be used together");
     dfs_t *dfs = tool_open ();
-    int rc = adds   ? add (dfs, name, &options, &err)
+    int rc = invites ? invite (dfs, name, &options, &err)
+             : strcmp (subcommand, "set") == 0
+                 ? dfs_program_set (dfs, name, options.owner, new_expiry, &err)
+             : adds ? add (dfs, name, &options, &err)
              : list ? list_keys (dfs, &err)
                     : access_keys_remove (dfs, name, &err);
     int status = rc < 0 ? tool_fail (name, &err) : 0;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
@@ -21,6 +22,7 @@ const tool_option_t quota_options[] = {
      "limit the number of files, directories and symlinks to N, or remove that limit "
      "with 'none'"},
     {'u', "owner", "USER", "show or set the quota on all files that USER owns"},
+    {'a', "all", NULL, "list the quotas of all directories and users"},
     {0, NULL, NULL, NULL},
 };
 
@@ -168,6 +170,47 @@ static int run_owner (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t fil
     return rc < 0 ? tool_fail (name, &err) : 0;
 }
 
+/* --- all quotas --- */
+
+static int show_if_limited (const char *name, const dfs_usage_t *usage, void *arg)
+{
+    return usage->quota_bytes || usage->quota_files
+               ? show_one (&(dfs_quota_t){.path = name, .usage = *usage}, arg)
+               : 0;
+}
+
+static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
+{
+    dfs_usage_t usage;
+    int rc = dfs_usage (dfs, (dfs_at_t){0, path}, &usage, err);
+
+    return rc < 0 ? rc : show_if_limited (path, &usage, arg);
+}
+
+static int show_limited_user (const dfs_user_t *user, void *arg)
+{
+    return user->removed ? 0 : show_if_limited (user->name, &user->usage, arg);
+}
+
+static int show_all (void)
+{
+    out_array_t json = {0};
+    show_t all = {.json = tool_common.json ? &json : NULL};
+    dfs_error_t err = {0};
+    dfs_t *dfs = tool_open ();
+    int rc = settings_scan (dfs, "/", SETTING_QUOTA, show_directory, &all, &err);
+
+    if (rc == 0)
+        rc = dfs_users (dfs, show_limited_user, &all, &err);
+    if (all.json)
+        out_array_end (&json);
+    else if (rc == 0 && !all.table)
+        tool_say ("there are no quotas\n");
+    table_destroy (&all.table);
+    dfs_close (&dfs);
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
 /* --- warnings --- */
 
 static int warn (const dfs_quota_t *quota, void *arg)
@@ -202,13 +245,20 @@ int verb_quota (int argc, char **argv)
 {
     const char *value, *owner = NULL;
     uint64_t bytes = UNCHANGED, files = UNCHANGED;
+    bool all = false;
     int key;
 
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == 'u')
             owner = value;
+        else if (key == 'a')
+            all = true;
         else
             files = is_none (value) ? 0 : tool_number ("--files", value, INT64_MAX);
+    if (all && (owner || files != UNCHANGED || optind < argc))
+        tool_usage ("--all accepts no operands and no other options");
+    if (all)
+        return show_all ();
     tool_operands (argc, 0, owner ? 1 : 2);
     if (argc - optind == (owner ? 1 : 2)) {
         const char *size = argv[argc - 1];

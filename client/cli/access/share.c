@@ -7,13 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 
-enum { KEY_ADD = 256, KEY_WRITE, KEY_MANAGE, KEY_PRIVATE, KEY_WHY };
+enum { KEY_ADD = 256, KEY_WRITE, KEY_MANAGE, KEY_PRIVATE, KEY_WHY, KEY_ALL, KEY_REACH };
 
 const tool_option_t share_options[] = {
     {KEY_ADD, "add", NULL,
@@ -24,6 +25,10 @@ const tool_option_t share_options[] = {
      "make PATH private, so that it inherits no permissions from its parent "
      "directories"},
     {KEY_WHY, "why", "WHO", "show the effective permission of WHO, and its origin"},
+    {KEY_ALL, "all", NULL,
+     "list all permissions that are set at or below PATH (default: /)"},
+    {KEY_REACH, "reach", "WHO",
+     "list the trees at or below PATH (default: /) that WHO can access"},
     {0, NULL, NULL, NULL},
 };
 
@@ -32,9 +37,6 @@ const tool_option_t unshare_options[] = {
      "make PATH inherit permissions from its parents again"},
     {0, NULL, NULL, NULL},
 };
-
-static const char *const permission_names[] = {"nothing", "read", "add", "write",
-                                               "manage"};
 
 /* --- listing permissions --- */
 
@@ -137,13 +139,110 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
     return rc;
 }
 
+/* --- overviews of a tree --- */
+
+typedef struct overview {
+    listing_t listing;
+    json_t *private_dirs;
+} overview_t;
+
+static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
+{
+    overview_t *self = arg;
+    dfs_rights_t rights = {0};
+
+    self->listing.path = path;
+    int rc = dfs_rights (dfs, path, NULL, &rights, show, &self->listing, err);
+    if (rights.is_private)
+        json_array_append_new (self->private_dirs, out_text (path));
+    return rc;
+}
+
+static int show_all (dfs_t *dfs, const char *top, dfs_error_t *err)
+{
+    overview_t self = {.listing.rows = tool_common.json ? json_array () : NULL,
+                       .private_dirs = json_array ()};
+    int rc = settings_scan (dfs, top, SETTING_SHARES, show_directory, &self, err);
+
+    if (rc == 0)
+        begin_table (&self.listing);
+    table_destroy (&self.listing.table);
+    if (rc == 0 && tool_common.json)
+        out_json (json_pack ("{s:O, s:O}", "shares", self.listing.rows,
+                             "private_directories", self.private_dirs));
+    for (size_t i = 0; !tool_common.json && i < json_array_size (self.private_dirs);
+         i++)
+        printf ("%s is private\n",
+                json_string_value (json_array_get (self.private_dirs, i)));
+    json_decref (self.listing.rows);
+    json_decref (self.private_dirs);
+    return rc;
+}
+
+typedef struct reach {
+    const char *who, *top;
+    table_t *table;
+    out_array_t json;
+} reach_t;
+
+/* Shows PATH if the effective permission differs from that in its parent. */
+static int show_if_changed (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
+{
+    reach_t *self = arg;
+    dfs_rights_t here = {0}, above = {0};
+    char *parent = path_above (path), *shown = tool_shown (path);
+    int rc = dfs_rights (dfs, path, self->who, &here, NULL, NULL, err);
+
+    if (strcmp (path, self->top) != 0)
+        dfs_rights (dfs, parent, self->who, &above, NULL, NULL, NULL);
+    if (rc == 0 && here.right != above.right && self->table)
+        table_row (self->table, permission_names[here.right], shown, NULL);
+    else if (rc == 0 && here.right != above.right)
+        out_array_add (&self->json, json_pack ("{s:s, s:s}", "path", shown, "right",
+                                               permission_names[here.right]));
+    free (parent);
+    free (shown);
+    return rc;
+}
+
+static int show_reach (dfs_t *dfs, const char *top, const char *who, dfs_error_t *err)
+{
+    reach_t self = {.who = who, .top = top};
+    int rc = dfs_rights (dfs, top, who, &(dfs_rights_t){0}, NULL, NULL, err);
+
+    if (rc < 0 && rc != DFS_EPERM) /* such as a mistyped name */
+        return rc;
+    if (!tool_common.json) {
+        self.table = table_new ("ll", stdout);
+        table_row (self.table, "PERMISSION", "TREE", NULL);
+    }
+    rc = settings_scan (dfs, top, SETTING_SHARES, show_if_changed, &self, err);
+    table_destroy (&self.table);
+    if (tool_common.json)
+        out_array_end (&self.json);
+    return rc;
+}
+
+static int run_overview (const char *operand, const char *who)
+{
+    char *top = path_remote (operand ? operand : "/");
+    dfs_error_t err = {0};
+    dfs_t *dfs = tool_open ();
+    int rc = who ? show_reach (dfs, top, who, &err) : show_all (dfs, top, &err);
+    int status = rc < 0 ? tool_fail (top, &err) : 0;
+
+    dfs_close (&dfs);
+    free (top);
+    return status;
+}
+
 /* --- commands --- */
 
 int verb_share (int argc, char **argv)
 {
     enum dfs_right right = DFS_RIGHT_READ;
-    const char *value, *why = NULL;
-    bool make_private = false, right_given = false;
+    const char *value, *why = NULL, *reach = NULL;
+    bool make_private = false, right_given = false, overview = false;
     dfs_error_t err = {0};
     int key, rc = 0;
 
@@ -152,13 +251,20 @@ int verb_share (int argc, char **argv)
             make_private = true;
         else if (key == KEY_WHY)
             why = value;
-        else {
+        else if (key == KEY_ALL || key == KEY_REACH) {
+            overview = true;
+            reach = key == KEY_REACH ? value : reach;
+        } else {
             enum dfs_right asked = key == KEY_ADD     ? DFS_RIGHT_ADD
                                    : key == KEY_WRITE ? DFS_RIGHT_WRITE
                                                       : DFS_RIGHT_MANAGE;
             right = asked > right ? asked : right; /* each includes the lower ones */
             right_given = true;
         }
+    if (overview && (why || make_private || right_given || argc - optind > 1))
+        tool_usage ("--all and --reach accept only a PATH");
+    if (overview)
+        return run_overview (argv[optind], reach);
     tool_operands (argc, 1, INT32_MAX);
     int n = argc - optind - 1;
     if ((right_given && n == 0) || (why && (n > 0 || make_private)))

@@ -155,7 +155,7 @@ static int list (dfs_t *dfs, dfs_error_t *err)
 
 /* Only the join command goes to standard output, so that it can be piped into an
  * email. */
-static void show_invitation (const char *name, const char *token, uint64_t for_ns)
+void users_show_invitation (const char *name, const char *token, uint64_t for_ns)
 {
     char lifetime[32];
 
@@ -195,7 +195,7 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
     if (rc == 0 && args->write)
         rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
     if (token)
-        show_invitation (name, token, args->for_ns);
+        users_show_invitation (name, token, args->for_ns);
     if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
         !args->write)
         tool_say ("no directory is shared with %s yet; to grant access, run: "

@@ -29,6 +29,8 @@ enum {
     USERS_REMOTE
 };
 void users_parse_option (users_options_t *args, int key, const char *value);
+/* Prints the command with which NAME joins, unless TOKEN is NULL. */
+void users_show_invitation (const char *name, const char *token, uint64_t for_ns);
 /* Runs "admin user" with the N OPERANDS that follow "user". Returns the exit status. */
 int users_run (const users_options_t *args, char **operands, int n);
 /* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit

@@ -443,6 +443,9 @@ int verb_admin (int argc, char **argv)
     if (strcmp (argv[optind], "encryption") == 0)
         return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force,
                                  wish.recovery, wish.recovery_key);
+    if (strcmp (argv[optind], "user") == 0 && argv[optind + 1] &&
+        strcmp (argv[optind + 1], "transfer") == 0)
+        return admin_user_transfer (argv[optind + 2], argv[optind + 3]);
     if (strcmp (argv[optind], "user") == 0)
         return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "limit") == 0) {

@@ -124,7 +124,7 @@ static const tool_option_t create_options[] = {
      "keep old versions for up to TIME if space allows"},
     {RETENTION_KEEP, "keep", "RULES",
      "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12, or 'none'"},
+     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
     {RETENTION_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from erasing history that is newer "
      "than TIME; the lock can be shortened only when TIME has passed since it was last "
@@ -151,7 +151,7 @@ static const tool_option_t set_options[] = {
      "keep old versions for up to TIME if space allows"},
     {RETENTION_KEEP, "keep", "RULES",
      "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12, or 'none'"},
+     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
     {RETENTION_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from erasing history that is newer "
      "than TIME; the lock can be shortened only when TIME has passed since it was last "

@@ -98,6 +98,15 @@ const tool_verb_t admin_access_commands[] = {
      .help = "restore the access of disabled users",
      .description = "Restore the access of each disabled user NAME.",
      .examples = "dfs-client admin user enable anna\n"},
+    {.name = "user transfer",
+     .args = "FROM TO",
+     .help = "give a user's files, keys and permissions to another user",
+     .description =
+         "Make TO the owner of all files, directories and program keys of FROM, and "
+         "grant TO each permission that was granted to FROM by name. Groups, quotas "
+         "and the keys of vaults are not transferred. Run this command before 'admin "
+         "user remove', which revokes the keys.",
+     .examples = "dfs-client admin user transfer anna ben\n"},
     {.name = "user remove",
      .args = "NAME…",
      .help = "remove users and revoke their keys permanently",

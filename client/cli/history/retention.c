@@ -23,13 +23,16 @@ static uint64_t duration (const char *option, const char *text)
     return ns;
 }
 
-static const char *const keep_names[] = {"hourly", "daily", "weekly", "monthly"};
+static const char *const keep_names[] = {"hourly", "daily", "weekly", "monthly",
+                                         "yearly"};
+enum { PERIODS = sizeof keep_names / sizeof *keep_names };
 
 /* Parses a snapshot schedule, such as "hourly=24,daily=14" or "none". */
 static void parse_keep (const char *text, dfs_policy_past_t *retention)
 {
+    uint32_t yearly = 0;
     uint32_t *const counts[] = {&retention->hourly, &retention->daily,
-                                &retention->weekly, &retention->monthly};
+                                &retention->weekly, &retention->monthly, &yearly};
     retention->keep = true;
     if (strcmp (text, "none") == 0)
         return;
@@ -38,16 +41,17 @@ static void parse_keep (const char *text, dfs_policy_past_t *retention)
         unsigned count;
         int n = 0, which = 0;
         if (sscanf (text, "%15[a-z]=%4u%n", name, &count, &n) == 2)
-            while (which < 4 && strcmp (name, keep_names[which]) != 0)
+            while (which < PERIODS && strcmp (name, keep_names[which]) != 0)
                 which++;
-        if (n == 0 || which == 4 || (text[n] && text[n] != ',') ||
+        if (n == 0 || which == PERIODS || (text[n] && text[n] != ',') ||
             (text[n] == ',' && !text[n + 1]))
             tool_usage ("--keep: '%s' is not of the form hourly=24,daily=14,weekly=8,"
-                        "monthly=12, or none",
+                        "monthly=12,yearly=5, or none",
                         text);
         *counts[which] = count;
         text += n + (text[n] == ',');
     }
+    retention->yearly = yearly;
 }
 
 static dfs_policy_past_t parse_all (const retention_options_t *args)
@@ -124,10 +128,10 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
 {
     const dfs_policy_past_t retention = load_retention (dfs, policy);
     const uint32_t counts[] = {retention.hourly, retention.daily, retention.weekly,
-                               retention.monthly};
+                               retention.monthly, (uint32_t)retention.yearly};
     char keep[128] = "";
     size_t len = 0;
-    for (int i = 0; i < 4; i++)
+    for (int i = 0; i < PERIODS; i++)
         if (counts[i])
             len += (size_t)snprintf (keep + len, sizeof keep - len, "%s%s=%u",
                                      len ? "," : "", keep_names[i], counts[i]);
@@ -146,9 +150,9 @@ void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
 {
     const dfs_policy_past_t retention = load_retention (dfs, policy);
     const uint32_t counts[] = {retention.hourly, retention.daily, retention.weekly,
-                               retention.monthly};
+                               retention.monthly, (uint32_t)retention.yearly};
     json_t *keep = json_object ();
-    for (int i = 0; i < 4; i++)
+    for (int i = 0; i < PERIODS; i++)
         json_object_set_new (keep, keep_names[i], out_number (counts[i]));
     json_object_set_new (object, "history_seconds",
                          out_number (retention.history_ns / SEC));

@@ -173,6 +173,8 @@ int verb_snapshot (int argc, char **argv)
     int n = argc - optind - 1;
     if (strcmp (subcommand, "create") == 0)
         return create (argv[optind + 1], &options, tree);
+    if (strcmp (subcommand, "show") == 0)
+        return snapshot_show (argv[optind + 1]);
     return strcmp (subcommand, "list") == 0 ? list ()
                                             : remove_all (argv + optind + 1, n);
 }

@@ -13,6 +13,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 const tool_option_t stat_options[] = {
@@ -46,8 +47,36 @@ static const char *key_kind (dfs_t *dfs, key_kinds_t *cache, const char *path,
     return cache->last_kind;
 }
 
+typedef struct policy_names {
+    dfs_policy_t *all;
+    size_t n;
+    bool loaded;
+} policy_names_t;
+
+/* Returns NULL if the name is unknown. Only administrators can list the policies. */
+static const char *policy_name (dfs_t *dfs, policy_names_t *names, uint32_t id)
+{
+    if (id == 1)
+        return "default";
+    if (!names->loaded && !tool_common.stale)
+        dfs_policies (dfs, &names->all, &names->n, NULL);
+    names->loaded = true;
+    for (size_t i = 0; i < names->n; i++)
+        if (names->all[i].id == id)
+            return names->all[i].name;
+    return NULL;
+}
+
+static void print_policy (const dfs_stat_t *st, const char *name)
+{
+    char *shown = name ? tool_shown (name) : memory_printf ("ID %u", st->policy);
+
+    printf ("  policy    %s\n", shown);
+    free (shown);
+}
+
 static json_t *stat_json (const char *path, const dfs_stat_t *st,
-                          const char *encryption)
+                          const char *encryption, const char *policy)
 {
     char time[64], hex[65], mode[16];
     json_t *o = out_stat_json (path, st);
@@ -64,12 +93,15 @@ static json_t *stat_json (const char *path, const dfs_stat_t *st,
     json_object_set_new (o, "links", out_number (st->nlink));
     json_object_set_new (o, "ctime",
                          json_string (out_time_json (st->ctime_ns, time, sizeof time)));
+    json_object_set_new (o, "policy_id", out_number (st->policy));
+    json_object_set_new (o, "policy", policy ? out_text (policy) : json_null ());
     if (encryption)
         json_object_set_new (o, "encryption", json_string (encryption));
     return o;
 }
 
-static void stat_text (const char *path, const dfs_stat_t *st, const char *encryption)
+static void stat_text (const char *path, const dfs_stat_t *st, const char *encryption,
+                       const char *policy)
 {
     char time[64], hex[65], mode[11], size[32];
     char *shown = tool_shown (path);
@@ -85,6 +117,8 @@ static void stat_text (const char *path, const dfs_stat_t *st, const char *encry
     printf ("  modified  %s\n", out_time (st->mtime_ns, time, sizeof time));
     printf ("  version   %" PRIu64 ", inode %" PRIu64 ", links %u\n", st->version,
             st->inode, st->nlink);
+    if (st->type == DFS_FILE || st->type == DFS_DIRECTORY)
+        print_policy (st, policy);
     if (encryption)
         printf ("  encrypted with %s %s key\n", *encryption == 'm' ? "a" : "an",
                 encryption);
@@ -109,6 +143,7 @@ int verb_stat (int argc, char **argv)
     int status = 0;
     out_array_t array = {0};
     key_kinds_t kinds = {0};
+    policy_names_t policies = {0};
     while (tool_next (argc, argv, NULL) != -1)
         follow = true;
     tool_operands (argc, 1, INT32_MAX);
@@ -127,18 +162,23 @@ int verb_stat (int argc, char **argv)
         const int rc = stat_batch_get (&lookups, (size_t)i, &st, &err);
         const char *kind =
             rc < 0 ? NULL : key_kind (dfs, &kinds, path, &st, lookups.key_id);
+        /* Behind a remote link, the ID belongs to another cluster. */
+        const char *policy = rc < 0 || st.inode & INODE_TAG_MASK
+                                 ? NULL
+                                 : policy_name (dfs, &policies, st.policy);
         if (rc < 0)
             tool_worst (&status, tool_fail (path, &err));
         else if (!tool_common.json)
-            stat_text (path, &st, kind);
+            stat_text (path, &st, kind, policy);
         else if (n == 1)
-            out_json (stat_json (path, &st, kind));
+            out_json (stat_json (path, &st, kind, policy));
         else
-            out_array_add (&array, stat_json (path, &st, kind));
+            out_array_add (&array, stat_json (path, &st, kind, policy));
         dfs_stat_clear (&st);
     }
     stat_batch_clear (&lookups);
     path_free (paths, n);
+    free (policies.all);
     if (tool_common.json && n > 1)
         out_array_end (&array);
     dfs_close (&dfs);

@@ -24,7 +24,7 @@ typedef struct sync_entry {
     uint32_t mode;
     int error; /* the errno value for SYNC_UNREADABLE */
     uint64_t size, mtime_ns;
-    uint64_t version;    /* of a local entry: its inode number */
+    uint64_t version;    /* the version or the inode number that identifies it */
     uint64_t chunk_size; /* 0: DIGEST cannot be computed from the plaintext */
     uint8_t digest[32];  /* sha256_tree */
     const char *path;    /* relative to the top of the tree, which is "" */

@@ -56,8 +56,8 @@ static int use_independent (put_replicas_t *self, dfs_t *dfs, dfs_error_t *err)
     char name[32];
     int rc = dfs_policy_past (dfs, self->base, &past, err);
 
-    if (rc == 0 &&
-        (past.lock_ns || past.hourly || past.daily || past.weekly || past.monthly))
+    if (rc == 0 && (past.lock_ns || past.hourly || past.daily || past.weekly ||
+                    past.monthly || past.yearly))
         return fail (
             err, DFS_EVERSION,
             "below format level 3, --replicas would remove the file from its snapshots "

@@ -64,17 +64,33 @@ static int create_key_file (const dfs_t *dfs, const char *name, keypair_t *pair,
                : keys_save (cluster->keys_dir, "user", name, pair, err);
 }
 
+static const dfs_program_options_t none = {0};
+
+static Dfs__OpKeyEdit describe_key (const char *name,
+                                    const dfs_program_options_t *options)
+{
+    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+    const char *dir = options->dir ? options->dir : "/";
+
+    body.name = (char *)(uintptr_t)name;
+    body.has_path = body.has_most = true;
+    body.path = (ProtobufCBinaryData){strlen (dir), (uint8_t *)(uintptr_t)dir};
+    body.most = options->most ? (Dfs__Right)options->most : DFS__RIGHT__RIGHT_WRITE;
+    body.has_mount = body.mount = options->mount;
+    body.owner = (char *)(uintptr_t)options->owner;
+    body.has_expires_ns = options->expires_ns != 0;
+    body.expires_ns = options->expires_ns;
+    return body;
+}
+
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                      dfs_access_t *access, dfs_error_t *err)
 {
-    static const dfs_program_options_t none = {0};
-    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
     char id[ID_LEN + 1];
     keypair_t pair = {0};
     bool unsure = false;
 
     options = options ? options : &none;
-    const char *dir = options->dir ? options->dir : "/";
     int rc = client_check (dfs, err);
     if (rc == 0)
         rc = keys_validate_user (name, err);
@@ -82,12 +98,7 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
         rc = create_key_file (dfs, name, &pair, err);
     if (rc < 0)
         return rc;
-    body.name = (char *)(uintptr_t)name;
-    body.has_path = body.has_most = true;
-    body.path = (ProtobufCBinaryData){strlen (dir), (uint8_t *)(uintptr_t)dir};
-    body.most = options->most ? (Dfs__Right)options->most : DFS__RIGHT__RIGHT_WRITE;
-    body.has_mount = body.mount = options->mount;
-    body.owner = (char *)(uintptr_t)options->owner;
+    Dfs__OpKeyEdit body = describe_key (name, options);
     if (options->access) {
         make_id (id);
         body.access = id;
@@ -100,6 +111,51 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
         users_discard_key (dfs, name, unsure, err);
     explicit_bzero (&pair, sizeof pair);
     return rc < 0 || !options->access ? rc : dfs_access_find (dfs, id, access, err);
+}
+
+int dfs_program_invite (dfs_t *dfs, const char *name,
+                        const dfs_program_options_t *options, char **invitation,
+                        dfs_error_t *err)
+{
+    Dfs__OpKeyEdit body = describe_key (name, options ? options : &none);
+    keypair_t pair = {0};
+    bool unsure;
+    int rc = client_check (dfs, err);
+
+    *invitation = NULL;
+    if (rc == 0 && options && options->access)
+        rc = fail (err, DFS_EINVAL, "an invitation cannot deliver an S3 access key");
+    if (rc == 0)
+        rc = keys_validate_user (name, err);
+    if (rc == 0)
+        rc = keys_generate (&pair) < 0
+                 ? fail (err, DFS_ESYS, "cannot generate a key pair")
+                 : users_make_token (dfs->cluster, name, &pair, invitation, err);
+    body.has_key = body.has_invite_ns = true;
+    body.key = (ProtobufCBinaryData){32, pair.public_key};
+    body.invite_ns = INVITATION_LIFETIME;
+    if (rc == 0 && (rc = change (dfs, &body, &unsure, err)) < 0) {
+        free (*invitation);
+        *invitation = NULL;
+    }
+    explicit_bzero (&pair, sizeof pair);
+    return rc;
+}
+
+int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
+                     uint64_t expires_ns, dfs_error_t *err)
+{
+    Dfs__OpKeyEdit body = DFS__OP_KEY_EDIT__INIT;
+    bool unsure;
+
+    if (!owner && expires_ns == UINT64_MAX)
+        return fail (err, DFS_EINVAL, "give a new owner or a new expiry time");
+    body.name = (char *)(uintptr_t)name;
+    body.owner = (char *)(uintptr_t)owner;
+    body.has_update = body.update = true;
+    body.has_expires_ns = expires_ns != UINT64_MAX;
+    body.expires_ns = expires_ns;
+    return change (dfs, &body, &unsure, err);
 }
 
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
@@ -172,4 +228,31 @@ int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **valu
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;
+}
+
+typedef struct expiry_listener {
+    int (*each) (uint32_t id, uint64_t expires_ns, void *arg);
+    void *arg;
+} expiry_listener_t;
+
+static int report_expiries (const Dfs__UsersReply *page, void *arg)
+{
+    const expiry_listener_t *to = arg;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < page->n_users; i++) {
+        const Dfs__User *key = page->users[i];
+        if (key->expires_ns && !key->removed)
+            rc = to->each (key->id, key->expires_ns, to->arg);
+    }
+    return rc;
+}
+
+int dfs_program_expiries (dfs_t *dfs,
+                          int (*each) (uint32_t id, uint64_t expires_ns, void *arg),
+                          void *arg, dfs_error_t *err)
+{
+    expiry_listener_t to = {each, arg};
+
+    return users_list_pages (dfs, true, report_expiries, &to, err);
 }

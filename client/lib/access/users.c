@@ -9,12 +9,12 @@
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
+#include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
+#include "msgs/auth/broker_list.h"
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
-
-#define INVITATION_LIFETIME (3ULL * 24 * 3600 * SEC)
 
 /* --- listing users --- */
 
@@ -182,7 +182,12 @@ static int edit (dfs_t *dfs, Dfs__OpUserEdit *body, bool *unsure, dfs_error_t *e
 int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation,
                            char **token, dfs_error_t *err)
 {
-    size_t n = cluster->n_brokers;
+    broker_list_t known = {0};
+    size_t n = 0;
+
+    broker_list_load (&known, cluster);
+    while (n < known.n && !known.all[n].retired)
+        n++;
     Dfs__InvitedBroker *brokers = calloc (n + 1, sizeof *brokers);
     Dfs__InvitedBroker **list = calloc (n + 1, sizeof *list);
     keypair_t *keys = calloc (n + 1, sizeof *keys);
@@ -190,12 +195,11 @@ int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation
 
     assert (brokers && list && keys);
     for (size_t i = 0; rc == 0 && i < n; i++) {
-        const cluster_node_t *from = &cluster->brokers[i];
+        const cluster_node_t node = broker_list_node (&known.all[i]), *from = &node;
         uint16_t port = 0;
         rc = cluster_broker_port (cluster, from, 0, &port, err);
         if (rc == 0)
-            rc = keys_load_public (cluster->keys_dir, "broker", from->name, &keys[i],
-                                   err);
+            rc = broker_list_key (&known.all[i], cluster, keys[i].public_key, err);
         dfs__invited_broker__init (&brokers[i]);
         brokers[i].name = from->name;
         brokers[i].host = from->host;
@@ -210,14 +214,15 @@ int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation
     invitation->n_brokers = n;
     if (rc == 0)
         *token = invitation_encode (invitation);
+    broker_list_clear (&known);
     free (brokers);
     free (list);
     free (keys);
     return rc;
 }
 
-static int make_user_token (const cluster_t *cluster, const char *user,
-                            const keypair_t *pair, char **token, dfs_error_t *err)
+int users_make_token (const cluster_t *cluster, const char *user, const keypair_t *pair,
+                      char **token, dfs_error_t *err)
 {
     Dfs__Invitation invitation = DFS__INVITATION__INIT;
 
@@ -243,7 +248,7 @@ static int make_key (const dfs_t *dfs, const char *name,
     if (keys_generate (pair) < 0)
         return fail (err, DFS_ESYS, "cannot generate a key pair");
     return options->here ? keys_save (cluster->keys_dir, "user", name, pair, err)
-                         : make_user_token (cluster, name, pair, token, err);
+                         : users_make_token (cluster, name, pair, token, err);
 }
 
 static int add (dfs_t *dfs, const char *name, Dfs__UserStep step,
@@ -356,4 +361,16 @@ int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files
     rc = call_change (&call, &op, NULL, NULL, err);
     call_end (&call);
     return rc;
+}
+
+int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err)
+{
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    AT_PUT (body, path, at);
+    body.owner = (char *)(uintptr_t)owner;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = &body;
+    return at_change (dfs, &op, at, NULL, err);
 }

@@ -4,6 +4,9 @@
 #define CLIENT_LIB_ACCESS_USERS_H
 
 #include "client/lib/dfs.h"
+#include "common/units.h"
+#include "msgs/auth/keys.h"
+#include "msgs/config/cluster.h"
 #include "msgs/control.pb-c.h"
 
 /* Calls ON_PAGE for each page of the list of users. If KEYS is true, the pages include
@@ -17,5 +20,10 @@ int users_list_pages (dfs_t *dfs, bool keys, users_page_f *on_page, void *arg,
  * the file and says so in ERR. */
 void users_discard_key (const dfs_t *dfs, const char *name, bool unsure,
                         dfs_error_t *err);
+
+#define INVITATION_LIFETIME (3ULL * 24 * 3600 * SEC)
+/* Makes the invitation *TOKEN with which USER connects by PAIR. The caller frees it. */
+int users_make_token (const cluster_t *cluster, const char *user, const keypair_t *pair,
+                      char **token, dfs_error_t *err);
 
 #endif

@@ -195,6 +195,12 @@ int dfs_broker_transfer (dfs_t *dfs, const char *broker, dfs_error_t *err)
                    err);
 }
 
+int dfs_broker_remove (dfs_t *dfs, const char *broker, dfs_error_t *err)
+{
+    return errand (dfs, DFS__ADMIN_ACTION__ADMIN_BROKERS_REMOVE, broker, NULL, NULL,
+                   err);
+}
+
 int dfs_broker_replace (dfs_t *dfs, const char *broker, int (*each) (void *arg),
                         void *arg, dfs_error_t *err)
 {

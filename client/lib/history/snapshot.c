@@ -171,6 +171,7 @@ int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
             past->daily = found->keep->daily;
             past->weekly = found->keep->weekly;
             past->monthly = found->keep->monthly;
+            past->yearly = found->keep->yearly;
         }
     }
     if (reply)
@@ -200,6 +201,8 @@ int dfs_policy_past_set (dfs_t *dfs, uint32_t policy, const dfs_policy_past_t *p
         keep.daily = past->daily;
         keep.weekly = past->weekly;
         keep.monthly = past->monthly;
+        keep.has_yearly = past->yearly > 0;
+        keep.yearly = past->yearly < UINT32_MAX ? (uint32_t)past->yearly : UINT32_MAX;
         body.keep = &keep;
     }
     return change (dfs, &op, NULL, err);

@@ -13,7 +13,6 @@
 #include "client/lib/session/leader.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "msgs/level.h"
 #include "msgs/transport/envelope.h"
 
 #define RETRY_MIN     (50 * MS)
@@ -48,7 +47,7 @@ struct conn {
     uint64_t heard_at;
     uint64_t pinged_at; /* 0: not since it was heard */
     unsigned silences;  /* times that one was given up that only had much to do */
-    const char *silent; /* the one given up last, NULL once another one leads */
+    char silent[64];    /* the one given up last, "" once another one leads */
     conn_facts_t facts;
     bool (*fresh) (void *arg);
     bool (*unsure) (void *arg);
@@ -308,7 +307,7 @@ static enum conn_news listen_for (conn_t *self, uint64_t now)
         self->pinged_at = now;
     } else if (now >= self->pinged_at + (QUIET_WAIT << doublings)) {
         self->silences++;
-        self->silent = self->at.name;
+        snprintf (self->silent, sizeof self->silent, "%s", self->at.name);
         broker_failed (self, DFS_EUNAVAIL, now, "does not respond");
         return CONN_DOWN;
     }
@@ -437,26 +436,13 @@ static enum conn_news welcome (conn_t *self, const Dfs__Envelope *env)
         drop (self);
         return CONN_FAILED;
     }
-    self->facts.session = body->session;
-    self->facts.level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
-    if (body->policy) {
-        self->facts.policy = body->policy->id;
-        self->facts.chunk_size = body->policy->chunk_size;
-        self->facts.replicas = body->policy->replicas;
-    }
-    self->facts.inline_max = body->has_inline_max ? body->inline_max : 0;
-    self->facts.policies = body->has_policies && body->policies;
-    self->facts.encrypted = body->encrypted;
-    self->facts.quotas = body->has_quotas && body->quotas;
-    self->facts.leads = body->has_leads && body->leads;
-    self->facts.max_place =
-        body->max_place > 0 && body->max_place < 256 ? (uint32_t)body->max_place : 256;
+    hello_read_welcome (body, &self->facts);
     self->heard_at = now;
     self->pinged_at = 0;
     /* Another one leads: it was silent indeed. */
-    if (self->silent && strcmp (self->silent, self->at.name) != 0)
+    if (*self->silent && strcmp (self->silent, self->at.name) != 0)
         self->silences = 0;
-    self->silent = NULL;
+    *self->silent = 0;
     self->up = true;
     self->welcomes++;
     self->tries = 0;
@@ -476,6 +462,8 @@ int conn_recv (conn_t *self, arena_t *arena, Dfs__Envelope **env, enum conn_news
     self->drained = rc == 0;
     if (rc != 1)
         return rc;
+    if ((*env)->broker_list)
+        leader_learn (self->leader, (*env)->broker_list);
     if (!self->up) {
         if ((*env)->body_case == DFS__ENVELOPE__BODY_WELCOME ||
             ((*env)->status && (*env)->status->code < 0))

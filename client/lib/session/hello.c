@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Builds and sends the Hello message. */
+/* Builds and sends the Hello message, and reads its reply. */
 #include "client/lib/session/hello.h"
 
 #include "config.h"
@@ -31,4 +31,22 @@ int hello_send (void *sock, const hello_t *hello, uint64_t resume)
     env.body_case = DFS__ENVELOPE__BODY_HELLO;
     env.hello = &body;
     return envelope_send (sock, NULL, 0, &env);
+}
+
+void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
+{
+    facts->session = body->session;
+    facts->level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
+    if (body->policy) {
+        facts->policy = body->policy->id;
+        facts->chunk_size = body->policy->chunk_size;
+        facts->replicas = body->policy->replicas;
+    }
+    facts->inline_max = body->has_inline_max ? body->inline_max : 0;
+    facts->policies = body->has_policies && body->policies;
+    facts->encrypted = body->encrypted;
+    facts->quotas = body->has_quotas && body->quotas;
+    facts->leads = body->has_leads && body->leads;
+    facts->max_place =
+        body->max_place > 0 && body->max_place < 256 ? (uint32_t)body->max_place : 256;
 }

@@ -5,6 +5,7 @@
 #ifndef CLIENT_LIB_SESSION_HELLO_H
 #define CLIENT_LIB_SESSION_HELLO_H
 
+#include "client/lib/session/conn.h"
 #include "msgs/config/cluster.h"
 #include "msgs/transport/sock.h"
 
@@ -19,5 +20,6 @@ typedef struct hello { /* all pointers are borrowed */
 /* Asks to resume the session RESUME, or to start a new session if RESUME is 0. Returns
  * DFS_EAGAIN if SOCK cannot accept a message yet. */
 int hello_send (void *sock, const hello_t *hello, uint64_t resume);
+void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts);
 
 #endif

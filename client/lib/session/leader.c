@@ -1,65 +1,104 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include "client/lib/session/leader.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/net/resolve.h"
 #include "common/units.h"
-#include "msgs/auth/keys.h"
+#include "msgs/auth/broker_list.h"
+
+#define RELOAD_INTERVAL (2 * SEC)
 
 #define RESOLVE_MS 2000
 #define SILENCE    (1 * SEC) /* so long one that gave no answer is not asked again */
 #define WHY_MAX    100
 #define DOUBTS     3 /* failed handshakes in a row that mean a wrong key */
 
+typedef struct attempt {
+    char why[WHY_MAX];
+    uint64_t silent_at; /* 0: it answered last */
+    unsigned doubts;    /* failed handshakes in a row */
+    bool right;         /* a handshake has succeeded */
+} attempt_t;
+
 struct leader {
     const cluster_t *cluster;
+    broker_list_t brokers;
+    attempt_t *attempts; /* one for each broker */
     size_t current;
-    char (*why)[WHY_MAX]; /* of each broker */
-    uint64_t *silent_at;  /* of each, 0: it answered last */
-    unsigned *doubts;     /* of each: failed handshakes in a row */
-    bool *right;          /* of each: one succeeded */
+    char picked[64]; /* the name of the broker that was picked last */
+    size_t failures; /* since the last announcement or reload */
+    uint64_t loaded_at;
     size_t refusals;      /* of our key, by any, in a row */
 };
 
+/* Starts over after a change of the list, at the broker that was picked last. */
+static void reset_attempts (leader_t *self)
+{
+    free (self->attempts);
+    self->attempts = memory_zalloc ((self->brokers.n + 1) * sizeof *self->attempts);
+    self->current = 0;
+    leader_hint (self, self->picked);
+}
+
 leader_t *leader_new (const cluster_t *cluster)
 {
-    leader_t *self = calloc (1, sizeof *self);
-    assert (self);
+    leader_t *self = memory_zalloc (sizeof *self);
+
     self->cluster = cluster;
-    self->why = calloc (cluster->n_brokers + 1, sizeof *self->why);
-    self->silent_at = calloc (cluster->n_brokers + 1, sizeof *self->silent_at);
-    self->doubts = calloc (cluster->n_brokers + 1, sizeof *self->doubts);
-    self->right = calloc (cluster->n_brokers + 1, sizeof *self->right);
-    assert (self->why && self->silent_at && self->doubts && self->right);
+    self->loaded_at = clock_mono ();
+    broker_list_load (&self->brokers, cluster);
+    reset_attempts (self);
     return self;
 }
 
 void leader_destroy (leader_t **self_p)
 {
     if (*self_p) {
-        free ((*self_p)->why);
-        free ((*self_p)->silent_at);
-        free ((*self_p)->doubts);
-        free ((*self_p)->right);
+        broker_list_clear (&(*self_p)->brokers);
+        free ((*self_p)->attempts);
     }
     free (*self_p);
     *self_p = NULL;
 }
 
+void leader_learn (leader_t *self, const Dfs__BrokerList *announced)
+{
+    self->failures = 0;
+    if (broker_list_learn (&self->brokers, self->cluster, announced))
+        reset_attempts (self);
+}
+
+/* A handle that was idle has missed the announcements, and all of its brokers may be
+ * gone. Meanwhile, a deployment or another process may have updated the files. */
+static void reload (leader_t *self)
+{
+    cluster_t *cluster = cluster_load_client (self->cluster->path, NULL);
+
+    self->failures = 0;
+    self->loaded_at = clock_mono ();
+    if (cluster && memcmp (cluster->id, self->cluster->id, sizeof cluster->id) == 0 &&
+        broker_list_load (&self->brokers, cluster))
+        reset_attempts (self);
+    cluster_destroy (&cluster);
+}
+
 int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err)
 {
-    const cluster_node_t *broker;
-
     address->cause[0] = 0;
-    if (self->cluster->n_brokers == 0)
+    if (self->brokers.n == 0)
         return fail (err, DFS_ECONFIG, "%s lists no brokers", self->cluster->path);
-    broker = &self->cluster->brokers[self->current % self->cluster->n_brokers];
-    address->name = broker->name;
+    if (self->failures >= self->brokers.n &&
+        clock_mono () - self->loaded_at > RELOAD_INTERVAL)
+        reload (self);
+    listed_broker_t *listed = &self->brokers.all[self->current];
+    const cluster_node_t node = broker_list_node (listed), *broker = &node;
+    memcpy (self->picked, listed->name, sizeof self->picked);
+    address->name = self->picked;
     int rc = cluster_broker_port (self->cluster, broker, 0, &address->port, err);
     if (rc < 0) {
         dfs_error_t why = *err; /* names it */
@@ -73,34 +112,27 @@ int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err)
         snprintf (address->cause, sizeof address->cause, "%.99s", err->text);
         return wrap (err, "broker %s", broker->name);
     }
-    memset (address->key, 0, sizeof address->key);
-    if (self->cluster->secure) {
-        keypair_t pair;
-        rc = keys_load_public (self->cluster->keys_dir, "broker", broker->name, &pair,
-                               err);
-        if (rc < 0)
-            return rc;
-        memcpy (address->key, pair.public_key, sizeof address->key);
-    }
-    return 0;
+    return broker_list_key (listed, self->cluster, address->key, err);
 }
 
 static bool is_silent (const leader_t *self, size_t i)
 {
-    return self->silent_at[i] && clock_mono () - self->silent_at[i] < SILENCE;
+    return self->attempts[i].silent_at &&
+           clock_mono () - self->attempts[i].silent_at < SILENCE;
 }
 
 void leader_failed (leader_t *self, const char *why, bool silent)
 {
-    size_t n = self->cluster->n_brokers;
+    size_t n = self->brokers.n;
 
     if (n == 0)
         return;
+    self->failures++;
     size_t len = strcspn (why, "(");
     while (len > 0 && why[len - 1] == ' ')
         len--;
-    snprintf (self->why[self->current], WHY_MAX, "%.*s", (int)len, why);
-    self->silent_at[self->current] = silent ? clock_mono () : 0;
+    snprintf (self->attempts[self->current].why, WHY_MAX, "%.*s", (int)len, why);
+    self->attempts[self->current].silent_at = silent ? clock_mono () : 0;
     for (size_t i = 0; i < n; i++) {
         self->current = (self->current + 1) % n;
         if (!is_silent (self, self->current))
@@ -110,27 +142,27 @@ void leader_failed (leader_t *self, const char *why, bool silent)
 
 bool leader_key (leader_t *self, enum leader_key key)
 {
-    size_t n = self->cluster->n_brokers, wrong = 0;
+    size_t n = self->brokers.n, wrong = 0;
 
     if (key == LEADER_KEY_REFUSED)
         return ++self->refusals >= DOUBTS * n;
     if (key == LEADER_KEY_DOUBTFUL)
-        self->doubts[self->current]++;
+        self->attempts[self->current].doubts++;
     else
-        self->doubts[self->current] = 0;
+        self->attempts[self->current].doubts = 0;
     if (key == LEADER_KEY_RIGHT) {
-        self->right[self->current] = true;
+        self->attempts[self->current].right = true;
         self->refusals = 0;
     }
     for (size_t i = 0; i < n; i++)
-        wrong += self->doubts[i] >= DOUBTS && !self->right[i];
+        wrong += self->attempts[i].doubts >= DOUBTS && !self->attempts[i].right;
     return n > 0 && wrong == n;
 }
 
 int leader_hint (leader_t *self, const char *name)
 {
-    for (size_t i = 0; i < self->cluster->n_brokers; i++)
-        if (strcmp (self->cluster->brokers[i].name, name) == 0 && i != self->current &&
+    for (size_t i = 0; i < self->brokers.n; i++)
+        if (strcmp (self->brokers.all[i].name, name) == 0 && i != self->current &&
             !is_silent (self, i)) {
             self->current = i;
             return 1;
@@ -140,7 +172,7 @@ int leader_hint (leader_t *self, const char *name)
 
 size_t leader_brokers (const leader_t *self)
 {
-    return self->cluster->n_brokers;
+    return self->brokers.n;
 }
 
 void leader_why (const leader_t *self, char *text, size_t cap)
@@ -148,11 +180,10 @@ void leader_why (const leader_t *self, char *text, size_t cap)
     size_t len = 0;
 
     text[0] = 0;
-    for (size_t i = 0; i < self->cluster->n_brokers && len < cap; i++) {
-        const char *why = self->why[i];
-        int n =
-            snprintf (text + len, cap - len, "%s%s: %s", i ? "; " : "",
-                      self->cluster->brokers[i].name, why[0] ? why : "not tried yet");
+    for (size_t i = 0; i < self->brokers.n && len < cap; i++) {
+        const char *why = self->attempts[i].why;
+        int n = snprintf (text + len, cap - len, "%s%s: %s", i ? "; " : "",
+                          self->brokers.all[i].name, why[0] ? why : "not tried yet");
         len += n > 0 ? (size_t)n : 0;
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Which broker to talk to: goes round the brokers of cluster.cfg, prefers the one that
+/* Which broker to talk to: goes round the known brokers, prefers the one that
  * was named leader, and finds its address, port and key. One thread. */
 #ifndef CLIENT_LIB_SESSION_LEADER_H
 #define CLIENT_LIB_SESSION_LEADER_H
@@ -9,11 +9,12 @@
 
 #include "common/error.h"
 #include "msgs/config/cluster.h"
+#include "msgs/control.pb-c.h"
 
 typedef struct leader leader_t;
 
 typedef struct leader_address {
-    const char *name; /* borrowed from the cluster */
+    const char *name; /* valid until the next leader_pick */
     char host[128];   /* numeric */
     uint16_t port;
     uint8_t key[32]; /* with security */
@@ -25,6 +26,8 @@ typedef struct leader_address {
 /* Borrows CLUSTER. */
 leader_t *leader_new (const cluster_t *cluster);
 void leader_destroy (leader_t **self_p);
+/* Takes note of the brokers that the cluster has announced. */
+void leader_learn (leader_t *self, const Dfs__BrokerList *announced);
 /* The broker to try now. Resolves its name (at most 2 s) and reads its port again,
  * since a restarted broker may have another. */
 int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err);

@@ -13,6 +13,7 @@
 
 #include "common/io.h"
 #include "common/net/resolve.h"
+#include "msgs/auth/broker_list.h"
 
 #define RESOLVE_MS 500
 #define CONNECT_MS 300
@@ -120,11 +121,15 @@ static enum presence look (const cluster_t *cluster, const cluster_node_t *broke
 enum presence presence_look (const cluster_t *cluster)
 {
     enum presence most = PRESENCE_NONE;
+    broker_list_t brokers = {0};
 
-    for (size_t i = 0; i < cluster->n_brokers && most < PRESENCE_MAYBE; i++) {
-        enum presence one = look (cluster, &cluster->brokers[i]);
+    broker_list_load (&brokers, cluster);
+    for (size_t i = 0; i < brokers.n && most < PRESENCE_MAYBE; i++) {
+        const cluster_node_t broker = broker_list_node (&brokers.all[i]);
+        enum presence one = look (cluster, &broker);
         if (one > most)
             most = one;
     }
+    broker_list_clear (&brokers);
     return most;
 }

@@ -391,3 +391,10 @@ int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
     fake_trace ("master key step %d", (int)request->step);
     return fail (err, DFS_EVERSION, "the cluster is at format level 1");
 }
+
+int dfs_broker_remove (dfs_t *dfs, const char *broker, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)broker;
+    return fail (err, DFS_EINVAL, "the fake has one broker");
+}

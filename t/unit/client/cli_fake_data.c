@@ -206,10 +206,14 @@ int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
 
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
 {
+    (void)dfs;
+    (void)rate;
 }
 
 dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
+    (void)dfs;
+    (void)path;
     fail (err, DFS_EVERSION, "the fake has no open files");
     return NULL;
 }
@@ -217,5 +221,10 @@ dfs_file_t *dfs_file_open (dfs_t *dfs, const char *path, dfs_error_t *err)
 int64_t dfs_file_pass (dfs_file_t *file, uint64_t len, uint64_t offset,
                        dfs_take_f *take, void *arg, dfs_error_t *err)
 {
+    (void)file;
+    (void)len;
+    (void)offset;
+    (void)take;
+    (void)arg;
     return fail (err, DFS_EVERSION, "the fake has no open files");
 }

@@ -171,3 +171,71 @@ int dfs_where (dfs_t *dfs, const char *path, char **cluster, char **there,
     *cluster = *there = NULL;
     return 0;
 }
+
+const char *client_user (const dfs_t *dfs)
+{
+    (void)dfs;
+    return "admin";
+}
+
+int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)at;
+    (void)owner;
+    return fail (err, DFS_EVERSION, "the fake has one user");
+}
+
+int dfs_at_setattr (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, int fields,
+                    dfs_attr_t *after, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)at;
+    (void)attr;
+    (void)fields;
+    (void)after;
+    return fail (err, DFS_EVERSION, "the fake has one user");
+}
+
+int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
+                     uint64_t expires_ns, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)name;
+    (void)owner;
+    (void)expires_ns;
+    return fail (err, DFS_EVERSION, "the fake has one user");
+}
+
+int dfs_program_invite (dfs_t *dfs, const char *name,
+                        const dfs_program_options_t *options, char **invitation,
+                        dfs_error_t *err)
+{
+    (void)dfs;
+    (void)name;
+    (void)options;
+    (void)invitation;
+    return fail (err, DFS_EVERSION, "the fake has one user");
+}
+
+bool client_lists_settings (dfs_t *dfs)
+{
+    (void)dfs;
+    return false;
+}
+
+void dfs_confine (dfs_t *dfs)
+{
+    (void)dfs;
+}
+
+int dfs_program_expiries (dfs_t *dfs,
+                          int (*each) (uint32_t id, uint64_t expires_ns, void *arg),
+                          void *arg, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)each;
+    (void)arg;
+    (void)err;
+    return 0;
+}

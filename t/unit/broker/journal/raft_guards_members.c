@@ -118,7 +118,7 @@ static void test_g6_members (void **state)
     assert_int_equal (members ((int[]){V, V, V, S, S}, 5), DFS_EINVAL);
     assert_int_equal (members ((int[]){V, V, V}, 3), DFS_EINVAL); /* no change */
     assert_int_equal (members ((int[]){V, V, S}, 3), DFS_EINVAL); /* two left */
-    assert_int_equal (members ((int[]){V, V, NONE}, 3), DFS_EINVAL);
+    assert_int_equal (members ((int[]){V, V, NONE}, 3), DFS_OK);
     hand_end ();
     hand_begin (4, 4, (const raft_term[]){2, 2, 0});
     hand_lead ();

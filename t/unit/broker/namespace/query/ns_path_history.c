@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/snapshot_table.h"
 #include "msgs/check.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
@@ -517,6 +518,28 @@ static void rules_keep_full_hours_and_days (void **state)
     assert_int_equal (follow_rules (fx), 0);
 }
 
+static void yearly_snapshots_have_the_name_of_their_policy (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__PolicyKeep keep = DFS__POLICY_KEEP__INIT;
+    uint64_t index;
+    set_field (&keep, yearly, 2);
+    fx->time = 1798023600ULL * SECOND; /* 2026-12-23 11:00 UTC */
+    assert_ok (set_past (fx, 100 * 3600 * SECOND, 0, &keep));
+    for (int month = 0; month < 30; month++) {
+        fx->time += 30ULL * 24 * 3600 * SECOND;
+        assert_ok (ns_put (fx, "cr", "/f", "A"));
+        arena_reset (fx->arena);
+        assert_true (follow_rules (fx) <= 2);
+    }
+    assert_int_equal (
+        snapshot_find (&fx->ns->view, fx->arena, "default-2028-01-01T00", &index, NULL),
+        1);
+    assert_int_equal (
+        snapshot_find (&fx->ns->view, fx->arena, "default-2029-01-01T00", &index, NULL),
+        1);
+}
+
 static int snapshot (ns_fixture_t *fx, const char *name, uint64_t lock)
 {
     Dfs__Op op = DFS__OP__INIT;
@@ -653,6 +676,7 @@ int main (void)
         LEVEL_2 (hard_links_stay_links),
         LEVEL_2 (no_crash_leaves_half_of_it),
         TEST (rules_keep_full_hours_and_days),
+        TEST (yearly_snapshots_have_the_name_of_their_policy),
         TEST (a_locked_snapshot_keeps_what_it_has),
         TEST (a_locked_directory_stays_whole),
         TEST (a_lock_binds_everybody),

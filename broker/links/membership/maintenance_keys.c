@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Disables the program keys that have expired, on the reactor thread. The log entry
+ * revokes a key on every node and gateway, just as an administrator's entry does. */
+#include "broker/links/membership/maintenance.h"
+#include "broker/links/membership/registry.h"
+#include "broker/links/proposals/pending.h"
+
+enum { KEYS_PER_TICK = 64 };
+
+void maintenance_expire_keys (links_t *links)
+{
+    const mail_directory_t *directory = links->registry->directory;
+    size_t n = 0;
+
+    if (!links_is_serving (links) || links->pending->internal >= KEYS_PER_TICK)
+        return;
+    uint64_t now = links_log_time (links);
+    for (size_t i = 0; i < directory->n_users && n < KEYS_PER_TICK; i++) {
+        const Dfs__User *key = directory->users[i];
+        Dfs__OpKeyEdit edit = DFS__OP_KEY_EDIT__INIT;
+        if (!key->expires_ns || key->expires_ns > now || key->disabled || key->removed)
+            continue;
+        edit.name = key->name;
+        edit.has_update = edit.update = true;
+        pending_propose_internal (links, &edit.base, NULL, false);
+        n++;
+    }
+}

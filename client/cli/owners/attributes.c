@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "chmod" and "chown". The tree is listed into a temporary file before the
+ * first change. Entries are addressed by inode, so a file that replaces one is not
+ * affected. */
+#include "client/cli/owners/attributes.h"
+
+#include <getopt.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/owners/mode.h"
+#include "client/cli/sync/spool.h"
+#include "client/cli/util/omitted.h"
+#include "client/cli/verbs.h"
+#include "client/lib/dfs_people.h"
+#include "client/tool/paths.h"
+#include "common/io.h"
+#include "common/memory.h"
+
+enum { KEY_FROM = 256 };
+
+#define OPTIONS_RECURSIVE                                                              \
+    {                                                                                  \
+        'R', "recursive", NULL, "change directories and their contents"                \
+    }
+
+const tool_option_t chmod_options[] = {
+    OPTIONS_RECURSIVE,
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t chown_options[] = {
+    OPTIONS_RECURSIVE,
+    {KEY_FROM, "from", "USER", "change only the entries that USER owns"},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct selection {
+    attribute_change_t *change;
+    uint32_t umask;
+    spool_t entries; /* with the new mode, and the inode in VERSION */
+    bool unavailable;
+} selection_t;
+
+typedef struct step {
+    selection_t *selection;
+    uint64_t inode;
+    uint32_t mode;
+    char *path;
+} step_t;
+
+static int select_entry (const char *rel, const dfs_stat_t *st,
+                         const list_extra_t *extra, void *arg)
+{
+    selection_t *self = arg;
+    const attribute_change_t *change = self->change;
+    sync_entry_t entry = {.path = rel, .mode = st->mode & 07777, .version = st->inode};
+
+    if (change->mode && st->type != DFS_SYMLINK)
+        mode_apply (change->mode, st->type == DFS_DIRECTORY, self->umask, &entry.mode);
+    bool differs = entry.mode != (st->mode & 07777) || change->fields ||
+                   (change->owner && strcmp (st->owner, change->owner) != 0);
+    if (differs && !extra->denied &&
+        (!change->from || strcmp (st->owner, change->from) == 0))
+        spool_add (&self->entries, &entry);
+    return 0;
+}
+
+static int run_step (dfs_t *dfs, void *arg, dfs_error_t *err)
+{
+    const step_t *step = arg;
+    const attribute_change_t *change = step->selection->change;
+    const dfs_at_t at = {step->inode, ""};
+    dfs_attr_t attr = change->ids;
+
+    attr.mode = step->mode;
+    return change->owner
+               ? dfs_at_chown (dfs, at, change->owner, err)
+               : dfs_at_setattr (dfs, at, &attr,
+                                 change->mode ? DFS_ATTR_MODE : change->fields, NULL,
+                                 err);
+}
+
+static void end_step (void *arg, int code, const dfs_error_t *err)
+{
+    step_t *step = arg;
+    selection_t *selection = step->selection;
+
+    selection->change->changed += code == 0;
+    if (code < 0 && code != DFS_ESTALE &&
+        !selection->unavailable) { /* stale: it was deleted */
+        tool_worst (&selection->change->status, tool_fail (step->path, err));
+        selection->unavailable =
+            code == DFS_EUNAVAIL || code == DFS_ETIMEOUT || code == DFS_EVERSION;
+    }
+    free (step->path);
+    free (step);
+}
+
+static int select_tree (dfs_t *dfs, selection_t *self, const char *path,
+                        dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, true, &st, err);
+
+    if (rc == 0)
+        select_entry ("", &st, &(list_extra_t){0}, self);
+    if (rc == 0 && st.type == DFS_DIRECTORY && self->change->recursive)
+        rc = omitted_list (dfs, path, select_entry, self, &self->change->status, err);
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path)
+{
+    selection_t self = {.change = change, .umask = io_umask ()};
+    dfs_error_t err = {0};
+
+    dfs_confine (dfs); /* inodes and users belong to one cluster */
+    if (select_tree (dfs, &self, path, &err) < 0) {
+        tool_worst (&change->status, tool_fail (path, &err));
+        spool_clear (&self.entries);
+    }
+    for (const sync_entry_t *entry = spool_first (&self.entries);
+         entry && !self.unavailable; entry = spool_next (&self.entries)) {
+        step_t *step = memory_zalloc (sizeof *step);
+        *step =
+            (step_t){&self, entry->version, entry->mode, path_join (path, entry->path)};
+        tool_start (dfs, run_step, step, end_step);
+    }
+    tool_finish (dfs);
+    spool_clear (&self.entries);
+}
+
+typedef struct user_search {
+    const char *name;
+    bool removed;
+} user_search_t;
+
+static int is_wanted_user (const dfs_user_t *user, void *arg)
+{
+    const user_search_t *search = arg;
+
+    return strcmp (user->name, search->name) == 0 && !user->group && !user->owner &&
+           !user->gateway && (search->removed || !user->removed);
+}
+
+void attributes_need_user (dfs_t *dfs, const char *name, bool removed)
+{
+    dfs_error_t err = {0};
+    int rc = dfs_users (dfs, is_wanted_user, &(user_search_t){name, removed}, &err);
+
+    if (rc == 0)
+        rc = fail (&err, DFS_ENOENT, "no such user");
+    if (rc < 0)
+        exit (tool_fail (name, &err));
+}
+
+/* --- commands --- */
+
+static attribute_change_t read_options (int argc, char **argv)
+{
+    attribute_change_t change = {0};
+    const char *value;
+
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
+        if (key == KEY_FROM)
+            change.from = value;
+        else
+            change.recursive = true;
+    tool_operands (argc, 2, INT32_MAX);
+    return change;
+}
+
+static int run (attribute_change_t *change, char **operands, int n)
+{
+    char **paths = path_remotes (operands, n);
+    dfs_t *dfs = tool_open ();
+
+    if (change->owner)
+        attributes_need_user (dfs, change->owner, false);
+    if (change->from)
+        attributes_need_user (dfs, change->from, true);
+    for (int i = 0; i < n; i++)
+        attributes_change (dfs, change, paths[i]);
+    path_free (paths, n);
+    dfs_close (&dfs);
+    return change->status;
+}
+
+int verb_chmod (int argc, char **argv)
+{
+    attribute_change_t change = read_options (argc, argv);
+
+    change.mode = argv[optind];
+    if (!mode_apply (change.mode, false, 0, &(uint32_t){0}))
+        tool_usage ("'%s' is not a mode such as 644 or u=rwX,go-w", change.mode);
+    return run (&change, argv + optind + 1, argc - optind - 1);
+}
+
+int verb_chown (int argc, char **argv)
+{
+    attribute_change_t change = read_options (argc, argv);
+    char *group = argv[optind];
+    const char *user = strsep (&group, ":");
+
+    if (!group)
+        change.owner = user;
+    else {
+        change.fields =
+            (*user ? DFS_ATTR_UID : 0) | (*group || !*user ? DFS_ATTR_GID : 0);
+        if (change.fields & DFS_ATTR_UID)
+            change.ids.uid = (uint32_t)tool_number ("UID", user, UINT32_MAX - 1);
+        if (change.fields & DFS_ATTR_GID)
+            change.ids.gid = (uint32_t)tool_number ("GID", group, UINT32_MAX - 1);
+    }
+    return run (&change, argv + optind + 1, argc - optind - 1);
+}

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "admin user transfer", which hands the permissions, keys and files of one
+ * user to another, in that order, so that the keys never stop working. The command runs
+ * on the main thread, and can be repeated after an interruption. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "client/cli/owners/attributes.h"
+#include "client/cli/util/settings_scan.h"
+#include "client/cli/verbs.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
+
+typedef struct handover {
+    const char *from, *to;
+    enum dfs_right from_right, to_right; /* as set on the current directory */
+    uint64_t shares, keys;
+} handover_t;
+
+static int note_grant (const dfs_grant_t *grant, void *arg)
+{
+    handover_t *self = arg;
+
+    if (strcmp (grant->who, self->from) == 0)
+        self->from_right = grant->right;
+    else if (strcmp (grant->who, self->to) == 0)
+        self->to_right = grant->right;
+    return 0;
+}
+
+static int copy_share (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
+{
+    handover_t *self = arg;
+
+    self->from_right = self->to_right = DFS_RIGHT_NONE;
+    int rc = dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, note_grant, self, err);
+    if (rc == 0 && self->from_right > self->to_right &&
+        (rc = dfs_share (dfs, path, self->to, self->from_right, err)) == 0)
+        self->shares++;
+    return rc;
+}
+
+static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
+                     dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    int rc = dfs_program_set (dfs, key->name, self->to, UINT64_MAX, err);
+
+    if (rc < 0)
+        return wrap (err, "key %s", key->name);
+    self->keys++;
+    if (dfs_rights (dfs, key->dir, self->to, &rights, NULL, NULL, NULL) == 0 &&
+        rights.right < key->most)
+        tool_error (key->dir,
+                    "warning: key %s needs %s permission here, which %s lacks",
+                    key->name, permission_names[key->most], self->to);
+    return 0;
+}
+
+static int move_access (dfs_t *dfs, handover_t *self, dfs_error_t *err)
+{
+    access_keys_t keys = {0};
+    dfs_rights_t own = {0};
+    int rc = dfs_rights (dfs, "/", NULL, &own, NULL, NULL, err);
+
+    if (rc == DFS_EPERM || (rc == 0 && !own.admin))
+        rc = fail (err, DFS_EPERM, "only administrators can do this");
+    if (rc == 0)
+        rc = settings_scan (dfs, "/", SETTING_SHARES, copy_share, self, err);
+    if (rc == 0)
+        rc = access_keys_list (dfs, &keys, err);
+    for (size_t i = 0; rc == 0 && i < keys.n; i++)
+        if (strcmp (keys.all[i].owner, self->from) == 0)
+            rc = move_key (dfs, self, &keys.all[i], err);
+    access_keys_clear (&keys);
+    return rc;
+}
+
+static void report (const handover_t *self, uint64_t entries)
+{
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:o, s:o}", "entries", out_number (entries), "keys",
+                             out_number (self->keys), "permissions",
+                             out_number (self->shares)));
+    else
+        tool_say ("transferred to %s: files and directories %" PRIu64 ", keys %" PRIu64
+                  ", permissions %" PRIu64 "\n",
+                  self->to, entries, self->keys, self->shares);
+    if (self->keys > 0)
+        tool_say ("the secrets of the keys are unchanged: replace each key that %s "
+                  "could still use\n",
+                  self->from);
+}
+
+int admin_user_transfer (const char *from, const char *to)
+{
+    attribute_change_t files = {.recursive = true, .from = from, .owner = to};
+    handover_t self = {.from = from, .to = to};
+    dfs_error_t err = {0};
+
+    if (strcmp (from, to) == 0)
+        tool_usage ("FROM and TO must be different users");
+    dfs_t *dfs = tool_open ();
+    attributes_need_user (dfs, from, true);
+    attributes_need_user (dfs, to, false);
+    if (move_access (dfs, &self, &err) < 0)
+        files.status = tool_fail (NULL, &err);
+    else {
+        attributes_change (dfs, &files, "/");
+        report (&self, files.changed);
+    }
+    dfs_close (&dfs);
+    return files.status;
+}

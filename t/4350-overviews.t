@@ -1,0 +1,52 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="Overviews of quotas, permissions, policies and snapshots show each user only the permitted part"
+. "${srcdir:-.}/t/lib/cluster.sh"
+
+rows_are () { # EXPECTED ARRAY KEYS…
+    expected=$1 && array=$2 && shift 2 && test "$(json "$array" out "$@" | xargs)" = "$expected"
+}
+
+test_expect_success 'a cluster has users, a group, permissions and quotas' '
+    cluster_up c --workers 2 --replicas 2 && dfs-client mkdir -p /team/hr /team/docs /hidden/deep &&
+    dfs-client admin user add anna --here --write /team/docs && dfs-client admin user add ben --here --read /hidden &&
+    dfs-client admin group add staff anna && dfs-client share /team staff && dfs-client share --private /team/hr &&
+    dfs-client quota /team/docs 1.5K && dfs-client quota /hidden/deep 3GB && dfs-client quota --owner ben 1M
+'
+
+test_expect_success 'quota --all' '
+    dfs-client quota --all --json >out && rows_are "/hidden/deep 3000000000 /team/docs 1536 ben 1048576" "" path quota_bytes &&
+    dfs-client quota --all --json --user anna >out && rows_are /team/docs "" path
+'
+
+test_expect_success 'share --all and --reach' '
+    dfs-client share --all --json >out && rows_are "/hidden ben /team staff /team/docs anna" shares path who &&
+    dfs-client share --all /team | grep "^/team/hr is private" &&
+    dfs-client share --all --json --user ben >out && rows_are /hidden shares path && ! grep team out &&
+    dfs-client share --reach anna --json >out && rows_are "/team read /team/docs write /team/hr nothing" "" path right &&
+    dfs-client share --reach admin --json >out && rows_are "/ manage" "" path right && test_must_fail dfs-client share --reach nobody
+'
+
+test_expect_success 'whoami' '
+    dfs-client whoami | grep "role  *administrator" && dfs-client whoami --json --user anna >out &&
+    test "$(json name out) $(json role out) $(json groups.0 out)" = "anna user staff"
+'
+
+test_expect_success 'stat shows the policy of a directory, and schedules can be yearly' '
+    dfs-client admin policy create gold --replicas 2 --history 1w --keep yearly=5 && dfs-client admin policy assign -r gold /team &&
+    dfs-client stat /team | grep "policy  *gold" && dfs-client stat --user anna /team | grep "policy  *ID 2" &&
+    dfs-client admin policy list | grep "7d00h.*yearly=5"
+'
+
+test_expect_success 'snapshot show finds the trees, also when the history around them has expired' '
+    echo four >f && dfs-client put f /team/ && dfs-client put --replicas 1 f /team/docs/ && dfs-client put f /hidden/ &&
+    dfs-client snapshot create all && dfs-client snapshot create --tree /team part && dfs-client rm -r /hidden /team/f &&
+    dfs-client snapshot show --json all >out && rows_are "/ 3 15" "" path files bytes &&
+    dfs-client snapshot show --json part >out && rows_are "/team 2 10" "" path files bytes &&
+    dfs-client snapshot remove all && dfs-client admin policy set default --history 1s &&
+    wait_until 60 eval "! dfs-client ls --at part /" &&
+    dfs-client snapshot show --json part >out && rows_are "/team 2 10" "" path files bytes &&
+    test_expect_code 3 dfs-client snapshot show all && cluster_down c
+'
+
+test_done
