@@ -2,7 +2,7 @@
 // The view of keys: which programs may come in by S3, and the lines that let them.
 
 import {call} from "./api.js";
-import {ask, complain, make} from "./dom.js";
+import {ask, complain, copyable, make} from "./dom.js";
 import {icon} from "./icons.js";
 
 /** @typedef {import("./types.js").Key} Key */
@@ -22,15 +22,9 @@ aws --endpoint-url ${endpoint} --region us-east-1 s3 ls`],
 restic -r s3:${endpoint}/backups init`],
 ];
 
-/** @param {string} text */
-function copyable(text) {
-    const button = make("button", {type: "button", onclick: () => {
-        navigator.clipboard.writeText(text).then(() => {
-            button.textContent = "Copied";
-        }).catch(complain);
-    }}, "Copy");
-    /* Browsers offer it only to pages that came by HTTPS, or from this machine. */
-    return make("div", {class: "copy"}, make("pre", {tabindex: "0"}, text), navigator.clipboard ? button : null);
+/** @param {string | null} time */
+function expiry(time) {
+    return time ? ` · ${new Date(time) < new Date() ? "Expired" : "Expires"} ${new Date(time).toLocaleString()}` : "";
 }
 
 /** @param {Key} key @param {string} endpoint */
@@ -59,7 +53,7 @@ export async function showAccess(main) {
         endpoint = `${location.protocol}//${location.hostname}:${port}`;
         list.replaceChildren(...keys.map((/** @type {Key} */ key) => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),
-                make("p", {class: "note"}, `${key.read_only ? "Read-only" : key.adds ? "Read and add" : "Read and write"} · ${key.dir === "/" ? "All folders" : key.dir} · ${key.id}`)),
+                make("p", {class: "note"}, `${key.read_only ? "Read-only" : key.adds ? "Read and add" : "Read and write"} · ${key.dir === "/" ? "All folders" : key.dir} · ${key.id}${expiry(key.expires)}`)),
             make("button", {type: "button", class: "danger", onclick: () => {
                 remove(key).catch(complain);
             }}, "Delete"))));

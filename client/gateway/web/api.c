@@ -66,3 +66,29 @@ void api_reply_result (request_t *request, int rc, const dfs_error_t *err)
     else
         reply_send (request, 204, NULL, "", 0);
 }
+
+const char *api_param (const api_call_t *call, const char *name)
+{
+    const char *value = field_find (call->query, call->n_query, name);
+
+    return value ? value : "";
+}
+
+void api_run (request_t *request, dfs_t *dfs, api_action_f *action)
+{
+    api_call_t call = {.dfs = dfs, .reply = json_object ()};
+    int n =
+        url_parse_query (request_head (request)->query, QUERY_MAX, true, &call.query);
+    int rc = n < 0 ? fail (&call.err, DFS_EINVAL, "the query is malformed") : 0;
+
+    if (n >= 0) {
+        call.n_query = (size_t)n;
+        rc = action (&call);
+        fields_free (call.query, call.n_query);
+    }
+    if (rc < 0) {
+        json_decref (call.reply);
+        api_reply_error (request, &call.err);
+    } else
+        api_reply_json (request, 200, call.reply);
+}

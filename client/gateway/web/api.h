@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "client/gateway/http/request.h"
+#include "client/lib/dfs.h"
 #include "common/error.h"
 
 /* Returns the query parameter NAME as a normalized path, which the caller frees. If the
@@ -21,5 +22,21 @@ void api_reply_json (request_t *request, unsigned status, json_t *value);
 void api_reply_error (request_t *request, const dfs_error_t *err);
 /* Replies with ERR if RC is negative, and with status 204 otherwise. */
 void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
+
+/* One call of an action. The action adds its results to the object REPLY, or fills ERR
+ * and returns a negative code. */
+typedef struct api_call {
+    dfs_t *dfs;
+    field_t *query;
+    size_t n_query;
+    json_t *reply;
+    dfs_error_t err;
+} api_call_t;
+typedef int (api_action_f) (api_call_t *call);
+
+/* Runs ACTION with the handle DFS, and replies. */
+void api_run (request_t *request, dfs_t *dfs, api_action_f *action);
+/* Returns the borrowed query parameter NAME, or "" if it is missing. */
+const char *api_param (const api_call_t *call, const char *name);
 
 #endif

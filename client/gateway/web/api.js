@@ -68,11 +68,11 @@ export function lastName(ref) {
 /**
  * What is in the directory REF ("list"), or was ("removed"). The API doubles a backslash;
  * here names are as people write them, but for those that cannot be shown.
- * @param {"list" | "removed"} what @param {string} ref
+ * @param {"list" | "removed"} what @param {string} ref @param {string} [at] a snapshot
  * @returns {Promise<{entries: any[], more: boolean, encryption?: string}>}
  */
-export async function names(what, ref) {
-    const listing = await call("GET", `${what}?path=${query(ref)}`);
+export async function names(what, ref, at) {
+    const listing = await call("GET", `${what}?path=${query(ref)}${at ? `&at=${encode(at)}` : ""}`);
     for (const entry of listing.entries) {
         const name = lastName(entry.ref);
         if (entry.name.replaceAll("\\\\", "\\") === name)

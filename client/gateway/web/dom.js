@@ -111,3 +111,39 @@ export function tell(text, undo) {
         make("button", {type: "button", class: "quiet", "aria-label": "Close", onclick: forget}, "×"));
     back?.focus();
 }
+
+/** @param {string} text */
+export function copyable(text) {
+    const button = make("button", {type: "button", onclick: () => {
+        navigator.clipboard.writeText(text).then(() => {
+            button.textContent = "Copied";
+        }).catch(complain);
+    }}, "Copy");
+    /* Browsers offer it only to pages that came by HTTPS, or from this machine. */
+    return make("div", {class: "copy"}, make("pre", {tabindex: "0"}, text), navigator.clipboard ? button : null);
+}
+
+/**
+ * Returns a button that runs ACTION and shows its error.
+ * @param {string} label @param {() => Promise<unknown>} action @param {string} [style] a CSS class
+ */
+export const actionButton = (label, action, style = "") => make("button", {type: "button", class: style, onclick: () => {
+    action().catch(complain);
+}}, label);
+
+/**
+ * Returns a list item with a line of facts and some controls.
+ * @param {Child} title @param {(string | false | null)[]} facts @param {...Child} controls
+ */
+export const item = (title, facts, ...controls) => make("li", {class: "card"},
+    make("div", {}, make("strong", {}, title), make("p", {class: "note"}, facts.filter(Boolean).join(" · "))),
+    make("span", {class: "controls"}, ...controls));
+
+/** Shows CONTENT in a dialog with a Close button. @param {string} title @param {...Child} content */
+export function showDialog(title, ...content) {
+    const dialog = make("dialog", {class: "wide"}, make("h2", {}, title), ...content);
+    dialog.append(make("div", {class: "actions"}, make("button", {type: "button", onclick: () => dialog.close()}, "Close")));
+    dialog.addEventListener("close", () => dialog.remove());
+    document.body.append(dialog);
+    dialog.showModal();
+}

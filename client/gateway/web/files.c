@@ -100,12 +100,11 @@ static void describe_folders (dfs_t *dfs, const listing_t *listing, uint64_t key
     dfs_dir_close (&dir);
 }
 
-void files_list (const gateway_t *gateway, request_t *request, const char *path)
+static void send_listing (dfs_t *dfs, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
     listing_t listing = {.path = path, .entries = json_array ()};
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    int rc = dfs ? dfs_list (dfs, path, NULL, list_one, &listing, &err) : err.code;
+    int rc = dfs_list (dfs, path, NULL, list_one, &listing, &err);
     if (rc < 0) {
         json_decref (listing.entries);
         api_reply_error (request, &err);
@@ -127,6 +126,34 @@ void files_list (const gateway_t *gateway, request_t *request, const char *path)
     json_object_set_new (o, "entries", listing.entries);
     json_object_set_new (o, "more", json_boolean (listing.more));
     api_reply_json (request, 200, o);
+}
+
+/* Calls SEND with a handle that reads the point in time in the query parameter "at", or
+ * the present if there is none. */
+static void read_at (const gateway_t *gateway, request_t *request, const char *path,
+                     void (*send) (dfs_t *dfs, request_t *request, const char *path))
+{
+    char *at = api_query (request, "at");
+    dfs_error_t err = {0};
+    dfs_moment_t moment;
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+
+    if (dfs && *at)
+        dfs = dfs_moment (dfs, at, &moment, &err) < 0
+                  ? NULL
+                  : backend_dfs_at (gateway->backend, moment.version, &err);
+    if (dfs)
+        send (dfs, request, path);
+    else
+        api_reply_error (request, &err);
+    if (*at)
+        dfs_close (&dfs);
+    free (at);
+}
+
+void files_list (const gateway_t *gateway, request_t *request, const char *path)
+{
+    read_at (gateway, request, path, send_listing);
 }
 
 void files_send (request_t *request, const char *path, dfs_file_t *file,
@@ -151,15 +178,25 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
     dfs_file_close (&file);
 }
 
+static void send_content (dfs_t *dfs, request_t *request, const char *path)
+{
+    dfs_error_t err = {0};
+
+    files_send (request, path, dfs_file_open (dfs, path, &err), &err);
+}
+
 void files_download (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
-    char *version = api_query (request, "version");
+    char *version = api_query (request, "version"), *at = api_query (request, "at");
     if (*version)
         files_download_version (gateway, request, path, version);
+    else if (*at)
+        read_at (gateway, request, path, send_content);
     else
         files_send (request, path, backend_open_file (gateway->backend, path, &err),
                     &err);
+    free (at);
     free (version);
 }
 

@@ -5,6 +5,7 @@ import {below, call, encode, lastName, names, parent, query} from "./api.js";
 import {ask, complain, make, rows, tell} from "./dom.js";
 import {icon} from "./icons.js";
 import {remove, removedRow, renew, showVersions} from "./past.js";
+import {createLink, showSharing} from "./sharing.js";
 import {takeDrop, takeFiles} from "./uploads.js";
 import {count, moment, size} from "./words.js";
 
@@ -25,14 +26,14 @@ function compare(a, b) {
     return (by || collator.compare(a.name, b.name)) * (order.down ? -1 : 1);
 }
 
-/** The way here, each part a link. @param {string} ref */
-function trail(ref) {
+/** The way here, each part a link. @param {string} ref @param {string} [base] @param {string} [title] of the root */
+export function trail(ref, base = "#/files", title = "All files") {
     const parts = ref === "/" ? [] : ref.slice(1).split("/");
-    const items = [make("a", {href: "#/files/"}, "All files")];
+    const items = [make("a", {href: `${base}/`}, title)];
     parts.forEach((part, i) => {
         const to = `/${parts.slice(0, i + 1).join("/")}`;
         const last = i === parts.length - 1;
-        items.push(make("a", {href: `#/files${to}`, "aria-current": last && "page"}, lastName(part)));
+        items.push(make("a", {href: `${base}${to}`, "aria-current": last && "page"}, lastName(part)));
     });
     return make("nav", {class: "trail", "aria-label": "Breadcrumb"},
         ...items.flatMap((item, i) => (i ? [make("span", {"aria-hidden": "true"}, "/"), item] : [item])));
@@ -78,6 +79,8 @@ function menu(entry) {
                 folder ? "Download as .tar" : "Download"),
             entry.type === "file" ? make("button", {type: "button", onclick: act(showVersions)}, "Version history") : null,
             make("button", {type: "button", onclick: act(rename)}, "Rename or move"),
+            entry.type === "file" ? make("button", {type: "button", onclick: act(createLink)}, "Share a link") : null,
+            folder ? make("button", {type: "button", onclick: act(showSharing)}, "Sharing and quota") : null,
             make("button", {type: "button", class: "danger", onclick: act(remove)}, "Delete")));
     details.addEventListener("keydown", (event) => {
         if (event.key === "Escape") {

@@ -11,11 +11,12 @@
 #include "client/tool/output.h"
 
 static json_t *key_json (const char *name, const char *id, const char *dir,
-                         enum dfs_right most)
+                         enum dfs_right most, uint64_t expires_ns)
 {
-    return json_pack ("{s:o, s:s, s:o, s:b, s:b}", "name", out_text (name), "id", id,
-                      "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD, "adds",
-                      most == DFS_RIGHT_ADD);
+    return json_pack ("{s:o, s:s, s:o, s:b, s:b, s:o}", "name", out_text (name), "id",
+                      id, "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD,
+                      "adds", most == DFS_RIGHT_ADD, "expires",
+                      out_optional_time (expires_ns));
 }
 
 void keys_list (const gateway_t *gateway, request_t *request)
@@ -32,7 +33,8 @@ void keys_list (const gateway_t *gateway, request_t *request)
     for (size_t i = 0; i < keys.n; i++)
         if (*keys.all[i].id)
             json_array_append_new (array, key_json (keys.all[i].name, keys.all[i].id,
-                                                    keys.all[i].dir, keys.all[i].most));
+                                                    keys.all[i].dir, keys.all[i].most,
+                                                    keys.all[i].expires_ns));
     access_keys_clear (&keys);
     api_reply_json (request, 200,
                     json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
@@ -54,7 +56,7 @@ void keys_add (const gateway_t *gateway, request_t *request)
     if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
         api_reply_error (request, &err);
     else {
-        json_t *o = key_json (name, access.id, dir, options.most);
+        json_t *o = key_json (name, access.id, dir, options.most, 0);
         json_object_set_new (o, "secret", json_string (access.secret));
         explicit_bzero (access.secret, sizeof access.secret);
         free (access.dir);

@@ -7,8 +7,10 @@ import {complain, make, need} from "./dom.js";
 import {showFiles} from "./files.js";
 import {safety} from "./safety.js";
 import {showServers} from "./servers.js";
+import {showSnapshots} from "./snapshots.js";
 import {showSpeed} from "./speed.js";
 import {goOn} from "./uploads.js";
+import {showUsers} from "./users.js";
 
 /** @typedef {import("./types.js").Status} Status */
 /** @typedef {{update?: (status: Status | null) => void, leave?: () => void}} View */
@@ -92,6 +94,10 @@ async function showView() {
             shown = await showSpeed(next);
         else if (place === "/access")
             shown = await showAccess(next);
+        else if (place === "/users")
+            shown = await showUsers(next);
+        else if (place.startsWith("/snapshots"))
+            shown = await showSnapshots(next, place.slice("/snapshots".length));
         else
             shown = await showFiles(next, place.replace(/^\/files/, "").replace(/(.)\/$/, "$1") || "/");
     } catch (error) {

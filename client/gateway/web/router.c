@@ -9,9 +9,11 @@
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/assets.h"
 #include "client/gateway/web/dashboard.h"
+#include "client/gateway/web/download_links.h"
 #include "client/gateway/web/files.h"
 #include "client/gateway/web/keys.h"
 #include "client/gateway/web/login.h"
+#include "client/gateway/web/manage.h"
 
 enum auth {
     OPEN,    /* needs no authentication */
@@ -25,33 +27,46 @@ typedef struct route {
     enum auth auth;
     void (*handler) (const gateway_t *gateway, request_t *request);
     /* The handler of a route that names a file with ?path=. A route has only one of the
-     * two handlers. */
+     * three handlers. */
     void (*with_path) (const gateway_t *gateway, request_t *request, const char *path);
+    api_action_f *action;
 } route_t;
 
 static const route_t routes[] = {
-    {"GET", "/health", "health", OPEN, dashboard_health, NULL},
-    {"GET", "/metrics", "metrics", METRICS, dashboard_metrics, NULL},
-    {"POST", "/api/1/login", "login", OPEN, login_begin, NULL},
-    {"POST", "/api/1/logout", "logout", LOGIN, login_end, NULL},
-    {"GET", "/api/1/status", "status", LOGIN, dashboard_status, NULL},
-    {"GET", "/api/1/speeds", "speeds", LOGIN, dashboard_throughput, NULL},
-    {"GET", "/api/1/what-if", "what-if", LOGIN, dashboard_what_if, NULL},
-    {"POST", "/api/1/drain", "drain", LOGIN, dashboard_drain, NULL},
-    {"GET", "/api/1/keys", "keys", LOGIN, keys_list, NULL},
-    {"POST", "/api/1/keys", "key-add", LOGIN, keys_add, NULL},
-    {"DELETE", "/api/1/keys", "key-remove", LOGIN, keys_remove, NULL},
-    {"GET", "/api/1/list", "list", LOGIN, NULL, files_list},
-    {"GET", "/api/1/file", "download", LOGIN, NULL, files_download},
-    {"PUT", "/api/1/file", "upload", LOGIN, NULL, files_upload},
-    {"GET", "/api/1/archive", "archive", LOGIN, NULL, files_archive},
-    {"POST", "/api/1/directory", "mkdir", LOGIN, NULL, files_make_directory},
-    {"POST", "/api/1/rename", "rename", LOGIN, NULL, files_rename},
-    {"POST", "/api/1/remove", "remove", LOGIN, NULL, files_remove},
-    {"POST", "/api/1/restore", "restore", LOGIN, NULL, files_restore},
-    {"GET", "/api/1/history", "history", LOGIN, NULL, files_history},
-    {"GET", "/api/1/removed", "removed", LOGIN, NULL, files_removed},
-    {"GET", "/api/1/kept", "kept", LOGIN, NULL, files_retention},
+    {"GET", "/health", "health", OPEN, .handler = dashboard_health},
+    {"GET", "/metrics", "metrics", METRICS, .handler = dashboard_metrics},
+    {"POST", "/api/1/login", "login", OPEN, .handler = login_begin},
+    {"POST", "/api/1/logout", "logout", LOGIN, .handler = login_end},
+    {"GET", "/api/1/status", "status", LOGIN, .handler = dashboard_status},
+    {"GET", "/api/1/speeds", "speeds", LOGIN, .handler = dashboard_throughput},
+    {"GET", "/api/1/what-if", "what-if", LOGIN, .handler = dashboard_what_if},
+    {"POST", "/api/1/drain", "drain", LOGIN, .handler = dashboard_drain},
+    {"GET", "/api/1/keys", "keys", LOGIN, .handler = keys_list},
+    {"POST", "/api/1/keys", "key-add", LOGIN, .handler = keys_add},
+    {"DELETE", "/api/1/keys", "key-remove", LOGIN, .handler = keys_remove},
+    {"GET", "/api/1/list", "list", LOGIN, .with_path = files_list},
+    {"GET", "/api/1/file", "download", LOGIN, .with_path = files_download},
+    {"PUT", "/api/1/file", "upload", LOGIN, .with_path = files_upload},
+    {"GET", "/api/1/archive", "archive", LOGIN, .with_path = files_archive},
+    {"POST", "/api/1/directory", "mkdir", LOGIN, .with_path = files_make_directory},
+    {"POST", "/api/1/rename", "rename", LOGIN, .with_path = files_rename},
+    {"POST", "/api/1/remove", "remove", LOGIN, .with_path = files_remove},
+    {"POST", "/api/1/restore", "restore", LOGIN, .with_path = files_restore},
+    {"GET", "/api/1/history", "history", LOGIN, .with_path = files_history},
+    {"GET", "/api/1/removed", "removed", LOGIN, .with_path = files_removed},
+    {"GET", "/api/1/kept", "kept", LOGIN, .with_path = files_retention},
+    {"GET", "/api/1/snapshots", "snapshots", LOGIN, .action = snapshots_list},
+    {"POST", "/api/1/snapshots", "snapshot-create", LOGIN, .action = snapshots_create},
+    {"DELETE", "/api/1/snapshots", "snapshot-remove", LOGIN,
+     .action = snapshots_remove},
+    {"POST", "/api/1/rollback", "rollback", LOGIN, .action = snapshots_restore},
+    {"GET", "/api/1/users", "users", LOGIN, .action = users_list},
+    {"POST", "/api/1/users", "user-change", LOGIN, .action = users_change},
+    {"GET", "/api/1/folder", "folder", LOGIN, .action = folder_settings_get},
+    {"POST", "/api/1/share", "share", LOGIN, .action = folder_settings_share},
+    {"POST", "/api/1/quota", "quota", LOGIN, .action = folder_settings_quota},
+    {"POST", "/api/1/link", "link", LOGIN, .action = download_links_create},
+    {"GET", "/api/1/shared", "shared", OPEN, .with_path = download_links_serve},
 };
 
 static const char *type_of (const char *name)
@@ -99,6 +114,18 @@ static void ask_for_login (request_t *request, enum auth auth)
                                   "and open the link that it prints\n");
 }
 
+static void run_action (const gateway_t *gateway, request_t *request,
+                        api_action_f *action)
+{
+    dfs_error_t err = {0};
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+
+    if (dfs)
+        api_run (request, dfs, action);
+    else
+        api_reply_error (request, &err);
+}
+
 static void run_route (const gateway_t *gateway, request_t *request,
                        const route_t *route)
 {
@@ -121,6 +148,8 @@ static void run_route (const gateway_t *gateway, request_t *request,
     char *path = route->with_path ? api_path (request, "path") : NULL;
     if (route->handler)
         route->handler (&scoped, request);
+    else if (route->action)
+        run_action (&scoped, request, route->action);
     else if (path)
         route->with_path (&scoped, request, path);
     free (path);

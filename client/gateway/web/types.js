@@ -44,7 +44,7 @@
  *
  * A key of access; its secret is there only when it was made just now.
  * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean,
- *   secret?: string}} Key
+ *   expires: string | null, secret?: string}} Key
  *
  * @typedef {{at: number, written: number, read: number}} Speed
  */

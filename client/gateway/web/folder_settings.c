@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Shows and changes the permissions and the quota of a directory. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/web/manage.h"
+#include "client/lib/dfs_people.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "common/units.h"
+
+typedef struct grants {
+    json_t *list;
+    const char *ancestor; /* NULL: the directory itself */
+} grants_t;
+
+static int add_grant (const dfs_grant_t *grant, void *arg)
+{
+    const grants_t *self = arg;
+
+    json_array_append_new (
+        self->list,
+        json_pack ("{s:o, s:s, s:o}", "who", out_text (grant->who), "right",
+                   permission_names[grant->right], "inherited_from",
+                   self->ancestor ? out_text (self->ancestor) : json_null ()));
+    return 0;
+}
+
+/* Adds the permissions of the ancestors that the user may see. Overwrites PATH. */
+static int add_inherited (api_call_t *call, char *path, json_t *list)
+{
+    dfs_rights_t rights = {0};
+    int rc = 0;
+
+    while (rc == 0 && !rights.is_private && path[1]) {
+        char *slash = strrchr (path, '/');
+        slash[slash == path] = 0;
+        rc = dfs_rights (call->dfs, path, NULL, &rights, add_grant,
+                         &(grants_t){list, path}, &call->err);
+    }
+    return rc == DFS_EPERM ? 0 : rc;
+}
+
+int folder_settings_get (api_call_t *call)
+{
+    const char *given = api_param (call, "path");
+    char path[PATH_MAX_LEN + 1];
+    grants_t grants = {.list = json_array ()};
+    dfs_rights_t rights;
+    dfs_usage_t usage;
+
+    json_object_set_new (call->reply, "shares", grants.list);
+    if (path_normalise (given, strlen (given), path, &call->err) < 0 ||
+        dfs_rights (call->dfs, path, NULL, &rights, add_grant, &grants, &call->err) <
+            0 ||
+        dfs_usage (call->dfs, (dfs_at_t){0, path}, &usage, &call->err) < 0)
+        return call->err.code;
+    json_object_update_new (call->reply,
+                            json_pack ("{s:b, s:b, s:o, s:o, s:o}", "private",
+                                       rights.is_private, "may_manage",
+                                       rights.right == DFS_RIGHT_MANAGE, "bytes",
+                                       out_number (usage.bytes), "quota_bytes",
+                                       out_number (usage.quota_bytes), "quota_files",
+                                       out_number (usage.quota_files)));
+    return rights.is_private ? 0 : add_inherited (call, path, grants.list);
+}
+
+int folder_settings_share (api_call_t *call)
+{
+    const char *path = api_param (call, "path"),
+               *is_private = api_param (call, "private");
+
+    if (strcmp (is_private, "true") == 0 || strcmp (is_private, "false") == 0)
+        return dfs_share_private (call->dfs, path, *is_private == 't', &call->err);
+    for (enum dfs_right right = DFS_RIGHT_NONE; right <= DFS_RIGHT_MANAGE; right++)
+        if (strcmp (api_param (call, "right"), permission_names[right]) == 0)
+            return dfs_share (call->dfs, path, api_param (call, "who"), right,
+                              &call->err);
+    return fail (&call->err, DFS_EINVAL,
+                 "'right' must be nothing, read, add, write or manage");
+}
+
+int folder_settings_quota (api_call_t *call)
+{
+    const char *size = api_param (call, "size");
+    uint64_t bytes = 0;
+
+    if (strcmp (size, "none") != 0) {
+        if (units_parse_size (size, &bytes, &call->err) < 0)
+            return call->err.code;
+        if (bytes == 0)
+            return fail (&call->err, DFS_EINVAL, "a quota must be greater than 0");
+    }
+    return dfs_quota_set (call->dfs, (dfs_at_t){0, api_param (call, "path")}, bytes,
+                          UINT64_MAX, &call->err);
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The web API for snapshots, users, permissions and quotas. Each action runs on the
+ * request's thread with the handle of the logged-in user, so the brokers check the
+ * permission. */
+#ifndef CLIENT_GATEWAY_WEB_MANAGE_H
+#define CLIENT_GATEWAY_WEB_MANAGE_H
+
+#include "client/gateway/web/api.h"
+
+/* snapshots.c */
+api_action_f snapshots_list, snapshots_create, snapshots_remove, snapshots_restore;
+/* users.c */
+api_action_f users_list, users_change;
+/* folder_settings.c */
+api_action_f folder_settings_get, folder_settings_share, folder_settings_quota;
+
+#endif

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: MPL-2.0
+// The dialogs for the permissions and quota of a folder, and for the download link of a file.
+
+import {call, encode, query} from "./api.js";
+import {actionButton, ask, copyable, item, make, showDialog} from "./dom.js";
+import {count, size} from "./words.js";
+
+/** @typedef {import("./types.js").Entry} Entry */
+/** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
+/** @typedef {{shares: Share[], private: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quota_files: number}} Settings */
+/** @typedef {(route: string, parameters: string) => Promise<void>} Change */
+
+/** @type {Record<string, string>} */
+const PERMISSIONS = {read: "Read", add: "Read and add", write: "Read and write", manage: "Write and share"};
+
+/** Returns a row of inputs that the Enter key submits. @param {() => void} submit @param {...(HTMLElement | null)} controls */
+function inlineForm(submit, ...controls) {
+    const form = make("form", {class: "inline"}, ...controls);
+    form.addEventListener("submit", (event) => {
+        event.preventDefault();
+        submit();
+    });
+    return form;
+}
+
+/** @param {Settings} settings @param {Change} change */
+function permissions(settings, change) {
+    const list = settings.shares.length === 0 ? make("p", {class: "note"}, "This folder is not shared.")
+        : make("ul", {class: "keys"}, ...settings.shares.map(({who, right, inherited_from: from}) =>
+            item(who, [PERMISSIONS[right] ?? right, from && `Inherited from ${from}`],
+                settings.may_manage && !from ? actionButton("Revoke", () => change("share", `who=${encode(who)}&right=nothing`)) : null)));
+    if (!settings.may_manage)
+        return [list];
+    const who = make("input", {"aria-label": "User or group", placeholder: "User, group or everyone", required: true});
+    const right = make("select", {"aria-label": "Permission"}, ...Object.entries(PERMISSIONS).map(([value, text]) => make("option", {value}, text)));
+    return [list,
+        inlineForm(() => change("share", `who=${encode(who.value.trim())}&right=${right.value}`), who, right, make("button", {}, "Share")),
+        make("label", {class: "checkbox"}, "Private: inherit no permissions",
+            make("input", {type: "checkbox", checked: settings.private, onchange: () => change("share", `private=${!settings.private}`)}))];
+}
+
+/** @param {Settings} settings @param {Change} change */
+function quota({bytes, quota_bytes: limit, quota_files: files, may_manage: editable}, change) {
+    const input = make("input", {"aria-label": "New quota", placeholder: "Size, such as 500 GB", required: true});
+    return make("section", {}, make("h3", {}, "Quota"),
+        make("p", {}, limit ? `${size(bytes)} of ${size(limit)} used.` : `${size(bytes)} used, with no size limit on this folder.`,
+            files ? ` It can hold ${count(files, "item")}.` : null),
+        editable ? inlineForm(() => change("quota", `size=${encode(input.value.trim())}`), input, make("button", {}, "Set quota"),
+            limit ? actionButton("Remove quota", () => change("quota", "size=none")) : null) : null);
+}
+
+/** @param {Entry} folder */
+export async function showSharing({name, ref}) {
+    const content = make("div"), problem = make("p", {class: "problem", role: "alert"});
+    /** @type {Change} */
+    const change = async (route, parameters) => {
+        try {
+            await call("POST", `${route}?path=${query(ref)}&${parameters}`);
+            await reload();
+            problem.textContent = "";
+        } catch (error) { /* the dialog would cover a message on the page */
+            problem.textContent = error instanceof Error ? error.message : String(error);
+            for (const box of content.querySelectorAll("input"))
+                box.checked = box.defaultChecked;
+        }
+    };
+    const reload = async () => {
+        const settings = await call("GET", `folder?path=${query(ref)}`);
+        content.replaceChildren(...permissions(settings, change), quota(settings, change));
+    };
+    await reload();
+    showDialog(`Sharing and quota of “${name}”`, content, problem);
+}
+
+/** @param {Entry} file */
+export async function createLink({name, ref}) {
+    const values = await ask(`Download link for “${name}”`, "Anyone who has the link and can reach this gateway can download the file, including its later versions.",
+        "Create link", {fields: {"Expires after (such as 12h or 4w)": "7d"}});
+    if (!values)
+        return;
+    const {url, key, expires} = await call("POST", `link?path=${query(ref)}&for=${encode(values[0]?.trim() ?? "")}`);
+    showDialog(`Download link for “${name}”`, copyable(new URL(url, location.href).href),
+        make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, delete “${key}” under Access keys.`));
+}
