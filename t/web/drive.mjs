@@ -252,7 +252,7 @@ await step("a folder with thousands of names can be used at once", async () => {
 await step("a deleted folder comes back whole, by keyboard alone", async () => {
     const name = path.basename(tree);
     await row(name).locator("summary").focus();
-    for (const key of ["Enter", "Tab", "Tab", "Tab", "Enter"])
+    for (const key of ["Enter", "Tab", "Tab", "Tab", "Tab", "Enter"])
         await page.keyboard.press(key);
     await page.getByRole("button", {name: "Delete folder"}).focus();
     await page.keyboard.press("Enter");
@@ -292,7 +292,7 @@ await step("it says what follows when a server dies", async () => {
 });
 await step("each view fits a telephone, in light and dark", async () => {
     for (const colorScheme of ["light", "dark"])
-        for (const view of ["Files", "Nodes", "Throughput", "Access keys"]) {
+        for (const view of ["Files", "Snapshots", "Nodes", "Throughput", "Users", "Access keys"]) {
             await page.emulateMedia({colorScheme});
             await page.setViewportSize({width: 360, height: 700});
             await page.getByRole("link", {name: view, exact: true}).click();

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/snapshot_table.h"
 #include "msgs/check.h"
@@ -523,6 +524,14 @@ static void yearly_snapshots_have_the_name_of_their_policy (void **state)
     ns_fixture_t *fx = *state;
     Dfs__PolicyKeep keep = DFS__POLICY_KEEP__INIT;
     uint64_t index;
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpPolicySet edit = DFS__OP_POLICY_SET__INIT;
+    Dfs__Policy policy = *catalog_policy (&fx->ns->catalog, 2);
+    policy.name = (char[]){"gold"};
+    edit.policy = &policy;
+    op.op_case = DFS__OP__OP_POLICY_SET;
+    op.policy_set = &edit;
+    assert_ok (ns_code (ns_apply (fx, &op)));
     set_field (&keep, yearly, 2);
     fx->time = 1798023600ULL * SECOND; /* 2026-12-23 11:00 UTC */
     assert_ok (set_past (fx, 100 * 3600 * SECOND, 0, &keep));
@@ -533,10 +542,10 @@ static void yearly_snapshots_have_the_name_of_their_policy (void **state)
         assert_true (follow_rules (fx) <= 2);
     }
     assert_int_equal (
-        snapshot_find (&fx->ns->view, fx->arena, "default-2028-01-01T00", &index, NULL),
+        snapshot_find (&fx->ns->view, fx->arena, "gold-2028-01-01T00", &index, NULL),
         1);
     assert_int_equal (
-        snapshot_find (&fx->ns->view, fx->arena, "default-2029-01-01T00", &index, NULL),
+        snapshot_find (&fx->ns->view, fx->arena, "gold-2029-01-01T00", &index, NULL),
         1);
 }
 
