@@ -48,12 +48,11 @@ static bool run_step (fixture_t *f, int step)
     }
 }
 
-/* Returns the number of steps that succeeded, and reports each with a byte on FD. */
-static int run_steps (fixture_t *f, int fd)
+/* Runs the steps from DONE up to END, and reports each with a byte on FD. Returns the
+ * first step that was not completed. */
+static int run_steps (fixture_t *f, int done, int end, int fd)
 {
-    int done = 0;
-
-    while (done < STEPS && run_step (f, done) && (fd < 0 || write (fd, "", 1) == 1))
+    while (done < end && run_step (f, done) && (fd < 0 || write (fd, "", 1) == 1))
         done++;
     return done;
 }
@@ -108,25 +107,42 @@ static void check_round (fixture_t *f, int done)
     }
 }
 
+/* Interrupts the store at write K of STEP, and returns the number of completed steps.
+ */
+typedef int interrupt_f (fixture_t *f, int step, uint64_t k);
+
+/* The writes are counted for each step, because the number of writes in earlier steps
+ * depends on timing. */
+static void interrupt_each_step (fixture_t *f, interrupt_f *interrupt)
+{
+    uint64_t round = 0;
+
+    for (int step = 0; step < STEPS; step++)
+        for (int k = 1, done = step; done == step; k++) {
+            assert_true (k < 100);
+            start_round (f, ++round);
+            done = interrupt (f, step, (uint64_t)k);
+            assert_true (done == step || (done > step && k > 1));
+            check_round (f, done);
+        }
+}
+
+static int lose_power (fixture_t *f, int step, uint64_t k)
+{
+    iofault_start (f->t.dirs[0]);
+    int done = run_steps (f, 0, step, -1);
+    iofault_arm (k, EIO, true);
+    done = run_steps (f, done, STEPS, -1);
+    storetest_close (&f->t);
+    assert_true (done == STEPS || iofault_fired ());
+    iofault_lose (k * STEPS + (uint64_t)step);
+    iofault_stop ();
+    return done;
+}
+
 static void power_fails_at_each_write (void **state)
 {
-    fixture_t *f = *state;
-    bool interrupted[STEPS + 1] = {false};
-
-    for (uint64_t k = 1; !interrupted[STEPS]; k++) {
-        start_round (f, k);
-        iofault_start (f->t.dirs[0]);
-        iofault_arm (k, EIO, true);
-        int done = run_steps (f, -1);
-        storetest_close (&f->t);
-        assert_true (done == STEPS || iofault_fired ());
-        iofault_lose (k);
-        iofault_stop ();
-        interrupted[done] = true;
-        check_round (f, done);
-    }
-    for (int step = 0; step < STEPS; step++)
-        assert_true (interrupted[step]);
+    interrupt_each_step (*state, lose_power);
 }
 
 static int die_at_commit (void *arg)
@@ -136,7 +152,7 @@ static int die_at_commit (void *arg)
     return 0;
 }
 
-/* The arguments are the data directory and the number of the fatal commit. */
+/* The arguments are the data directory, a step, and its fatal commit. */
 static int child_main (char **argv)
 {
     static atomic_long commits;
@@ -148,22 +164,24 @@ static int child_main (char **argv)
     storetest_remove_tree (f->t.root);
     snprintf (f->url, sizeof f->url, "%s", getenv ("DFS_TEST_BUCKET"));
     f->t.dir_list[0] = argv[1];
-    commits = strtol (argv[2], NULL, 10);
     kv_set_hook (die_at_commit, &commits);
-    run_steps (f, STDOUT_FILENO);
+    int done = run_steps (f, 0, (int)strtol (argv[2], NULL, 10), STDOUT_FILENO);
+    commits = strtol (argv[3], NULL, 10);
+    run_steps (f, done, STEPS, STDOUT_FILENO);
     raise (SIGKILL);
     return 1;
 }
 
 /* Returns the number of steps that the child has completed. */
-static int run_child (fixture_t *f, uint64_t commit)
+static int run_child (fixture_t *f, int step, uint64_t commit)
 {
-    char self[] = "/proc/self/exe", number[24], byte;
-    char *argv[] = {self, f->t.dirs[0], number, NULL};
+    char self[] = "/proc/self/exe", step_text[24], number[24], byte;
+    char *argv[] = {self, f->t.dirs[0], step_text, number, NULL};
     posix_spawn_file_actions_t actions;
     int ends[2], status, done = 0;
     pid_t pid;
 
+    snprintf (step_text, sizeof step_text, "%d", step);
     snprintf (number, sizeof number, "%u", (unsigned)commit);
     setenv ("DFS_TEST_BUCKET", f->url, 1);
     setenv ("DFS_TEST_CREDENTIALS", f->credentials, 1);
@@ -184,18 +202,7 @@ static int run_child (fixture_t *f, uint64_t commit)
 
 static void the_worker_is_killed_at_each_commit (void **state)
 {
-    fixture_t *f = *state;
-    bool interrupted[STEPS + 1] = {false};
-
-    for (uint64_t k = 1; !interrupted[STEPS]; k++) {
-        assert_true (k < 100);
-        start_round (f, k);
-        int done = run_child (f, k);
-        interrupted[done] = true;
-        check_round (f, done);
-    }
-    for (int step = 0; step < STEPS; step++)
-        assert_true (interrupted[step]);
+    interrupt_each_step (*state, run_child);
 }
 
 static void a_damaged_index_is_rebuilt (void **state)
@@ -225,7 +232,7 @@ int main (int argc, char **argv)
     };
 
     fixture_main ();
-    if (argc == 3)
+    if (argc == 4)
         return child_main (argv);
     return cmocka_run_group_tests_name ("bucket_crash", tests, NULL, NULL);
 }
