@@ -55,7 +55,7 @@ static uint64_t scan_unit (const quantity_t *quantity, const char **text)
     const char *name = *text + strspn (*text, " ");
     size_t len = strcspn (name, "0123456789 ");
 
-    *text = name + len + strspn (name + len, " ");
+    *text = name + len;
     for (const unit_t *unit = quantity->units; unit->name; unit++)
         if (strlen (unit->name) == len &&
             quantity->compare (unit->name, name, len) == 0)
@@ -103,9 +103,8 @@ static int parse (const quantity_t *quantity, const char *text, uint64_t *out,
     uint64_t sum = 0;
     int rc;
 
-    do
-        rc = add_term (quantity, &rest, &sum);
-    while (rc == 0 && *rest && quantity->adds_up);
+    while ((rc = add_term (quantity, &rest, &sum)) == 0 && *rest && quantity->adds_up)
+        rest += strspn (rest, " ");
     if (rc == DFS_ETOOBIG)
         return fail (err, DFS_EINVAL, "'%s' is too large", text);
     if (rc < 0 || *rest)
