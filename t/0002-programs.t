@@ -136,7 +136,7 @@ admin policy set gold|--h|--help --history --history-max
 admin user invite|--h|--help --here
 admin tree take|--l|--lost
 admin drain|--f|
-snapshot||create list remove
+snapshot||create list remove show
 key add|--s|--s3
 put|--no-|--no-clobber
 EOF
