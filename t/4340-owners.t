@@ -13,7 +13,7 @@ usage_of () { # USER
     dfs-client quota --json --owner "$1" >quota.json && json 0.bytes quota.json
 }
 s3_gives () { # STATUS
-    test "$(s3_status "$s3/work/big")" = "$1"
+    test "$(s3_status "$s3/team/big")" = "$1"
 }
 
 test_expect_success 'chmod agrees with chmod(1)' '
@@ -28,17 +28,17 @@ test_expect_success 'chmod agrees with chmod(1)' '
 '
 
 test_expect_success 'chown moves the usage, and only administrators can run it' '
-    dfs-client mkdir --encrypt managed /work && dfs-client admin user add anna --here --write /work &&
-    random_file big 100000 1 && dfs-client put --user anna big /work/ && dfs-client put --user anna -p big /work/sub/ &&
-    dfs-client put big /work/other && dfs-client key add --user anna --dir /work job && s3_key s3job --user=anna --dir=/work &&
+    dfs-client mkdir --encrypt managed /team && dfs-client admin user add anna --here --write /team &&
+    random_file big 100000 1 && dfs-client put --user anna big /team/ && dfs-client put --user anna -p big /team/sub/ &&
+    dfs-client put big /team/other && dfs-client key add --user anna --dir /team job && s3_key s3job --user=anna --dir=/team &&
     dfs-client admin user add ben --here && dfs-client snapshot create before &&
-    test_expect_code 5 dfs-client chown --user anna ben /work/big && test_expect_code 3 dfs-client chown bne /work/big &&
-    test_expect_code 3 dfs-client chown job /work/big && test_must_fail dfs-client chmod --user ben 777 /work/big &&
-    dfs-client chown -R ben /work/sub && test "$(usage_of anna) $(usage_of ben)" = "100000 100000" &&
-    test "$(field owner /work/sub/big) $(field owner --at before /work/sub/big)" = "ben anna" &&
-    dfs-client rm /work/sub/big && dfs-client quota --owner ben 1K && test_expect_code 5 dfs-client restore --at before /work/sub &&
-    dfs-client quota --owner ben none && dfs-client restore --at before /work/sub &&
-    test "$(usage_of anna) $(usage_of ben)" = "100000 100000" && dfs-client chown -R anna /work/sub && test "$(usage_of anna) $(usage_of ben)" = "200000 0"
+    test_expect_code 5 dfs-client chown --user anna ben /team/big && test_expect_code 3 dfs-client chown bne /team/big &&
+    test_expect_code 3 dfs-client chown job /team/big && test_must_fail dfs-client chmod --user ben 777 /team/big &&
+    dfs-client chown -R ben /team/sub && test "$(usage_of anna) $(usage_of ben)" = "100000 100000" &&
+    test "$(field owner /team/sub/big) $(field owner --at before /team/sub/big)" = "ben anna" &&
+    dfs-client rm /team/sub/big && dfs-client quota --owner ben 1K && test_expect_code 5 dfs-client restore --at before /team/sub &&
+    dfs-client quota --owner ben none && dfs-client restore --at before /team/sub &&
+    test "$(usage_of anna) $(usage_of ben)" = "100000 100000" && dfs-client chown -R anna /team/sub && test "$(usage_of anna) $(usage_of ben)" = "200000 0"
 '
 
 test_expect_success FUSE 'numeric IDs and modes appear in a mount' '
@@ -50,25 +50,25 @@ test_expect_success 'the files and keys of a leaving user keep working for the s
     test_expect_code 5 dfs-client admin user transfer --user anna anna ben && dfs-client admin user disable anna &&
     dfs-client admin user transfer --json anna ben >out && test "$(json entries out) $(json keys out) $(json permissions out)" = "3 2 1" &&
     dfs-client admin user remove anna && dfs-client admin user transfer --json anna ben >out && test "$(json entries out)" = 0 &&
-    test "$(usage_of ben) $(field owner /work/other)" = "200000 admin" && dfs-client key list --user ben | grep "^job .* ben" &&
-    dfs-client cat --user job /work/big | cmp - big && wait_until 60 s3_gives 200
+    test "$(usage_of ben) $(field owner /team/other)" = "200000 admin" && dfs-client key list --user ben | grep "^job .* ben" &&
+    dfs-client cat --user job /team/big | cmp - big && wait_until 60 s3_gives 200
 '
 
 test_expect_success 'keys expire through every interface, and their owner can extend them' '
     dfs-client key set --user ben --expires 3s job && dfs-client key set --user ben --expires 3s s3job &&
-    wait_until 60 s3_gives 403 && test_expect_code 5 dfs-client ls --user job /work 2>err && grep expired err &&
+    wait_until 60 s3_gives 403 && test_expect_code 5 dfs-client ls --user job /team 2>err && grep expired err &&
     dfs-client key list | grep "^job .*expired" && dfs-client admin audit | grep "job reached its expiry" &&
     dfs-client key set --user ben --expires 2099-01-31 job && dfs-client key set --expires never s3job &&
-    wait_until 60 dfs-client ls --user job /work && wait_until 60 s3_gives 200 && dfs-client key list | grep "2099-01-31 00:00" &&
+    wait_until 60 dfs-client ls --user job /team && wait_until 60 s3_gives 200 && dfs-client key list | grep "2099-01-31 00:00" &&
     test_must_fail dfs-client key set --user job --expires never job && test_expect_code 5 dfs-client key set --user ben --owner admin job &&
     for when in 2001-01-01 2099-02-30 soon; do test_expect_code 2 dfs-client key add --expires $when bad || return 1; done
 '
 
 test_expect_success 'a backup machine joins with a restricted key, once' '
-    join=$(dfs-client key add --user ben --dir /work --add --invite --expires 1y nightly) && test ! -e c/keys/user-nightly_secret &&
+    join=$(dfs-client key add --user ben --dir /team --add --invite --expires 1y nightly) && test ! -e c/keys/user-nightly_secret &&
     $join --config backup/cluster.cfg && test_must_fail $join --config second/cluster.cfg && (
-        DFS_CONFIG=$PWD/backup/cluster.cfg && dfs-client whoami | grep "key of ben" && dfs-client sync m :/work &&
-        test_expect_code 5 dfs-client rm /work/big && test_must_fail dfs-client cat /outside
+        DFS_CONFIG=$PWD/backup/cluster.cfg && dfs-client whoami | grep "key of ben" && dfs-client sync m :/team &&
+        test_expect_code 5 dfs-client rm /team/big && test_must_fail dfs-client cat /outside
     )
 '
 
