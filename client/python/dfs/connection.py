@@ -110,7 +110,7 @@ class Connections:
             user=user.encode() if user else None,
             timeout_ms=round(timeout * 1000),
         )
-        self._mine = Connection(self._options, at)  # says at once what is wrong with the config
+        self._mine = Connection(self._options, at)  # reports configuration errors immediately
 
     def at(self, at: PointInTime) -> Connection:
         """Open another connection, which reads an earlier state."""
