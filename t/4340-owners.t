@@ -41,6 +41,15 @@ test_expect_success 'chown moves the usage, and only administrators can run it' 
     test "$(usage_of anna) $(usage_of ben)" = "100000 100000" && dfs-client chown -R anna /team/sub && test "$(usage_of anna) $(usage_of ben)" = "200000 0"
 '
 
+test_expect_success 'a restore keeps the new owner of a file that was also renamed or moved away' '
+    dfs-client chown ben /team/sub/big && dfs-client quota --owner anna 1K && dfs-client quota --owner ben 150K &&
+    dfs-client mv /team/sub/big /team/sub/renamed && dfs-client restore --at before /team/sub &&
+    dfs-client mv /team/sub/big /team/moved && test_expect_code 5 dfs-client restore --at before /team/sub &&
+    dfs-client quota --owner ben none && dfs-client restore --at before /team/sub &&
+    test "$(usage_of anna) $(usage_of ben)" = "100000 200000" &&
+    dfs-client quota --owner anna none && dfs-client rm /team/moved && dfs-client chown anna /team/sub/big
+'
+
 test_expect_success FUSE 'numeric IDs and modes appear in a mount' '
     dfs-client chown -R 1234:56 /m/d && dfs-client chown :78 /m/d/f && dfs-client chmod -R 755 /m && mkdir mnt && dfs-mount mnt &&
     test "$(stat -c %u:%g:%a mnt/m/d mnt/m/d/f | xargs)" = "1234:56:755 1234:78:755" && umount mnt

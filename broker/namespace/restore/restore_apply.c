@@ -128,8 +128,9 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
                : dir_settings_revive (r->op, id, err);
 }
 
-static int add_copy (restore_t *r, const pair_t *pair, uint32_t policy, uint64_t *id,
-                     dfs_error_t *err)
+/* Adds a copy of the source. LATEST is the latest record of the source, or NULL. */
+static int add_copy (restore_t *r, const pair_t *pair, const Dfs__RecInode *latest,
+                     uint32_t policy, uint64_t *id, dfs_error_t *err)
 {
     op_t *op = r->op;
     Dfs__RecInode rec = *pair->want.rec;
@@ -137,6 +138,8 @@ static int add_copy (restore_t *r, const pair_t *pair, uint32_t policy, uint64_t
 
     *id = op->ns->counters[C_NEXT_INODE]++;
     rec.has_linked = rec.linked = false;
+    if (latest && r->state->in_place)
+        set_field (&rec, user, inode_owner (latest));
     set_field (&rec, policy, policy);
     set_field (&rec, origin, pair->want.id);
     set_field (&rec, origin_at, r->then.at);
@@ -192,7 +195,8 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
     if (rc > 0)
         rc = revive (r, pair, *id, latest, err);
     else if (rc == 0) {
-        rc = add_copy (r, pair, (latest ? latest : pair->want.rec)->policy, id, err);
+        rc = add_copy (r, pair, latest, (latest ? latest : pair->want.rec)->policy, id,
+                       err);
         if (rc == 0)
             rc = dir_settings_copy (r->op, pair->want.id, *id, err);
     }
@@ -263,7 +267,7 @@ static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
         return add_link (r, pair, id, err);
     id = pair->want.id;
     rc = deleted ? revive (r, pair, id, latest, err)
-                 : add_copy (r, pair, pair->want.rec->policy, &id, err);
+                 : add_copy (r, pair, latest, pair->want.rec->policy, &id, err);
     if (rc == 0 && shared && !deleted)
         rc = restore_links_add (r->op, r->state->key, pair->want.id, id, err);
     return rc < 0 ? rc : add_name (r, pair, id, err);

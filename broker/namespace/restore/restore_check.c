@@ -116,7 +116,7 @@ static uint64_t bytes_of (const side_t *side)
     return sums_of (side->rec).n[D_BYTES];
 }
 
-/* A deleted entry that is restored in place comes back with its last owner. */
+/* An entry that is restored in place has its latest owner. */
 static int charge_added (restore_t *r, const side_t *want, dfs_error_t *err)
 {
     Dfs__RecInode *latest = NULL;
@@ -125,12 +125,8 @@ static int charge_added (restore_t *r, const side_t *want, dfs_error_t *err)
                  ? inode_latest (r->op->view, r->arena, want->id, &latest, &end, err)
                  : 0;
 
-    if (rc < 0)
-        return rc;
-    const bool deleted = rc > 0 && end != 0;
-    if (deleted)
-        inode_part_owner (r->op, latest);
-    return charge (r, deleted ? latest : want->rec, bytes_of (want), 1, err);
+    return rc < 0 ? rc
+                  : charge (r, rc > 0 ? latest : want->rec, bytes_of (want), 1, err);
 }
 
 /* Adds the growth that restoring PAIR causes. The removal of one hard link frees its
