@@ -51,6 +51,18 @@ static enum use use_for_create (bool is_object)
     return is_object ? USE_ADD : USE_ENSURE;
 }
 
+/* The owner is a setting of this cluster, like a quota. A mirror does not copy it, so
+ * an administrator may change it there, provided that REQUEST changes nothing else. */
+static enum use use_for_setattr (const Dfs__OpSetattr *request)
+{
+    const bool changes_more = request->has_mode || request->has_uid ||
+                              request->has_gid || request->has_mtime_ns ||
+                              request->has_atime_ns || request->has_policy ||
+                              request->n_xattrs;
+
+    return request->owner && !changes_more ? USE_ADMIN : USE_CHANGE;
+}
+
 static need_t need_of_dir_key (const Dfs__OpDirKey *request)
 {
     need_t need = AT (request, USE_ADMIN);
@@ -96,7 +108,7 @@ static need_t need_of (const Dfs__Op *op)
         need.flags = WALK_FOLLOW;
         return need;
     case DFS__OP__OP_SETATTR:
-        return AT (op->setattr, USE_CHANGE);
+        return AT (op->setattr, use_for_setattr (op->setattr));
     case DFS__OP__OP_RMDIR:
         return AT (op->rmdir, USE_REMOVE);
     case DFS__OP__OP_UNLINK:
