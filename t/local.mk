@@ -135,6 +135,7 @@ SHELL_TESTS += \
 	t/6270-link-host.t \
 	t/6290-users.t \
 	t/6295-private.t \
+	t/6296-mirror-admin.t \
 	t/6500-past.t \
 	t/6510-restore.t \
 	t/6520-snapshots.t \

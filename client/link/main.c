@@ -2,7 +2,7 @@
 /* The entry point of dfs-link, the daemon that keeps the mirrors of this cluster up to
  * date. A supervisor thread polls the mirror records, and starts one thread
  * (mirror_sync.h) for each record that needs work. Only the supervisor creates and
- * destroys those threads. */
+ * destroys those threads. One more thread runs broker_refresh.h. */
 #include <assert.h>
 #include <malloc.h>
 #include <pthread.h>
@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "client/link/broker_refresh.h"
 #include "client/link/mirror_record.h"
 #include "client/link/mirror_sync.h"
 #include "common/clock.h"
@@ -38,7 +39,7 @@ static const struct argp argp = {
 typedef struct supervisor {
     const cluster_t *cluster;
     const char *user;
-    pthread_t thread;
+    pthread_t thread, refresh_thread;
     atomic_bool stop;
     mirror_sync_t **all;
     size_t n;
@@ -139,6 +140,31 @@ static void stop_supervisor (void *ctx)
     pthread_join (self->thread, NULL);
 }
 
+static void *refresh (void *arg)
+{
+    supervisor_t *self = arg;
+
+    broker_refresh_run (self->cluster->path, &self->stop);
+    return NULL;
+}
+
+static int start_refresh (void *ctx, dfs_error_t *err)
+{
+    supervisor_t *self = ctx;
+
+    return pthread_create (&self->refresh_thread, NULL, refresh, self) == 0
+               ? 0
+               : fail (err, DFS_ESYS, "cannot start a thread");
+}
+
+static void stop_refresh (void *ctx)
+{
+    supervisor_t *self = ctx;
+
+    atomic_store (&self->stop, true);
+    pthread_join (self->refresh_thread, NULL);
+}
+
 static const char *ready_text (void *ctx)
 {
     static char text[32];
@@ -170,7 +196,9 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
                   int signal_fd, dfs_error_t *err)
 {
     static const daemon_module_t modules[] = {
-        {"links", start_supervisor, stop_supervisor}, {0}};
+        {"links", start_supervisor, stop_supervisor},
+        {"refresh", start_refresh, stop_refresh},
+        {0}};
     supervisor_t self = {.cluster = cluster,
                          .user = cluster->secure ? CLUSTER_LINK_USER : NULL};
     char *ready = NULL;

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Any request makes libdfs save the announced brokers, so its result does not matter.
+ */
+#include "client/link/broker_refresh.h"
+
+#include <time.h>
+
+#include "client/link/remote_clusters.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define REFRESH_INTERVAL (60 * SEC)
+#define TIMEOUT_MS       5000
+
+static void contact (const char *config, const char *name)
+{
+    const dfs_options_t options = {.timeout_ms = TIMEOUT_MS};
+    dfs_error_t err = {0};
+    dfs_stat_t root = {0};
+    dfs_t *remote = remote_clusters_open (config, name, &options, &err);
+
+    if (remote)
+        dfs_stat (remote, "/", false, &root, &err);
+    dfs_stat_clear (&root);
+    dfs_close (&remote);
+}
+
+void broker_refresh_run (const char *config, const atomic_bool *stop)
+{
+    while (!atomic_load (stop)) {
+        const uint64_t until = clock_mono () + REFRESH_INTERVAL;
+        char **names = remote_clusters_names (config);
+
+        for (char **name = names; *name && !atomic_load (stop); name++)
+            contact (config, *name);
+        remote_clusters_free_names (names);
+        while (clock_mono () < until && !atomic_load (stop))
+            nanosleep (&(struct timespec){.tv_nsec = 200 * MS}, NULL);
+    }
+}
