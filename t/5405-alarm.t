@@ -22,6 +22,11 @@ test_expect_success 'an alarm is configured without a restart, and a failed comm
     wait_until 60 alarm_says "^DFS OK" && wait_until 60 check_says 0 "^DFS OK - .* | .*lost=0"
 '
 
+test_expect_success 'a user without permissions can run the check' '
+    $(dfs-client admin user add nagios) --config nagios/cluster.cfg &&
+    (DFS_CONFIG=$PWD/nagios/cluster.cfg && wait_until 60 check_says 0 "^DFS OK")
+'
+
 test_expect_success 'logrotate makes every node continue in a new file, which "logs -f" follows' '
     { dfs-cluster logs -f c w1 >followed & } && follower=$! && wait_until 60 grep " ready " followed &&
     sed "s,^/srv.*,\"$PWD/c/logs/*.log\" {," "$srcdir/etc/logrotate/dfs" >rules && chmod go-w rules c/logs &&

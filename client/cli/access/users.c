@@ -196,11 +196,13 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
         rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
     if (token)
         users_show_invitation (name, token, args->for_ns);
+    /* Scripts run the join command, so it must be alone on standard output. */
     if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
-        !args->write)
-        tool_say ("no directory is shared with %s yet; to grant access, run: "
-                  "dfs-client share PATH %s\n",
-                  name, name);
+        !args->write && !tool_common.quiet)
+        fprintf (token || tool_common.json ? stderr : stdout,
+                 "no directory is shared with %s yet; to grant access, run: "
+                 "dfs-client share PATH %s\n",
+                 name, name);
     if (rc == 0 && args->here)
         tool_say ("created a key on this machine; to use it, pass --user %s\n", name);
     free (token);
