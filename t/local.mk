@@ -231,5 +231,6 @@ check-encrypted:
 check-sanitizers:
 	env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL \
 		$(top_srcdir)/quickstart check --enable-sanitizers CFLAGS='-O1 -g1'
+# One file runs at a time, so that the container image reuses the packages of the first file.
 check-packages:
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS='$(PACKAGE_TESTS)' TEST_SUITE_LOG=packages.log
+	$(MAKE) $(AM_MAKEFLAGS) -j1 check TESTS='$(PACKAGE_TESTS)' TEST_SUITE_LOG=packages.log
