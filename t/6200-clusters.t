@@ -70,17 +70,23 @@ test_expect_success 'an empty source does not empty the copy' '
     test -z "$(dfs-client ls /many)"
 '
 
+# files_copied FILE: prints the number of files in the summary of "cp", which may be singular.
+files_copied () {
+    sed -nE 's/^([0-9]+) files? copied.*/\1/p' "$1"
+}
+
 # A file that was under way may come when those that are there were counted.
 test_expect_success 'a copy that was killed goes on where it was' '
     mkdir parts && i=10 && while test $i -lt 50; do random_file parts/$i 3000000 p$i && i=$((i + 1)); done &&
     away dfs-client put -r parts / && { dfs-client cp -r away:/parts /parts & copier=$!; } &&
     wait_until 30 dfs-client stat /parts/10 && kill -KILL $copier; wait $copier; had=$(dfs-client ls /parts | wc -l) && echo "$had files were there" &&
-    dfs-client cp -r away:/parts /parts >out && cat out && test "$(sed -n "s/^\([0-9]*\) files copied.*/\1/p" out)" -le $((40 - had)) && same_names /parts &&
+    dfs-client cp -r away:/parts /parts >out && cat out && test "$(files_copied out)" -le $((40 - had)) && same_names /parts &&
     dfs-client get -r /parts back && diff -r parts back
 '
 
 test_expect_success 'a file as well, and to the other cluster where that is allowed' '
-    dfs-client cp away:/docs/a /single && dfs-client cat /single | cmp - docs/two && test_expect_code 5 dfs-client cp /single away:/docs 2>err &&
+    dfs-client cp away:/docs/a /single >out && test "$(files_copied out)" = 1 &&
+    dfs-client cat /single | cmp - docs/two && test_expect_code 5 dfs-client cp /single away:/docs 2>err &&
     cat err && away dfs-client mkdir /in && away dfs-client share /in clusters --write && dfs-client cp /single away:/in/ && away dfs-client cat /in/single | cmp - docs/two
 '
 
