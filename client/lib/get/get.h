@@ -125,6 +125,7 @@ struct get_piece {
     get_attempt_t *second;  /* the same bytes of another worker, the first being slow */
     uint32_t second_worker; /* 0: the broker has not said yet */
     uint64_t second_seq;    /* of its Fetch */
+    uint64_t second_at;     /* the time at which the broker named that worker */
     bool doubled;           /* once is enough */
     bool first_silent;      /* since then */
     bool anybody;           /* of slow workers too */

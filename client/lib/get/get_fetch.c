@@ -341,6 +341,7 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
             piece->bucket_worker = from->worker;
         if (piece && piece->second == attempt) {
             piece->second_worker = from->worker;
+            piece->second_at = clock_mono ();
             if (from->worker == 0)
                 get_second_failed (piece);
             continue;

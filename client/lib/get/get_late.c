@@ -13,6 +13,7 @@
 #define CHECK_NS      (50 * MS)
 #define LATE_MIN      (2 * SEC)
 #define LATE_FACTOR   8 /* of the median */
+#define STALL_PART    4 /* a stalled download retries after this part of its timeout */
 #define DOUBLE_MIN    (250 * MS)
 #define DOUBLE_UNSURE (500 * MS) /* nothing to compare with */
 #define DISTANT       (15 * SEC) /* for another cluster: its line may be slow */
@@ -29,9 +30,21 @@ static int compare (const void *a, const void *b)
     return x < y ? -1 : x > y;
 }
 
+/* Returns LATE, or a lower limit if the whole download has stalled. A long limit suits
+ * pieces that are queued behind others, but it can exceed the timeout, and the download
+ * would then fail without having tried the other replicas. */
+static uint64_t limit_if_stalled (const get_t *get, uint64_t now, uint64_t late)
+{
+    uint64_t limit = get->dfs->timeout_ns / STALL_PART;
+
+    if (limit < LATE_MIN)
+        limit = LATE_MIN;
+    return limit < late && now >= get->op.progress_at + limit ? limit : late;
+}
+
 /* How long a piece may be silent before it is LATE, and before it is asked for twice.
  */
-static void limits (const get_t *get, uint64_t *late, uint64_t *twice)
+static void limits (const get_t *get, uint64_t now, uint64_t *late, uint64_t *twice)
 {
     bool distant = atomic_load (&get->dfs->gets->distant);
     uint64_t sorted[GET_SAMPLES];
@@ -44,7 +57,7 @@ static void limits (const get_t *get, uint64_t *late, uint64_t *twice)
     memcpy (sorted, get->samples, n * sizeof *sorted);
     qsort (sorted, n, sizeof *sorted, compare);
     if (sorted[n / 2] * LATE_FACTOR > *late)
-        *late = sorted[n / 2] * LATE_FACTOR;
+        *late = limit_if_stalled (get, now, sorted[n / 2] * LATE_FACTOR);
     *twice = sorted[n * 9 / 10] * DOUBLE_FACTOR;
     if (*twice < DOUBLE_MIN)
         *twice = DOUBLE_MIN;
@@ -96,7 +109,11 @@ bool get_second_takes_over (get_piece_t *piece)
     piece->second = NULL;
     piece->worker = piece->second_worker;
     piece->seq = piece->second_seq;
-    piece->heard_at = clock_mono ();
+    /* The time for which the second worker has already been silent counts. */
+    if (piece->worker == 0 || piece->heard_at == 0)
+        piece->heard_at = clock_mono ();
+    else if (piece->heard_at < piece->second_at)
+        piece->heard_at = piece->second_at;
     if (piece->worker == 0) {
         piece->asked_at = piece->heard_at;
         get_piece_move (piece, PIECE_ASKED);
@@ -170,7 +187,7 @@ void get_late (get_t *get, uint64_t now)
     if (now - get->checked_at < CHECK_NS)
         return;
     get->checked_at = now;
-    limits (get, &late, &twice);
+    limits (get, now, &late, &twice);
     ask_twice (get, now, twice);
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);

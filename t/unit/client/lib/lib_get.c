@@ -106,6 +106,21 @@ static void test_get_late (void **state)
     assert_true (world->fake->counts.seconds > 0);
 }
 
+/* A slow start raises the adaptive retry limit above the timeout. The client must still
+ * reach the third replica when both the first and the hedged request get no data. */
+static void test_get_retries_before_timeout (void **state)
+{
+    world_t *world = *state;
+    dfs_options_t options = {.config = world->fake->config, .timeout_ms = 20000};
+
+    dfs_close (&world->dfs);
+    world->dfs = dfs_open (&options, NULL);
+    assert_non_null (world->dfs);
+    world->fake->knobs.fetch_delay_us = 1200000;
+    world->fake->knobs.silent = 1 | 2;
+    get_and_compare (world, 3 * 262144);
+}
+
 static void test_get_stream_ends (void **state)
 {
     world_t *world = *state;
@@ -331,6 +346,7 @@ int main (void)
         CASE (test_get_taken_for_dead),
         CASE (test_get_no_replica),
         CASE (test_get_late),
+        CASE (test_get_retries_before_timeout),
         CASE (test_get_stream_ends),
         CASE (test_get_ranges),
         CASE (test_get_to_fd_in_order),

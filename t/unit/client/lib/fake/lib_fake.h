@@ -54,6 +54,7 @@ typedef struct fake_file {
 
 typedef struct fake_knobs {
     atomic_uint delay_us; /* before placing and changing: time to gather more */
+    atomic_uint fetch_delay_us; /* delays the next Fetch only */
     atomic_uint credit;   /* bytes; 0: no credit */
     atomic_uint inline_max;
     atomic_uint extent_page; /* extents in an answer */

@@ -301,6 +301,8 @@ void fake_fetch (fake_t *self, const Dfs__Envelope *asked)
     Dfs__FetchingPiece pieces[256], *list[256];
 
     self->counts.fetches++;
+    if (self->knobs.fetch_delay_us)
+        usleep (atomic_exchange (&self->knobs.fetch_delay_us, 0));
     for (size_t i = 0; i < ask->n_pieces; i++) {
         dfs__fetching_piece__init (list[i] = &pieces[i]);
         pieces[i].piece = ask->pieces[i]->piece;
