@@ -16,6 +16,8 @@ export SHARNESS_TEST_DIRECTORY
 SHARNESS_BUILD_DIRECTORY=$builddir/broker # or programs that lie in TMPDIR come first
 : "${SHARNESS:=/usr/share/sharness/sharness.sh}"
 . "$SHARNESS"
+# DFS_TEST_PROGRAMS is the prefix of an installed release to test instead of the build.
+test -z "${DFS_TEST_PROGRAMS-}" || export PATH="$DFS_TEST_PROGRAMS/bin:$PATH" LD_LIBRARY_PATH="$DFS_TEST_PROGRAMS/lib"
 . "$srcdir/t/lib/wait.sh"
 . "$srcdir/t/lib/diagnose.sh"
 
@@ -179,6 +181,31 @@ flip_bits () {
 random_file () {
     "$builddir/t/lib/random" "$2" "$3" >"$1"
 }
+
+# files_contain TEXT PATH…, files_lack TEXT PATH…: some file, or no file, at or below the paths contains
+# a line of TEXT. Both fail if the search fails, which `! grep -r` would take for a success.
+files_contain () {
+    files_search "$@"
+}
+files_lack () {
+    files_search "$@"
+    test $? -eq 1
+}
+# Returns the exit status of grep. A file of a running node can vanish during the search. It may have been
+# renamed, so only a search in which no file vanished proves that the text is absent.
+files_search () (
+    text=$1
+    shift
+    test -n "$text" && test $# -gt 0 || exit 2
+    while ls -dL -- "$@" >/dev/null; do
+        output=$(LC_ALL=C grep -rlF -e "$text" -- "$@" 2>&1)
+        test $? -ne 1 || exit 1
+        test -n "$output" || exit 2
+        ! printf '%s\n' "$output" | grep -v "^grep: " || exit 0
+        ! printf '%s\n' "$output" | grep -v ": No such file or directory$" >&2 || exit 2
+    done
+    exit 2
+)
 
 # --- several brokers ---
 
