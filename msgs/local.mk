@@ -10,13 +10,14 @@ msgs_libproto_la_CFLAGS = $(AM_CFLAGS) -w
 msgs_libproto_la_LIBADD = $(PROTOBUF_C_LIBS)
 BUILT_SOURCES += $(msgs_generated)
 CLEANFILES += $(msgs_generated)
-EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields
+EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields t/data/level-3.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_la_SOURCES = \
 	msgs/check.c msgs/check.h \
 	msgs/chunk_cipher.c msgs/chunk_cipher.h \
 	msgs/copykey.c msgs/copykey.h \
 	msgs/counters.c msgs/counters.h \
+	msgs/features.h \
 	msgs/level.c msgs/level.h \
 	msgs/level_rows.c \
 	msgs/listing_entry.c msgs/listing_entry.h \

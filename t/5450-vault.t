@@ -170,7 +170,7 @@ test_expect_success 'vault forget needs --force while the vault exists' '
 
 test_expect_success OLD 'old clients work outside a vault, and are refused inside it' '
     old_clients_read /plain sizes/3000000 &&
-    for n in $releases; do
+    for n in 1 2; do
         release $n dfs-client put sizes/4097 /old$n && reads_as /old$n sizes/4097 &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client cat /safe/marked &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put marked /safe/old &&

@@ -23,7 +23,7 @@ test_expect_success 'the root is encrypted from the start' '
 '
 
 test_expect_success OLD 'old clients are refused before they send content' '
-    for n in $releases; do
+    for n in 1 2; do
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client cat /small &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put small /old &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put large /old || return 1

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The format level that introduced each feature. Code compares the level in force with
+ * these names instead of with numbers, as in `level >= FEATURE_ENCRYPTION`. */
+#ifndef MSGS_FEATURES_H
+#define MSGS_FEATURES_H
+
+enum {
+    FEATURE_ENCRYPTION = 3, /* directory keys and master keys */
+};
+
+#endif

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* libdfs: calls for programs that present a cluster as a file system. The rules of
+ * dfs.h for threads, errors and ownership also apply here. */
+#ifndef DFS_FS_H
+#define DFS_FS_H
+
+#include "dfs.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
+ * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. */
+int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
+                     uint64_t *other_inode, dfs_error_t *err);
+
+/* Opens INODE for reading and writing. If it was removed, opens its last version. */
+dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
+/* Opens AT for reading. The same request returns the N XATTRS, as in dfs_xattr_many.
+ * With PREFETCH, it also fetches the content of a small file, so that reads need no
+ * further request. */
+dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
+                                dfs_xattr_t *xattrs, size_t n, dfs_error_t *err);
+/* Picks up the appends and in-place writes of other clients. Unlike dfs_file_refresh,
+ * it stays with the old content of a file that was replaced or removed; nlink is 0
+ * then. */
+int dfs_file_revalidate (dfs_file_t *file, dfs_error_t *err);
+/* Returns true if the session has lost locks on FILE, which can no longer be written.
+ */
+bool dfs_file_lost_locks (const dfs_file_t *file);
+
+/* Returns the first offset from OFFSET on that is in a hole if HOLE is true, or else in
+ * data, as lseek(2) does. Returns DFS_ENOENT if there is none. */
+int64_t dfs_file_seek (dfs_file_t *file, uint64_t offset, bool hole, dfs_error_t *err);
+/* Extends FILE with a hole to at least SIZE bytes. It never cuts off bytes that another
+ * client has written meanwhile. Returns DFS_EVERSION below format level 3. */
+int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
