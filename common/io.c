@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -379,35 +380,51 @@ void io_retire (const char *path)
         unlink (path);
 }
 
+/* Reads FD to its end, but stops after MAX + 1 bytes. The size that fstat reports is
+ * only a hint, because it is 0 for a pipe and for a file in /proc. */
+static ssize_t read_to_end (int fd, const struct stat *st, size_t max, char **buf)
+{
+    size_t done = 0, capacity = 0;
+
+    for (ssize_t n = 1; n != 0 && done <= max; done += n > 0 ? (size_t)n : 0) {
+        if (done == capacity) {
+            capacity = MIN (2 * done + (size_t)st->st_size + 4096, max + 1);
+            char *larger = realloc (*buf, capacity);
+            if (!larger)
+                return -1;
+            *buf = larger;
+        }
+        if ((n = read (fd, *buf + done, capacity - done)) < 0 && errno != EINTR)
+            return -1;
+    }
+    return (ssize_t)done;
+}
+
 int io_slurp (const char *path, size_t max, void **data, size_t *len, dfs_error_t *err)
 {
-    int fd = io_open (path, O_RDONLY, 0, err);
+    int fd = io_open (path, O_RDONLY, 0, err), rc = DFS_OK;
     if (fd < 0)
         return fd;
-    uint64_t size = 0;
-    int rc = io_size (fd, &size, err);
+    struct stat st;
     char *buf = NULL;
-    if (rc == 0 && size > max)
+    ssize_t n = 0;
+    if (fstat (fd, &st) < 0 ||
+        enter (IO_PREAD, fd, NULL, NULL, 0, (uint64_t)st.st_size, NULL, 0) ||
+        (n = read_to_end (fd, &st, max, &buf)) < 0)
+        rc = fail_errno (err, "cannot read %s", path);
+    else if ((size_t)n > max)
         rc = fail (err, DFS_ETOOBIG, "%s is larger than %zu bytes", path, max);
-    if (rc == 0) {
-        buf = malloc (size + 1);
-        if (!buf)
-            rc = fail (err, DFS_ENOMEM, "%s: out of memory", path);
+    else if (n == 0 && S_ISFIFO (st.st_mode))
+        rc = fail (err, DFS_ECONFIG, "%s is a pipe that delivered no data", path);
+    else {
+        buf[n] = 0;
+        *data = buf;
+        *len = (size_t)n;
     }
-    ssize_t n = rc == 0 ? io_pread_some (fd, buf, size, 0, err) : 0;
-    if (n < 0)
-        rc = (int)n;
-    if (n < 0 && err)
-        wrap (err, "%s", path);
-    io_close (fd);
-    if (rc < 0) {
+    if (rc < 0)
         free (buf);
-        return rc;
-    }
-    buf[n] = 0;
-    *data = buf;
-    *len = (size_t)n;
-    return DFS_OK;
+    io_close (fd);
+    return rc;
 }
 
 int io_next_name (DIR *dir, const char **name, dfs_error_t *err)

@@ -17,6 +17,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/chunk_cipher.c msgs/chunk_cipher.h \
 	msgs/copykey.c msgs/copykey.h \
 	msgs/counters.c msgs/counters.h \
+	msgs/ciphers.c msgs/ciphers.h \
 	msgs/features.h \
 	msgs/level.c msgs/level.h \
 	msgs/level_rows.c \

@@ -35,7 +35,7 @@ cluster_behind () {
     behind=$1
     shift
     dfs-cluster init "$PWD/$behind" --base-port 9000 --workers 3 --replicas 2 --chunk-size 1MiB "$@" >out &&
-    awk "/host = / { print \"        host = 10.99.0.2\"; print \"        bind = 10.99.0.1\"; next }
+    awk "/bind = / { next } /host = / { print \"        host = 10.99.0.2\"; print \"        bind = 10.99.0.1\"; next }
          { print }
          /port = 90[1]/ { p = \$3 + 0; printf \"        stream-ports = %d-%d\\n\", 9100 + 20 * (p - 9010), 9119 + 20 * (p - 9010) }" \
         "$behind/cluster.cfg" >$behind/new && mv $behind/new $behind/cluster.cfg &&

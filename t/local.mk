@@ -31,6 +31,7 @@ SHELL_TESTS += \
 	t/0005-bench.t \
 	t/0006-readme.t \
 	t/0010-harness.t \
+	t/0011-platform.t \
 	t/1000-files.t \
 	t/1010-trees.t \
 	t/1020-reads.t \
@@ -146,8 +147,10 @@ SHELL_TESTS += \
 	t/6575-key-boundaries.t \
 	t/7000-release-1.t \
 	t/7001-release-2.t \
+	t/7002-release-3.t \
 	t/7010-upgrade-1.t \
 	t/7011-upgrade-2.t \
+	t/7012-upgrade-3.t \
 	t/7020-stored-texts.t \
 	t/8000-large.t \
 	t/8010-flood.t \
@@ -157,7 +160,8 @@ EXTRA_DIST += $(SHELL_TESTS) $(LONGEST_TESTS) $(LINT_TESTS) $(PACKAGE_TESTS) t/l
 EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/skip.h t/lib/remove_tree.h t/lib/two_clusters.sh t/lib/bucket.sh t/lib/forms.sh t/lib/keys.sh t/lib/find_plaintext.py
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz t/data/stored-texts
 EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
-EXTRA_DIST += t/upgrade/linked.c t/upgrade/release_2.py t/upgrade/rolling.sh t/upgrade/stopped.sh
+EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
+EXTRA_DIST += t/upgrade
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
@@ -183,6 +187,9 @@ t_lib_random_LDFLAGS =
 t_lib_supervise_SOURCES = t/lib/supervise.c
 t_lib_supervise_CFLAGS = $(WARN_CFLAGS)
 t_lib_supervise_LDFLAGS =
+check_PROGRAMS += t/lib/exit_busy
+t_lib_exit_busy_SOURCES = t/lib/exit_busy.c
+t_lib_exit_busy_LDADD = $(CRYPTO_LIBS)
 check_PROGRAMS += t/lib/alter
 t_lib_alter_SOURCES = t/lib/alter.c
 t_lib_alter_LDADD = $(namespace_libs)

@@ -17,11 +17,20 @@
 
 #define LIST_MAX (1024 * 1024)
 
+const char *seed_bind (const char *host)
+{
+    if (!cluster_is_loopback (host))
+        return "*";
+    return strcasecmp (host, "localhost") == 0 ? "127.0.0.1" : host;
+}
+
 void seed_node_text (FILE *file, const char *name, const char *host, unsigned port,
                      const char *data, const char *location)
 {
     fprintf (file, "    %s\n        host = %s\n        port = %u\n        data = %s\n",
              name, host, port, data);
+    if (cluster_is_loopback (host))
+        fprintf (file, "        bind = %s\n", seed_bind (host));
     if (location)
         fprintf (file, "        location = %s\n", location);
 }

@@ -12,6 +12,8 @@
 /* Text of one node below `brokers` or `workers`; NULL leaves a key out. */
 void seed_node_text (FILE *file, const char *name, const char *host, unsigned port,
                      const char *data, const char *location);
+/* Returns the address on which a new node at HOST listens. */
+const char *seed_bind (const char *host);
 /* Keys of NODE in the cluster's directory; existing ones are an error (DFS_EEXIST). */
 int seed_keys (const cluster_t *cluster, const char *role, const char *name,
                dfs_error_t *err);

@@ -112,6 +112,12 @@ static int start_node (nodes_t *nodes, node_t *node, size_t *started)
                       node->config->name, (int)p.pid);
         return 0;
     }
+    if (node->config->n_data > 0 && cluster_is_loopback (node->config->bind) &&
+        !cluster_is_loopback (node->config->host))
+        tool_error (node->config->name,
+                    "warning: the node listens only on %s, so it is unreachable at %s: "
+                    "delete its 'bind' line in cluster.cfg",
+                    node->config->bind, node->config->host);
     if (check_key (nodes->cluster, node, &err) < 0 ||
         program_start (nodes->cluster, node, &err) < 0)
         return tool_fail (node->config->name, &err);

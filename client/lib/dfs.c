@@ -22,6 +22,7 @@
 #include "common/process_id.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
+#include "msgs/ciphers.h"
 
 #define TIMEOUT_DEFAULT (30 * SEC)
 #define OPEN_DEFAULT    (15 * SEC)  /* no broker that leads has been found by then */
@@ -45,6 +46,7 @@ static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
     free (path);
     if (!self->cluster)
         return err->code;
+    ciphers_get (); /* A later lookup could run while the program exits. */
     if (!user || !user[0])
         user = getenv ("DFS_USER");
     self->user = strdup (user && user[0] ? user : self->cluster->user);

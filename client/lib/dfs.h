@@ -4,12 +4,13 @@
  * connections for all; dfs_start makes any of them without waiting. Functions that are
  * handed over (progress, log, trace) are called in threads that wait for a call, and
  * may call the library. The library has its own ZeroMQ context and threads, installs no
- * signal or atexit handler and keeps nothing process-wide; a dfs_t used after fork ()
+ * signal or atexit handler, and may be in use during exit; a dfs_t used after fork ()
  * in the child answers DFS_EFORK. Paths are absolute, bytes, NUL-terminated. Functions
  * return 0 or a negative DFS_E… code with text in ERR (which may be NULL). */
 #ifndef DFS_H
 #define DFS_H
 
+#include <pthread.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -25,7 +26,7 @@ extern "C" {
 /* Of this header; dfs_version tells that of the library. A newer library runs programs
  * that were made with an older header. */
 #define DFS_VERSION(major, minor, patch) ((major) << 16 | (minor) << 8 | (patch))
-#define DFS_VERSION_NUMBER               DFS_VERSION (0, 3, 0)
+#define DFS_VERSION_NUMBER               DFS_VERSION (0, 4, 0)
 
 typedef struct dfs dfs_t;
 

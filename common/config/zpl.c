@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
 #include <ctype.h>
+#include <pthread.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/config/text.h"
 #include "common/config/zpl.h"
+#include "common/memory.h"
 
 #define LINE_MAX_LEN 1000
 #define DEPTH_MAX    16
@@ -160,9 +163,8 @@ static int take_line (zpl_t *self, int line, char *text, open_nodes_t *open,
 
 static int take_text (zpl_t *self, dfs_error_t *err)
 {
-    open_nodes_t open = {.node[0] = self->nodes,
-                         .tail[0] = &self->nodes->child,
-                         .depth = -1};
+    open_nodes_t open = {
+        .node[0] = self->nodes, .tail[0] = &self->nodes->child, .depth = -1};
     int line = 0;
     for (char *text = self->text, *next; *text; text = next) {
         line++;
@@ -196,9 +198,32 @@ zpl_t *zpl_parse (const char *text, const char *path, dfs_error_t *err)
     return self;
 }
 
+/* A pipe can be read only once, but a program may load its configuration several times.
+ * This function therefore keeps the text of the last pipe that it read. */
+static char *pipe_text (const char *path, const struct stat *st, dfs_error_t *err)
+{
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct stat last;
+    static char *text;
+
+    pthread_mutex_lock (&lock);
+    if (!text || last.st_dev != st->st_dev || last.st_ino != st->st_ino) {
+        free (text);
+        text = text_load (path, ZPL_FILE_MAX, err);
+        last = *st;
+    }
+    char *copy = text ? memory_strdup (text) : NULL;
+    pthread_mutex_unlock (&lock);
+    return copy;
+}
+
 char *zpl_text (const char *path, dfs_error_t *err)
 {
-    return text_load (path, ZPL_FILE_MAX, err);
+    struct stat st;
+
+    return stat (path, &st) == 0 && S_ISFIFO (st.st_mode)
+               ? pipe_text (path, &st, err)
+               : text_load (path, ZPL_FILE_MAX, err);
 }
 
 zpl_t *zpl_load (const char *path, dfs_error_t *err)

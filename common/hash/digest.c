@@ -4,10 +4,9 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <assert.h>
 #include <isa-l/crc.h>
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <openssl/sha.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/hash/digest.h"
 #include "common/hash/sha256_lanes.h"
@@ -110,19 +109,47 @@ void digest_finish (digest_t *self, uint8_t out[DIGEST_LEN])
     assert (rc == 1);
 }
 
+/* OpenSSL's one-shot functions look up the algorithm in tables that its exit handler
+ * frees, so they would crash a thread that hashes while the program exits. */
 void digest_sha256 (const void *data, size_t len, uint8_t out[DIGEST_LEN])
 {
-    unsigned n = 0;
-    int rc = EVP_Digest (data, len, out, &n, EVP_sha256 (), NULL);
-    assert (rc == 1 && n == DIGEST_LEN);
+    digest_t digest;
+
+    digest_start (&digest);
+    digest_update (&digest, data, len);
+    digest_finish (&digest, out);
+    explicit_bzero (&digest, sizeof digest);
+}
+
+/* Computes the inner or the outer hash of RFC 2104. */
+static void hmac_pass (const uint8_t key[SHA256_CBLOCK], uint8_t pad, const void *data,
+                       size_t len, uint8_t out[DIGEST_LEN])
+{
+    uint8_t block[SHA256_CBLOCK];
+    digest_t digest;
+
+    for (size_t i = 0; i < sizeof block; i++)
+        block[i] = key[i] ^ pad;
+    digest_start (&digest);
+    digest_update (&digest, block, sizeof block);
+    digest_update (&digest, data, len);
+    digest_finish (&digest, out);
+    explicit_bzero (block, sizeof block);
+    explicit_bzero (&digest, sizeof digest);
 }
 
 void digest_hmac (const void *key, size_t key_len, const void *data, size_t len,
                   uint8_t out[DIGEST_LEN])
 {
-    unsigned n = 0;
-    const void *rc = HMAC (EVP_sha256 (), key, (int)key_len, data, len, out, &n);
-    assert (rc && n == DIGEST_LEN);
+    uint8_t padded[SHA256_CBLOCK] = {0};
+
+    if (key_len > sizeof padded)
+        digest_sha256 (key, key_len, padded);
+    else if (key_len > 0)
+        memcpy (padded, key, key_len);
+    hmac_pass (padded, 0x36, data, len, out);
+    hmac_pass (padded, 0x5c, out, DIGEST_LEN, out);
+    explicit_bzero (padded, sizeof padded);
 }
 
 uint32_t digest_crc32c (uint32_t crc, const void *data, size_t len)

@@ -107,6 +107,8 @@ void cluster_destroy (cluster_t **self_p);
  * may be NULL. Returns owned path of a file that exists, or NULL with the places tried.
  */
 char *cluster_find (const char *given, dfs_error_t *err);
+/* Returns true if ADDRESS, the value of `host` or `bind`, is a loopback address. */
+bool cluster_is_loopback (const char *address);
 /* Other clusters that are known have a directory each in "clusters" beside CONFIG, the
  * path of this one's file: where the cluster.cfg of NAME is, or would be; NULL: that
  * directory. Returns owned. */

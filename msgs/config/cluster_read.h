@@ -16,7 +16,6 @@ int cluster_read_links (const zpl_t *zpl, cluster_t *self, dfs_error_t *err);
 void cluster_dump_gateways (const cluster_t *self, void *stdio_file);
 void cluster_dump_links (const cluster_t *self, void *stdio_file);
 void cluster_clear_gateway (cluster_gateway_t *gateway);
-bool cluster_is_loopback (const char *address);
 /* Names, ports, directories, replicas. DFS_ECONFIG with the line. */
 int cluster_check (const zpl_t *zpl, const cluster_t *self, dfs_error_t *err);
 /* Fills the disks of NODE from the values of its keys. CAPACITY and CLASSES may be

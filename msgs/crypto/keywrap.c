@@ -2,12 +2,12 @@
 /* Implements key wrapping with OpenSSL, and sealed boxes with libsodium. */
 #include "msgs/crypto/keywrap.h"
 
-#include <openssl/evp.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bytes.h"
+#include "msgs/ciphers.h"
 
 _Static_assert(BOXED_LEN == SECRET_LEN + crypto_box_SEALBYTES, "size of a sealed box");
 
@@ -48,8 +48,8 @@ static bool run_key_wrap (const uint8_t wrapping_key[SECRET_LEN], bool wrap,
     int written = 0;
 
     segments_derive (wrapping_key, NULL, context, strlen (context), key);
-    if (!cipher ||
-        EVP_CipherInit_ex2 (cipher, EVP_aes_256_wrap (), key, NULL, wrap, NULL) != 1)
+    if (!cipher || EVP_CipherInit_ex2 (cipher, ciphers_get ()->aes_wrap, key, NULL,
+                                       wrap, NULL) != 1)
         abort ();
     bool done = EVP_CipherUpdate (cipher, out, &written, in,
                                   wrap ? SECRET_LEN : WRAPPED_LEN) == 1;

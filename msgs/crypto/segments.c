@@ -3,15 +3,13 @@
  * fail only if memory runs out, which aborts the program as it does elsewhere. */
 #include "msgs/crypto/segments.h"
 
-#include <openssl/core_names.h>
-#include <openssl/evp.h>
-#include <openssl/kdf.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bytes.h"
+#include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/ciphers.h"
 
 enum { NONCE_LEN = 12 };
 
@@ -19,44 +17,25 @@ struct segments {
     EVP_CIPHER_CTX *context;
 };
 
-static pthread_once_t fetched = PTHREAD_ONCE_INIT;
-static EVP_CIPHER *gcm;
-static EVP_KDF *hkdf;
-
 static void require (bool condition)
 {
     if (!condition)
         abort ();
 }
 
-static void fetch_algorithms (void)
-{
-    gcm = EVP_CIPHER_fetch (NULL, "AES-256-GCM", NULL);
-    hkdf = EVP_KDF_fetch (NULL, "HKDF", NULL);
-    require (gcm && hkdf);
-}
-
-static OSSL_PARAM bytes_parameter (const char *name, const void *data, size_t len)
-{
-    return OSSL_PARAM_construct_octet_string (name, (void *)(uintptr_t)data, len);
-}
-
+/* HKDF (RFC 5869) takes two HMACs for an output of one block. */
 void segments_derive (const uint8_t key[SECRET_LEN], const uint8_t *salt,
                       const void *context, size_t context_len, uint8_t out[SECRET_LEN])
 {
-    static const uint8_t no_salt[SECRET_LEN];
-    char digest[] = "SHA256";
-    const OSSL_PARAM parameters[] = {
-        OSSL_PARAM_construct_utf8_string (OSSL_KDF_PARAM_DIGEST, digest, 0),
-        bytes_parameter (OSSL_KDF_PARAM_KEY, key, SECRET_LEN),
-        bytes_parameter (OSSL_KDF_PARAM_SALT, salt ? salt : no_salt, SECRET_LEN),
-        bytes_parameter (OSSL_KDF_PARAM_INFO, context, context_len),
-        OSSL_PARAM_construct_end ()};
+    uint8_t extracted[DIGEST_LEN], *info = memory_zalloc (context_len + 1);
 
-    pthread_once (&fetched, fetch_algorithms);
-    EVP_KDF_CTX *kdf = EVP_KDF_CTX_new (hkdf);
-    require (kdf && EVP_KDF_derive (kdf, out, SECRET_LEN, parameters) == 1);
-    EVP_KDF_CTX_free (kdf);
+    if (context_len > 0)
+        memcpy (info, context, context_len);
+    info[context_len] = 1; /* the number of the block */
+    digest_hmac (salt, salt ? SECRET_LEN : 0, key, SECRET_LEN, extracted);
+    digest_hmac (extracted, sizeof extracted, info, context_len + 1, out);
+    explicit_bzero (extracted, sizeof extracted);
+    free (info);
 }
 
 segments_t *segments_new (const uint8_t parent[SECRET_LEN],
@@ -69,7 +48,8 @@ segments_t *segments_new (const uint8_t parent[SECRET_LEN],
     segments_derive (parent, salt, context, context_len, key);
     self->context = EVP_CIPHER_CTX_new ();
     require (self->context &&
-             EVP_CipherInit_ex2 (self->context, gcm, key, NULL, 1, NULL) == 1);
+             EVP_CipherInit_ex2 (self->context, ciphers_get ()->aes_gcm, key, NULL, 1,
+                                 NULL) == 1);
     explicit_bzero (key, sizeof key);
     return self;
 }

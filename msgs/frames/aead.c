@@ -14,6 +14,7 @@
 #include "common/bytes.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
+#include "msgs/ciphers.h"
 
 #define KEY_MAGIC   0xd5f2
 #define KEY_VERSION 1
@@ -34,8 +35,6 @@ struct aead {
     uint64_t missed;
 };
 
-/* The ciphers are fetched once, because OpenSSL would otherwise look them up at each
- * use. */
 static EVP_CIPHER *ciphers[AEAD_CHACHA20_POLY1305 + 1];
 static enum aead_cipher best;
 static pthread_once_t once = PTHREAD_ONCE_INIT;
@@ -102,9 +101,8 @@ static bool has_aes_instructions (void)
 
 static void prepare (void)
 {
-    ciphers[AEAD_AES_256_GCM] = EVP_CIPHER_fetch (NULL, "AES-256-GCM", NULL);
-    ciphers[AEAD_CHACHA20_POLY1305] =
-        EVP_CIPHER_fetch (NULL, "ChaCha20-Poly1305", NULL);
+    ciphers[AEAD_AES_256_GCM] = ciphers_get ()->aes_gcm;
+    ciphers[AEAD_CHACHA20_POLY1305] = ciphers_get ()->chacha20_poly1305;
     /* If OpenSSL lacks either cipher (FIPS mode has no ChaCha20), none is offered. */
     if (ciphers[AEAD_AES_256_GCM] && ciphers[AEAD_CHACHA20_POLY1305])
         best = has_aes_instructions () ? AEAD_AES_256_GCM : AEAD_CHACHA20_POLY1305;

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Opening: a table that another boot of this machine wrote may be torn, since nothing
- * was synced, so it is thrown away like a damaged one. One of this boot may be torn as
- * well, when its disk was gone for a while: it must have been closed, or looked through.
- */
+/* Opens the location table. It is not synced, so it may be torn: it is used only if it
+ * was closed or has been checked. */
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
@@ -22,23 +20,15 @@
 #define MAP_SIZE  (1ULL << 38)
 #define FORMAT    3
 #define STAMP_LEN (4 + 36) /* format, boot id */
-#define BOOT_ID   "/proc/sys/kernel/random/boot_id"
 
 const char *const locations_tables[L_COUNT] = {"meta", "disk", "copy", "on_disk",
                                                "dead"};
 
-static int stamp (uint8_t out[STAMP_LEN], dfs_error_t *err)
+/* The boot ID is zero in the tables of all releases, so a table survives a reboot. */
+static void stamp (uint8_t out[STAMP_LEN])
 {
-    void *text;
-    size_t len;
-    int rc = io_slurp (BOOT_ID, 64, &text, &len, err);
-    if (rc < 0)
-        return rc;
     memset (out, 0, STAMP_LEN);
     put_be32 (out, FORMAT);
-    memcpy (out + 4, text, len < 36 ? len : 36);
-    free (text);
-    return 0;
 }
 
 static void release (locations_t **self_p)
@@ -174,7 +164,8 @@ void locations_look_through (const char *dir)
     char path[PATH_MAX];
     uint8_t want[STAMP_LEN];
     pid_t parent = getpid ();
-    if (path_of (dir, path, NULL) < 0 || stamp (want, NULL) < 0)
+    stamp (want);
+    if (path_of (dir, path, NULL) < 0)
         return;
     /* A process of its own: what is torn may make LMDB end it. */
     pid_t pid = fork ();
@@ -195,7 +186,8 @@ locations_t *locations_open (const char *dir, dfs_error_t *err)
     err = err ? err : &own;
     char path[PATH_MAX];
     uint8_t want[STAMP_LEN];
-    if (path_of (dir, path, err) < 0 || stamp (want, err) < 0)
+    stamp (want);
+    if (path_of (dir, path, err) < 0)
         return NULL;
     locations_t *self = NULL;
     int rc = try_open (path, want, &self, err);
@@ -211,8 +203,7 @@ int locations_renew (locations_t **self_p, const char *dir, dfs_error_t *err)
     if (*self_p)
         release (self_p);
     int rc = path_of (dir, path, err);
-    if (rc == 0)
-        rc = stamp (want, err);
+    stamp (want);
     return rc == 0 ? make_anew (path, want, self_p, err) : rc;
 }
 

@@ -141,12 +141,6 @@ static unsigned choose_port (const cluster_t *cluster, const char *host)
     return port;
 }
 
-static bool is_loopback (const char *host)
-{
-    return strncmp (host, "127.", 4) == 0 || strcmp (host, "localhost") == 0 ||
-           strcmp (host, "[::1]") == 0;
-}
-
 static int configure (const request_t *self, dfs_error_t *err)
 {
     const cluster_t *cluster = self->cluster;
@@ -157,7 +151,7 @@ static int configure (const request_t *self, dfs_error_t *err)
     if (cluster->n_brokers >= BROKERS_MAX)
         return fail (err, DFS_ETOOBIG, "a cluster can have at most %d brokers",
                      BROKERS_MAX);
-    if (is_loopback (host) != is_loopback (cluster->brokers[0].host))
+    if (cluster_is_loopback (host) != cluster_is_loopback (cluster->brokers[0].host))
         return fail (err, DFS_EINVAL,
                      "brokers at %s and %s cannot reach each other: give --host, and "
                      "use no loopback address in a cluster with several hosts",

@@ -142,7 +142,11 @@ int reconfigure_move_worker (const cluster_t *cluster, const char *name,
 {
     char *text =
         set_worker_key (zpl_text (cluster->path, err), name, "host", host, err);
+    const cluster_node_t *node = cluster_worker (cluster, name);
 
+    /* An address of the old host is of no use on the new one. */
+    if (strcmp (node->bind, "*") != 0 && strcmp (node->host, host) != 0)
+        text = set_worker_key (text, name, "bind", seed_bind (host), err);
     return commit (cluster, set_worker_key (text, name, "location", location, err),
                    NULL, NULL, err);
 }
