@@ -49,7 +49,7 @@ test_expect_success 'functions have the version of the release that showed them 
         introduced $n >introduced-$n && sed -n "s/.* \(dfs_.*\)@@DFS_$((n - 1))\$/\1/p" versions | sort >versioned &&
         test_cmp introduced-$n versioned || return 1
     done &&
-    test $(wc -l <introduced-1) -eq 43 && test $(wc -l <introduced-2) -eq 95
+    test $(wc -l <introduced-1) -eq 43 && test $(wc -l <introduced-2) -eq 95 && test $(wc -l <introduced-3) -eq 38
 '
 
 test_expect_success 'the header has the version of the library' '
@@ -82,7 +82,7 @@ test_expect_success 'the structs of each release keep their size, and their memb
         test_cmp expected actual && test $(grep -v "[.]" actual | sort -u | wc -l) -eq $(wc -l <structs) || return 1
     done &&
     cp -R "$data/release-2" changed && chmod -R u+w changed && sed -i "s/reserved\[6\]/reserved[7]/" changed/dfs.h &&
-    layout 2 -Ichanged >actual && ! cmp -s expected actual
+    layout 2 -I"$data/release-2" >expected && layout 2 -Ichanged >actual && ! cmp -s expected actual
 '
 
 # Types are told by -g, not by -g1.
@@ -126,6 +126,7 @@ with_library () {
 test_expect_success 'programs of each release compile, and run with this library' '
     build_examples 1 backup tree && readelf -V release-1/tree >needs && ! grep DFS_ needs &&
     build_examples 2 backup tree store patch "then" sizes && readelf -V release-2/patch >needs && grep DFS_1 needs &&
+    build_examples 3 backup tree &&
     cluster_up c --brokers 1 --workers 1 --replicas 1 &&
     for n in $releases; do
         random_file f 5000000 $n && with_library release-$n/backup f /d/f$n back$n && cmp f back$n &&

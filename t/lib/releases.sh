@@ -4,6 +4,8 @@
 # on Debian 12 for x86-64, so a case that runs them needs the prerequisite OLD.
 
 releases="1 2 3"
+# The highest format level of the programs under test.
+new_level=4
 
 # release_prefix N: prints the directory that has bin/, lib/ and include/ of release N.
 release_prefix () {

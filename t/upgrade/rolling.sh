@@ -80,7 +80,7 @@ cases_mixed_cluster () {
 
     test_expect_success 'a new broker leads old ones, and admin upgrade fails and names the old version' '
         wait_until 60 leads_when_asked $l && load_goes_on && level_is $old_release &&
-        test_must_fail dfs-client admin upgrade >out 2>err && cat out err && grep -q "level 3 needs dfs 0\.3" err && grep -q "runs 0\.$old_release\.0" err &&
+        test_must_fail dfs-client admin upgrade >out 2>err && cat out err && grep -q "level $new_level needs dfs 0\.$new_level" err && grep -q "runs 0\.$old_release\.0" err &&
         level_is $old_release && undisturbed
     '
 }
@@ -107,7 +107,7 @@ cases_raise_level () {
 
 cases_end_load () {
     test_expect_success 'no operation of the load has failed, and all acknowledged data is intact' '
-        : >load/stop && wait $old_load && wait $new_load; cat old.out new.out && test ! -s old.out && grep -q "errors 0" new.out &&
+        : >load/stop && { wait $old_load && wait $new_load || ! cat old.out new.out; } && test ! -s old.out && grep -q "errors 0" new.out &&
         "$builddir/t/lib/ledger" check "$DFS_CONFIG" "$PWD/load" && for f in o[0-9]*; do dfs-client cat /$f | cmp - $f || return 1; done &&
         all_verified && undisturbed
     '

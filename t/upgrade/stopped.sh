@@ -33,9 +33,9 @@ cases_before_upgrade () {
         grep -q "$stored_name" b1.out
     '
 
-    test_expect_success "the cluster starts at level $old_release, and reports that level 3 is available" '
-        patient && dfs-cluster start "$PWD/c" && wait_until 60 level $old_release 3 && dfs-client status >out && cat out &&
-        grep -q "level $old_release.*level 3 is available" out
+    test_expect_success "the cluster starts at level $old_release, and reports that level $new_level is available" '
+        patient && dfs-cluster start "$PWD/c" && wait_until 60 level $old_release $new_level && dfs-client status >out && cat out &&
+        grep -q "level $old_release.*level $new_level is available" out
     '
 
     test_expect_success 'the stored files and their history are intact' '
@@ -50,15 +50,15 @@ cases_before_upgrade () {
 
     test_expect_success '--dry-run shows the version of each node, and does not raise the level' '
         dfs-client admin upgrade --dry-run >out && cat out && grep -q "^b3 .*broker .*0\.[0-9]" out && grep -q "^w1 .*worker" out &&
-        grep -q "cannot be undone" out && level $old_release 3
+        grep -q "cannot be undone" out && level $old_release $new_level
     '
 }
 
 cases_upgrade () {
     test_expect_success 'admin upgrade raises the level of the running cluster, and a second call changes nothing' '
-        dfs-client admin upgrade >upgrade.out && grep -q "level 3 (dfs 0\.3" upgrade.out && level 3 3 && history_intact &&
-        dfs-client admin upgrade --json >j && test "$(json level_before j)" -eq 3 &&
-        dfs-client admin upgrade --dry-run >out && grep "^the cluster is at format level 3, the highest " out
+        dfs-client admin upgrade >upgrade.out && grep -q "level $new_level (dfs 0\.$new_level" upgrade.out && level $new_level $new_level && history_intact &&
+        dfs-client admin upgrade --json >j && test "$(json level_before j)" -eq $new_level &&
+        dfs-client admin upgrade --dry-run >out && grep "^the cluster is at format level $new_level, the highest " out
     '
 
     test_expect_success 'the stored files count toward a new quota' '
@@ -66,7 +66,7 @@ cases_upgrade () {
     '
 
     test_expect_success 'after a restart all data is intact, and every namespace is consistent' '
-        cluster_down c && each_broker --fsck && dfs-cluster start "$PWD/c" && wait_until 60 level 3 3 &&
+        cluster_down c && each_broker --fsck && dfs-cluster start "$PWD/c" && wait_until 60 level $new_level $new_level &&
         files_intact new && history_intact && dfs-client cat /new/dir/more >out && cmp out twice
     '
 
@@ -86,8 +86,8 @@ cases_upgrade () {
 cases_downgrade_refused () {
     test_expect_success OLD "daemons of release $old_release refuse the upgraded disks, give the reason, and change nothing" '
         cluster_down c && find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >before &&
-        test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -qE "(format|level) 3" err &&
-        test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -qE "(format|level) 3" err &&
+        test_must_fail old dfs-broker --config "$DFS_CONFIG" --node b1 2>err && cat err && grep -qE "(format|level) $new_level" err &&
+        test_must_fail old dfs-worker --config "$DFS_CONFIG" --node w1 2>err && cat err && grep -qE "(format|level) $new_level" err &&
         find c/data -type f ! -name "*lock*" -exec cksum {} + | sort -k 3 >after && diff before after
     '
 }

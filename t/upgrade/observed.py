@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Compares a running cluster, started from t/data/release-2.tar.xz, with what release 2 saw in it.
+"""Compares a running cluster, started from t/data/release-N.tar.xz, with the observations of release N.
 
-release-2.json holds the files as a mount showed them, the S3 objects, and the results of access
-checks. release-2-replies.json holds the output of dfs-client 0.2.0 for a list of commands. A later
+release-N.json holds the files as a mount showed them, the S3 objects, and the results of access
+checks. release-N-replies.json holds the output of its dfs-client for a list of commands. A later
 release may add keys to that output, but must keep the recorded keys and their values.
 
 The script runs the dfs-client on PATH and changes nothing in an intact cluster. The group `mount`
@@ -21,11 +21,11 @@ from pathlib import Path
 from typing import Any, Iterator
 
 DATA = Path(__file__).resolve().parent.parent / "data"
-OBSERVED = json.loads((DATA / "release-2.json").read_text())
-REPLIES = json.loads((DATA / "release-2-replies.json").read_text())
+OBSERVED: dict[str, Any] = {}
+REPLIES: dict[str, Any] = {}
 SNAPSHOT = "m/.at/before"
 
-# Each comparison is a name, the value of release 2, and the current value.
+# Each comparison is a name, the recorded value, and the current value.
 Comparisons = Iterator[tuple[str, Any, Any]]
 
 
@@ -57,18 +57,23 @@ def replies(group: str) -> Comparisons:
 def contents(mounted: str, cat: str) -> Comparisons:
     """Reads the regular files of the directory `mounted` without a mount, with the command `cat`."""
     for name, recorded in OBSERVED.items():
-        if name.startswith(f"{mounted}/") and stat.S_ISREG(recorded[0]):
-            yield name, recorded[5], hashlib.sha256(client(cat + name.removeprefix(mounted))).hexdigest()
+        # A record is either the result of describe, or only the digest of the content.
+        if name.startswith(f"{mounted}/") and (isinstance(recorded, str) or stat.S_ISREG(recorded[0])):
+            digest = recorded if isinstance(recorded, str) else recorded[5]
+            yield name, digest, hashlib.sha256(client(cat + name.removeprefix(mounted))).hexdigest()
 
 
 def files() -> Comparisons:
-    yield from contents("m/t", "cat /t")
-    yield from contents("m/shared", "cat /shared")
+    for top in ("t", "shared", "coded", "compressed", "managed", "vault"):
+        yield from contents(f"m/{top}", f"cat /{top}")
+    if "the file is coded" in OBSERVED:
+        yield "the file is coded", True, b"shard" in client("explain /coded/random")
     yield from replies("files")
 
 
 def history() -> Comparisons:
     yield from contents(f"{SNAPSHOT}/t", "cat --at before /t")
+    yield from contents("m/.at/encrypted", "cat --at encrypted ")
     yield from replies("history")
 
 
@@ -101,16 +106,24 @@ def describe(path: Path) -> list[Any]:
 def mount() -> Comparisons:
     seen = {str(path): describe(path) for top in ("m/t", f"{SNAPSHOT}/t", "m/shared") for path in Path(top).iterdir()}
     for name in sorted({*seen, *(name for name in OBSERVED if name.startswith("m/"))}):
+        if isinstance(OBSERVED.get(name), str):
+            seen[name] = describe(Path(name))[5]
         yield name, OBSERVED.get(name), seen.get(name)
 
 
-def s3(endpoint: str) -> Comparisons:
+def s3_get(url: str) -> bytes:
     user = f"{os.environ['AWS_ACCESS_KEY_ID']}:{os.environ['AWS_SECRET_ACCESS_KEY']}"
+    return output("curl", "-sSi", "--fail", "--path-as-is", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", user,
+                  "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", url)
+
+
+def s3(endpoint: str) -> Comparisons:
+    if "the object has its tag" in OBSERVED:
+        yield "the object has its tag", True, b"<Value>blue</Value>" in s3_get(f"{endpoint}/bucket/tagged?tagging=")
     for name, recorded in OBSERVED.items():
         if not name.startswith("s3 "):
             continue
-        reply = output("curl", "-sSi", "--fail", "--path-as-is", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", user,
-                       "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"{endpoint}/bucket/{name.removeprefix('s3 ')}")
+        reply = s3_get(f"{endpoint}/bucket/{name.removeprefix('s3 ')}")
         head, body = reply.decode().split("\r\n\r\n", 1)
         headers = [line for line in head.lower().splitlines() if line.startswith(("etag", "content-type", "x-amz-meta-"))]
         yield name, recorded, [body, sorted(headers)]
@@ -120,10 +133,13 @@ def main() -> int:
     groups = {"files": files, "history": history, "access": access, "mount": mount, "s3": lambda: s3(args.endpoint)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--endpoint", help="send S3 requests to this URL")
+    parser.add_argument("release", type=int)
     parser.add_argument("group", nargs="+", choices=groups)
     args = parser.parse_args()
     if "s3" in args.group and not args.endpoint:
         parser.error("the group s3 needs --endpoint")
+    OBSERVED.update(json.loads((DATA / f"release-{args.release}.json").read_text()))
+    REPLIES.update(json.loads((DATA / f"release-{args.release}-replies.json").read_text()))
     comparisons = [comparison for group in args.group for comparison in groups[group]()]
     wrong = [(name, recorded, now) for name, recorded, now in comparisons if recorded != now]
     for name, recorded, now in wrong:
