@@ -23,6 +23,10 @@ test_expect_success 'each file says its licence' '
             print qq(\$f\n) unless grep /SPDX-License-Identifier/, (<\$h>)[0 .. 2] }" 2>&1 | none
 '
 
+test_expect_success 'no test negates a recursive grep, which also fails on a vanished file' '
+    grep -nE "(!|test_must_fail) grep -[a-zA-Z]*r" t/*.t t/*/*.sh | grep -v "^[^ ]*:#" | none
+'
+
 test_expect_success 'layers: nothing includes upwards or sideways' '
     {
         grep -nE "#include \"(msgs|broker|worker|client)/" -r common

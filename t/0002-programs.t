@@ -116,7 +116,7 @@ test_expect_success 'the man pages have every command, subcommand and option tha
     for p in dfs-broker dfs-worker; do
         $p --help | sed -E "s/^ +--/      --/;s/^ +(-., )/  \1/" >help &&
         undocumented "" "$srcdir/doc/man/$p.8" <help || echo $p
-    done >>missing 2>&1
+    done >>missing 2>&1 &&
     cat missing && test ! -s missing
 '
 

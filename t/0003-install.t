@@ -8,7 +8,7 @@ dest=$SHARNESS_TEST_DIRECTORY/root
 ln -s "$dest" root
 
 test_expect_success 'make install DESTDIR' '
-    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$builddir" install DESTDIR="$dest" >log 2>&1 || { tail log; false; }
+    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$builddir" install DESTDIR="$dest"
 '
 
 prefix=$(sed -n 's/^prefix = //p' "$builddir/Makefile")

@@ -22,7 +22,7 @@ test_expect_success HOSTS 'three hosts with a listener on each' '
         host_run $h perl -MIO::Socket::IP -e "
             my \$s = IO::Socket::IP->new(LocalHost => q(::), LocalPort => 7, Listen => 9, V6Only => 0) or die;
             print qq(\$\$\n); close STDOUT; while (my \$c = \$s->accept) { close \$c }" >listen$h &
-    done
+    done &&
     wait_until 60 sh -c "test -s listen1 && test -s listen2 && test -s listen3"
 '
 test_expect_success HOSTS 'each reaches each, over IPv4 and IPv6' '

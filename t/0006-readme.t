@@ -29,7 +29,7 @@ EOF
 for suite in bookworm trixie; do
     test_expect_success LONG,ROOT "all of it, on a fresh machine with Debian's $suite" '
         git clone -q "$srcdir" '$suite' && cp typed fresh '$suite'/ &&
-        (cd '$suite' && "$srcdir/t/lib/debian" '$suite' bash /host/fresh) >out 2>&1 || { cat out; false; }
+        (cd '$suite' && "$srcdir/t/lib/debian" '$suite' bash /host/fresh)
     '
 done
 

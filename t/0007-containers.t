@@ -95,7 +95,7 @@ test_expect_success NPM 'the types of Kubernetes agree with its objects' '
 	    print(f"import {{ {kind} as T{n} }} from \"kubernetes-types/{group}\";")
 	    print(f"export const o{n}: T{n} = {json.dumps(o)};")
 	EOF
-    node_modules/.bin/tsc --noEmit --strict --skipLibCheck --moduleResolution node dfs.ts >log 2>&1 || { cat log; false; }
+    node_modules/.bin/tsc --noEmit --strict --skipLibCheck --moduleResolution node dfs.ts
 '
 
 test_done

@@ -20,8 +20,7 @@ test_expect_success 'etc/package makes them' '
 '
 
 test_expect_success 'lintian has nothing to say' '
-    lintian --fail-on error,warning --suppress-tags initial-upload-closes-no-bugs packages/*.deb >log 2>&1 ||
-        { cat log; false; }
+    lintian --fail-on error,warning --suppress-tags initial-upload-closes-no-bugs packages/*.deb
 '
 
 # The same packages under a higher version.
@@ -68,7 +67,7 @@ test -e /var/lib/dfs/c/data/b1/dfs-mark
 getent passwd dfs
 EOF
 test_expect_success 'on a bare machine: the main job, an upgrade while it runs, and a purge' '
-    "$srcdir/t/lib/debian" '"$suite"' sh /host/job >out 2>&1 || { tail -n 60 out; false; }
+    "$srcdir/t/lib/debian" '"$suite"' sh /host/job
 '
 
 test_done

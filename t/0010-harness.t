@@ -20,6 +20,29 @@ for shell in sh bash; do
     '
 done
 
+cat >chain.t <<'EOF'
+test_description="has a broken chain"
+. "$srcdir/t/lib/cluster.sh"
+test_expect_success 'discards a check' 'false; true'
+test_done
+EOF
+test_expect_success 'a case with a broken && chain fails its test' '
+    test_expect_code 1 env TMPDIR="$PWD" bash chain.t >out 2>&1 && grep "broken &&-chain" out
+'
+
+# with_vanishing_file COMMAND…: the first recursive grep also meets a file that no longer exists.
+with_vanishing_file () (
+    grep () {
+        if test "$1" = -rlF && rm first 2>/dev/null; then command grep "$@" vanished; else command grep "$@"; fi
+    }
+    : >first && "$@" && test ! -e first
+)
+test_expect_success 'a search gives the right result if a file vanishes, and fails if it cannot search' '
+    mkdir tree && echo secret >tree/f && with_vanishing_file files_contain secret tree && with_vanishing_file files_lack other tree &&
+    ! with_vanishing_file files_lack secret tree && ! with_vanishing_file files_contain other tree &&
+    ! files_lack other mistyped && ! files_lack "" tree
+'
+
 test_expect_success 'a case that cmocka skips is ok; one that fails is not, nor is its program' '
     test_expect_code 3 "$srcdir/t/lib/unit" sh -c "echo \"not ok 1 # SKIP one\"; echo not ok 2 - two; exit 3" >out &&
     printf "%s\n" "ok 1 - one # SKIP" "not ok 2 - two" >due && test_cmp due out

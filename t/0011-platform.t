@@ -24,10 +24,12 @@ test_expect_success 'a cluster for several hosts is not bound to loopback' '
     dfs-cluster init several --host 192.0.2.1 && grep "host = 192.0.2.1" several/cluster.cfg && ! grep bind several/cluster.cfg
 '
 
-# The relative paths in a piped configuration have no directory to refer to.
+# A piped configuration has no directory, so it needs absolute paths and fixed ports.
 piped_config () {
     printf '\357\273\277' && seq -f "# This comment makes the file larger than the buffer of a pipe: %g" 2000 &&
-        sed "s|^    keys = keys|    keys = $PWD/c/keys\n    run = $PWD/c/run|" c/cluster.cfg
+        sed "s|^    keys = keys|    keys = $PWD/c/keys|" c/cluster.cfg |
+        awk '/^    [bg][0-9]$/ { ready = "c/run/" $1 ".ready"; while ((getline line <ready) > 0) if (split (line, w) && w[1] == "ports") port = w[2] }
+            port && /port = / { sub (/0/, port); port = 0 } { print }'
 }
 test_expect_success 'a configuration can come from a pipe, also for a command that reads it twice' '
     piped_config | dfs-client --config /dev/stdin cat /f >out && cmp f out &&

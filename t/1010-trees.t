@@ -105,7 +105,7 @@ test_expect_success 'rm -r takes all away at once' '
 test_expect_success 'ten clients at once' '
     for i in 1 2 3 4 5 6 7 8 9 10; do
         (random_file p$i 3000000 p$i && dfs-client put p$i /p$i && dfs-client get /p$i q$i && cmp p$i q$i && : >ok$i) &
-    done; wait &&
+    done && wait &&
     for i in 1 2 3 4 5 6 7 8 9 10; do test -e ok$i || return 1; done
 '
 

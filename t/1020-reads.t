@@ -27,7 +27,7 @@ unnamed () {
 test_expect_success UNNAMED 'a get that is killed leaves nothing behind' '
     mkdir to && kill -STOP $(cluster_pid c w1) $(cluster_pid c w2) &&
     { dfs-client get /big to/big & getting=$!; } &&
-    wait_until 30 unnamed; unnamed=$?; kill -9 $getting; wait $getting
+    { wait_until 30 unnamed; unnamed=$?; } && end_job $getting KILL &&
     kill -CONT $(cluster_pid c w1) $(cluster_pid c w2) &&
     test $unnamed -eq 0 && test -z "$(ls -A to)" && dfs-client get /big to/big && cmp big to/big && test "$(ls -A to)" = big &&
     dfs-client get /big to/big && cmp big to/big && test "$(ls -A to)" = big

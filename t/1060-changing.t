@@ -40,7 +40,7 @@ test_expect_success 'a file that is cut and written anew is stored whole' '
         else
             cat err && grep "put: busy: source changed" err || return 1
         fi
-    done; : >enough; wait
+    done && : >enough && wait
 '
 
 test_expect_success 'it stops cleanly' 'cluster_down c'

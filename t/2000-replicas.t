@@ -50,15 +50,10 @@ test_expect_success 'it returns and counts again' '
     dfs-cluster start "$PWD/c" w1 && wait_until 15 worker_is w1 up
 '
 
-stored_above () {
-    dfs-client status --json >s.json && test "$(json bytes_stored s.json)" -gt "$1"
-}
+# The worker dies while the chunks of the first half are in flight.
 test_expect_success 'killed in the middle of a put: the put goes on' '
-    random_file mid 200000000 mid &&
-    { dfs-client put mid /mid & put=$!; } &&
-    wait_until 20 stored_above 330000000;
-    dfs-cluster kill "$PWD/c" w2 KILL &&
-    wait $put &&
+    random_file mid 60000000 mid &&
+    { head -c 30000000 mid && dfs-cluster kill "$PWD/c" w2 KILL >&2 && tail -c 30000000 mid; } | dfs-client put - /mid &&
     dfs-client get /mid mid.back && cmp mid mid.back
 '
 

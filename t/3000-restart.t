@@ -73,7 +73,7 @@ test_expect_success 'rounds of kill -9 of each node in turn, under load, lose no
         lines=$(cat acked 2>/dev/null | wc -l) &&
         wait_until 30 sh -c "test \$(wc -l <acked) -gt $lines" &&
         dfs-cluster kill "$PWD/c" $n KILL && dfs-cluster start "$PWD/c" $n || { : >stop; return 1; }
-    done; : >stop; wait $load;
+    done && : >stop && wait $load &&
     test "$(wc -l <acked)" -ge $rounds &&
     while read -r i; do dfs-client get /l$i x && cmp l$i x || return 1; done <acked
 '

@@ -34,7 +34,7 @@ test_expect_success 'bytes flipped in the volumes of one worker: the file comes 
 # What the reads before have met may be made good by now: damage it anew.
 test_expect_success 'verify counts what is damaged' '
     dfs-cluster stop "$PWD/c" w1 && flip w1 39 && dfs-cluster start "$PWD/c" w1 &&
-    dfs-client verify --json /big >v.json; test $? -eq 7 -o $? -eq 0 &&
+    { dfs-client verify --json /big >v.json || test $? -eq 7; } &&
     test "$(($(json corrupt v.json) + $(json missing v.json)))" -gt 0 &&
     dfs-client get /big back && cmp big back
 '

@@ -22,7 +22,7 @@ test_expect_success 'without a mark it is left out and named; the other disk ser
     wait_until 60 worker_is w1 up && wait_until 60 troubled &&
     wait_until 10 grep -q "disk_left_out.*w1b" w1.log && dfs-client status | grep -q "^note: w1: .*w1b" &&
     random_file two 8000000 2 && dfs-client put two /two && dfs-client get /two back &&
-    cmp two back; rc=$?; kill "$(cat w1.pid)"; wait "$(cat w1.pid)"; test $rc -eq 0
+    cmp two back && end_job "$(cat w1.pid)"
 '
 
 test_expect_success 'formatted, it is used' '

@@ -34,7 +34,7 @@ test_expect_success "$rounds rounds of kill -9 while it runs (KILLS_SEED=$seed r
         pick 4 && lines=$(wc -l <ledger) && wait_until 60 sh -c "test \$(wc -l <ledger) -gt $((lines + picked))" &&
         pick 3 && w=w$((picked + 1)) && dfs-cluster kill "$PWD/c" $w KILL && dfs-cluster start "$PWD/c" $w ||
             { : >stop; wait $load; return 1; }
-    done; : >stop; wait $load; test ! -e wrong && test "$(wc -l <ledger)" -ge $rounds
+    done && : >stop && wait && test ! -e wrong && test "$(wc -l <ledger)" -ge $rounds
 '
 
 # A change whose answer was lost may have happened: the files say what was acknowledged,

@@ -5,7 +5,7 @@ test_description="What is done with a stopped worker's disk: dump, index made an
 
 # The golden store: chunks 0, 1, 3 and 4 live, chunk 2 dropped and still there.
 test_expect_success 'a worker with the store that format 1 wrote' '
-    cp -R "$srcdir/t/data/store-1" w1 && chmod -R u+w w1 && cat >cluster.cfg <<-EOF
+    cp -R "$srcdir/t/data/store-1" w1 && chmod -R u+w w1 && cat >cluster.cfg <<-EOF &&
 	cluster
 	    name = gold
 	    id = 07070707070707070707070707070707

@@ -105,7 +105,7 @@ test_expect_success MOUNTS 'small files are taken until the broker has no room f
 '
 
 test_expect_success MOUNTS 'killed and started without a byte free: it serves all it had' '
-    no_byte_free; dfs-cluster kill "$PWD/c" b1 KILL && dfs-cluster kill "$PWD/c" w1 KILL &&
+    wait_until 60 no_byte_free && dfs-cluster kill "$PWD/c" b1 KILL && dfs-cluster kill "$PWD/c" w1 KILL &&
     wait_until 60 no_byte_free && start && wait_until 60 worker_is w1 up && all_there && many_are_there
 '
 

@@ -30,7 +30,7 @@ test_expect_success 'a cluster with one copy of all, on a disk that does what it
 test_expect_success 'nothing of the disk can be read for a while: all is there afterwards, and nothing was condemned' '
     echo read EIO >says && for i in $(cat there); do
         test_must_fail dfs-client get --timeout 2 /f$i back || return 1
-    done; rm says && all_there && all_verified && wait_until 30 worker_says ok
+    done && rm says && all_there && all_verified && wait_until 30 worker_says ok
 '
 
 no_space () {

@@ -43,7 +43,7 @@ test_expect_success 'a worker whose key is refused is named soon, and not as one
 test_expect_success 'an unmarked data directory is named; nothing is made in it' '
     dfs-cluster stop "$PWD/d" && mv d/data/w1 d/data/w1.away && mkdir d/data/w1 &&
     test_must_fail dfs-cluster start "$PWD/d" 2>err && grep -q "data/w1" err &&
-    test -z "$(ls -A d/data/w1)" && dfs-cluster stop "$PWD/d"; rmdir d/data/w1 &&
+    test -z "$(ls -A d/data/w1)" && dfs-cluster stop "$PWD/d" && rmdir d/data/w1 &&
     test_must_fail dfs-worker --config d/cluster.cfg --node w1 2>err && grep -q "data/w1" err &&
     mv d/data/w1.away d/data/w1
 '

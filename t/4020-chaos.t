@@ -34,7 +34,7 @@ test_expect_success "three brokers under load (CHAOS_SEED=$seed repeats the choi
 '
 
 test_expect_success "$rounds rounds of kill -9, stop and SIGSTOP" '
-    "$builddir/t/lib/ledger" run "$C" led 3 100000 >load 2>load.err & load_pid=$!
+    { "$builddir/t/lib/ledger" run "$C" led 3 100000 >load 2>load.err & load_pid=$!; } &&
     wait_until 30 test -s led/0 &&
     for round in $(seq $rounds); do
         pick 3 && first=$picked && pick 3 && hit $first $picked &&
@@ -44,7 +44,7 @@ test_expect_success "$rounds rounds of kill -9, stop and SIGSTOP" '
             acks_go_on
         fi && mend && acks_go_on || { echo "round $round"; return 1; }
     done &&
-    touch led/stop && wait $load_pid; code=$?; cat load load.err; test $code -eq 0
+    touch led/stop && wait_job $load_pid load load.err
 '
 
 test_expect_success 'the ledger is in the cluster, and the brokers agree' '

@@ -55,7 +55,7 @@ test_expect_success 'it may lead, and its vote counts: another one may be lost' 
 '
 
 test_expect_success 'the ledger is in the cluster, and the brokers agree' '
-    touch led/stop && wait $load_pid; code=$?; cat load load.err; test $code -eq 0 &&
+    touch led/stop && wait_job $load_pid load load.err &&
     "$builddir/t/lib/ledger" check "$C" led && cluster_down c &&
     for b in b1 b2 b3; do dfs-broker --config "$C" --node $b --fsck || return 1; done
 '

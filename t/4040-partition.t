@@ -75,7 +75,7 @@ test_expect_success HOSTS 'a follower is cut off and comes back' '
 '
 
 test_expect_success HOSTS 'no client saw an error, and every file is what was acknowledged' '
-    touch led/stop && wait $load_pid; code=$?; cat load load.err; test $code -eq 0 && on 4 "$builddir/t/lib/ledger" check "$DFS_CONFIG" "$PWD/led" &&
+    touch led/stop && wait_job $load_pid load load.err && on 4 "$builddir/t/lib/ledger" check "$DFS_CONFIG" "$PWD/led" &&
     client cat /big >out && cmp big out
 '
 

@@ -52,7 +52,7 @@ test_expect_success 'it is replaced, and believed again' '
 '
 
 test_expect_success LONG 'the leader itself has other records: it finds that by itself, and hands over' '
-    b=$(who_leads) && alter $b && dfs-client admin brokers transfer $b; wait_until 60 grep -q namespace_altered c/logs/$b.log &&
+    b=$(who_leads) && alter $b && test_might_fail dfs-client admin brokers transfer $b && wait_until 60 grep -q namespace_altered c/logs/$b.log &&
     wait_until 60 said "metadata of broker $b differs from that of the other brokers" && test "$(leader)" != $b && files_go_on && mend $b
 '
 

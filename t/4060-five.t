@@ -64,7 +64,7 @@ test_expect_success 'one that has lost its data is taken in again, under load' '
 '
 
 test_expect_success 'no client had an error, all that was acknowledged is there' '
-    touch led/stop && wait $load_pid; code=$?; cat load load.err; test $code -eq 0 && "$builddir/t/lib/ledger" check "$C" led
+    touch led/stop && wait_job $load_pid load load.err && "$builddir/t/lib/ledger" check "$C" led
 '
 
 test_expect_success 'the five have the same state, and it is sound' '

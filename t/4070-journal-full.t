@@ -43,8 +43,8 @@ test_expect_success MOUNTS 'one broker, on a small disk of its own for the log' 
 '
 
 test_expect_success MOUNTS 'it fills: changes are refused with the reason, reads go on, status says so' '
-    n=0; while put_round $((n + 1)); do n=$((n + 1)); test $n -lt 60 || return 1; done
-    grep -q "no space for another journal segment" err && echo x >x && { dfs-client put --timeout 5 x /x 2>err; code=$?; } ; cat err && echo "exit $code" && test $code -eq 1 &&
+    n=0 && while put_round $((n + 1)); do n=$((n + 1)); test $n -lt 60 || return 1; done &&
+    grep -q "no space for another journal segment" err && echo x >x && test_expect_code 1 dfs-client put --timeout 5 x /x 2>err && cat err &&
     grep -q "no space" err && rounds_are_there && wait_until 30 said "broker b1: the journal disk is full$" && cat text
 '
 

@@ -77,7 +77,7 @@ test_expect_success 'also in the middle of a get' '
     random_file part 4194304 y && for i in 1 2 3 4 5 6 7 8; do cat part part part part part; done >long && dfs-client put long / &&
     mkfifo pipe && { on laptop dfs-client get /long - >pipe 2>err & getter=$!; } && exec 9<pipe &&
     head -c 100000 <&9 >/dev/null && dfs-client admin user disable anna && begun=$(date +%s%N) &&
-    cat <&9 >rest; exec 9<&-; wait $getter; status=$? && cat err &&
+    cat <&9 >rest && exec 9<&- && { wait $getter; status=$?; } && cat err &&
     echo "$status $(wc -c <rest) of $(wc -c <long) bytes, $((($(date +%s%N) - begun) / 1000000)) ms" &&
     test $status = 5 && test $(wc -c <rest) -lt 100000000 && grep -q "disabled user anna" err &&
     dfs-client admin user enable anna && on laptop dfs-client get /long - | cmp - long

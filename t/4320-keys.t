@@ -68,8 +68,8 @@ test_expect_success 'what comes by S3 belongs to the owner of the key, also in p
         "$s3/photos/parts?uploadId=$id" && dfs-client cat /photos/parts | cmp - new &&
     dfs-client find --owner anna /photos >out && cat out && grep /photos/s3 out && grep /photos/parts out &&
     dfs-client history /photos/parts >out && cat out && grep -q restic out && random_file big 1500000 b &&
-    dfs-client quota --owner anna 1MiB && s3_curl -T big "$s3/photos/big" >out; cat out; grep QuotaExceeded out &&
-    s3_curl --expect100-timeout 600 -H "Expect: 100-continue" -w "%{size_upload}" -o out -T big "$s3/photos/big" >sent; cat sent out; grep QuotaExceeded out &&
+    dfs-client quota --owner anna 1MiB && test_must_fail s3_curl -T big "$s3/photos/big" >out && grep QuotaExceeded out &&
+    test_must_fail s3_curl --expect100-timeout 600 -H "Expect: 100-continue" -w "%{size_upload}" -o out -T big "$s3/photos/big" >sent && grep QuotaExceeded out &&
     test "$(cat sent)" = 0 &&
     dfs-client quota --owner anna none && s3_curl -T big "$s3/photos/big" && s3_curl -X DELETE "$s3/photos/big"
 '
@@ -92,8 +92,8 @@ test_expect_success 'parts count for the owner of the key, until they are an obj
 
 test_expect_success 'a quota of the directory refuses the end of an upload in parts, and keeps the parts' '
     id=$(begin_parts half) && etag=$(put_part half "$s3/photos/half?partNumber=1&uploadId=$id") && dfs-client quota /photos 1MiB &&
-    s3_curl --data-binary "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>$etag</ETag></Part></CompleteMultipartUpload>" \
-        "$s3/photos/half?uploadId=$id" >out; cat out; grep QuotaExceeded out && dfs-client quota /photos none &&
+    test_might_fail s3_curl --data-binary "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>$etag</ETag></Part></CompleteMultipartUpload>" \
+        "$s3/photos/half?uploadId=$id" >out && grep QuotaExceeded out && dfs-client quota /photos none &&
     s3_curl --data-binary "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>$etag</ETag></Part></CompleteMultipartUpload>" \
         "$s3/photos/half?uploadId=$id" && dfs-client cat /photos/half | cmp - half && s3_curl -X DELETE "$s3/photos/half"
 '

@@ -62,7 +62,7 @@ test_expect_success 'and while they read: the rest does not come' '
     random_file part 4194304 y && for i in 1 2 3 4 5 6 7 8; do cat part part part part part; done >long && dfs-client put long /d/ &&
     mkfifo pipe && { DFS_USER=anna dfs-client get /d/long - >pipe 2>err & } && getter=$! && exec 9<pipe &&
     head -c 100000 <&9 >/dev/null && lead=$(who_leads) && { dfs-client admin user disable anna & } && asker=$! &&
-    dfs-cluster kill c "$lead" KILL && wait $asker && cat <&9 >rest; exec 9<&-; wait $getter; status=$?; cat err
+    dfs-cluster kill c "$lead" KILL && wait $asker && cat <&9 >rest && exec 9<&- && { wait $getter; status=$?; } && cat err &&
     echo "$status, $(wc -c <rest) of $(wc -c <long) bytes" && test $status = 5 && test $(wc -c <rest) -lt $(wc -c <long) &&
     dfs-cluster start c && wait_until 60 health_is ok
 '

@@ -65,7 +65,7 @@ layout () {
     headers=$data/release-$1 recorded=$data/release-$1.abi.gz
     shift
     cat "$headers"/*.h | sed -n 's/^} \(dfs_[a-z_]*\)_t;$/\1/p' >structs && {
-        printf "#include <%s>\n" dfs.h stddef.h stdio.h && echo "int main (void) {" &&
+        (cd "$headers" && printf "#include <%s>\n" dfs.h dfs_*.h stddef.h stdio.h) && echo "int main (void) {" &&
             gunzip <"$recorded" | awk -F "'" '
                 FILENAME == "structs" { public[$0]; next }
                 /<class-decl / && !/\/>$/ && $2 in public { type = $2 "_t"; printf "SIZE (%s);\n", type }

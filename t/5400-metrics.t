@@ -57,7 +57,7 @@ figures_agree () {
 test_expect_success 'they say what status says' 'wait_until 20 figures_agree'
 
 test_expect_success PROMTOOL 'promtool finds nothing to say about their form' '
-    promtool check metrics <metrics >out 2>&1; cat out; test ! -s out
+    promtool check metrics <metrics >out 2>&1 && test_must_be_empty out
 '
 
 test_expect_success PROMTOOL 'each alert comes when it should' '
@@ -118,8 +118,7 @@ test_expect_success PROMETHEUS 'Prometheus reads them, and each expression of th
 '
 
 test_expect_success PROMETHEUS 'no alert of a healthy cluster is pending, but for room' '
-    wait_until 60 no_alert; code=$?; cat answer
-    kill $pid && wait $pid; return $code
+    { wait_until 60 no_alert || ! cat answer; } && end_job $pid
 '
 
 test_expect_success 'without a broker the gateway lives, and says that the cluster does not answer' '

@@ -67,7 +67,7 @@ test_expect_success 'only --compress lets a vault compress, and ranges still wor
 test_expect_success 'no server has the content or the key' '
     echo "$MARKER" >small && yes "$MARKER" | head -c 300000 >marked &&
     dfs-client put small marked /vault/ && dfs-client put small marked /packed/ &&
-    ! grep -rlF -e "$MARKER" -e "$(cat token)" c/data c/logs
+    files_lack "$MARKER" c/data c/logs && files_lack "$(cat token)" c/data c/logs
 '
 
 test_expect_success 'a machine without the key lists names, but neither reads nor writes' '
@@ -76,7 +76,7 @@ test_expect_success 'a machine without the key lists names, but neither reads no
     fails_with 5 "vault import" on anna dfs-client cat /vault/marked &&
     fails_with 5 "vault import" on anna dfs-client put marked /vault/new &&
     fails_with 5 "vault import" on anna sh -c "cat marked | dfs-client put - /vault/new" &&
-    test_expect_code 3 dfs-client stat /vault/new && ! grep -rlF "$MARKER" c/data
+    test_expect_code 3 dfs-client stat /vault/new && files_lack "$MARKER" c/data
 '
 
 test_expect_success 'verify and repair need no key' '
@@ -123,7 +123,7 @@ test_expect_success 'a key file that cannot be written or read stops the command
 test_expect_success 'the keys follow a rename, and other machines are told what to do' '
     dfs-client mv /vault /safe && reads_as /safe/small small && dfs-client mkdir /vault &&
     dfs-client put sizes/1 /vault/plain && fails_with 5 "vault move" on anna dfs-client put small /vault/leak &&
-    fails_with 5 "vault move" on anna dfs-client cat /vault/plain && ! grep -rlF "$MARKER" c/data &&
+    fails_with 5 "vault move" on anna dfs-client cat /vault/plain && files_lack "$MARKER" c/data &&
     on anna dfs-client vault move /vault /safe && on anna dfs-client cat /vault/plain /safe/small >out
 '
 
@@ -175,7 +175,7 @@ test_expect_success OLD 'old clients work outside a vault, and are refused insid
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client cat /safe/marked &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put marked /safe/old &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put small /safe/ || return 1
-    done && ! grep -rlF "$MARKER" c/data
+    done && files_lack "$MARKER" c/data
 '
 
 test_expect_success 'shred refuses while a history lock or a locked snapshot applies' '

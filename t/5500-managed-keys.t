@@ -10,14 +10,14 @@ MARKER=plaintext-marker-0123456789
 test_expect_success 'init --encrypt prints the recovery key, and stores only the master key' '
     cluster_make c --encrypt -q --workers 1 --chunk-size 1MiB >recovery && patient &&
     test "$(wc -l <recovery)" = 1 && grep -qE "^dfs-recovery-[0-9a-f]{64}$" recovery &&
-    test "$(stat -c %a c/keys/master-key)" = 600 && ! grep -r "$(cut -d- -f3 recovery)" c &&
+    test "$(stat -c %a c/keys/master-key)" = 600 && files_lack "$(cut -d- -f3 recovery)" c &&
     ! grep master-key c/cluster.cfg && dfs-cluster start c
 '
 
 test_expect_success 'the root is encrypted from the start' '
     echo $MARKER >small && yes $MARKER | head -c 2500000 >large &&
     dfs-client put small large / && reads_as /small small && reads_as /large large &&
-    ! grep -rlF $MARKER c &&
+    files_lack $MARKER c &&
     dfs-client stat /small >out && grep "encrypted with a managed key" out &&
     dfs-client stat --json / /large >out && test "$(json 0.encryption out) $(json 1.encryption out)" = "managed managed"
 '
@@ -27,7 +27,7 @@ test_expect_success OLD 'old clients are refused before they send content' '
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client cat /small &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put small /old &&
         fails_with 1 "upgrade it to dfs 0.3.0" release $n dfs-client put large /old || return 1
-    done && ! grep -rlF $MARKER c
+    done && files_lack $MARKER c
 '
 
 test_expect_success 'a tenant has a key of its own, which only users with permissions get' '
@@ -69,8 +69,8 @@ test_expect_success 'export gives the master key to brokers alone, and vault key
 
 test_expect_success 'init --master-key leaves the root unencrypted' '
     cluster_up p --master-key --workers 1 && dfs-client mkdir --encrypt managed /acme &&
-    dfs-client put small /acme/ && reads_as /acme/small small && ! grep -rlF $MARKER p &&
-    dfs-client put small / && grep -rlF $MARKER p && dfs-client stat --json /small >out && ! grep encryption out
+    dfs-client put small /acme/ && reads_as /acme/small small && files_lack $MARKER p &&
+    dfs-client put small / && files_contain $MARKER p && dfs-client stat --json /small >out && ! grep encryption out
 '
 
 test_expect_success 'a bucket policy on an unencrypted directory gets a warning' '

@@ -17,7 +17,7 @@ unavailable () {
     fails_with 5 "lacks the master key.*$1" dfs-client cat /acme/small &&
         fails_with 5 "$1" dfs-client put large /acme/new && fails_with 5 "$1" dfs-client put small /acme/new &&
         status_says "cannot serve encrypted directories.*$1.*encryption recover" && grep -q degraded status &&
-        dfs-client put plain /plain && reads_as /plain plain && ! grep -rlF $MARKER c
+        dfs-client put plain /plain && reads_as /plain plain && files_lack $MARKER c
 }
 
 test_expect_success 'an existing cluster gets a master key' '
@@ -72,7 +72,7 @@ test_expect_success 'a command provides the key' '
 
 test_expect_success 'a command that fails or hangs is reported and retried' '
     echo "cat ../secret; exit 3" >c/key.sh && cluster_key master-key-timeout 500ms && restart c &&
-    unavailable "failed with status 3" && ! grep -rF "$(cat secret)" c status &&
+    unavailable "failed with status 3" && files_lack "$(cat secret)" c status &&
     echo "exec tail -f /dev/null" >c/key.sh && restart c && unavailable "did not finish within" &&
     echo "cat ../secret" >c/key.sh && wait_until 60 key_status_is brokers.b1.has_master_key true && readable
 '

@@ -35,7 +35,7 @@ test_expect_success 'with a master key, they do not' '
     dfs-client admin encryption init -q >recovery && dfs-client mkdir --encrypt managed /acme &&
     dfs-client put large /acme/$NAME && dfs-client put small /acme/ &&
     dfs-client admin backup a.bak && dfs-client admin backup - >piped.bak && copy_is_current &&
-    ! grep -rl $NAME a.bak piped.bak c/data/w1
+    files_lack $NAME a.bak piped.bak c/data/w1
 '
 
 test_expect_success 'an unencrypted backup still opens, but cannot be continued' '
@@ -96,7 +96,7 @@ test_expect_success 'resurrect works with the newest recovery key alone' '
     fails_with 5 "recovery-key" dfs-cluster resurrect --go c &&
     fails_with 5 "needs master key" dfs-cluster resurrect --go --recovery-key recovery c &&
     dfs-cluster resurrect --go --recovery-key newest c && readable &&
-    ! grep -r "$(sed -n "s/^dfs-recovery-//p" newest)" c && ! grep -rl $NAME c/data/w1 &&
+    files_lack "$(sed -n "s/^dfs-recovery-//p" newest)" c && files_lack $NAME c/data/w1 &&
     dfs-cluster stop c && dfs-cluster start c && readable && cluster_down c
 '
 

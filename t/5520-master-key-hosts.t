@@ -13,7 +13,7 @@ copy_is_current () {
     client admin encryption status --json >out && test "$(json worker_copy_current out)" = true
 }
 only_broker_has_key () {
-    cmp h3/keys/master-key h1/keys/master-key && ! grep -rFf h3/keys/master-key h2
+    cmp h3/keys/master-key h1/keys/master-key && files_lack "$(cat h3/keys/master-key)" h2
 }
 
 test_expect_success HOSTS 'deploy gives the master key to the broker alone' '
@@ -42,7 +42,7 @@ test_expect_success HOSTS 'resurrect needs only the recovery key, and deploys a 
     wait_until 60 copy_is_current && on 3 dfs-cluster stop "$S" &&
     rm -r h1/data/b1 h1/keys/master-key h3/keys/master-key &&
     on 3 dfs-cluster resurrect --go --recovery-key "$PWD/recovery" "$S" && readable && only_broker_has_key &&
-    ! grep -r "$(sed -n "s/^dfs-recovery-//p" recovery)" h1 h2 h3 && on 3 dfs-cluster stop "$S" && site_clean 1 2
+    files_lack "$(sed -n "s/^dfs-recovery-//p" recovery)" h1 h2 h3 && on 3 dfs-cluster stop "$S" && site_clean 1 2
 '
 
 test_done

@@ -85,7 +85,7 @@ for dir in vault managed; do
 done
 
 test_expect_success FUSE 'no server has the content' '
-    yes "$MARKER" | head -c 300000 | tee a/vault/marked >a/managed/marked && ! grep -rlF "$MARKER" c/data c/logs
+    yes "$MARKER" | head -c 300000 | tee a/vault/marked >a/managed/marked && files_lack "$MARKER" c/data c/logs
 '
 
 test_expect_success FUSE 'without the key, open fails with ENOKEY, leaves nothing, and the log has the remedy' '

@@ -24,7 +24,7 @@ same_chunks () {
     chunk_ids "$1" >here && away chunk_ids "$1" >there && test_cmp there here
 }
 no_plaintext () { # CLUSTER
-    ! grep -rl $MARKER "$1"
+    files_lack $MARKER "$1"
 }
 rounds () {
     grep " round " home/logs/l1.log

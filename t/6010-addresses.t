@@ -38,7 +38,7 @@ test_expect_success HOSTS 'the example of three hosts, by name; bind is an addre
 '
 
 test_expect_success HOSTS 'a name that never resolves holds nobody up' '
-    test_must_fail on 4 timeout 600 dfs-cluster add-worker "$S" w4 --host nowhere.example --port 9010 2>err; cat err
+    test_must_fail on 4 timeout 600 dfs-cluster add-worker "$S" w4 --host nowhere.example --port 9010 2>err && cat err &&
     grep -q "nowhere.example.*ssh failed or timed out" err && test_must_fail grep nowhere h4/cluster.cfg &&
     printf "    w4\n        host = nowhere.example\n        port = 9010\n        data = data/w4\n" >>h4/cluster.cfg &&
     on 4 timeout 600 dfs-cluster deploy "$S" store1 store2 store3 &&

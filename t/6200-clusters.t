@@ -79,7 +79,7 @@ files_copied () {
 test_expect_success 'a copy that was killed goes on where it was' '
     mkdir parts && i=10 && while test $i -lt 50; do random_file parts/$i 3000000 p$i && i=$((i + 1)); done &&
     away dfs-client put -r parts / && { dfs-client cp -r away:/parts /parts & copier=$!; } &&
-    wait_until 30 dfs-client stat /parts/10 && kill -KILL $copier; wait $copier; had=$(dfs-client ls /parts | wc -l) && echo "$had files were there" &&
+    wait_until 30 dfs-client stat /parts/10 && end_job $copier KILL && had=$(dfs-client ls /parts | wc -l) && echo "$had files were there" &&
     dfs-client cp -r away:/parts /parts >out && cat out && test "$(files_copied out)" -le $((40 - had)) && same_names /parts &&
     dfs-client get -r /parts back && diff -r parts back
 '

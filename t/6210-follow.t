@@ -107,12 +107,12 @@ test_expect_success 'a copy that changes all the time is read at one moment of i
     away dfs-client mkdir /docs/x /docs/y && { for i in $(seq 40); do echo $i >n && away dfs-client put n /docs/x/n && away dfs-client put n /docs/y/n || exit 1; done & writer=$!; } &&
     wait_until 30 dfs-client stat --at /docs /docs/y/n && for i in $(seq 10); do
         mkdir pair$i && dfs-client get -r --at /docs /docs/x /docs/y pair$i && x=$(cat pair$i/x/n) y=$(cat pair$i/y/n) && echo "$x $y" && test $((x - y)) -ge 0 && test $((x - y)) -le 1 || return 1
-    done; wait $writer && test_expect_code 3 dfs-client get -r --at /free /free none && wait_until 30 same_names /docs
+    done && wait $writer && test_expect_code 3 dfs-client get -r --at /free /free none && wait_until 30 same_names /docs
 '
 
 test_expect_success 'killed in the middle of a round, it goes on' '
     mkdir more && i=10 && while test $i -lt 40; do random_file more/$i 2000000 m$i && i=$((i + 1)); done &&
-    away dfs-client put -r more /docs && wait_until 30 dfs-client stat /docs/more/10 && kill -KILL $link; wait $link
+    away dfs-client put -r more /docs && wait_until 30 dfs-client stat /docs/more/10 && end_job $link KILL &&
     link_up && wait_until 90 same_names /docs
 '
 

@@ -104,7 +104,7 @@ test_expect_success 'a conflict ends as somebody says, and nothing else is taken
 # the stalled copy may hold all the memory of the client.
 test_expect_success 'what is written, moved and made at the new home while the old one comes back stays as well' '
     dfs-client mkdir /docs/into /docs/under && for f in into/f under/f moved onto over; do echo "$f" >x && dfs-client put x /docs/$f || return 1; done && wait_until 60 same_names /docs &&
-    kill $back; wait $back; away dfs-client admin tree take /docs --lost && dfs-client rm -r /docs/into /docs/under /docs/onto &&
+    end_job $back && away dfs-client admin tree take /docs --lost && dfs-client rm -r /docs/into /docs/under /docs/onto &&
     random_file large 100000000 L && dfs-client put large /docs/a/same.txt && dfs-client mkdir /docs/aa &&
     worker=$(cluster_pid home w1) && kill -STOP $worker && { dfs-client admin tree follow away:/docs >out 2>&1 & follows=$!; } &&
     { wait_until 30 away dfs-client stat /docs/aa; there=$?; kill -STOP $follows; kill -CONT $worker; test $there -eq 0; } &&

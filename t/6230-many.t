@@ -62,7 +62,7 @@ test_expect_success 'a pipe, names, and whole trees' '
     cat tree/big | dfs-client put - /plant/piped && away dfs-client cat /plant/piped | cmp - tree/big && dfs-client cat /plant/piped | cmp - tree/big &&
     dfs-client mkdir -p /plant/a/b && dfs-client mv /plant/piped /plant/a/b/moved && dfs-client cp /plant/a/b/moved /plant/copied &&
     away dfs-client stat /plant/copied /plant/a/b/moved && dfs-client append tree/hello /plant/tree/hello && test $(away dfs-client cat /plant/tree/hello | wc -l) = 2 &&
-    dfs-client stat /plant/copied /one-that-is-not-there >out 2>err; grep -q "one-that-is-not-there: no such" err && grep -q copied out &&
+    test_expect_code 3 dfs-client stat /plant/copied /one-that-is-not-there >out 2>err && grep -q "one-that-is-not-there: no such" err && grep -q copied out &&
     dfs-client rm -r /plant/a && test_expect_code 3 away dfs-client stat /plant/a && test_expect_code 3 dfs-client cat /plant/a/b/moved
 '
 

@@ -46,7 +46,7 @@ test_expect_success FUSE,python3,curl 'the ETag of an object survives every kind
     dfs-client mkdir /etag && dfs-client mkdir --encrypt managed /etag/m && dfs-client mkdir --encrypt end-to-end /etag/v >/dev/null &&
     s3_curl -T data "$s3/etag/f" && has_etag /etag/f && dfs-client mv /etag/f /etag/m/ && has_etag /etag/m/f && dfs-client cp /etag/m/f /etag/v/ &&
     home cp -r away:/etag /etag && home cp -r /etag away:/returned && has_etag /returned/m/f &&
-    dfs-client cp /returned/v/f /returned/f && has_etag /returned/f && ! grep -rl $etag home
+    dfs-client cp /returned/v/f /returned/f && has_etag /returned/f && files_lack $etag home
 '
 
 test_expect_success FUSE,python3,curl 'a user can move special files, hard links and files with numeric owners' '

@@ -37,7 +37,7 @@ test_expect_success 'an ordinary client is served during and after it' '
     random_file f 5000000 2 &&
     { "$builddir/t/lib/flood" "$DFS_CONFIG" /big 20 20 8 20 >out & flood=$!; } &&
     wait_until 60 dfs-client put f /f && dfs-client get /f back && cmp f back &&
-    kill $flood; wait $flood 2>/dev/null;
+    end_job $flood &&
     dfs-client get /big big.back && cmp big big.back
 '
 

@@ -23,8 +23,8 @@ test_expect_success "$n empty files go in" '
 '
 
 test_expect_success 'the listing is complete and in order; others are served meanwhile' '
-    (while test ! -e listed; do dfs-client mkdir -p /other && dfs-client rmdir /other || touch failed; done) & other=$! &&
-    t=$(ms) && dfs-client ls /many >list; rc=$?; t=$(($(ms) - t)); touch listed; wait $other &&
+    { while test ! -e listed; do dfs-client mkdir -p /other && dfs-client rmdir /other || touch failed; done & other=$!; } &&
+    t=$(ms) && { dfs-client ls /many >list; rc=$?; } && t=$(($(ms) - t)) && touch listed && wait $other &&
     test $rc -eq 0 && test ! -e failed && (cd many && ls -f | grep f | LC_ALL=C sort) >want && cmp want list &&
     echo "# ls: $((n * 1000 / (t + 1))) names/s" >>figures
 '

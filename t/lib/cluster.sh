@@ -15,6 +15,8 @@ mkdir -p "$SHARNESS_TEST_DIRECTORY"
 export SHARNESS_TEST_DIRECTORY
 SHARNESS_BUILD_DIRECTORY=$builddir/broker # or programs that lie in TMPDIR come first
 : "${SHARNESS:=/usr/share/sharness/sharness.sh}"
+# Sharness rejects a case that is not one && chain, because a `;` discards the checks before it.
+chain_lint=t
 . "$SHARNESS"
 # DFS_TEST_PROGRAMS is the prefix of an installed release to test instead of the build.
 test -z "${DFS_TEST_PROGRAMS-}" || export PATH="$DFS_TEST_PROGRAMS/bin:$PATH" LD_LIBRARY_PATH="$DFS_TEST_PROGRAMS/lib"
@@ -180,6 +182,19 @@ flip_bits () {
 # random_file PATH BYTES SEED: the same bytes for the same seed, quickly.
 random_file () {
     "$builddir/t/lib/random" "$2" "$3" >"$1"
+}
+
+# end_job PID [SIGNAL]: ends a background job unless it has ended already, and ignores its exit status.
+end_job () {
+    kill -"${2:-TERM}" "$1" 2>/dev/null
+    wait "$1" 2>/dev/null || :
+}
+# wait_job PID FILE…: waits for a background job, prints its output files, and returns its exit status.
+wait_job () {
+    wait "$1"
+    job_status=$?
+    shift
+    cat "$@" && return $job_status
 }
 
 # files_contain TEXT PATH…, files_lack TEXT PATH…: some file, or no file, at or below the paths contains

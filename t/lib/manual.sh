@@ -30,7 +30,7 @@ run_page () (
     unset DFS_CONFIG XDG_CONFIG_HOME AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY AWS_CA_BUNDLE
     export srcdir builddir HOSTS_SITE=/srv HOME=/srv/home PYTHONDONTWRITEBYTECODE=1
     on 5 python3 "$srcdir/t/manual/page.py" "$srcdir/$1" &&
-        ! grep -rlsE --include="*.log" "Sanitizer|runtime error" h?
+        test -z "$(grep -rlsE --include="*.log" "Sanitizer|runtime error" h?)"
 )
 
 # test_pages PAGE…: one case for each page that has commands. MANUAL_PAGE selects one page.

@@ -107,7 +107,7 @@ cases_raise_level () {
 
 cases_end_load () {
     test_expect_success 'no operation of the load has failed, and all acknowledged data is intact' '
-        : >load/stop && { wait $old_load && wait $new_load || ! cat old.out new.out; } && test ! -s old.out && grep -q "errors 0" new.out &&
+        : >load/stop && wait_job $old_load old.out && wait_job $new_load new.out && test ! -s old.out && grep -q "errors 0" new.out &&
         "$builddir/t/lib/ledger" check "$DFS_CONFIG" "$PWD/load" && for f in o[0-9]*; do dfs-client cat /$f | cmp - $f || return 1; done &&
         all_verified && undisturbed
     '
