@@ -6,6 +6,9 @@
 
 enum {
     FEATURE_ENCRYPTION = 3, /* directory keys and master keys */
+    FEATURE_SETID_RULES =
+        4, /* changes clear set-ID bits that the owner did not choose */
+    FEATURE_ORPHAN_PARENT = 4, /* an unlinked open file keeps its permissions */
 };
 
 #endif

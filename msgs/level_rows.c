@@ -237,6 +237,11 @@ const level_field_t level_fields[] = {
     {&dfs__attr__descriptor, "setuid", LEVEL_FIRST},
     {&dfs__rec_inode__descriptor, "setuid", 3},
     {&dfs__rec_inode__descriptor, "recount_from", 3},
+    {&dfs__op_setattr__descriptor, "clear_setid", LEVEL_FIRST},
+
+    /* Permissions of orphans. */
+    {&dfs__rec_inode__descriptor, "last_parent", 4},
+    {&dfs__rec_inode__descriptor, "last_scope", 4},
 
     /* For gateways. An older broker replies with no settings. */
     {&dfs__users__descriptor, "settings_of", LEVEL_FIRST},

@@ -13,6 +13,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/open_files.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
@@ -253,20 +254,29 @@ int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
 
 /* --- checking a path --- */
 
-/* Finds the directory whose permissions govern AT. This is the directory that contains
- * the name, or AT itself if AT is the root, or is a directory and ITSELF is true. */
-static int governing_dir (view_t *view, arena_t *arena, const place_t *at, bool itself,
-                          uint64_t *dir, dfs_error_t *err)
+/* Finds the permission of USER on the directory that contains, or last contained, AT.
+ * AT itself counts instead if it is the root, or is a directory and ITSELF is true. */
+static int governing_permission (view_t *view, arena_t *arena, uint32_t user,
+                                 const place_t *at, bool itself, int *right,
+                                 dfs_error_t *err)
 {
     Dfs__RecInode *rec;
     bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    uint64_t dir =
+        directory && (itself || at->inode == ROOT_INODE) ? at->inode : at->parent;
+    int rc = dir || !at->inode ? 0 : inode_read (view, arena, at->inode, &rec, err);
 
-    *dir = directory && (itself || at->inode == ROOT_INODE) ? at->inode : at->parent;
-    if (*dir || !at->inode)
-        return 0;
-    int rc = inode_read (view, arena, at->inode, &rec, err); /* addressed by inode */
-    *dir = rc > 0 ? rec->parent : 0;
-    return rc < 0 ? rc : 0;
+    if (rc <= 0)
+        return rc < 0 ? rc : permissions_at (view, arena, user, dir, right, err);
+    if (!rec->orphan || !rec->last_parent)
+        return permissions_at (view, arena, user, rec->parent, right, err);
+    view_t latest = *view;
+    latest.at = INT64_MAX; /* includes deleted directories, as the history does */
+    rc = open_files_orphan_dir (view, arena, rec, &dir, err);
+    if (rc == 0)
+        rc = permissions_at (&latest, arena, user, dir, right, err);
+    view->broken |= latest.broken;
+    return rc;
 }
 
 /* Returns 1 if USER created inode ID less than a day ago. A program key qualifies only
@@ -391,7 +401,7 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     bool directory = at->inode && at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     bool tree = directory && (use == USE_REMOVE_TREE || use == USE_RESTORE_TO);
     int need = least (use, at), right = 0;
-    uint64_t dir, *visible;
+    uint64_t *visible;
     size_t n;
 
     if (use == USE_SET_QUOTA && at->inode == ROOT_INODE)
@@ -399,9 +409,7 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     /* The permissions of a directory that no longer exists are not consulted. */
     if ((use == USE_HISTORY || use == USE_RESTORE_FROM) && at->rest_len > 0)
         return 0;
-    int rc = governing_dir (view, arena, at, itself, &dir, err);
-    if (rc == 0)
-        rc = permissions_at (view, arena, user, dir, &right, err);
+    int rc = governing_permission (view, arena, user, at, itself, &right, err);
     if (rc < 0)
         return rc;
     if (right < need && at->inode && !at->parent && !directory && !view->at)

@@ -9,6 +9,7 @@
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/recount.h"
+#include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/retention/retention.h"
 #include "msgs/path.h"
@@ -42,6 +43,8 @@ static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode
 {
     bool gives = principal_may_chown (&op->ns->catalog, op->user);
     inode_part_owner (op, rec);
+    if (set->clear_setid || set->has_uid || set->has_gid)
+        setid_clear_executable (op, rec);
     if (set->has_mode)
         inherit_set_mode (rec, set->mode, set->setuid);
     else if (inode_is_implicit (rec) && namespace_level (op->ns) >= 3 &&
@@ -115,6 +118,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
     if (rc == 0)
         rc = check_ids (op, setattr, rec, err);
+    if (rc == 0 && setattr->has_mode)
+        rc = setid_check_mode (op, rec, setattr->mode, err);
     if (rc == 0)
         rc = change_attributes (op, setattr, rec, err);
     if (rc == 0 && setattr->owner)

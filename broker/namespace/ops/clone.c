@@ -10,6 +10,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/retention/retention.h"
@@ -84,6 +85,9 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
     if (rc < 0)
         return rc;
     rec->mode = then->mode;
+    if (!then->has_user || rec->has_uid != then->has_uid || rec->uid != then->uid ||
+        rec->has_gid != then->has_gid || rec->gid != then->gid)
+        setid_revoke (op, rec);
     answer (op, id, rec);
     return inode_replace (op, id, rec, err);
 }

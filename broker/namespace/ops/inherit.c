@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/setid.h"
 #include "msgs/transport/envelope.h"
 
 static bool rules_apply (const op_t *op)
@@ -40,6 +41,7 @@ int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec, dfs_error
     if (rc < 0)
         return rc;
     inherit_group (at->dir, rec);
+    setid_revoke (op, rec);
     message_tell (rec, key_id, at->dir->key_id);
     return 0;
 }
@@ -60,6 +62,7 @@ void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_
     rec->gid = before.gid;
     if (keep_mode)
         rec->mode = before.mode & ~(uint32_t)(S_ISUID | S_ISGID);
+    setid_revoke (op, rec);
 }
 
 bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old)

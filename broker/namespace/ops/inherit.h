@@ -9,6 +9,7 @@
  *   that directory's group, and a new directory gets the bit as well.
  * - A replaced file keeps its owner and its group. It keeps its mode unless the request
  *   sets one, but it loses the set-user-ID and set-group-ID bits.
+ * - A set-ID bit in an upload or a copy never applies to an inherited owner or group.
  * - A replacement changes one name. The other hard links keep the old content. */
 #ifndef BROKER_NAMESPACE_OPS_INHERIT_H
 #define BROKER_NAMESPACE_OPS_INHERIT_H

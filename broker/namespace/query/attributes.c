@@ -9,6 +9,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
@@ -37,7 +38,7 @@ static void fill_basic (const view_t *view, uint64_t id, const Dfs__RecInode *re
     dfs__attr__init (out);
     out->inode = id;
     out->type = rec->type;
-    out->mode = rec->mode;
+    out->mode = setid_visible_mode (view, rec);
     message_tell (out, setuid, rec->setuid);
     out->size = rec->size;
     out->mtime_ns = by_then (view, rec, rec->mtime_ns);

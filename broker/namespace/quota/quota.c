@@ -157,12 +157,31 @@ int quota_check_new (op_t *op, const place_t *at, const sums_t *growth,
                                 principal_owner (&op->ns->catalog, op->user), err);
 }
 
+/* An orphan counts in no directory, but may grow only to a SIZE that would fit into its
+ * last one. */
+static int check_orphan (op_t *op, const Dfs__RecInode *rec, uint64_t size,
+                         dfs_error_t *err)
+{
+    const uint64_t dirs[] = {rec->last_parent, rec->last_scope};
+    const sums_t whole = {.n[D_BYTES] = size};
+
+    for (size_t i = 0; i < 2 && size > rec->size; i++) {
+        Dfs__RecInode *dir;
+        int rc = inode_read (op->view, op->scratch, dirs[i], &dir, err);
+        if (rc != 0)
+            return rc < 0 ? rc : quota_check (op, dirs[i], 0, &whole, err);
+    }
+    return 0;
+}
+
 int quota_check_size (op_t *op, const Dfs__RecInode *rec, uint64_t size,
                       dfs_error_t *err)
 {
     const sums_t by = {.n[D_BYTES] = size - rec->size};
 
-    int rc = quota_check (op, rec->parent, 0, &by, err);
+    int rc = rec->orphan && rec->last_parent
+                 ? check_orphan (op, rec, size, err)
+                 : quota_check (op, rec->parent, 0, &by, err);
     return rc < 0 ? rc : quota_check_user (op, usage_owner (rec), &by, err);
 }
 

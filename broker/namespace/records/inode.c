@@ -8,6 +8,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/records/recount.h"
+#include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "msgs/path.h"
 #include "msgs/unpack.h"
@@ -191,6 +192,7 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     const sums_t more = sums_of (rec);
     count (op, rec, 1);
     sign (op, rec);
+    setid_restrict (op, rec);
     const bool newest =
         id + 1 == op->ns->counters[C_NEXT_INODE]; /* or it is restored */
     int rc = table_write (op, T_INODE, key, key_id (key, id), &rec->base,
@@ -262,6 +264,7 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
         return rc;
     rec->since = op->index;
     count (op, rec, 1);
+    setid_restrict (op, rec);
     return inode_amend (op, id, rec, err);
 }
 

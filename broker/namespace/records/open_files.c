@@ -5,10 +5,14 @@
 
 #include <string.h>
 
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
+#include "msgs/path.h"
 
 enum {
     RELEASE_MAX = 1024, /* inodes in one entry */
@@ -37,9 +41,52 @@ static int add_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
 
 /* --- orphans --- */
 
+/* Records the directory of REC, and its scope: the nearest directory from there upward
+ * that has permissions of its own, or to which the key of OP is restricted. */
+static int remember_parent (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const Dfs__User *key = principal_program_key (&op->ns->catalog, op->user);
+    uint64_t dir = rec->parent;
+
+    if (namespace_level (op->ns) < FEATURE_ORPHAN_PARENT)
+        return 0;
+    for (unsigned depth = 0;
+         dir > ROOT_INODE && !(key && key->dir == dir) && depth < DEPTH_MAX; depth++) {
+        Dfs__RecInode *above;
+        Dfs__RecAcl acl;
+        int rc = acl_read (op, dir, &acl, err);
+        if (rc > 0)
+            break;
+        if (rc < 0 || (rc = inode_read (op->view, op->scratch, dir, &above, err)) < 0)
+            return rc;
+        dir = rc > 0 ? above->parent : 0;
+    }
+    set_field (rec, last_parent, rec->parent);
+    set_field (rec, last_scope, dir);
+    return 0;
+}
+
+int open_files_orphan_dir (view_t *view, arena_t *arena, const Dfs__RecInode *orphan,
+                           uint64_t *out, dfs_error_t *err)
+{
+    uint64_t dir = orphan->last_parent, end;
+
+    for (unsigned depth = 0; dir > ROOT_INODE && depth < DEPTH_MAX; depth++) {
+        Dfs__RecInode *rec;
+        int rc = inode_latest (view, arena, dir, &rec, &end, err);
+        if (rc < 0)
+            return rc;
+        dir = rc > 0 ? rec->parent : 0;
+    }
+    *out = dir ? orphan->last_parent : orphan->last_scope;
+    return 0;
+}
+
 int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
-    int rc = hardlinks_remove (op, id, rec, 0, err);
+    int rc = remember_parent (op, rec, err);
+    if (rc == 0)
+        rc = hardlinks_remove (op, id, rec, 0, err);
     if (rc < 0)
         return rc;
     rec->nlink = 0;
@@ -58,6 +105,7 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
     if (!rec->orphan)
         return 0;
     rec->has_orphan = rec->has_orphan_owner = 0;
+    rec->has_last_parent = rec->has_last_scope = false;
     rec->orphan = false;
     rec->orphan_owner = 0;
     int rc = exists (op, T_LOCK, id, session, err);

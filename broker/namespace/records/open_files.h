@@ -10,6 +10,10 @@
 /* Makes file ID, which has lost its last name, an orphan of the session of OP. Updates
  * and writes its record REC. */
 int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
+/* Finds the directory whose permissions govern ORPHAN, which may be a deleted
+ * directory. Any thread that owns VIEW may call this function. */
+int open_files_orphan_dir (view_t *view, arena_t *arena, const Dfs__RecInode *orphan,
+                           uint64_t *out, dfs_error_t *err);
 /* Ends the orphan state of file ID, which gets a name again. Changes REC only in
  * memory. Does nothing if the file is not an orphan. */
 int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);

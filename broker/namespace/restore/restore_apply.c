@@ -18,6 +18,7 @@
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
 
@@ -103,6 +104,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t di
     rec->since = rec->version = op->index;
     rec->ctime_ns = op->time;
     rec->has_orphan = rec->has_orphan_owner = false;
+    rec->has_last_parent = rec->has_last_scope = false;
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         set_field (rec, subdirs, 0);
     set_field (rec, restored, op->index);
@@ -206,6 +208,10 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
 static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     if (restore_same_content (r, pair) && restore_same_attributes (pair))
+        return 0;
+    /* The file was restored through another name, and may have lost set-ID bits. */
+    if (namespace_level (r->op->ns) >= FEATURE_SETID_RULES &&
+        !side_is_directory (&pair->have) && pair->have.rec->restored == r->op->index)
         return 0;
     int rc = copy_from_source (r, pair, err);
     recent_changes_add (r->op, pair->dir, pair->name, pair->len, pair->have.id);
