@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "client/link/attributes.h"
 #include "client/link/key_dirs.h"
 #include "client/link/list_stream.h"
 #include "client/link/precondition.h"
@@ -92,33 +92,6 @@ typedef struct meta_op {
     char *path;
 } meta_op_t;
 
-/* Sets the attributes of CHANGE that SET selects. */
-static int set_fields (dfs_t *dfs, const char *path, const link_change_t *change,
-                       int set, dfs_error_t *err)
-{
-    const dfs_attr_t attr = {.mode = change->mode,
-                             .uid = change->uid,
-                             .gid = change->gid,
-                             .mtime_ns = (int64_t)change->mtime_ns};
-
-    if (set == (DFS_ATTR_MODE | DFS_ATTR_MTIME))
-        return dfs_setattr (dfs, path, change->mode, change->mtime_ns, err);
-    return set ? dfs_at_setattr (dfs, (dfs_at_t){0, path}, &attr, set, NULL, err) : 0;
-}
-
-/* As with "cp -p", the owner is skipped if the user may not change it. */
-static int set_attributes (dfs_t *dfs, const char *path, const link_change_t *change,
-                           dfs_error_t *err)
-{
-    const int owner = DFS_ATTR_UID | DFS_ATTR_GID;
-    int set = change->set & ~(change->type == DFS_SYMLINK ? DFS_ATTR_MODE : 0);
-    int rc = set_fields (dfs, path, change, set, err);
-
-    return rc == DFS_EPERM && (set & owner)
-               ? set_fields (dfs, path, change, set & ~owner, err)
-               : rc;
-}
-
 /* Creates a device, pipe or socket. The listing does not describe it fully, so its
  * attributes are read from the source. */
 static int make_special (const meta_op_t *self, dfs_error_t *err)
@@ -182,7 +155,9 @@ static int change_attributes (const meta_op_t *self, dfs_error_t *err)
     if (rc <= 0)
         return rc;
     rc = self->change->xattrs ? change_xattrs (self, err) : 0;
-    return rc < 0 ? rc : set_attributes (dfs, self->path, self->change, err);
+    return rc < 0 ? rc
+                  : link_set_attributes (self->apply->from, dfs, self->path,
+                                         self->change, err);
 }
 
 static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
@@ -209,7 +184,9 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
         rc = make_special (self, err);
     if (rc == 0 && change->xattrs)
         rc = change_xattrs (self, err);
-    return rc == 0 ? set_attributes (dfs, self->path, change, err) : rc;
+    return rc == 0
+               ? link_set_attributes (self->apply->from, dfs, self->path, change, err)
+               : rc;
 }
 
 static void op_done (void *arg, int code, const dfs_error_t *err)

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
 	client/link/apply.c client/link/apply.h \
+	client/link/attributes.c client/link/attributes.h \
 	client/link/change_tracker.c client/link/change_tracker.h \
 	client/link/check.c client/link/check.h \
 	client/link/compare.c client/link/compare.h \
