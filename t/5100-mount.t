@@ -4,9 +4,11 @@ test_description="The cluster as a directory: what programs do with files, on on
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 fuse_prereq
+unpacked=40
+test -z "${DFS_LONG-}" || unpacked=300
 
 test_expect_success FUSE 'a cluster is mounted twice, as on two machines' '
-    cluster_make c --workers 3 --replicas 2 && patient && dfs-cluster start c && mkdir a b && mount_at a && mount_at b && ls a && test -z "$(ls -A a)"
+    cluster_make c --workers 3 --replicas 2 && patient && dfs-cluster start c && mount_key && mkdir a b && mount_at a && mount_at b && ls a && test -z "$(ls -A a)"
 '
 
 test_expect_success FUSE 'what is closed on one is there on the other, whole and with its attributes' '
@@ -148,21 +150,16 @@ test_expect_success FUSE 'signals disturb nobody: a program with a timer can do 
 '
 
 test_expect_success FUSE 'with close=behind a tree is unpacked without waiting, and fsync waits for all of it' '
-    mkdir fast tree && mount_at fast close=behind && (cd tree && for i in $(seq 300); do seq "$i" >"$i"; done) &&
+    mkdir fast tree && mount_at fast close=behind && (cd tree && for i in $(seq $unpacked); do seq "$i" >"$i"; done) &&
     tar cf tree.tar tree && tar xf tree.tar -C fast && sync fast/tree && diff -r tree b/tree && diff -r tree fast/tree &&
     echo last >fast/last && umount fast && wait_until 60 grep last b/last && rm -r b/tree b/last &&
     test_must_fail dfs-mount -o close=never "$PWD/fast" 2>err && grep "wait or behind" err
 '
 
-# In this mount namespace alone mount(8) finds a helper where it looks for one.
-test -z "${MOUNTS_READY-}" || {
-    mkdir over && mount -t tmpfs none over && mkdir over/up over/work && mount -t overlay none \
-        -o "lowerdir=/usr/sbin,upperdir=$PWD/over/up,workdir=$PWD/over/work" /usr/sbin &&
-        ln -s "$builddir/client/dfs-mount" /usr/sbin/mount.dfs && test_set_prereq HELPER
-} 2>/dev/null
+helper_prereq
 test_expect_success FUSE,HELPER 'mount(8) knows it, and a line of fstab is mounted once' '
-    mkdir f && mount -t dfs -o "config=$DFS_CONFIG,ro" /d f && test -e f/e/f && test_must_fail touch f/x && umount f &&
-    echo "dfs:/d $PWD/f dfs config=$DFS_CONFIG,_netdev 0 0" | sed "s/trash directory/trash\\\\040directory/g" >fstab &&
+    mkdir f && mount -t dfs -o "config=$DFS_CONFIG,user=machine,ro" /d f && test -e f/e/f && test_must_fail touch f/x && umount f &&
+    echo "dfs:/d $PWD/f dfs config=$DFS_CONFIG,dfs-user=machine,_netdev 0 0" | sed "s/trash directory/trash\\\\040directory/g" >fstab &&
     mount -T fstab -a && touch f/x && mount -T fstab -av >again && grep "already mounted" again && umount f && ! mountpoint f &&
     rm a/d/x
 '

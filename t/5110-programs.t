@@ -7,12 +7,13 @@ fuse_prereq
 for program in git sqlite3 rsync fio ed stress-ng; do
     command -v $program >/dev/null && test_set_prereq "$(echo $program | tr a-z- A-Z_)"
 done
-test -z "${DFS_LONG-}" || test_set_prereq LONG
+stress_ops=4
+test -z "${DFS_LONG-}" || { test_set_prereq LONG && stress_ops=20; }
 # git asks who makes a commit.
 export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a@b GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a@b
 
 test_expect_success FUSE 'a cluster is mounted twice' '
-    cluster_up c --workers 3 --replicas 2 && mkdir a b && mount_at a && mount_at b
+    cluster_up c --workers 3 --replicas 2 && mount_key && mkdir a b && mount_at a && mount_at b
 '
 
 test_expect_success FUSE,GIT 'git clones, commits, packs, and finds nothing wrong' '
@@ -35,7 +36,7 @@ test_expect_success FUSE,SQLITE3 'a transaction of sqlite that kill -9 cuts is n
 '
 
 test_expect_success FUSE 'tar unpacks a tree, and the other machine has the same' '
-    mkdir tree && cp -r "$srcdir/doc/man" "$srcdir/etc" tree && chmod 600 tree/etc/cluster.cfg && ln -s etc/cluster.cfg tree/link &&
+    mkdir tree && cp -r ${DFS_LONG:+"$srcdir/doc/man"} "$srcdir/etc" tree && chmod 600 tree/etc/cluster.cfg && ln -s etc/cluster.cfg tree/link &&
     tar cf tree.tar tree && tar xf tree.tar -C a && diff -r --no-dereference tree b/tree &&
     tar df tree.tar -C b
 '
@@ -58,7 +59,7 @@ test_expect_success FUSE,FIO 'what is written anywhere, in any order, is read ag
 test_expect_success FUSE,STRESS_NG 'what stress-ng does to files and names comes out right' '
     mkdir a/stress && for what in access chmod chown dentry dir flock fstat getdent hdd lockf lockofd mknod open rename \
         sync-file touch utime xattr; do
-        stress-ng --temp-path a/stress --$what 2 --$what-ops 20 --hdd-bytes 4m --sync-file-bytes 1m --dentries 50 \
+        stress-ng --temp-path a/stress --$what 2 --$what-ops $stress_ops --hdd-bytes 4m --sync-file-bytes 1m --dentries 50 \
             --verify --timeout 5 >out 2>&1 || { echo "$what"; cat out; false; } || return
     done && test -z "$(ls -A b/stress)"
 '

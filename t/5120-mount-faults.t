@@ -7,7 +7,7 @@ fuse_prereq
 mounts_prereq
 
 test_expect_success FUSE 'a cluster of three brokers is mounted twice, and once with little patience' '
-    cluster_make c --brokers 3 --workers 3 --replicas 2 --chunk-size 64KiB && silence 10s && dfs-cluster start c && mkdir a b hasty && mount_at a && mount_at b &&
+    cluster_make c --brokers 3 --workers 3 --replicas 2 --chunk-size 64KiB && silence 10s && dfs-cluster start c && mount_key && mkdir a b hasty && mount_at a && mount_at b &&
     wait_until 10 mount_at hasty wait=3s
 '
 
@@ -41,7 +41,7 @@ test_expect_success FUSE,MOUNTS 'the disks become full while a file is written: 
         mkdir keep && mv full/data/$w/* keep && truncate -s 64M $w.img && mounts_loop "$PWD/$w.img" "$PWD/full/data/$w" &&
             mv keep/* full/data/$w && rmdir keep || return 1
     done && perl -pi -e "s{history = .*}{history = 1s\n    upload-timeout = 3s\n    reclaim-grace = 3s}" full/cluster.cfg &&
-    patient full/cluster.cfg && dfs-cluster start "$PWD/full" && DFS_CONFIG=$PWD/full/cluster.cfg && mount_at a wait=20s && mount_at b &&
+    patient full/cluster.cfg && dfs-cluster start "$PWD/full" && DFS_CONFIG=$PWD/full/cluster.cfg && mount_key && mount_at a wait=20s && mount_at b &&
     random_file first 10000000 3 && cp first a/first && random_file much 90000000 4 &&
     test_must_fail cp much a/much 2>err && cat err && grep "No space left" err && cmp first b/first && df b
 '

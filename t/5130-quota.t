@@ -27,7 +27,7 @@ test_expect_success 'a put that does not fit is refused before anything is sent,
 '
 
 test_expect_success FUSE 'a mount shows the quota, and says EDQUOT' '
-    mkdir m && dfs-mount /photos "$PWD/m" &&
+    dfs-client admin user add paul --here --write /photos && mkdir m && dfs-mount --user paul /photos "$PWD/m" &&
     wait_until 10 sh -c "test \$(df -B 1024 --output=size m | tail -n 1) -eq 1024" &&
     test_must_fail env LC_ALL=C cp big m/big 2>err && cat err && grep -i "quota" err
 '
@@ -63,7 +63,7 @@ test_expect_success 'what belongs to somebody can be limited, wherever it is' '
 
 owner_of () { stat -c %u:%g "$1"; }
 test_expect_success FUSE 'one mount is for a person, another for a whole machine' '
-    dfs-client key add laptop --mount --dir /team && dfs-client --user anna key add mine --dir /team &&
+    dfs-client key add laptop --owner anna --mount --dir /team && dfs-client --user anna key add mine --dir /team &&
     test_expect_code 5 dfs-client --user anna key add other --mount --dir /team && mkdir all one &&
     dfs-mount --user laptop /team "$PWD/all" && dfs-mount --user mine /team "$PWD/one" &&
     echo x >all/x && chown 1234:1234 all/x && test $(owner_of all/x) = 1234:1234 &&

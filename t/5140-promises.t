@@ -8,19 +8,21 @@ command -v python3 >/dev/null && test_set_prereq PYTHON
 command -v fallocate >/dev/null && test_set_prereq FALLOCATE
 
 test_expect_success FUSE 'a cluster is mounted twice; one mount would wait for ever' '
-    cluster_up c --workers 2 --replicas 2 && mkdir a b && mount_at a wait=forever && mount_at b &&
+    cluster_up c --workers 2 --replicas 2 && mount_key && mkdir a b && mount_at a wait=forever && mount_at b &&
     test_must_fail dfs-mount -o wait=0s "$PWD/x" 2>err && grep "the timeout must be at least 1ms" err
 '
 
-# adds DIR WHO: a hundred lines, each by a program of its own.
+lines=25
+test -z "${DFS_LONG-}" || lines=100
+# adds DIR WHO: appends lines, each by a program of its own.
 adds () {
-    for i in $(seq 100); do
+    for i in $(seq $lines); do
         echo "$2 $i" >>"$1/log" || return
     done
 }
 test_expect_success FUSE 'what two machines append at the same time is all there, each line whole' '
     { adds a one & one=$!; } && { adds b two & two=$!; } && wait $one && wait $two &&
-    for who in one two; do seq -f "$who %g" 100; done | sort >all && sort a/log >is && test_cmp all is &&
+    for who in one two; do seq -f "$who %g" $lines; done | sort >all && sort a/log >is && test_cmp all is &&
     grep one b/log >ones && sort -k 2n ones >sorted && test_cmp sorted ones
 '
 

@@ -11,7 +11,7 @@ done
 
 test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has five mounts' '
     cluster_up c --workers 2 --replicas 2 --gateways 1 && s3_key all && export S3=$s3 && chmod 755 . &&
-    mkdir a b long behind merging && mount_at a cache=300ms && mount_at b cache=300ms && mount_at long cache=1h &&
+    mount_key && mkdir a b long behind merging && mount_at a cache=300ms && mount_at b cache=300ms && mount_at long cache=1h &&
     mount_at behind close=behind && mount_at merging merge=1s && ulimit -n 2048
 '
 
@@ -27,7 +27,7 @@ sharing 'it does so in WAL mode if they share one mount' locks sqlite_wal_writer
 sharing 'with close=behind an unlock waits for the files that were closed' locks lock_covers_closed_files
 sharing 'an OFD lock ends with the last close of its description' locks ofd_locks_end
 sharing 'two programs that upgrade a flock do not deadlock' locks both_upgrade
-sharing 'a thousand waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'
+sharing 'hundreds of waiters for a lock cost no threads and delay nobody' locks many_waiters '$(mount_pid a)'
 sharing 'a signal ends a wait for a lock, and a restarted wait is safe' locks signals_and_locks
 sharing 'readers do not publish a half-written file' open_files readers_commit_nothing
 sharing 'an open file keeps its content when put, S3 or restore replaces it' open_files replaced_while_open
@@ -41,6 +41,7 @@ sharing 'an open that races with a rename gets the old or the new file' names op
 sharing 'an open finds the new file after a rotation on another machine' names open_finds_new_file
 sharing 'an open follows renamed directories and symlinks' names open_follows_new_path
 sharing 'two machines can rotate one file in turns' names rotation_in_turns
+sharing 'a truncate does not cut a file that another machine has renamed' names truncate_finds_new_file
 sharing 'an open checks the current mode' names open_checks_new_mode
 sharing "O_CREAT does not open another user's file without permission" names create_races
 sharing 'O_CREAT succeeds while other machines create and remove the name' names create_races_with_remove

@@ -5,7 +5,8 @@ test_description="Random programs on two mounts, dfs-client and S3 follow a mode
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/gateway.sh"
 fuse_prereq
-test -z "$DFS_LONG" || test_set_prereq LONG
+steps=500
+test -z "$DFS_LONG" || { test_set_prereq LONG && steps=1500; }
 for program in python3 curl; do
     command -v $program >/dev/null && test_set_prereq $program
 done
@@ -16,11 +17,11 @@ programs () {
 
 test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has two mounts' '
     cluster_make c --brokers 3 --workers 3 --replicas 2 --gateways 1 && silence 10s && dfs-cluster start c &&
-    s3_key all && export S3=$s3 && mkdir a b && mount_at a cache=300ms && mount_at b cache=300ms
+    s3_key all && export S3=$s3 && mount_key && mkdir a b && mount_at a cache=300ms && mount_at b cache=300ms
 '
 
 test_expect_success FUSE,python3,curl "every result is one that the model allows (MODEL_SEED=$seed repeats the programs)" '
-    programs short "$seed" ${MODEL_STEPS:-1500}
+    programs short "$seed" ${MODEL_STEPS:-$steps}
 '
 
 test_expect_success FUSE,python3,curl,LONG 'the same holds while nodes and mounts are killed and paused' '

@@ -31,7 +31,8 @@ has_few_chunks () {
 test_expect_success FUSE 'two mounts show a vault and a managed directory' '
     cluster_up c --brokers 1 --workers 2 --replicas 1 --chunk-size 1MiB --master-key &&
     dfs-client mkdir --encrypt end-to-end /vault >token && dfs-client mkdir --encrypt managed /managed &&
-    mount_logged a && mkdir b && mount_at b cache=0s,merge=1s &&
+    mount_key && dfs-client --user machine vault import "$(cat token)" &&
+    mount_logged a env DFS_USER=machine && mkdir b && mount_at b cache=0s,merge=1s &&
     random_file big 3000000 1 && random_file patch 200000 2 && mkdir a/plain
 '
 
@@ -104,7 +105,7 @@ test_expect_success FUSE 'vault import takes effect in a running mount' '
 
 test_expect_success FUSE 'rekey takes effect in open files, and an outdated key cannot write' '
     exec 8>a/vault/open 9>m/managed/open && cat big >&8 && echo before >&8 && echo before >&9 &&
-    dfs-client rekey /vault >token && dfs-client rekey /managed &&
+    dfs-client rekey /vault >token && dfs-client rekey /managed && dfs-client --user machine vault import "$(cat token)" &&
     echo after >&8 && echo after >&9 && exec 8>&- 9>&- &&
     printf "before\nafter\n" | tee lines | cat big - | cmp - b/vault/open && cmp lines b/managed/open &&
     echo new generation >a/vault/rekeyed && cmp big m/vault/source &&
@@ -115,7 +116,7 @@ test_expect_success FUSE 'rekey takes effect in open files, and an outdated key 
 
 test_expect_success FUSE 'the key follows a vault that is renamed on the mount' '
     mkdir a/home && mv a/vault a/home/ && mv a/home a/users && cmp big a/users/vault/new &&
-    dfs-client vault list --json >out && test "$(json 0.path out)" = /users/vault &&
+    dfs-client --user machine vault list --json >out && test "$(json 0.path out)" = /users/vault &&
     mkdir a/vault a/vault/sub && echo plain >a/vault/sub/file && dfs-client snapshot create replaced
 '
 

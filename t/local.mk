@@ -108,6 +108,7 @@ SHELL_TESTS += \
 	t/5140-promises.t \
 	t/5150-sharing.t \
 	t/5160-mount-model.t \
+	t/5170-mount-security.t \
 	t/5450-vault.t \
 	t/5465-markers.t \
 	t/5500-managed-keys.t \

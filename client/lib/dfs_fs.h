@@ -10,10 +10,18 @@
 extern "C" {
 #endif
 
+/* A field for dfs_at_setattr and dfs_file_setattr. Unless the mode is set too, the
+ * brokers clear the set-ID bits as an unprivileged write(2) does. For an open file,
+ * this happens with its next commit. The field has no effect below format level 4. */
+#define DFS_ATTR_CLEAR_SETID 64
+
 /* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
  * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. */
 int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
                      uint64_t *other_inode, dfs_error_t *err);
+
+/* Removes the file AT if it still has VERSION. Otherwise returns DFS_ECONFLICT. */
+int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err);
 
 /* Opens INODE for reading and writing. If it was removed, opens its last version. */
 dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);

@@ -17,6 +17,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/background/writeback.c client/mount/background/writeback.h \
 	client/mount/request/caller.c client/mount/request/caller.h \
 	client/mount/request/entry.c client/mount/request/entry.h \
+	client/mount/request/history_access.c client/mount/request/history_access.h \
 	client/mount/request/history_reader.c client/mount/request/history_reader.h \
 	client/mount/request/invalidate.c client/mount/request/invalidate.h \
 	client/mount/request/request.c client/mount/request/request.h \

@@ -13,6 +13,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "client/lib/dfs_admin.h"
 #include "client/mount/change_feed.h"
 #include "client/mount/features.h"
 #include "client/mount/handlers/handlers.h"
@@ -24,6 +25,7 @@
 #include "client/mount/request/watchdog.h"
 #include "common/daemon/daemon.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 
 #define THREADS 64
 
@@ -184,6 +186,28 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     return rc;
 }
 
+/* Below FEATURE_SETID_RULES, a user with the write permission can change a set-ID
+ * program or a device node of root. The options of earlier releases still work there.
+ */
+static int check_privileges (dfs_t *dfs, const options_t *options, dfs_error_t *err)
+{
+    dfs_level_t level;
+
+    if (!options->privileged)
+        return 0;
+    int rc = dfs_programs (dfs, &level, NULL, NULL, err);
+    if (rc < 0 || level.now >= FEATURE_SETID_RULES)
+        return rc;
+    rc = fail (err, DFS_EVERSION,
+               "set-ID programs and devices are safe only from format level %d on: run "
+               "'dfs-client admin upgrade'",
+               FEATURE_SETID_RULES);
+    if (options->suid.own || options->dev.own)
+        return rc;
+    fprintf (stderr, "dfs-mount: warning: %s\n", err->text);
+    return 0;
+}
+
 int main (int argc, char **argv)
 {
     options_t options;
@@ -208,6 +232,7 @@ int main (int argc, char **argv)
     mount_t mount = {.dfs = dfs_open (&dfs_options, &err),
                      .dfs_options = &dfs_options,
                      .source = options.source,
+                     .shared = options.shared,
                      .cache_ns = options.cache_ns};
     if (!mount.dfs)
         return fail_with (NULL, &err);
@@ -226,6 +251,8 @@ int main (int argc, char **argv)
     if (rc == 0)
         rc = dfs_at_stat (mount.dfs, (dfs_at_t){.inode = attr.inode, .path = ""}, false,
                           &attr, &err);
+    if (rc == 0)
+        rc = check_privileges (mount.dfs, &options, &err);
     if (rc < 0) {
         dfs_close (&mount.dfs);
         return fail_with (source, &err);

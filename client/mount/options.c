@@ -3,6 +3,7 @@
 #include "client/mount/options.h"
 
 #include <getopt.h>
+#include <mntent.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -29,7 +30,9 @@ static const char help[] =
     "\n"
     "Mount options, in addition to those of mount(8) and fuse(8):\n"
     "  config=FILE   same as --config\n"
-    "  user=NAME     same as --user\n"
+    "  dfs-user=NAME same as --user\n"
+    "  dfs-suid      let set-ID programs run as their owner or group\n"
+    "  dfs-dev       allow access to devices through device nodes\n"
     "  ro            mount read-only\n"
     "  wait=TIME     fail a call with EIO if the cluster is unavailable for TIME\n"
     "                (default: 2m); 'forever' keeps waiting\n"
@@ -111,6 +114,7 @@ static void add_fuse_option (options_t *self, const char *option)
     if (len + strlen (option) + 2 > sizeof self->fuse)
         usage_error ("the mount options are too long");
     snprintf (self->fuse + len, sizeof self->fuse - len, ",%s", option);
+    self->shared |= strcmp (option, "allow_other") == 0;
 }
 
 /* Adds the FUSE options of every mount. df and findmnt show PREFIX and SOURCE as the
@@ -133,14 +137,87 @@ static void add_defaults (options_t *self, const char *prefix, const char *sourc
         add_fuse_option (self, "allow_other");
 }
 
+/* --- set-ID programs and devices --- */
+
+static bool parse_privilege (privilege_t *privilege, const char *name,
+                             const char *option)
+{
+    if (strcmp (option, name) == 0) {
+        privilege->standard = true;
+        privilege->refused = false;
+    } else if (strncmp (option, "dfs-", 4) == 0 && strcmp (option + 4, name) == 0)
+        privilege->own = true;
+    else if (strncmp (option, "no", 2) == 0 && strcmp (option + 2, name) == 0)
+        privilege->refused = true;
+    else
+        return false;
+    return true;
+}
+
+static bool fstab_has_option (const char *target, const char *name)
+{
+    FILE *file = setmntent (_PATH_MNTTAB, "re");
+    bool found = false;
+
+    if (!file)
+        return false;
+    for (const struct mntent *line; !found && (line = getmntent (file));)
+        found = strcmp (line->mnt_dir, target) == 0 && hasmntopt (line, name);
+    endmntent (file);
+    return found;
+}
+
+static bool parent_has_option (const char *name)
+{
+    char path[64], *word = NULL;
+    size_t size = 0;
+    bool found = false;
+
+    snprintf (path, sizeof path, "/proc/%d/cmdline", (int)getppid ());
+    FILE *file = fopen (path, "re");
+    if (!file)
+        return false;
+    while (!found && getdelim (&word, &size, 0, file) > 0) {
+        struct mntent list = {.mnt_opts = word + (strncmp (word, "-o", 2) ? 0 : 2)};
+        found = hasmntopt (&list, name) != NULL;
+    }
+    free (word);
+    fclose (file);
+    return found;
+}
+
+/* libfuse mounts with nosuid and nodev unless it gets the option NAME. The helper
+ * cannot trust that option: mount(8) adds it whenever it sees user=, and otherwise
+ * removes it. The helper therefore reads the original options, but only to print a
+ * hint. */
+static void add_privilege (options_t *self, const privilege_t *privilege,
+                           const char *name, bool helper)
+{
+    if (privilege->refused)
+        return;
+    if (privilege->own || (privilege->standard && !helper)) {
+        add_fuse_option (self, name);
+        self->privileged = true;
+    } else if (helper &&
+               (parent_has_option (name) || fstab_has_option (self->target, name)))
+        fprintf (stderr,
+                 "dfs-mount: warning: the option %s has no effect through mount(8): "
+                 "use dfs-%s\n",
+                 name, name);
+}
+
+/* --- the command line --- */
+
 static void parse_mount_option (options_t *self, char *option)
 {
     char *value;
 
     if (match_option (option, "config", &value))
         self->config = value;
-    else if (match_option (option, "user", &value))
+    else if (match_option (option, "dfs-user", &value))
         self->user = value;
+    else if (match_option (option, "user", &value))
+        self->plain_user = value;
     else if (match_option (option, "wait", &value))
         parse_wait (self, value);
     else if (match_option (option, "cache", &value))
@@ -151,7 +228,8 @@ static void parse_mount_option (options_t *self, char *option)
         self->close_behind = strcmp (value, "behind") == 0;
         if (!self->close_behind && strcmp (value, "wait") != 0)
             usage_error ("close=%s: must be wait or behind", value);
-    } else if (!is_ignored (option))
+    } else if (!is_ignored (option) && !parse_privilege (&self->suid, "suid", option) &&
+               !parse_privilege (&self->dev, "dev", option))
         add_fuse_option (self, option);
 }
 
@@ -219,6 +297,10 @@ void options_parse (options_t *self, int argc, char **argv)
         usage_error ("unexpected argument '%s': give at most one PATH and one DIR",
                      argv[optind + 2]);
     self->target = argv[argc - 1];
+    if (!self->user)
+        self->user = self->plain_user;
+    add_privilege (self, &self->suid, "suid", helper);
+    add_privilege (self, &self->dev, "dev", helper);
     const char *source = argc - optind == 2 ? argv[optind] : "/";
     bool prefixed = strncmp (source, PREFIX, strlen (PREFIX)) == 0;
     self->source = prefixed ? source + strlen (PREFIX) : source;

@@ -7,8 +7,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The mount options for set-ID programs, or those for devices. */
+typedef struct privilege {
+    bool standard; /* suid or dev */
+    bool own;      /* dfs-suid or dfs-dev */
+    bool refused;  /* nosuid or nodev */
+} privilege_t;
+
 typedef struct options {
     const char *config, *user;
+    const char *plain_user; /* of user=, which mount(8) may add itself */
+    privilege_t suid, dev;
+    bool privileged;    /* the mount has suid or dev */
+    bool shared;        /* other local users can access the mount */
     const char *source; /* a directory of the cluster */
     const char *target; /* the local mount point */
     uint32_t wait_ms;   /* timeout while the cluster is unavailable */

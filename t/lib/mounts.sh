@@ -50,14 +50,32 @@ mounts_down () {
         while read -r mounts_dir; do umount -l "$(printf '%b' "$mounts_dir")"; done
 }
 
-# mount_at DIR [OPTIONS]: the cluster of $DFS_CONFIG at DIR. Prerequisite FUSE.
+# mount_key: creates the key "machine", which belongs to an ordinary user and may store owners.
+# The brokers skip their checks for a user who may write everywhere. A private directory prevents
+# that, even if it is only in the history.
+mount_key () {
+    dfs-client admin user add mounter --here && dfs-client share / mounter --write &&
+        dfs-client key add machine --mount --owner mounter &&
+        dfs-client mkdir /private && dfs-client share /private --private && dfs-client rm -r /private
+}
+# mount_at DIR [OPTIONS]: mounts the cluster of $DFS_CONFIG at DIR, with the key from mount_key if
+# the cluster has it. Prerequisite FUSE.
 mount_at () {
-    dfs-mount -o "${2:-rw}" "$PWD/$1"
+    mount_options=${2:-rw}
+    test ! -e "${DFS_CONFIG%/*}/keys/user-machine_secret" || mount_options=user=machine,$mount_options
+    dfs-mount -o "$mount_options" "$PWD/$1"
 }
 # mount_pid DIR: the process behind it.
 mount_pid () {
     pgrep -f "dfs-mount .*$PWD/$1\$"
 }
+
+# helper_prereq: lets mount(8) find dfs-mount, in this mount namespace only. Sets HELPER.
+helper_prereq () {
+    test -n "${MOUNTS_READY-}" && mkdir over && mount -t tmpfs none over && mkdir over/up over/work &&
+        mount -t overlay none -o "lowerdir=/usr/sbin,upperdir=$PWD/over/up,workdir=$PWD/over/work" /usr/sbin &&
+        ln -sf "$(command -v dfs-mount)" /usr/sbin/mount.dfs && test_set_prereq HELPER
+} 2>/dev/null
 
 # fuse_prereq: to be called when cluster.sh has been sourced.
 fuse_prereq () {

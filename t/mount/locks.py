@@ -10,7 +10,7 @@ import sys
 import threading
 
 from tools import (A, B, DIR, LOCK_CALLS, LONG, MIB, by_flock, by_ofd, fails, fork, is_in_request, join, kill, noise,
-                   outlast_cache, read, run, run_case, wait_for, write)
+                   outlast_cache, read, repeats, run, run_case, wait_for, write)
 
 
 def increment(fd):
@@ -101,7 +101,7 @@ def sqlite_wal_writers():
 def lock_covers_closed_files():
     fast = "behind" + DIR
     lock = os.open(fast + "/lock", os.O_RDWR | os.O_CREAT)
-    for turn in range(10):
+    for turn in repeats(3, 10):
         by_flock(lock, fcntl.LOCK_EX)
         write(fast + "/data", noise(MIB, turn))
         by_flock(lock, fcntl.LOCK_UN)
@@ -154,7 +154,7 @@ def many_waiters():
     by_flock(holder, fcntl.LOCK_EX)
     victim = fork(lambda: take_turn(os.open(A + "/f", os.O_RDONLY)))
     threading.stack_size(256 << 10)
-    threads, results = in_threads(take_turn, [(os.open(A + "/f", os.O_RDONLY),) for _ in range(1000)])
+    threads, results = in_threads(take_turn, [(os.open(A + "/f", os.O_RDONLY),) for _ in repeats(250, 1000)])
     wait_for(lambda: all(is_in_request(thread.native_id) for thread in threads))
     write(A + "/other", b"served")
     assert read(B + "/other") == b"served" and len(os.listdir(A)) == 2
@@ -162,7 +162,7 @@ def many_waiters():
     kill(victim)
     assert not results
     by_flock(holder, fcntl.LOCK_UN)
-    wait_for(lambda: len(results) == 1000, 600)
+    wait_for(lambda: len(results) == len(threads), 600)
 
 
 def signals_and_locks():

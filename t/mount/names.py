@@ -6,7 +6,8 @@ import multiprocessing
 import os
 import sys
 
-from tools import (A, B, DIR, LONG, become_nobody, fails, fork, join, libc, outlast_cache, read, run, run_case, write)
+from tools import (A, B, DIR, LONG, become_nobody, fails, fork, join, libc, outlast_cache, read, repeats, run, run_case,
+                   write)
 
 
 def repeat_until(stop, function, *args):
@@ -26,7 +27,7 @@ def open_races_with_rename():
     save(A)
     saver = repeat_until("stop-saving", save, A)
     try:
-        for _ in range(150):
+        for _ in repeats(40, 150):
             for path in (A + "/f", B + "/f", A + "/link", LONG + "/link"):
                 assert read(path) == b"whole"
     finally:
@@ -87,6 +88,14 @@ def rotation_in_turns():
         assert (read(B + "/f"), read(B + "/f.old")) == (b"%d" % turn, b"%d" % (turn - 1))
 
 
+def truncate_finds_new_file() -> None:
+    write(LONG + "/log", b"rotated")
+    os.rename(A + "/log", A + "/log.1")
+    write(A + "/log", b"new")
+    os.truncate(LONG + "/log", 1)
+    assert (read(A + "/log"), read(A + "/log.1")) == (b"n", b"rotated")
+
+
 def open_checks_new_mode():
     def try_reading():
         become_nobody()
@@ -103,7 +112,7 @@ def create_races():
     def create(mount, user, barrier, flags):
         if user:
             become_nobody()
-        for number in range(100):
+        for number in repeats(30, 100):
             barrier.wait()
             try:
                 fd = os.open(f"{mount}/{number}", os.O_RDWR | os.O_CREAT | flags, 0o600)
@@ -126,7 +135,7 @@ def create_races_with_remove():
         except FileNotFoundError:
             pass
 
-    join(*[fork(lambda m=mount: [churn(m) for _ in range(100)]) for mount in (A, B, LONG)])
+    join(*[fork(lambda m=mount: [churn(m) for _ in repeats(30, 100)]) for mount in (A, B, LONG)])
 
 
 def get_entries(fd, size):

@@ -42,6 +42,10 @@ def run_case(cases):
     cases[sys.argv[1]]()
 
 
+def repeats(short: int, long: int) -> range:
+    return range(long if os.environ.get("DFS_LONG") else short)
+
+
 def noise(size, seed):
     return random.Random(seed).randbytes(size)
 

@@ -144,8 +144,9 @@ void file_ref (dfs_file_t *self);
 void file_unref (dfs_file_t **self_p);
 /* Prepares for the removal of the name AT. Fills INODES with the open files that the
  * session must keep if they lose their last name, and returns their number. The list
- * includes the file at AT if that file is open. */
-size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX]);
+ * includes the file at AT if that file is open. Returns an error if that is unknown. */
+int file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX],
+                         dfs_error_t *err);
 /* Tells the brokers that the session no longer needs INODE or its locks. */
 void file_release (dfs_t *dfs, uint64_t inode);
 /* Records that the session now keeps INODE. If the reply was lost, INODE is 0, which

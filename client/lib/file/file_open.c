@@ -16,6 +16,7 @@
 #include "client/lib/session/at.h"
 #include "common/clock.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 
 /* --- the file table --- */
 
@@ -58,11 +59,12 @@ static bool is_open (const dfs_t *dfs, uint64_t inode)
     return false;
 }
 
-size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX])
+int file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_MAX],
+                         dfs_error_t *err)
 {
     const dfs_file_t *file;
     dfs_attr_t attr;
-    size_t n = 0;
+    int n = 0;
 
     if (client_check (dfs, NULL) < 0)
         return 0;
@@ -74,8 +76,9 @@ size_t file_inodes_to_keep (dfs_t *dfs, dfs_at_t at, uint64_t inodes[CHECK_KEEP_
     if (n <= CHECK_KEEP_MAX)
         return n;
     /* One request cannot list all open files, so look up the file at AT. */
-    if (dfs_at_stat (dfs, at, false, &attr, NULL) < 0)
-        return 0;
+    int rc = dfs_at_stat (dfs, at, false, &attr, err);
+    if (rc < 0)
+        return rc == DFS_ENOENT ? 0 : rc;
     inodes[0] = attr.inode;
     pthread_mutex_lock (&dfs->files->lock);
     n = is_open (dfs, attr.inode);
@@ -166,22 +169,14 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
 static int check_created (dfs_file_t *self, dfs_at_t at, dfs_error_t *err)
 {
     put_placement_t placement = {0};
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpUnlink unlink = DFS__OP_UNLINK__INIT;
 
     file_fix_key (self);
     int rc = at.inode ? 0 : dfs_file_check_key (self, at.path, err);
     if (rc == 0)
         rc = file_find_placement (self, &self->attr, false, &placement, err);
     explicit_bzero (&placement, sizeof placement);
-    if (rc != DFS_ENOKEY || self->attr.size > 0)
-        return rc;
-    AT_PUT (unlink, path, at);
-    unlink.has_expected_version = true;
-    unlink.expected_version = self->attr.version;
-    op.op_case = DFS__OP__OP_UNLINK;
-    op.unlink = &unlink;
-    at_change (self->dfs, &op, at, NULL, NULL);
+    if (rc == DFS_ENOKEY && self->attr.size == 0)
+        dfs_at_remove_version (self->dfs, at, self->attr.version, NULL);
     return rc;
 }
 
@@ -337,7 +332,10 @@ int dfs_file_stat (dfs_file_t *self, dfs_attr_t *attr, dfs_error_t *err)
 static bool defer_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields)
 {
     pthread_mutex_lock (&self->lock);
-    bool defer = self->committing || !overlay_is_empty (&self->dirty);
+    bool defer = self->committing || !overlay_is_empty (&self->dirty) ||
+                 fields == DFS_ATTR_CLEAR_SETID;
+    if (fields & DFS_ATTR_MODE)
+        self->set_fields &= ~DFS_ATTR_CLEAR_SETID;
     if (defer && (fields & DFS_ATTR_MODE))
         self->set.mode = attr->mode;
     if (defer && (fields & DFS_ATTR_UID))
@@ -391,7 +389,21 @@ int dfs_file_refresh (dfs_file_t *self, dfs_error_t *err)
 
 int dfs_file_revalidate (dfs_file_t *self, dfs_error_t *err)
 {
-    return file_reload (self, err);
+    int rc = file_reload (self, err);
+
+    if (rc != DFS_EPERM || client_facts (self->dfs).level >= FEATURE_ORPHAN_PARENT)
+        return rc;
+    /* At this level an orphan inherits no permissions. The file handle from before the
+     * unlink still reads it, until the brokers revoke that handle. */
+    pthread_mutex_lock (&self->dfs->files->lock);
+    const bool kept = self->kept;
+    pthread_mutex_unlock (&self->dfs->files->lock);
+    if (!kept)
+        return rc;
+    pthread_mutex_lock (&self->lock);
+    self->attr.nlink = 0;
+    pthread_mutex_unlock (&self->lock);
+    return 0;
 }
 
 bool dfs_file_lost_locks (const dfs_file_t *self)

@@ -46,11 +46,27 @@ int dfs_at_remove (dfs_t *dfs, dfs_at_t at, bool directory, dfs_error_t *err)
         return at_change (dfs, &op, at, NULL, err);
     }
     AT_PUT (unlink, path, at);
+    int n = file_inodes_to_keep (dfs, at, keep, err);
+    if (n < 0)
+        return n;
     unlink.keep = keep;
-    unlink.n_keep = file_inodes_to_keep (dfs, at, keep);
+    unlink.n_keep = (size_t)n;
     op.op_case = DFS__OP__OP_UNLINK;
     op.unlink = &unlink;
     return remove_name (dfs, &op, err);
+}
+
+int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpUnlink unlink = DFS__OP_UNLINK__INIT;
+
+    AT_PUT (unlink, path, at);
+    unlink.has_expected_version = true;
+    unlink.expected_version = version;
+    op.op_case = DFS__OP__OP_UNLINK;
+    op.unlink = &unlink;
+    return at_change (dfs, &op, at, NULL, err);
 }
 
 int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
@@ -64,8 +80,11 @@ int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
     AT_PUT (body, to, to);
     body.has_no_replace = true;
     body.no_replace = no_replace;
+    int n = no_replace ? 0 : file_inodes_to_keep (dfs, to, keep, err);
+    if (n < 0)
+        return n;
     body.keep = keep;
-    body.n_keep = no_replace ? 0 : file_inodes_to_keep (dfs, to, keep);
+    body.n_keep = (size_t)n;
     op.op_case = DFS__OP__OP_RENAME;
     op.rename = &body;
     return remove_name (dfs, &op, err);

@@ -31,6 +31,7 @@ typedef struct conn_facts {
     /* Highest that the broker's program knows: what is of a higher one it would pass
      * over; what the level in force lacks it refuses itself. */
     uint32_t level_max;
+    uint32_t level; /* in force when the connection was made; it can only rise */
 } conn_facts_t;
 
 enum conn_news {

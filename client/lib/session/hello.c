@@ -37,6 +37,7 @@ void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
 {
     facts->session = body->session;
     facts->level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
+    facts->level = body->has_level ? body->level : LEVEL_FIRST;
     if (body->policy) {
         facts->policy = body->policy->id;
         facts->chunk_size = body->policy->chunk_size;

@@ -2,6 +2,7 @@
 /* Converts attributes between the protocol messages and the public structs. The
  * functions keep no state, so any thread may call them. */
 #include "client/lib/util/attr.h"
+#include "client/lib/dfs_fs.h"
 #include "msgs/path.h"
 
 #include <assert.h>
@@ -114,6 +115,7 @@ void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to)
     to->has_mode = (fields & DFS_ATTR_MODE) != 0;
     to->mode = attr_wire_mode (from->mode, &to->setuid);
     to->has_setuid = to->has_mode && to->setuid;
+    to->has_clear_setid = to->clear_setid = (fields & DFS_ATTR_CLEAR_SETID) != 0;
     to->has_uid = (fields & DFS_ATTR_UID) != 0;
     to->uid = from->uid;
     to->has_gid = (fields & DFS_ATTR_GID) != 0;

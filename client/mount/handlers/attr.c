@@ -2,6 +2,7 @@
 /* Handles getattr, setattr and statfs in the FUSE threads. The attributes of an open
  * file always come from that file, so they include its uncommitted changes. */
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
@@ -123,7 +124,7 @@ static int parse_setattr (const struct stat *st, int to_set, dfs_attr_t *attr)
 
 /* Adds the removal of the set-ID bits to SET and TO if the request changes the owner or
  * the size. A file must not run with the privileges of an owner who did not choose its
- * content. */
+ * content. Returns the new set, or an error. */
 static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
                              dfs_attr_t *to, int set)
 {
@@ -134,11 +135,38 @@ static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
         return set;
     int rc = open ? dfs_file_stat (open->file, &attr, &request->err)
                   : dfs_at_stat (request->mount->dfs, at, false, &attr, &request->err);
-    if (rc < 0 || setid_strip (attr.mode) == attr.mode ||
-        (!(set & owner_fields) && setid_may_keep (request->req)))
+    if (rc < 0)
+        return rc;
+    if (setid_strip (attr.mode) == attr.mode)
+        return fuse_req_ctx (request->req)->uid == 0 ? set : set | DFS_ATTR_CLEAR_SETID;
+    if (!(set & owner_fields) && setid_may_keep (request->req))
         return set;
     to->mode = setid_strip (attr.mode);
     return set | DFS_ATTR_MODE;
+}
+
+/* Applies the changes that must not wait for the commit of OPEN, which may come late or
+ * never. A mode that takes access away applies at once. So does the first owner of a
+ * file, because a commit skips an owner that the key may not store. */
+static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t to,
+                         int set)
+{
+    dfs_attr_t old;
+    int rc = dfs_file_stat (open->file, &old, &request->err);
+
+    if (rc < 0 || !(open->dirty_since || open->rewriting))
+        return rc;
+    set &= DFS_ATTR_MODE | DFS_ATTR_UID | DFS_ATTR_GID;
+    if (!(old.mode & ~to.mode & (S_ISUID | S_ISGID | S_IRWXG | S_IRWXO)))
+        set &= ~DFS_ATTR_MODE;
+    if (old.uid != UINT32_MAX || to.uid == getuid ())
+        set &= ~DFS_ATTR_UID;
+    if (old.gid != UINT32_MAX || to.gid == getgid ())
+        set &= ~DFS_ATTR_GID;
+    to.mode &= old.mode & ~(uint32_t)(S_ISUID | S_ISGID);
+    return set ? dfs_at_setattr (request->mount->dfs, at_name (request->node, ""), &to,
+                                 set, NULL, &request->err)
+               : 0;
 }
 
 /* Changes the attributes of an open file, which are committed with its other changes. A
@@ -147,10 +175,14 @@ static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
 static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
                          int set, handle_t *handle, dfs_attr_t *attr)
 {
+    int rc = apply_urgent (request, open, *to, set);
+
+    if (rc < 0)
+        return rc;
     open->written = true; /* the next commit includes the attributes */
     if ((set & DFS_ATTR_SIZE) && to->size == 0)
         open->rewriting = true;
-    int rc = dfs_file_setattr (open->file, to, set, &request->err);
+    rc = dfs_file_setattr (open->file, to, set, &request->err);
     open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
         rc = open_files_commit (open, &request->err);
@@ -159,6 +191,22 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     if (rc == 0)
         node_table_note_setattr (request->mount->nodes, request->node, attr->version);
     return rc;
+}
+
+/* truncate(2) must not cut a file that another machine has renamed, such as a rotated
+ * log. Returns false after a reply. */
+static bool confirm_path (request_t *request)
+{
+    int rc = walk_retry_reached (request->mount->walk_retry, request->caller,
+                                 request->node, true)
+                 ? 0
+                 : request_check_path (request);
+
+    if (rc == DFS_ESTALE)
+        request_reply_retry (request, request->node, 1);
+    else if (rc < 0)
+        request_reply (request, rc);
+    return rc == 0;
 }
 
 static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_set,
@@ -170,16 +218,21 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
     request_begin (&request, req, id);
     dfs_at_t at = at_name (request.node, "");
     int set = parse_setattr (st, to_set, &to);
+    if (set & DFS_ATTR_SIZE && !fi && !confirm_path (&request))
+        return;
     open_file_t *open = open_files_find (request.mount->open_files, request.node);
     set = add_setid_change (&request, open, at, &to, set);
     /* A change to an open file does not ask the cluster for other clients' changes. */
     uint64_t validated_at = open ? open->validated_at : request.started_at;
-    if (open) {
+    if (set < 0)
+        rc = set;
+    else if (open)
         rc = setattr_open (&request, open, &to, set, fi ? handle_of (fi->fh) : NULL,
                            &attr);
-        open_files_put (request.mount->open_files, open);
-    } else
+    else
         rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
+    if (open)
+        open_files_put (request.mount->open_files, open);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, at.inode);
     name_cache_invalidate (request.mount->name_cache, at.inode);
     reply_attr (&request, rc, &attr, validated_at, false);

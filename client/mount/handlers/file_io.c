@@ -50,7 +50,6 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64
     const mount_t *mount = fuse_req_userdata (req);
 
     node_table_note_write (mount->nodes, file_of (fi)->node, end);
-    setid_clear (req, file_of (fi));
     open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
 
@@ -62,7 +61,9 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
     request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
     file_of (fi)->written = true;
-    int rc = fi->flags & O_APPEND
+    int rc = setid_clear (&request, file_of (fi));
+    if (rc == 0)
+        rc = fi->flags & O_APPEND
                  ? dfs_file_append (file, buf, size, &request.err)
                  : dfs_file_write (file, buf, size, (uint64_t)offset, &request.err);
     if (rc < 0) {
@@ -171,7 +172,6 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
     const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
     dfs_file_t *file = file_of (fi)->file;
     request_t request;
-    int rc = 0;
 
     if (mode == FALLOC_FL_KEEP_SIZE || mode & ~(zeroing | FALLOC_FL_KEEP_SIZE)) {
         fuse_reply_err (req, EOPNOTSUPP);
@@ -179,7 +179,8 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
     }
     request_begin (&request, req, id);
     file_of (fi)->written = true;
-    if (!(mode & FALLOC_FL_KEEP_SIZE))
+    int rc = setid_clear (&request, file_of (fi));
+    if (rc == 0 && !(mode & FALLOC_FL_KEEP_SIZE))
         rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &request.err);
     if (rc == 0 && mode & zeroing)
         rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &request.err);
@@ -244,9 +245,11 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
     }
     request_begin (&request, req, to);
     file_of (to_fi)->written = true;
-    int64_t n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
-                               file_of (to_fi)->file, (uint64_t)to_offset, length,
-                               &request.err);
+    int64_t n = setid_clear (&request, file_of (to_fi));
+    if (n == 0)
+        n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
+                           file_of (to_fi)->file, (uint64_t)to_offset, length,
+                           &request.err);
     note_change (req, to_fi, n > 0 ? (uint64_t)to_offset + (uint64_t)n : 0);
     if (n < 0) {
         request_reply (&request, (int)n);

@@ -15,9 +15,12 @@
 #include "client/mount/handlers/file_io.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/vaults.h"
+
+#define OPEN_FOR_EXEC 040 /* the kernel's flag for the open of execve(2) */
 
 struct fuse_lowlevel_ops history_live_ops;
 
@@ -50,8 +53,11 @@ static int stat_history (request_t *request, const char *name, node_origin_t *or
         at.path = "";
         dfs_read_at (dfs, origin->version);
     }
-    if (rc == 0)
+    if (rc == 0 && !history_reader_recall (request, at.path, attr)) {
         rc = dfs_at_stat (dfs, at, false, attr, &request->err);
+        if (rc == 0 && *at.path)
+            history_reader_remember (request, name, attr);
+    }
     history_reader_release (request, dfs);
     return rc;
 }
@@ -72,7 +78,7 @@ static void history_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     if (origin.time_id == 0)
         origin = (node_origin_t){.dir_inode = request.node->inode,
                                  .time_id = TIME_ID_AT_DIR};
-    else
+    else if ((rc = history_access_check (&request, S_IXOTH)) == 0)
         rc = stat_history (&request, name, &origin, &attr);
     if (rc < 0) {
         /* A point in time whose history has been pruned is not an entry of .at. */
@@ -148,7 +154,10 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
     assert (self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
-                 : history_reader_acquire (&request, request.node->origin, &dfs);
+                 : history_access_check (&request,
+                                         fi->flags & OPEN_FOR_EXEC ? S_IXOTH : S_IROTH);
+    if (rc == 0)
+        rc = history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
         self->file = dfs_file_open_at (dfs, at_name (request.node, ""), O_RDONLY, NULL,
                                        &request.err);
@@ -168,7 +177,10 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
     fi->fh = (uintptr_t)self;
     fi->keep_cache = 1; /* an old version never changes */
     request_end (&request);
-    fuse_reply_open (req, fi);
+    if (fuse_reply_open (req, fi) < 0) { /* the kernel will not release the file */
+        dfs_file_close (&self->file);
+        free (self);
+    }
 }
 
 static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t offset,

@@ -75,22 +75,6 @@ static void do_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
         request_reply (&request, rc);
 }
 
-/* Returns DFS_ESTALE if the kernel may have reached the symlink by an outdated name. */
-static int check_symlink (request_t *request)
-{
-    cached_path_t path;
-    dfs_attr_t attr;
-
-    if (!node_table_cached_path (request->mount->nodes, request->node, &path))
-        return DFS_ESTALE;
-    if (!*path.at.path)
-        return 0;
-    int rc = dfs_at_stat (request->mount->dfs, path.at, false, &attr, &request->err);
-    return is_path_error (rc) || (rc == 0 && attr.inode != request->node->inode)
-               ? DFS_ESTALE
-               : rc;
-}
-
 /* Stores the target of the request's symlink in its node. If HISTORY is true, the
  * target of a symlink that has just been removed is read from the history. */
 static int load_target (request_t *request, bool history)
@@ -119,7 +103,7 @@ static void do_readlink (fuse_req_t req, fuse_ino_t id)
     node_table_t *nodes = request.mount->nodes;
     bool second_walk = walk_retry_reached (request.mount->walk_retry, request.caller,
                                            request.node, false);
-    int rc = second_walk ? 0 : check_symlink (&request);
+    int rc = second_walk ? 0 : request_check_path (&request);
     if (rc == 0 && !node_table_symlink_target (nodes, request.node, NULL))
         rc = load_target (&request, second_walk);
     if (rc == DFS_ESTALE && !second_walk)

@@ -114,10 +114,11 @@ static int make_handle (request_t *request, open_file_t *file, bool truncate,
 
     if (truncate) {
         file->written = file->rewriting = true;
-        int rc = dfs_file_truncate (file->file, 0, &request->err);
+        int rc = setid_clear (request, file);
+        if (rc == 0)
+            rc = dfs_file_truncate (file->file, 0, &request->err);
         if (rc < 0)
             return rc;
-        setid_clear (request->req, file);
     }
     dfs_file_stat (file->file, &attr, NULL);
     handle_t *handle = memory_zalloc (sizeof *handle);
@@ -192,8 +193,9 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
     int rc = opened ? vaults_check_file (request, at.path, opened) : request->err.code;
 
     if (opened && rc < 0) { /* the file could never be written */
+        dfs_file_stat (opened, &attr, NULL);
         dfs_file_close (&opened);
-        dfs_at_remove (mount->dfs, at, false, NULL);
+        dfs_at_remove_version (mount->dfs, at, attr.version, NULL);
     }
     name_cache_invalidate (mount->name_cache, at.inode);
     name_cache_invalidate_name (mount->name_cache, at);

@@ -11,6 +11,7 @@
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
 #include "client/mount/state/readdir_index.h"
@@ -138,9 +139,9 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     request_t request;
     dir_t *self = memory_zalloc (sizeof *self);
     dfs_t *dfs;
-    int rc = 0;
 
     request_begin (&request, req, id);
+    int rc = history_access_check (&request, S_IROTH);
     pthread_mutex_init (&self->lock, NULL);
     self->name_index = readdir_index_new ();
     if (request.node->origin.time_id == TIME_ID_AT_DIR &&
@@ -237,6 +238,8 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
         if (request->node->origin.time_id == 0)
             name_cache_add (request->mount->name_cache, &self->stamp,
                             at_name (request->node, entry->path), &entry->attr);
+        else if (request->node->origin.time_id != TIME_ID_AT_DIR)
+            history_reader_remember (request, entry->path, &entry->attr);
         if (!add_entry (request, self, reply, entry->path, &entry->attr,
                         DOT_ENTRIES + self->next))
             return 0;

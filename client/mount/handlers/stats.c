@@ -77,7 +77,8 @@ static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     mount_t *mount = fuse_req_userdata (req);
     node_t *node = node_table_get_history (mount->nodes, 0, origin,
                                            node_table_root (mount->nodes), "");
-    struct fuse_entry_param entry = {.ino = id_of (mount, node), .attr = attributes ()};
+    struct fuse_entry_param entry = {
+        .ino = id_of (mount, node), .generation = node->serial, .attr = attributes ()};
     if (fuse_reply_entry (req, &entry) < 0)
         node_table_put (mount->nodes, node, 1);
 }

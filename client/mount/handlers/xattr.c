@@ -6,11 +6,13 @@
 #include <linux/limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/xattr.h>
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
 
@@ -30,7 +32,9 @@ static ssize_t read_xattr (request_t *request, const char *name, char *buf, size
 
     if (request->node->origin.time_id == TIME_ID_AT_DIR)
         return name ? DFS_ENOATTR : 0;
-    ssize_t n = history_reader_acquire (request, request->node->origin, &dfs);
+    ssize_t n = name ? history_access_check (request, S_IROTH) : 0;
+    if (n == 0)
+        n = history_reader_acquire (request, request->node->origin, &dfs);
     if (n < 0)
         return n;
     n = name ? dfs_xattr_get (dfs, at, name, buf, size, &request->err)

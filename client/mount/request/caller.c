@@ -59,16 +59,30 @@ bool caller_has (fuse_req_t req, int capability)
                                 (masks[CAPABILITIES] >> capability & 1));
 }
 
-static bool is_in_group (fuse_req_t req, gid_t group)
+/* Returns 1 if the caller is in GROUP, 0 if not, and -1 if its groups are unknown. */
+static int is_in_group (fuse_req_t req, gid_t group)
 {
-    bool found = fuse_req_ctx (req)->gid == group;
+    if (fuse_req_ctx (req)->gid == group)
+        return 1;
     gid_t *groups = memory_zalloc (NGROUPS_MAX * sizeof *groups);
-    int n = found ? 0 : fuse_req_getgroups (req, NGROUPS_MAX, groups);
+    int n = fuse_req_getgroups (req, NGROUPS_MAX, groups), found = n < 0 ? -1 : 0;
 
     for (int i = 0; i < n && i < NGROUPS_MAX; i++)
         found = found || groups[i] == group;
     free (groups);
     return found;
+}
+
+bool caller_may_access (fuse_req_t req, const struct stat *file, mode_t needed)
+{
+    const bool group = (file->st_mode >> 3 & needed) == needed;
+    bool allowed = (file->st_mode & needed) == needed;
+
+    if (file->st_uid == fuse_req_ctx (req)->uid)
+        allowed = (file->st_mode >> 6 & needed) == needed;
+    else if (group != allowed)
+        allowed = is_in_group (req, file->st_gid) == (group ? 1 : 0);
+    return allowed || caller_has (req, CAP_DAC_OVERRIDE);
 }
 
 bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,
@@ -82,7 +96,5 @@ bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat 
     if (dir->st_mode & S_ISVTX && dir->st_mode & (S_IWGRP | S_IWOTH) &&
         file->st_uid != uid && file->st_uid != dir->st_uid)
         return false;
-    int shift = file->st_uid == uid ? 6 : is_in_group (req, file->st_gid) ? 3 : 0;
-    return (file->st_mode >> shift & needed) == needed ||
-           caller_has (req, CAP_DAC_OVERRIDE);
+    return caller_may_access (req, file, needed);
 }

@@ -12,6 +12,9 @@
 bool caller_is_dying (pid_t thread);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
+/* Returns true if the mode and owner of FILE give the caller the permissions NEEDED, a
+ * set of S_IROTH, S_IWOTH and S_IXOTH. */
+bool caller_may_access (fuse_req_t req, const struct stat *file, mode_t needed);
 /* Repeats the kernel's permission check for an open with O_CREAT and FLAGS that finds
  * FILE in DIR. */
 bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,

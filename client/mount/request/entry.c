@@ -38,13 +38,31 @@ static struct timespec time_of (int64_t t)
                              .tv_nsec = rest < 0 ? rest + (int64_t)SEC : rest};
 }
 
+/* Returns MODE without the bits that lend the owner's privileges to other users. */
+static uint32_t without_owner_privileges (uint32_t mode)
+{
+    if (S_ISCHR (mode) || S_ISBLK (mode))
+        mode &= ~(uint32_t)(S_IRWXG | S_IRWXO);
+    return mode & ~(uint32_t)(S_ISUID | S_ISGID);
+}
+
+/* Any dfs user may have chosen the mode of a file without a stored owner. */
+static uint32_t visible_mode (const dfs_attr_t *attr)
+{
+    if (S_ISDIR (attr->mode))
+        return attr->mode;
+    if (attr->uid == UINT32_MAX)
+        return without_owner_privileges (attr->mode);
+    return attr->gid == UINT32_MAX ? attr->mode & ~(uint32_t)S_ISGID : attr->mode;
+}
+
 void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st)
 {
     bool root = attr->inode == node_table_root (mount->nodes)->inode;
 
     memset (st, 0, sizeof *st);
     st->st_ino = root ? FUSE_ROOT_ID : attr->inode;
-    st->st_mode = attr->mode;
+    st->st_mode = visible_mode (attr);
     st->st_nlink = attr->nlink;
     /* A file without an owner appears to belong to the user who mounted the file
      * system, so that only the brokers restrict that user's access. */
@@ -89,6 +107,7 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
     memset (entry, 0, sizeof *entry);
     entry_fill_stat (mount, &attr, &entry->attr);
     entry->ino = id_of (mount, node);
+    entry->generation = node->serial;
     entry->entry_timeout = seconds (cache_ns);
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
     return renamed.needs_retry;
@@ -100,6 +119,12 @@ void entry_fill_history_stat (const mount_t *mount, node_origin_t origin,
     entry_fill_stat (mount, attr, st);
     /* Programs must not mistake the old version for the live file. */
     st->st_ino = (ino_t)origin.time_id << TIME_ID_SHIFT | attr->inode;
+    /* A program or a device that was replaced or removed must lose its privileges. The
+     * kernel opens a device without a request, so not even its old owner has access. */
+    if (S_ISCHR (attr->mode) || S_ISBLK (attr->mode))
+        st->st_mode &= S_IFMT;
+    else if (!S_ISDIR (attr->mode))
+        st->st_mode = without_owner_privileges (st->st_mode);
 }
 
 node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *name,
@@ -111,8 +136,13 @@ node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *na
                                            same_time ? name : "");
 
     *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
+                                       .generation = node->serial,
                                        .attr_timeout = seconds (mount->cache_ns),
                                        .entry_timeout = seconds (mount->cache_ns)};
+    /* All users share the kernel's names, but each needs a check (history_access.h). */
+    if (mount->shared && same_time)
+        entry->entry_timeout = 0;
+    node_table_report_attr (mount->nodes, node, attr, false);
     entry_fill_history_stat (mount, origin, attr, &entry->attr);
     return node;
 }

@@ -8,8 +8,18 @@
 #include <string.h>
 
 #include "client/mount/request/entry.h"
+#include "common/map.h"
+#include "common/memory.h"
 
-#define TIME_IDS 0xfffe /* after this many IDs, the oldest is reused */
+#define TIME_IDS   0xfffe /* after this many IDs, the oldest is reused */
+#define NAME_SLOTS 4096
+
+typedef struct cached_name {
+    uint64_t version, dir;
+    char *name;
+    uint64_t expires_at; /* monotonic */
+    dfs_attr_t attr;
+} cached_name_t;
 
 struct history_reader {
     const dfs_options_t *options;
@@ -17,6 +27,7 @@ struct history_reader {
     _Atomic (dfs_t *) dfs;           /* NULL until the first use */
     uint64_t versions[TIME_IDS + 1]; /* indexed by time ID, from 1 */
     unsigned last;
+    cached_name_t names[NAME_SLOTS]; /* direct-mapped */
 };
 
 history_reader_t *history_reader_new (const dfs_options_t *options)
@@ -35,6 +46,8 @@ void history_reader_destroy (history_reader_t **self_p)
         return;
     dfs_t *dfs = self->dfs;
     dfs_close (&dfs);
+    for (size_t i = 0; i < NAME_SLOTS; i++)
+        free (self->names[i].name);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
@@ -70,6 +83,42 @@ void history_reader_release (request_t *request, const dfs_t *dfs)
 void history_reader_interrupt (history_reader_t *self, pthread_t thread)
 {
     dfs_interrupt (self->dfs, thread);
+}
+
+static cached_name_t *slot_of (const request_t *request, const char *name)
+{
+    const uint64_t dir =
+        map_hash (request->node->inode) ^ request->node->origin.version;
+    const uint64_t hash = map_hash (dir ^ map_hash_bytes (name, strlen (name)));
+
+    return &request->mount->history->names[hash % NAME_SLOTS];
+}
+
+void history_reader_remember (const request_t *request, const char *name,
+                              const dfs_attr_t *attr)
+{
+    cached_name_t *slot = slot_of (request, name);
+
+    free (slot->name);
+    *slot =
+        (cached_name_t){.version = request->node->origin.version,
+                        .dir = request->node->inode,
+                        .name = memory_strdup (name),
+                        .expires_at = request->started_at + request->mount->cache_ns,
+                        .attr = *attr};
+}
+
+bool history_reader_recall (const request_t *request, const char *name,
+                            dfs_attr_t *attr)
+{
+    const cached_name_t *slot = slot_of (request, name);
+
+    if (request->started_at >= slot->expires_at || slot->dir != request->node->inode ||
+        slot->version != request->node->origin.version ||
+        strcmp (slot->name, name) != 0)
+        return false;
+    *attr = slot->attr;
+    return true;
 }
 
 typedef struct search {

@@ -18,6 +18,14 @@ void history_reader_release (request_t *request, const dfs_t *dfs);
 /* Like dfs_interrupt, for the reader's handle. */
 void history_reader_interrupt (history_reader_t *self, pthread_t thread);
 
+/* A cache of lookups, because the kernel of a shared mount must not cache these names.
+ * The first function stores that NAME in the request's node has ATTR, and the second
+ * returns true if it finds NAME. The caller has acquired the reader. */
+void history_reader_remember (const request_t *request, const char *name,
+                              const dfs_attr_t *attr);
+bool history_reader_recall (const request_t *request, const char *name,
+                            dfs_attr_t *attr);
+
 /* Sets the version and the time ID of ORIGIN from NAME, which is a snapshot or a point
  * in time. The caller has acquired the reader. */
 int history_reader_resolve (history_reader_t *self, const char *name,

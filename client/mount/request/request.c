@@ -88,6 +88,21 @@ void request_reply_entry (request_t *request, const struct fuse_entry_param *ent
         node_table_put (request->mount->nodes, node_of (request->mount, entry->ino), 1);
 }
 
+int request_check_path (request_t *request)
+{
+    cached_path_t path;
+    dfs_attr_t attr;
+
+    if (!node_table_cached_path (request->mount->nodes, request->node, &path))
+        return DFS_ESTALE;
+    if (!*path.at.path)
+        return 0;
+    int rc = dfs_at_stat (request->mount->dfs, path.at, false, &attr, &request->err);
+    return is_path_error (rc) || (rc == 0 && attr.inode != request->node->inode)
+               ? DFS_ESTALE
+               : rc;
+}
+
 bool is_path_error (int code)
 {
     return code == DFS_ENOENT || code == DFS_ESTALE || code == DFS_ENOTDIR ||

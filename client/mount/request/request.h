@@ -44,6 +44,8 @@ void request_reply (request_t *request, int code);
 void request_reply_retry (request_t *request, const node_t *node, unsigned paths);
 /* Replies with ENTRY, and hands the reference to its node over to the kernel. */
 void request_reply_entry (request_t *request, const struct fuse_entry_param *entry);
+/* Returns DFS_ESTALE if the kernel may have reached the node by an outdated name. */
+int request_check_path (request_t *request);
 /* Returns true if the error CODE can be the result of an outdated path. */
 bool is_path_error (int code);
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The new mode of an open file is committed together with its content. */
+/* The bits are cleared before the content changes, because any write may commit. */
 #include "client/mount/request/setid.h"
 
 #include <linux/capability.h>
@@ -21,14 +21,23 @@ bool setid_may_keep (fuse_req_t req)
     return caller_has (req, CAP_FSETID);
 }
 
-void setid_clear (fuse_req_t req, const open_file_t *file)
+int setid_clear (request_t *request, const open_file_t *file)
 {
     dfs_attr_t attr;
+    int rc = dfs_file_stat (file->file, &attr, &request->err);
 
-    if (dfs_file_stat (file->file, &attr, NULL) < 0 ||
-        setid_strip (attr.mode) == attr.mode || setid_may_keep (req))
-        return;
+    if (rc < 0)
+        return rc;
+    /* Another machine may set the bits before the commit. */
+    if (setid_strip (attr.mode) == attr.mode)
+        return fuse_req_ctx (request->req)->uid == 0
+                   ? 0
+                   : dfs_file_setattr (file->file, &attr, DFS_ATTR_CLEAR_SETID,
+                                       &request->err);
+    if (setid_may_keep (request->req))
+        return 0;
     attr.mode = setid_strip (attr.mode);
-    dfs_file_setattr (file->file, &attr, DFS_ATTR_MODE, NULL);
-    invalidate_attr (fuse_req_userdata (req), file->node);
+    rc = dfs_file_setattr (file->file, &attr, DFS_ATTR_MODE, &request->err);
+    invalidate_attr (request->mount, file->node);
+    return rc;
 }

@@ -6,15 +6,15 @@
 #ifndef CLIENT_MOUNT_REQUEST_SETID_H
 #define CLIENT_MOUNT_REQUEST_SETID_H
 
-#include "client/mount/mount.h"
+#include "client/mount/request/request.h"
 
 /* Returns MODE without the bits that such a change clears. */
 uint32_t setid_strip (uint32_t mode);
 /* Returns true if the caller of REQ may change a file's content without clearing the
  * bits. */
 bool setid_may_keep (fuse_req_t req);
-/* Clears the bits of FILE, whose content the caller of REQ has changed, unless the
+/* Clears the bits of FILE, whose content the caller is about to change, unless the
  * caller may keep them. */
-void setid_clear (fuse_req_t req, const open_file_t *file);
+int setid_clear (request_t *request, const open_file_t *file);
 
 #endif

@@ -3,8 +3,8 @@
  * entry is freed with its last reference. */
 #include "client/mount/state/node_table.h"
 
-#include <assert.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -47,6 +47,7 @@ struct node_table {
     uint64_t cache_ns, seed;
     entry_t *root;
     pthread_mutex_t lock;
+    uint32_t next_serial;
     map_t *current; /* by node_t */
     map_t *named;   /* by parent and name */
     map_t *retired; /* by address */
@@ -144,6 +145,7 @@ static entry_t *find_or_add (node_table_t *self, const node_t *key)
     if (!entry) {
         entry = memory_zalloc (sizeof *entry);
         entry->node = *key;
+        entry->node.serial = self->next_serial++;
         map_add (self->current, hash_key (key), entry);
     }
     entry->refs++;
@@ -176,6 +178,7 @@ node_table_t *node_table_new (const dfs_attr_t *root, uint64_t cache_ns)
 
     self->cache_ns = cache_ns;
     self->seed = rng_secret_u64 ();
+    self->next_serial = (uint32_t)rng_secret_u64 ();
     pthread_mutex_init (&self->lock, NULL);
     self->current = map_new_keyed (has_key);
     self->named = map_new_keyed (has_name);
@@ -240,7 +243,7 @@ node_t *node_table_get_history (node_table_t *self, uint64_t inode,
                                 const char *name)
 {
     pthread_mutex_lock (&self->lock);
-    entry_t *entry = find_or_add (self, &(node_t){inode, origin});
+    entry_t *entry = find_or_add (self, &(node_t){.inode = inode, .origin = origin});
     set_last_name (entry, parent, name);
     pthread_mutex_unlock (&self->lock);
     return &entry->node;
@@ -320,7 +323,7 @@ bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *pa
 }
 
 /* Returns the directory of ENTRY, or NULL. The caller holds the lock. */
-static const entry_t *last_parent (const node_table_t *self, const entry_t *entry)
+static entry_t *last_parent (const node_table_t *self, const entry_t *entry)
 {
     return entry->last_name ? find (self, &entry->last_parent) : NULL;
 }
@@ -352,6 +355,18 @@ char *node_table_path (node_table_t *self, node_t *node, const char *top)
     }
     pthread_mutex_unlock (&self->lock);
     return path;
+}
+
+node_t *node_table_parent (node_table_t *self, node_t *node, char name[NAME_MAX + 1])
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *parent = last_parent (self, entry_of (node));
+    if (parent) {
+        parent->refs++;
+        snprintf (name, NAME_MAX + 1, "%s", entry_of (node)->last_name);
+    }
+    pthread_mutex_unlock (&self->lock);
+    return parent ? &parent->node : NULL;
 }
 
 bool node_table_may_be_directory (node_table_t *self, dfs_at_t at)
@@ -477,10 +492,8 @@ const char *node_table_symlink_target (node_table_t *self, node_t *node,
     entry_t *entry = entry_of (node);
 
     pthread_mutex_lock (&self->lock);
-    if (target && !entry->target) {
-        entry->target = strdup (target);
-        assert (entry->target);
-    }
+    if (target && !entry->target)
+        entry->target = memory_strdup (target);
     target = entry->target;
     pthread_mutex_unlock (&self->lock);
     return target;

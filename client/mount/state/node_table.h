@@ -27,6 +27,9 @@ typedef struct node_origin {
 typedef struct node {
     uint64_t inode;
     node_origin_t origin;
+    /* Distinguishes the nodes that have had the same address, in this process or in an
+     * earlier one. The kernel puts both values into a file handle. */
+    uint32_t serial;
 } node_t;
 
 /* The path along which the kernel may reach a node without sending a lookup. */
@@ -78,6 +81,9 @@ bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *pa
 /* Returns the owned path of NODE, which consists of TOP, the path of the root, and the
  * last names that the kernel received. Returns NULL if an ancestor is forgotten. */
 char *node_table_path (node_table_t *self, node_t *node, const char *top);
+/* Copies the last name of NODE to NAME. Returns a reference to the directory of that
+ * name, or NULL if the directory is forgotten. */
+node_t *node_table_parent (node_table_t *self, node_t *node, char name[NAME_MAX + 1]);
 /* Returns false if the name AT is known to belong to something other than a directory.
  */
 bool node_table_may_be_directory (node_table_t *self, dfs_at_t at);
