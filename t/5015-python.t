@@ -36,7 +36,7 @@ test -f "$current/installed" && test_set_prereq CURRENT
 test_expect_success CURRENT 'it passes the tests of a current fsspec, and works with DuckDB' '
     "$current/bin/python" -m pip install --quiet --no-deps --no-index --target site dfs-*.whl &&
     PYTHONPATH=$PWD/site ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD="$asan${asan:+ libstdc++.so.6}" \
-        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_spec.py >log 2>&1 &&
+        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_safety.py tests/test_spec.py >log 2>&1 &&
     test "$(grep -c "test_abstract.*PASSED" log)" -ge 136 && grep "test_duckdb PASSED" log || { cat log; false; }
 '
 

@@ -147,7 +147,7 @@ class Client:
         flags = library.PUT_REPLACE
         if action == "a" and not update:
             flags = library.PUT_APPEND | library.PUT_CREATE
-        elif action == "x":
+        elif action == "x" or (action == "a" and not there):
             flags = library.PUT_CREATE
         elif action != "r":
             flags |= library.PUT_CREATE
@@ -237,9 +237,13 @@ class Client:
         options = library.GetOptions()
         self._connections.get().transfer("dfs_get", byref(item), 1, byref(options), path=path)
 
-    def remove(self, path: Path) -> None:
-        """Remove a file or a symbolic link."""
-        self._call("dfs_unlink", path, False)
+    def remove(self, path: Path, if_version: int = 0) -> None:
+        """Remove a file or a symbolic link.
+
+        With `if_version`, raise OSError with errno.ESTALE if the file has another version.
+        """
+        change = library.Change(kind=library.CHANGE_UNLINK, path=_encode(path), if_version=if_version)
+        self._connections.get().call("dfs_change_many", byref(change), 1, path=path)
 
     def copy(self, source: Path, path: Path) -> None:
         """Copy the file `source` to `path` within the cluster.
@@ -302,6 +306,12 @@ class Client:
         except (FileNotFoundError, NotADirectoryError):
             return False
         return True
+
+    def is_private(self, path: Path) -> bool:
+        """Return True if the directory `path` inherits no permissions."""
+        rights = library.Rights()
+        self._call("dfs_rights", path, None, byref(rights), None, None)
+        return bool(rights.is_private)
 
     def scandir(self, path: Path = "/", recursive: bool = False) -> list[Entry]:
         """Return the entries of a directory, sorted by name, from a single point in time."""
@@ -394,10 +404,11 @@ class Client:
 
 
 @functools.lru_cache(maxsize=None)
-def _shared(config: Optional[str]) -> Client:
-    return Client(config)
+def _shared(config: Optional[str], user: Optional[str]) -> Client:
+    return Client(config, user)
 
 
 def open(path: Path, mode: str = "r", config: Optional[str] = None, **options: Any) -> IO[Any]:
     """Open a file, like `Client(config).open`. Calls with the same `config` share a client."""
-    return _shared(config or os.environ.get("DFS_CONFIG")).open(path, mode, **options)
+    client = _shared(config or os.environ.get("DFS_CONFIG"), os.environ.get("DFS_USER"))
+    return client.open(path, mode, **options)

@@ -99,6 +99,7 @@ class Writer(io.FileIO):
             super().__init__(os.dup(temporary.fileno()), "r+b")
         self.path = path
         self._connections = connections
+        self.process = os.getpid()
         self.store_when_dropped = False
         mode = 0o666 & ~_umask() | library.MODE_IF_NEW
         self._item = library.PutItem(dest=name, mode=mode, mtime_ns=library.UNCHANGED_64, fd=self.fileno())
@@ -149,6 +150,12 @@ class Writer(io.FileIO):
             self._given_up = True  # it would have a hole
             raise
 
+    def truncate(self, size: Optional[int] = None) -> int:
+        size = self.tell() if size is None else size
+        if 0 <= size < self._base:
+            raise io.UnsupportedOperation("mode 'a' cannot remove stored data: use mode 'r+' or 'w'")
+        return super().truncate(size - self._base) + self._base
+
     def give_up(self) -> bool:
         """Discard the written data. Return False if it was already discarded."""
         before, self._given_up = self._given_up, True
@@ -186,7 +193,10 @@ def _leave(file: Any, kind: Optional[type[BaseException]]) -> None:
 
 def _forget(file: Any) -> None:
     writer = _writer(file)
-    if writer is not None and writer.store_when_dropped:
+    if writer is not None and writer.process != os.getpid():  # the parent still writes to it
+        writer.give_up()
+        writer.close()
+    elif writer is not None and writer.store_when_dropped:
         file.close()
     elif writer is not None and writer.give_up():
         warnings.warn(f"{writer.path} was not closed, so the data written to it was discarded", RuntimeWarning)
@@ -279,8 +289,12 @@ class Compressed(io.BufferedIOBase):
 def text_of(
     binary: Any, encoding: Optional[str], errors: Optional[str], newline: Optional[str]
 ) -> IO[str]:
-    """Wrap a binary file in a text file."""
-    return _Text(binary, encoding=encoding or "utf-8", errors=errors, newline=newline)
+    """Wrap a binary file in a text file. If that fails, discard the binary file."""
+    try:
+        return _Text(binary, encoding=encoding or "utf-8", errors=errors, newline=newline)
+    except BaseException as error:
+        binary.__exit__(type(error), error, None)
+        raise
 
 
 def buffered(writer: Writer, update: bool) -> IO[bytes]:

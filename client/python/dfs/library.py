@@ -115,6 +115,20 @@ class GetOptions(ctypes.Structure):
     _fields_ = [("sync", c_bool), ("progress", c_void_p), ("progress_arg", c_void_p)]
 
 
+class Change(ctypes.Structure):
+    _fields_ = [
+        ("kind", c_int),
+        ("option", c_bool),
+        ("path", c_char_p),
+        ("other", c_char_p),
+        ("mode", c_uint32),
+        ("mtime_ns", c_uint64),
+        ("error", Error),
+        ("if_version", c_uint64),
+        ("reserved", c_uint64 * 3),
+    ]
+
+
 class Rights(ctypes.Structure):
     _fields_ = [("right", c_int), ("admin", c_bool), ("is_private", c_bool), ("reserved", c_uint64 * 8)]
 
@@ -152,6 +166,7 @@ class EncryptOptions(ctypes.Structure):
 KEY_NONE, KEY_MANAGED, KEY_END_TO_END = 0, 1, 2
 XATTRS_MAX = 64 * 1024  # the names and values of one file
 RIGHT_ADD = 2
+CHANGE_UNLINK = 3
 MODE_IF_NEW = 0x40000000
 PUT_CREATE, PUT_REPLACE, PUT_APPEND, PUT_PARENTS = 1, 2, 4, 8
 EACH_ENTRY = ctypes.CFUNCTYPE(c_int, c_char_p, POINTER(Stat), c_void_p)
@@ -163,6 +178,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_mkdir": (c_int, [c_char_p, c_uint32, c_bool]),
     "dfs_rmdir": (c_int, [c_char_p]),
     "dfs_unlink": (c_int, [c_char_p, c_bool]),
+    "dfs_change_many": (c_int, [POINTER(Change), c_size_t]),
     "dfs_rename": (c_int, [c_char_p, c_char_p, c_bool]),
     "dfs_clone": (c_int, [c_char_p, c_char_p, c_bool]),
     "dfs_symlink": (c_int, [c_char_p, c_char_p, c_bool]),
@@ -177,7 +193,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
 # These change the cluster, which a client that reads history must not do.
 CHANGES = frozenset(
     "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_clone dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_upload_start".split()
+    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many".split()
 )
 # These are used only if libdfs supports encryption.
 _ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {

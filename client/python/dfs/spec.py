@@ -6,6 +6,7 @@
 
 import errno
 import posixpath
+import shutil
 from contextlib import suppress
 from datetime import datetime, timezone
 from glob import has_magic
@@ -18,7 +19,7 @@ from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 
 from dfs.client import Client, Entry
 from dfs.connection import PointInTime
-from dfs.file import Compressed, text_of
+from dfs.file import BUFFER, Compressed, text_of
 
 # fsspec and the libraries that use it pass these options to any file system.
 _FSSPEC_OPTIONS = {
@@ -41,6 +42,26 @@ def _info(entry: Entry) -> dict[str, Any]:
 
 def _parents(path: str) -> list[str]:
     return [path[:at] or "/" for at, letter in enumerate(path) if letter == "/" and path != "/"]
+
+
+def _as_list(path: Any) -> list[Any]:
+    return list(path) if isinstance(path, (list, tuple, set)) else [path]
+
+
+def _outermost(names: list[str]) -> list[str]:
+    """Return the names that are not below another one of them."""
+    known = set(names)
+    return sorted(name for name in known if known.isdisjoint(_parents(name)))
+
+
+def _check_targets(sources: list[str], targets: list[str]) -> None:
+    """Raise if one of the moves, in this order, would replace the file of another one."""
+    needed = set(sources)
+    for source, target in zip(sources, targets):
+        needed.discard(source)
+        if target in needed:
+            raise FileExistsError(errno.EEXIST, "the move would replace another of the moved files", target)
+        needed.add(target)
 
 
 class _CachedFile(AbstractBufferedFile):  # type: ignore[misc]
@@ -164,6 +185,20 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             file.seek(0)
         return file  # type: ignore[no-any-return]
 
+    def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
+        with self.open(path, "xb" if mode == "create" else "wb", **options) as file:
+            file.write(value)
+
+    def put_file(self, lpath: str, rpath: str, *arguments: Any, **options: Any) -> None:
+        if options.get("mode") != "create" or posixpath.isdir(lpath):
+            super().put_file(lpath, rpath, *arguments, **options)
+            return
+        # fsspec would overwrite a file that appears during the upload.
+        with open(lpath, "rb") as source:
+            self.makedirs(self._parent(rpath), exist_ok=True)
+            with self.open(rpath, "xb") as target:
+                shutil.copyfileobj(source, target, BUFFER)
+
     def mkdir(self, path: str, create_parents: bool = True, **_: Any) -> None:
         name = self._strip_protocol(path)
         self.client.makedirs(name) if create_parents else self.client.mkdir(name)
@@ -177,36 +212,64 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
     def rm_file(self, path: str) -> None:
         self.client.remove(self._strip_protocol(path))
 
+    def _is_pattern(self, name: str) -> bool:
+        """The name of an existing entry, such as "a[1]", is never a pattern."""
+        if not has_magic(name):
+            return False
+        with suppress(FileNotFoundError, NotADirectoryError, PermissionError):
+            self.client.stat(name, follow_symlinks=False)
+            return False
+        return True
+
+    def _select(self, path: Any, maxdepth: Optional[int]) -> list[str]:
+        """Return the names that a path, a pattern or a list of them stands for."""
+        if maxdepth is not None and maxdepth < 1:
+            raise ValueError("maxdepth must be at least 1")
+        names: list[str] = []
+        for given in _as_list(path):
+            if not given:
+                raise ValueError("the path is empty")
+            name = self._strip_protocol(given)
+            if self._is_pattern(name):
+                # For fsspec, "a/**" also matches "a", which would lose its settings.
+                least = name.count("/") - name.count("/**/")
+                for match in self.glob(name):
+                    depth = match.rstrip("/").count("/") - least
+                    if depth >= 0 and (maxdepth is None or depth < maxdepth):
+                        names.append(match)
+            else:
+                names.append(name)
+        if not names:
+            raise FileNotFoundError(errno.ENOENT, "no file matches", path)
+        return sorted(set(names))
+
     def rm(self, path: Any, recursive: bool = False, maxdepth: Optional[int] = None) -> None:
-        if not recursive:
-            super().rm(path)
-        elif maxdepth is not None:
-            self._remove(self._versions(path, True, maxdepth), True)
-        else:
-            names = set(self.expand_path(path))
-            for name in sorted(names):
-                if not any(parent in names for parent in _parents(name)):
-                    self.client.rmtree(name)  # at once, with all that is in it
+        names = self._select(path, maxdepth)
+        given = set(self._strip_protocol(_as_list(path)))
+        for name in _outermost(names) if recursive else names:
+            if not recursive:
+                self.client.remove(name)
+            elif maxdepth is None:
+                self.client.rmtree(name)
+            else:
+                depth = maxdepth if name in given else maxdepth - 1  # a pattern uses up one level
+                self._remove(self.client.stat(name, follow_symlinks=False), depth)
 
     def _rm(self, path: str) -> None:
         self.rm_file(path)
 
-    def _versions(self, path: Any, recursive: bool, maxdepth: Optional[int]) -> list[Entry]:
-        names = self.expand_path(path, recursive=recursive, maxdepth=maxdepth)
-        return [self.client.stat(name, follow_symlinks=False) for name in sorted(names)]
-
-    def _remove(self, entries: list[Entry], directories: bool) -> None:
-        """Removes the files that still have their version, and optionally empty directories."""
-        for entry in reversed(entries):
-            try:
-                if entry.type != "directory":
-                    if self.client.stat(entry.path, follow_symlinks=False).version == entry.version:
-                        self.client.remove(entry.path)
-                elif directories:
-                    self.client.rmdir(entry.path)
-            except OSError as error:
-                if error.errno not in (errno.ENOENT, errno.ENOTEMPTY):
-                    raise
+    def _remove(self, entry: Entry, depth: int) -> None:
+        """Remove a tree down to `depth`, without following symbolic links."""
+        try:
+            if entry.type != "directory":
+                self.client.remove(entry.path)
+                return
+            for child in self.client.scandir(entry.path) if depth > 0 else []:
+                self._remove(child, depth - 1)
+            self.client.rmdir(entry.path)
+        except OSError as error:
+            if error.errno not in (errno.ENOENT, errno.ENOTEMPTY):
+                raise
 
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
         source, target = self._strip_protocol(path1), self._strip_protocol(path2)
@@ -219,7 +282,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             self.makedirs(self._parent(target), exist_ok=True)
             self.client.copy(source, target)
 
-    def _move(self, source: str, target: str) -> None:
+    def _move(self, source: str, target: str, allow_plaintext: bool) -> None:
         """Rename `source`. Across encryption keys, copy and remove one entry at a time."""
         try:
             self.client.rename(source, target)
@@ -230,13 +293,12 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             entry = self.client.stat(source, follow_symlinks=False)
             if entry.type == "special":
                 raise
+        if entry.target is None and not allow_plaintext:
+            self._check_protection(source, target)
         if entry.type == "directory":
-            if self.client.exists(target):  # a rename replaces only an empty directory
-                self.client.rmdir(target)
-            self.client.mkdir(target, entry.mode)
-            for name in self.client.listdir(source):
-                self._move(posixpath.join(source, name), posixpath.join(target, name))
-            self.client.rmdir(source)
+            if self.client.exists(target) and self.client.listdir(target):
+                raise OSError(errno.ENOTEMPTY, "directory not empty", target)
+            self._move_content(entry, target, None, allow_plaintext)
             return
         if entry.target is None:
             self.client.copy(source, target)
@@ -244,28 +306,97 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             with suppress(FileNotFoundError):
                 self.client.remove(target)
             self.client.symlink(entry.target, target)
-        self._remove([entry], False)
+        self.client.remove(source, entry.version)
+
+    def _check_protection(self, source: str, target: str) -> None:
+        before, after = self.client.encryption(source), self.client.encryption(self._parent(target))
+        if before == "end-to-end" and after != before:
+            text = "the move would take the data out of its vault: pass allow_plaintext=True"
+            raise OSError(errno.EXDEV, text, source)
+
+    def _move_content(self, entry: Entry, target: str, depth: Optional[int], allow_plaintext: bool) -> None:
+        """Move the entries of a directory into `target`. Without `depth`, remove the directory."""
+        if self.client.is_private(entry.path) and not (self.exists(target) and self.client.is_private(target)):
+            text = "the content of a private directory would not stay private: use 'dfs-client mv'"
+            raise OSError(errno.EXDEV, text, entry.path)
+        children = self.client.scandir(entry.path)
+        self.client.makedirs(target, entry.mode, exist_ok=True)
+        for child in children:
+            below = posixpath.join(target, posixpath.basename(child.path))
+            self._merge(child, below, None if depth is None else depth - 1, allow_plaintext)
+        if depth is None:
+            self.client.rmdir(entry.path)
+
+    def _merge(self, entry: Entry, target: str, depth: Optional[int], allow_plaintext: bool) -> None:
+        """Move a tree down to `depth`. A directory is merged with an existing one."""
+        if entry.type != "directory" or (depth is None and not self.exists(target)):
+            self._move(entry.path, target, allow_plaintext)
+        elif depth != 0 and entry.path != target:
+            if entry.path in _parents(target):
+                raise OSError(errno.EINVAL, "cannot move a directory into itself", entry.path)
+            if not allow_plaintext and self.client.encryption(entry.path) and not self.client.encryption(target):
+                text = "the directory would not stay encrypted: pass allow_plaintext=True"
+                raise OSError(errno.EXDEV, text, entry.path)
+            self._move_content(entry, target, depth, allow_plaintext)
+
+    def _move_into(
+        self, names: list[str], directory: str, flat: bool, depth: Optional[int], allow_plaintext: bool
+    ) -> None:
+        """Move `names` into `directory`. Unless `flat`, keep their paths below their common parent."""
+        entries = [self.client.stat(name, follow_symlinks=False) for name in names]
+        if depth == 0:
+            entries = [entry for entry in entries if entry.type != "directory"]
+        parents = [self._parent(entry.path) for entry in entries]
+        common = posixpath.commonpath(parents or ["/"])
+        targets = [
+            posixpath.join(directory, posixpath.relpath(entry.path, parent if flat else common))
+            for entry, parent in zip(entries, parents)
+        ]
+        _check_targets([entry.path for entry in entries], targets)
+        for entry, target in zip(entries, targets):
+            self.makedirs(self._parent(target), exist_ok=True)
+            self._merge(entry, target, depth, allow_plaintext)
+
+    def _target(self, source: str, path: Any) -> str:
+        """Return the new name of `source` for the destination `path`, which may be a directory."""
+        target: str = self._strip_protocol(path)
+        into = source != target and (str(path).endswith("/") or self.isdir(target))
+        return posixpath.join(target, posixpath.basename(source)) if into else target
 
     def mv(
-        self, path1: Any, path2: Any, recursive: bool = False, maxdepth: Optional[int] = None, **_: Any
+        self,
+        path1: Any,
+        path2: Any,
+        recursive: bool = False,
+        maxdepth: Optional[int] = None,
+        *,
+        allow_plaintext: bool = False,
+        **_: Any,
     ) -> None:
-        """Rename one path atomically. Lists, patterns and moves across keys copy and remove."""
-        if maxdepth is None and not isinstance(path1, list) and not isinstance(path2, list):
-            source, target = self._strip_protocol(path1), self._strip_protocol(path2)
-            into = source != target and (str(path2).endswith("/") or self.isdir(target))
-            content_only = into and recursive and str(path1).endswith("/")
-            if not content_only and (not has_magic(source) or self.exists(source)):
-                target = posixpath.join(target, posixpath.basename(source)) if into else target
-                if (into or self.auto_mkdir) and self.exists(source):
-                    self.makedirs(self._parent(target), exist_ok=True)
-                self._move(source, target)
-                return
-        if isinstance(path1, list) and isinstance(path2, list):
-            if len(path1) != len(path2):
+        """Rename each path atomically. A move across encryption keys copies and removes."""
+        if isinstance(path2, list):
+            sources = path1 if isinstance(path1, list) else self._select(path1, maxdepth)
+            if len(sources) != len(path2):
                 raise ValueError("the lists of sources and targets differ in length")
-            for source, target in zip(path1, path2):
-                self.mv(source, target, recursive, maxdepth)
+            names = self._strip_protocol(sources)
+            _check_targets(names, list(map(self._target, names, path2)))
+            for source, target in zip(sources, path2):
+                self.mv(source, target, recursive, maxdepth, allow_plaintext=allow_plaintext)
             return
-        entries = self._versions(path1, recursive, maxdepth)
-        self.copy(path1, path2, recursive=recursive, maxdepth=maxdepth, on_error="raise")
-        self._remove(entries, recursive and maxdepth is None)
+        names, directory = self._select(path1, maxdepth), self._strip_protocol(path2)
+        if names == [self._strip_protocol(path1)]:
+            entry = self.client.stat(names[0], follow_symlinks=False)
+            target = self._target(entry.path, path2)
+            if not (entry.type == "directory" and target != directory and recursive and str(path1).endswith("/")):
+                if target != directory or self.auto_mkdir:
+                    self.makedirs(self._parent(target), exist_ok=True)
+                if maxdepth is None:
+                    self._move(entry.path, target, allow_plaintext)
+                else:
+                    self._merge(entry, target, maxdepth if recursive else 0, allow_plaintext)
+                return
+            self._merge(entry, directory, maxdepth, allow_plaintext)  # "a/" stands for its content
+            return
+        flat = isinstance(path1, list)
+        depth = 0 if not recursive else maxdepth if flat or maxdepth is None else maxdepth - 1
+        self._move_into(_outermost(names) if recursive else names, directory, flat, depth, allow_plaintext)

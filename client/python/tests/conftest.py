@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A cluster of its own for each run, made by the dfs-cluster on PATH."""
+"""A cluster of its own for each run, made by the dfs-cluster on PATH.
+
+The tests use the program key of an ordinary user, which may write only to /t.
+"""
 
 import subprocess
 from collections.abc import Iterator
@@ -16,14 +19,29 @@ def config(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     options = ["--base-port", "0", "--workers", "2", "--replicas", "2", "--master-key"]
     subprocess.run(["dfs-cluster", "init", top, *options], check=True)
     subprocess.run(["dfs-cluster", "start", top], check=True)
-    yield str(Path(top) / "cluster.cfg")
-    subprocess.run(["dfs-cluster", "stop", top], check=True)
+    path = str(Path(top) / "cluster.cfg")
+    try:
+        for command in (
+            "mkdir /t",
+            "admin user add tester --here --write /t",
+            "key add tests --owner tester --dir /t",
+        ):
+            subprocess.run(["dfs-client", "--config", path, *command.split()], check=True)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("DFS_USER", "tests")
+            yield path
+    finally:
+        subprocess.run(["dfs-cluster", "stop", top], check=True)
+
+
+@pytest.fixture(scope="session")
+def administrator(config: str) -> dfs.Client:
+    return dfs.Client(config, "admin")
 
 
 @pytest.fixture
-def client(config: str, request: pytest.FixtureRequest) -> Iterator[dfs.Client]:
+def client(config: str, administrator: dfs.Client) -> Iterator[dfs.Client]:
     """A client, and an empty directory /t."""
-    one = dfs.Client(config)
-    one.mkdir("/t")
-    yield one
-    one.rmtree("/t")
+    yield dfs.Client(config)
+    for entry in administrator.scandir("/t"):
+        administrator.rmtree(entry.path)

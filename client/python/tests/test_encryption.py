@@ -88,7 +88,12 @@ def test_fsspec_copies_and_moves_trees(client: dfs.Client, config: str, secret: 
     fs.mv("/t/tree", secret, recursive=True)
     assert not fs.exists("/t/tree") and client.listdir(f"{secret}/tree") == ["empty", "file", "link"]
     assert client.stat(f"{secret}/tree/link", follow_symlinks=False).target == "file"
-    fs.mv(f"{secret}/tree/file", "/t/out")
+    if client.encryption(secret) == "end-to-end":
+        for source in f"{secret}/tree/file", f"{secret}/tree/f*", f"{secret}/tree":
+            with pytest.raises(OSError, match="allow_plaintext"):
+                fs.mv(source, "/t/refused/", recursive=True)
+        assert fs.find("/t/refused") == []
+    fs.mv(f"{secret}/tree/file", "/t/out", allow_plaintext=True)
     assert fs.cat("/t/out") == MARKER and not fs.exists(f"{secret}/tree/file")
 
 

@@ -23,7 +23,7 @@ def write(client: dfs.Client, path: str, text: str) -> int:
 def test_versions_and_snapshots(client: dfs.Client, config: str) -> None:
     client.mkdir_encrypted("/t/secret")
     version = write(client, "/t/secret/f", "old")
-    subprocess.run(["dfs-client", "snapshot", "create", "--config", config, "monday"], check=True)
+    subprocess.run(["dfs-client", "snapshot", "create", "--config", config, "--user", "admin", "monday"], check=True)
     write(client, "/t/secret/f", "newer")
     points: list[int | str | datetime] = [version, str(version), "monday"]
     for at in points:
