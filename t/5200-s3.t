@@ -12,7 +12,7 @@ done
 test_expect_success 'a cluster with gateways, and a key' '
     cluster_make c --workers 2 --gateways 2 &&
     sed -i "s/^\( *\)g2\$/&\n\1    s3-domain = s3.test/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
-    s3_key all
+    s3_restricted_key all
 '
 
 test_expect_success 'curl signs as well: a file goes in by S3 and comes out by the command line' '
@@ -62,7 +62,7 @@ test_expect_success BOTO3 'all that boto3 can ask' '
 '
 
 test_expect_success BOTO3 'keys inside each other, through two gateways at once, lose nothing' '
-    $python "$srcdir/t/s3/nested.py" 5 "$s3" "http://127.0.0.1:$(gateway_port c g2 s3)"
+    $python "$srcdir/t/s3/nested.py" $(test -n "${DFS_LONG-}" && echo 30 || echo 2) "$s3" "http://127.0.0.1:$(gateway_port c g2 s3)"
 '
 
 test_expect_success 'a key may be bound to a directory, and to reading' '

@@ -14,7 +14,7 @@ command -v s3fs >/dev/null && test -w /dev/fuse && test "$(id -u)" = 0 && test_s
 unset AWS_CA_BUNDLE # of the outside world; one rclone cannot read it
 
 test_expect_success 'a cluster, a key, and a tree with a file of several parts' '
-    cluster_up c --workers 2 --gateways 1 && s3_key all &&
+    cluster_up c --workers 2 --gateways 1 && s3_restricted_key all &&
     mkdir -p "tree/a b/ü" && random_file tree/long 20000000 1 && random_file "tree/a b/1" 70000 2 &&
     : >tree/empty && echo x >"tree/a b/ü/+&%.txt"
 '

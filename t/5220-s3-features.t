@@ -18,7 +18,7 @@ test_expect_success 'the manual lists exactly the operations of the route table'
 test_expect_success 'a cluster has two gateways, and only the first allows public ACLs' '
     cluster_make c --workers 2 --replicas 1 --gateways 2 &&
     sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
-    s3_key all && s3=http://127.0.0.1:$(gateway_port c g1 s3)
+    s3_restricted_key all && s3=http://127.0.0.1:$(gateway_port c g1 s3)
 '
 
 test_expect_success BOTO3 'each operation and option of botocore is implemented, or refused with nothing changed' '

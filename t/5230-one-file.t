@@ -35,7 +35,7 @@ keys () { # QUERY
 }
 
 test_expect_success 'a cluster has a mount and a gateway' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 && mkdir mnt && mount_at mnt cache=0s && s3_key all && login &&
+    cluster_up c --workers 1 --replicas 1 --gateways 1 && mkdir mnt && mount_at mnt cache=0s && s3_restricted_key all && login &&
     web=http://127.0.0.1:$(gateway_port c g1 web) && echo new >new && echo old >old && mkdir mnt/bucket && by_put /bucket/new
 '
 
@@ -71,6 +71,7 @@ test_expect_success 'a directory that was given a setting outlives its objects' 
     for d in attribute key none owner policy private quota share; do by_put /kept/$d/a || return 1; done &&
     python3 -c "import os; os.setxattr(\"mnt/kept/attribute\", \"user.a\", b\"1\")" && dfs-client key add k --dir /kept/key &&
     chown 1000 mnt/kept/owner && dfs-client admin policy assign other /kept/policy && dfs-client share /kept/private --private &&
+    dfs-client share /kept/private s3-user --write &&
     dfs-client quota /kept/quota 1MiB && dfs-client share /kept/share anna &&
     for d in $(ls mnt/kept); do s3_curl -X DELETE "$s3/kept/$d/a" || return 1; done &&
     test "$(ls mnt/kept | xargs)" = "attribute key owner policy private quota share" &&

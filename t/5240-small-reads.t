@@ -20,7 +20,7 @@ reads_without_fetch () { # KEY FILE
 test_expect_success 'a cluster has a plain and an encrypted bucket' '
     cluster_make c --brokers 3 --workers 2 --replicas 2 --gateways 1 --master-key && no_scrub && patient &&
     printf "log\n    level = debug\n" >>c/cluster.cfg && dfs-cluster start c &&
-    dfs-client mkdir /plain && dfs-client mkdir --encrypt managed /secret && s3_key all &&
+    dfs-client mkdir /plain && dfs-client mkdir --encrypt managed /secret && s3_restricted_key all &&
     random_file random 16384 1 && seq 5000 >text && echo tiny >inline
 '
 

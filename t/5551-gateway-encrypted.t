@@ -11,9 +11,6 @@ for python in /usr/bin/python3 python3; do
 done
 CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
     test_set_prereq BROWSER
-s3_case () {
-    "$python" -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c" "$1"
-}
 # refused STATUS TEXT METHOD PATH [OPTION…]: the web interface replies with the status and the text.
 refused () {
     refused_status=$1 && refused_text=$2 && shift 2 &&
@@ -26,12 +23,12 @@ test_expect_success 'a cluster has a plain bucket, two managed ones and a vault'
     dfs-client mkdir --encrypt managed /plain/inner && dfs-client mkdir --encrypt end-to-end /vault >token &&
     echo secret >small && dfs-client put small /vault/file && dfs-client put small /vault/obsolete &&
     dfs-client put small /one/by-client &&
-    s3_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login
+    s3_restricted_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login
 '
 
-for name in objects multipart nothing_is_stored_in_plaintext headers copies vault; do
-    test_expect_success BOTO3 "S3: $name" 's3_case $name'
-done
+test_expect_success BOTO3 'S3 stores, copies and reports encrypted objects, and refuses the content of a vault' '
+    "$python" -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c"
+'
 
 test_expect_success 'ETags survive a rekey, a restore and a restart of the gateway' '
     etag="\"$(md5sum <small | cut -c1-32)\"" && s3_curl -T small "$s3/two/etag" && dfs-client snapshot create before &&

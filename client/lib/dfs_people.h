@@ -146,7 +146,9 @@ typedef struct dfs_access {
     char id[32], secret[64];
     char *dir;            /* the caller frees it */
     enum dfs_right right; /* the current permission throughout DIR */
-    uint64_t reserved[8];
+    uint64_t dir_right;   /* that on DIR itself, regardless of private subdirectories */
+    uint64_t owner;       /* the owner's user ID; 0 from brokers before dfs 0.4 */
+    uint64_t reserved[6];
 } dfs_access_t;
 /* Creates a key for a program. By default, the key file is saved in the key directory
  * of DFS, and NAME can be the user of dfs_open. With options->access, *ACCESS receives

@@ -3,6 +3,7 @@
 noinst_LIBRARIES += client/tool/libdfstool.a
 client_tool_libdfstool_a_SOURCES = \
 	client/tool/access_keys.c client/tool/access_keys.h \
+	client/tool/folders.c client/tool/folders.h \
 	client/tool/look.c client/tool/look.h \
 	client/tool/node_versions.c client/tool/node_versions.h \
 	client/tool/master_key.c client/tool/master_key.h \

@@ -7,6 +7,7 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/hash/digest.h"
@@ -94,6 +95,11 @@ bool token_parse (const char *text, uint64_t *id, uint64_t *expires)
     return strlen (text) > USER_PREFIX_LEN &&
            sscanf (text + USER_PREFIX_LEN, "%16" SCNx64 "-%16" SCNx64, expires, id) ==
                2;
+}
+
+uint32_t token_user (const char *text)
+{
+    return (uint32_t)strtoul (text, NULL, 16);
 }
 
 void token_secret (const uint8_t key[32], const char *id, char secret[TOKEN_SECRET])

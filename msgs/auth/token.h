@@ -39,6 +39,8 @@ uint32_t token_check_user (const uint8_t key[32], const char *purpose, const cha
 /* Extracts the ID and expiry of a user's token without verifying it. Returns false if
  * TEXT is malformed. */
 bool token_parse (const char *text, uint64_t *id, uint64_t *expires);
+/* Returns the user that TEXT names without verifying it, or 0 if TEXT is empty. */
+uint32_t token_user (const char *text);
 
 /* Derives the secret of the access key ID from KEY. */
 #define TOKEN_SECRET 41

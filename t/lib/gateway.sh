@@ -24,12 +24,26 @@ api () {
     curl -s -b cookies -H "X-Dfs: 1" -X "$api_method" "$@" "$web/api/1/$api_path"
 }
 
-# s3_key NAME [options]: makes a key of access; clients find it and the door $s3.
+# s3_key NAME [OPTION…]: creates an access key, which S3 clients then use at the endpoint $s3. Without
+# --owner or --user, it belongs to the ordinary user s3-user, who may write wherever / is inherited.
 s3_key () {
-    dfs-client key add "$1" --s3 --json ${2+"$2"} ${3+"$3"} ${4+"$4"} >key || return
+    case " $*" in
+    *" --owner"* | *" --user"*) ;;
+    *)
+        dfs-client admin user list | grep "^s3-user " >/dev/null ||
+            dfs-client admin user add s3-user --here --write / >/dev/null || return
+        set -- "$@" --owner s3-user
+        ;;
+    esac
+    dfs-client key add --s3 --json "$@" >key || return
     key_at=$(json endpoint key) && key_id=$(json id key) && key_secret=$(json secret key) &&
         test -n "$key_at" && test -n "$key_id" && test -n "$key_secret" || return
     s3=$key_at AWS_ACCESS_KEY_ID=$key_id AWS_SECRET_ACCESS_KEY=$key_secret
+}
+# s3_restricted_key NAME: works like s3_key, but first creates a private directory, which is no bucket.
+# The brokers skip most permission checks for a user who may write everywhere.
+s3_restricted_key () {
+    dfs-client mkdir -p /Private && dfs-client share /Private --private && s3_key "$@"
 }
 # s3_curl …: a request that is signed; fails when it is refused. s3_status …: its status.
 s3_curl () {

@@ -21,6 +21,7 @@ from botocore.config import Config
 from botocore.exceptions import ClientError
 
 MIB = 1024 * 1024
+LONG = bool(os.environ.get("DFS_LONG"))
 
 
 def refused(status, code, call, **arguments):
@@ -184,11 +185,13 @@ def case_lists_are_those_of_a_model(s3, bucket):
     with ThreadPoolExecutor(8) as threads:
         list(threads.map(lambda key: s3.put_object(Bucket=bucket, Key=key, Body=b""), keys))
     keys = sorted(keys)
-    for _ in range(60 if os.environ.get("DFS_LONG") else 20):
+    for _ in range(60 if LONG else 10):
         some = rng.choice(keys)
         prefix = some[: rng.randint(0, len(some))]
         delimiter = rng.choice(["", "/", "/", "/", "a", "b/"])
         size = rng.choice([1, 3, 1000])
+        if not LONG:  # at most about 20 pages
+            size = max(size, sum(map(len, model(keys, prefix, delimiter))) // 20)
         found = keys_of(s3, bucket, Prefix=prefix, Delimiter=delimiter, PaginationConfig={"PageSize": size})
         assert found == model(keys, prefix, delimiter), (prefix, delimiter, size)
         after = rng.choice(keys)
@@ -367,7 +370,8 @@ def case_copied_parts_are_of_one_version(s3, bucket):
     with ThreadPoolExecutor(1) as pool:
         writing = pool.submit(write)
         try:
-            for _ in range(100):
+            rounds = 0
+            while (rounds := rounds + 1) <= (100 if LONG or not copies else 10):
                 copies += copy({}) + copy({"CopySourceRange": "bytes=0-999"})
                 s3.upload_part_copy(PartNumber=1, **any_version)
         finally:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""The S3 cases of t/5551-gateway-encrypted.t. Usage: encryption.py ENDPOINT CLUSTER_DIR CASE"""
+"""The S3 cases of t/5551-gateway-encrypted.t. Usage: encryption.py ENDPOINT CLUSTER_DIR"""
 
 import base64
 import hashlib
@@ -13,7 +13,7 @@ import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
-ENDPOINT, CLUSTER, CASE = sys.argv[1:]
+ENDPOINT, CLUSTER = sys.argv[1:]
 MARKER = b"s3-plaintext-marker"
 SMALL = MARKER + b" in an inline file"
 LARGE = MARKER + random.Random(1).randbytes(5 * 2**20)
@@ -137,4 +137,5 @@ def vault() -> None:
     assert [item["Key"] for item in s3.list_objects_v2(Bucket="vault")["Contents"]] == ["file"]
 
 
-globals()[CASE]()
+for case in objects, multipart, nothing_is_stored_in_plaintext, headers, copies, vault:
+    case()

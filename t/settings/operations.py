@@ -33,7 +33,8 @@ def one_by_one(remove_file, remove_directory):
 REMOVE = {
     "client": lambda cell: client("rm", "-r", cell.tree),
     "mount": lambda cell: run("rm", "-rf", "mnt" + cell.tree),
-    "s3": one_by_one(lambda path: s3("DELETE", path), lambda path: s3("DELETE", path + "/")),
+    # S3 removes no directory with settings, as the column "empty" shows.
+    "s3": one_by_one(lambda path: s3("DELETE", path), lambda path: client("rmdir", path)),
     "python": one_by_one(lambda path: python(f"c.remove({path!r})"), lambda path: python(f"c.rmtree({path!r})")),
     "web": one_by_one(*[lambda path: web("POST", "remove?path=" + path)] * 2),
 }
@@ -104,6 +105,13 @@ def delete(interface, cell):
     WRITE[interface](cell.file, cell.content("new"))
 
 
+def empty(cell):
+    """Deletes every key twice, as a repeated cleanup does, and stores the file again."""
+    for path in (cell.file, cell.dir + "/", cell.tree + "/") * 2:
+        s3("DELETE", path)
+    s3("PUT", cell.file, cell.content("new"))
+
+
 def through(interfaces, operation):
     return {name: lambda cell, name=name: operation(name, cell) for name in interfaces}
 
@@ -120,4 +128,5 @@ OPERATIONS = {
     "overwrite": through(WRITE, overwrite),
     "rename-over": through(("client", "mount", "python"), rename_over),  # the web interface never replaces by a rename
     "delete": through(REMOVE, delete),
+    "empty": {"s3": empty},
 }

@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 #define WEEK (7ULL * 24 * 3600 * SEC)
@@ -56,6 +58,26 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
     }
     *right = granted > *right ? granted : *right;
     return 0;
+}
+
+int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
+                               unsigned depth, int *right, dfs_error_t *err)
+{
+    /* Lookups are not replicated, so the rule applies to them at every level. */
+    const bool applies = view->ways || view->level >= FEATURE_PRIVATE_PARTS;
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *totals;
+    uint64_t top = 0;
+
+    if (!applies || !second)
+        return 0;
+    int rc = table_read (view, T_ACL, key, key_id (key, 0), &dfs__rec_acl__descriptor,
+                         arena, &totals, err);
+    if (rc > 0 && totals->privates > 0)
+        rc = find_root (view, arena, &top, err);
+    if (top == second)
+        *right = depth == 2 ? DFS__RIGHT__RIGHT_READ : 0;
+    return rc < 0 ? rc : 0;
 }
 
 int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,

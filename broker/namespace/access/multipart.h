@@ -14,6 +14,12 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base);
  * PATH_PARTS itself, and write within the key's own uploads. */
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
                           int *right, dfs_error_t *err);
+/* Lowers *RIGHT, a permission that is granted on the root, for a directory DEPTH levels
+ * below it. SECOND is the directory two levels below the root on that path. While any
+ * directory is private, the parts of uploads inherit nothing, since they may be for it.
+ */
+int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
+                               unsigned depth, int *right, dfs_error_t *err);
 /* Returns 1 if AT is a multipart upload that USER may remove, else 0 or a negative
  * code. A user may remove their own uploads, and any upload that has not changed for a
  * week. */

@@ -87,6 +87,8 @@ static int is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
 static int user_permission (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                             int *right, dfs_error_t *err)
 {
+    uint64_t child = 0, grandchild = 0;
+
     *right = principal_is_admin (view->catalog, user) ? MANAGE : 0;
     if (*right < MANAGE && resolve (view, &dir, err) < 0)
         return DFS_EDAMAGED;
@@ -97,6 +99,11 @@ static int user_permission (view_t *view, arena_t *arena, uint32_t user, uint64_
         if (rc < 0)
             return rc;
         int here = rc > 0 ? granted_by (view->catalog, acl, user) : 0;
+        if (dir == ROOT_INODE && here > *right &&
+            multipart_limit_inherited (view, arena, grandchild, depth, &here, err) < 0)
+            return DFS_EDAMAGED;
+        grandchild = child;
+        child = dir;
         *right = here > *right ? here : *right;
         if ((rc > 0 && acl->closed) || dir == ROOT_INODE)
             return 0;

@@ -299,6 +299,24 @@ int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err)
     return 0;
 }
 
+/* Adds the owner of PROGRAM, and its permission RIGHT on its own directory, to OUT. */
+static int describe_access_key (const Dfs__User *program, int right, arena_t *arena,
+                                Dfs__UsersReply *out, dfs_error_t *err)
+{
+    Dfs__User *user = arena_alloc (arena, sizeof *user);
+
+    out->users = arena_alloc (arena, sizeof *out->users);
+    if (!user || !out->users)
+        return refuse (err, DFS_ENOMEM);
+    dfs__user__init (user);
+    user->id = program->id;
+    set_field (user, owner, program->owner);
+    user->has_most = right > 0;
+    user->most = (Dfs__Right)right;
+    out->users[out->n_users++] = user;
+    return 0;
+}
+
 int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
                       dfs_error_t *err)
@@ -307,7 +325,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     const Dfs__User *program = find_access_key (catalog, id);
     ProtobufCBinaryData path;
     place_t at;
-    int right = 0;
+    int right = 0, dir_right = 0;
 
     dfs__users_reply__init (out);
     if (!may_read_secret (catalog, program, asker))
@@ -330,6 +348,11 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
         rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir,
                                       &right, err);
     self->view.ways = NULL;
+    if (rc == 0)
+        rc = permissions_at (&self->view, self->scratch, program->id, dir, &dir_right,
+                             err);
+    if (rc == 0)
+        rc = describe_access_key (program, dir_right, arena, out, err);
     if (rc < 0)
         return rc;
     out->paths = arena_dup (arena, &path, sizeof path);

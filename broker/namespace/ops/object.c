@@ -14,6 +14,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 /* Splits the object path WHERE at its "//". The directory before the separator must
@@ -127,6 +128,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
     uint32_t policy;
     int rc = acl_read (op, at->inode, &acl, err);
 
+    if (rc > 0 && namespace_level (op->ns) >= FEATURE_FOLDER_SETTINGS)
+        rc = acl.n_shares || acl.closed || acl.home; /* a row outlives its last share */
     if (rc != 0 || (rc = dirstat_read (op->view, at->inode, &row, err)) < 0 ||
         (rc = inherited_policy (op, at, &policy, err)) < 0)
         return rc;
@@ -254,6 +257,23 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     return rc < 0 ? rc : set_implicit (op, at.parent, false, missing, err);
 }
 
+/* Returns 1 if the directory DIR must outlive its folder object, because the next
+ * object would create it again without its settings. KEY is the path of its
+ * OBJECT_SLASH. */
+static int must_keep (op_t *op, where_t key, uint64_t dir, const Dfs__RecInode *rec,
+                      dfs_error_t *err)
+{
+    place_t at;
+
+    if (namespace_level (op->ns) < FEATURE_FOLDER_SETTINGS)
+        return 0;
+    key.len -= strlen ("/" OBJECT_SLASH);
+    int rc = walk_key (op, &key, &at, err);
+    if (rc == 0 && at.inode != dir) /* the key names a symlink */
+        rc = refuse (err, DFS_ENOENT);
+    return rc < 0 ? rc : has_settings (op, &at, rec, err);
+}
+
 int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
 {
     where_t key;
@@ -282,6 +302,11 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return empty;
     if (!has_data && passing)
         return refuse (err, DFS_ENOENT);
+    const int keep = must_keep (op, key, dir, rec, err);
+    if (keep < 0)
+        return keep;
+    if (keep && empty)
+        return fail (err, DFS_EINUSE, "the directory has settings of its own");
     if (has_data)
         rc = take_away (op, &data_file, err);
     if (rc == 0 && !empty)
@@ -290,7 +315,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         rc = dentry_none (op->view, dir, err);
     if (rc < 0 || passing)
         return rc;
-    const bool stays = rc == 0; /* other objects still need the directory */
+    const bool stays = keep || rc == 0; /* or other objects need the directory */
     key.len -= strlen ("/" OBJECT_SLASH);
     if (stays && !level3)
         return set_implicit (op, dir, true, false, err);

@@ -43,7 +43,7 @@ static int check (namespace_t *self, view_t *view, const where_t *where, unsigne
                   dfs_error_t *err)
 {
     /* What entries do may not depend on what one broker keeps: only questions may. */
-    view->ways = view->at ? NULL : self->ways;
+    view->ways = self->ways;
     int rc = permissions_check (view, self->scratch, self->asker, where,
                                 how & STAT_FOLLOW ? WALK_FOLLOW : 0,
                                 how & STAT_OPEN ? USE_READ : USE_STAT, err);

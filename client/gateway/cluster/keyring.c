@@ -72,42 +72,39 @@ static int load_legacy (const keyring_t *self, uint64_t version, access_keys_t *
     return same ? 1 : none ? 0 : rc;
 }
 
-/* Reloads the legacy keys if they are too old. While one thread reloads them, the
- * others use the previous keys. */
+/* Reloads the legacy keys if they are too old. They must not be used after an error. */
 static int refresh_legacy (keyring_t *self, dfs_error_t *err)
 {
     access_keys_t keys = {0};
     uint64_t now = clock_mono ();
     pthread_mutex_lock (&self->lock);
-    bool known = self->fetched != 0;
-    bool old = !known || now - self->fetched > MAX_AGE;
-    uint64_t version = known ? self->keys.version : UINT64_MAX;
-    if (known && old)
-        self->fetched = now;
+    bool fresh = self->fetched && self->fetched + MAX_AGE > now;
+    uint64_t version = self->fetched ? self->keys.version : UINT64_MAX;
     pthread_mutex_unlock (&self->lock);
-    if (!old)
+    if (fresh)
         return 0;
     int rc = load_legacy (self, version, &keys, err);
-    if (rc != 0)
-        return known ? 0 : rc;
     pthread_mutex_lock (&self->lock);
-    if (keys.version == 0 || keys.version > self->keys.version) {
+    if (rc == 0 && now > self->fetched) {
         access_keys_t before = self->keys;
         self->keys = keys;
         keys = before;
     }
-    self->fetched = now;
+    if (rc >= 0 && now > self->fetched)
+        self->fetched = now;
     pthread_mutex_unlock (&self->lock);
     access_keys_clear (&keys);
-    return 0;
+    return rc < 0 ? rc : 0;
 }
 
-static bool find_legacy (keyring_t *self, const char *id, keyring_key_t *key)
+/* Uses the legacy keys only if they were checked less than MAX_AGE before BEGAN. */
+static bool find_legacy (keyring_t *self, const char *id, uint64_t began,
+                         keyring_key_t *key)
 {
     const access_key_t *found = NULL;
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->keys.n && !found; i++)
-        if (strcmp (self->keys.all[i].id, id) == 0)
+        if (strcmp (self->keys.all[i].id, id) == 0 && self->fetched + MAX_AGE > began)
             found = &self->keys.all[i];
     if (found) {
         key->dir = strdup (found->dir);
@@ -140,7 +137,7 @@ static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
     int rc = dfs ? dfs_access_find (dfs, id, &access, err) : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
-    if (rc == 0 && access.right == DFS_RIGHT_NONE) {
+    if (rc == 0 && access.dir_right == DFS_RIGHT_NONE) {
         free (access.dir);
         rc = fail (
             err, DFS_EPERM,
@@ -171,7 +168,8 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
                   known->access.secret);
         key->dir = strdup (known->access.dir);
         assert (key->dir);
-        key->read_only = known->access.right < DFS_RIGHT_ADD;
+        key->read_only = known->access.dir_right < DFS_RIGHT_ADD;
+        key->owner = (uint32_t)known->access.owner;
         key->impersonate = true;
     }
     pthread_mutex_unlock (&self->lock);
@@ -181,12 +179,15 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
 int keyring_find (keyring_t *self, const char *id, keyring_key_t *key, dfs_error_t *err)
 {
     uint64_t began = clock_mono ();
-    if (find_cached (self, id, began, key))
+    if (find_cached (self, id, began, key) || find_legacy (self, id, began, key))
         return 0;
-    int rc = refresh_legacy (self, err);
-    if (rc < 0 || find_legacy (self, id, key))
-        return rc;
-    rc = fetch_key (self, id, err);
+    int rc = fetch_key (self, id, err);
+    if (rc == DFS_ENOENT) {
+        rc = refresh_legacy (self, err);
+        return rc < 0 || find_legacy (self, id, began, key)
+                   ? rc
+                   : fail (err, DFS_ENOENT, "no such access key");
+    }
     return rc == 0 && !find_cached (self, id, began, key)
                ? fail (err, DFS_EAGAIN,
                        "the access key changed during the lookup: try again")

@@ -16,6 +16,7 @@ typedef struct keyring keyring_t;
 typedef struct keyring_key {
     char secret[TOKEN_SECRET];
     char *dir; /* the key's directory; the caller frees it */
+    uint32_t owner; /* a user ID; 0 if it is not known, as for a legacy key */
     bool read_only;
     bool impersonate; /* the ID is valid for dfs_open_as; false for a legacy key */
 } keyring_key_t;

@@ -12,8 +12,10 @@
 
 #include "client/gateway/http/request.h"
 #include "client/gateway/http/ring.h"
+#include "client/gateway/http/slots.h"
 
 #define EXCHANGE_FIELDS 80
+#define EXCHANGE_BUSY   "too many concurrent requests: try again later\n"
 
 enum exchange_phase {
     EXCHANGE_NEW,     /* the headers have not been read */
@@ -25,7 +27,10 @@ enum exchange_phase {
 struct request {
     head_t head;
     char id[17];
-    const struct server_options *server; /* the server that handles the request */
+    slots_t *slots; /* of the server */
+    uint32_t user;  /* valid with HAS_SLOT; only the handler's thread uses both */
+    bool has_slot;
+    uint64_t queued_ns; /* when it began to wait for a thread; 0: it did not wait */
     struct MHD_Connection *connection;
     uint64_t start_ns;         /* monotonic time */
     enum exchange_phase phase; /* used only by the library's thread */

@@ -140,6 +140,14 @@ uint64_t head_length (const head_t *head)
     return errno || *end ? UINT64_MAX : length;
 }
 
+bool request_take_slot (request_t *self, uint32_t user)
+{
+    assert (!self->has_slot);
+    self->user = user;
+    self->has_slot = slots_take (self->slots, user);
+    return self->has_slot;
+}
+
 ssize_t request_read (request_t *self, uint8_t **data, size_t limit)
 {
     pthread_mutex_lock (&self->lock);
@@ -285,6 +293,12 @@ void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     free (text);
 }
 
+void reply_busy (request_t *self)
+{
+    reply_field (self, "Retry-After", "1");
+    reply_text (self, 503, EXCHANGE_BUSY);
+}
+
 int reply_write (request_t *self, const void *data, size_t len)
 {
     if (self->head.method && strcmp (self->head.method, "HEAD") == 0)
@@ -319,6 +333,8 @@ unsigned reply_status (const request_t *self)
 
 void exchange_finish (request_t *self)
 {
+    if (self->has_slot)
+        slots_release (self->slots, self->user);
     if (!self->status)
         reply_text (self, 500, "internal error: the gateway produced no response\n");
     pthread_mutex_lock (&self->lock);

@@ -34,6 +34,10 @@ const char *head_field (const head_t *head, const char *name);
 /* Returns the length of the body, or UINT64_MAX if the headers do not state it. */
 uint64_t head_length (const head_t *head);
 
+/* Takes a slot for USER until the handler returns. A handler calls this once, before it
+ * waits for the client or transfers data, and replies with status 503 if it fails. */
+bool request_take_slot (request_t *self, uint32_t user);
+
 /* Waits until LIMIT bytes of the body or a large batch of bytes has arrived, and points
  * *DATA at up to LIMIT of them. The caller may read and modify these bytes until the
  * next call. Returns their number, 0 at the end of the body, or -1 if the connection
@@ -66,6 +70,8 @@ void reply_send_owned (request_t *self, unsigned status, const char *type, void 
                        size_t len);
 void reply_text (request_t *self, unsigned status, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
+/* Replies with status 503, and asks the client to try again. */
+void reply_busy (request_t *self);
 /* Begins a streamed reply of LENGTH bytes (or REPLY_UNKNOWN), which reply_write
  * sends. */
 void reply_begin (request_t *self, unsigned status, uint64_t length);

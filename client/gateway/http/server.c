@@ -23,29 +23,42 @@
 #define IDLE_SECONDS    60
 #define THREADS         2
 #define FIELDS_MAX      128
+#define QUEUE_TIMEOUT                                                                  \
+    (10 * SEC) /* a request that has waited longer gets status 503                     \
+                */
 #define STOP_TIMEOUT    (5 * SEC)
 /* The memory of each connection, for the headers and for pieces of the body. An idle
  * connection keeps all of it after its first request. */
 #define CONNECTION_MEMORY (64 * 1024)
 #define REPLY_PIECE       (128 * 1024)
 
-#define BUSY "too many concurrent requests: try again later\n"
-
 struct server {
     server_options_t options;
     struct MHD_Daemon *daemon;
     uint16_t port;
     thread_pool_t *threads; /* run the handlers */
+    slots_t slots;
+    pthread_mutex_t lock; /* guards the following members */
+    unsigned queued;      /* requests that wait for a thread */
+    bool stopping;
 };
 
 /* --- the handler's thread --- */
 
-static void run_request (void *task, void *unused)
+static void run_request (void *task, void *arg)
 {
-    (void)unused;
+    server_t *self = arg;
     request_t *request = task;
-    const server_options_t *options = request->server;
-    options->serve (options->arg, request);
+    const server_options_t *options = &self->options;
+    if (request->queued_ns) {
+        pthread_mutex_lock (&self->lock);
+        self->queued--;
+        pthread_mutex_unlock (&self->lock);
+    }
+    if (request->queued_ns && clock_mono () - request->queued_ns > QUEUE_TIMEOUT)
+        reply_busy (request);
+    else
+        options->serve (options->arg, request);
     exchange_finish (request);
     if (options->count)
         options->count (options->arg, request->operation, request->status,
@@ -53,12 +66,27 @@ static void run_request (void *task, void *unused)
     exchange_unref (request);
 }
 
-/* Returns false if all handler threads are busy. */
+/* The user is not known yet, so refusing the request could punish it for the burst of
+ * another user. */
+static bool queue_request (server_t *self, request_t *request)
+{
+    request->queued_ns = clock_mono ();
+    request->wants_body = false;
+    pthread_mutex_lock (&self->lock);
+    const bool queued = !self->stopping && self->queued < CONNECTIONS_MAX &&
+                        thread_pool_submit (self->threads, request);
+    self->queued += queued;
+    pthread_mutex_unlock (&self->lock);
+    return queued;
+}
+
+/* Returns false if the queue is full or the server is stopping. */
 static bool start_request (server_t *self, request_t *request)
 {
-    request->server = &self->options;
+    request->slots = &self->slots;
     request->refs++;
-    bool started = thread_pool_try_submit (self->threads, request);
+    bool started = thread_pool_try_submit (self->threads, request) ||
+                   queue_request (self, request);
     request->refs -= !started;
     return started;
 }
@@ -159,7 +187,7 @@ static bool admit (server_t *self, request_t *request,
     request->wants_body = request->prefetch > 0;
     if (request->prefetch > 0 || start_request (self, request))
         return true;
-    *rc = refuse (connection, 503, BUSY);
+    *rc = refuse (connection, 503, EXCHANGE_BUSY);
     return false;
 }
 
@@ -174,8 +202,8 @@ static void end_prefetch (server_t *self, request_t *request)
     if (start_request (self, request))
         return;
     request->status = 503; /* the rest of the body is discarded */
-    request->length = strlen (BUSY);
-    request->buffer = strdup (BUSY);
+    request->length = strlen (EXCHANGE_BUSY);
+    request->buffer = strdup (EXCHANGE_BUSY);
     assert (request->buffer);
 }
 
@@ -225,6 +253,8 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
         rc = on_body_boundary (arg, request);
     else if (request->status)
         *len = 0; /* the handler has replied, so discard the data */
+    else if (request->queued_ns && !request->wants_body)
+        exchange_suspend (request); /* a queued request must not fill a buffer */
     else {
         size_t n = ring_put (&request->in, data, *len);
         *len -= n;
@@ -280,8 +310,12 @@ server_t *server_new (const server_options_t *options, dfs_error_t *err)
     server_t *self = calloc (1, sizeof *self);
     assert (self);
     self->options = *options;
-    const thread_pool_config_t threads = {
-        .run = run_request, .max_threads = SERVER_REQUESTS, .stack_size = MIB};
+    pthread_mutex_init (&self->lock, NULL);
+    pthread_mutex_init (&self->slots.lock, NULL);
+    const thread_pool_config_t threads = {.run = run_request,
+                                          .arg = self,
+                                          .max_threads = SERVER_THREADS,
+                                          .stack_size = MIB};
     self->threads = thread_pool_new (&threads, NULL);
     int fd = listen_on (options->bind, options->port, &self->port, err);
     if (fd < 0) {
@@ -324,6 +358,9 @@ bool server_destroy (server_t **self_p)
     if (!self)
         return true;
     *self_p = NULL;
+    pthread_mutex_lock (&self->lock);
+    self->stopping = true;
+    pthread_mutex_unlock (&self->lock);
     int fd = self->daemon ? MHD_quiesce_daemon (self->daemon) : -1;
     if (!thread_pool_stop (self->threads, STOP_TIMEOUT))
         return false;
@@ -332,6 +369,8 @@ bool server_destroy (server_t **self_p)
     thread_pool_destroy (&self->threads);
     if (fd >= 0)
         close (fd);
+    pthread_mutex_destroy (&self->lock);
+    pthread_mutex_destroy (&self->slots.lock);
     free (self);
     return true;
 }

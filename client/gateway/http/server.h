@@ -2,17 +2,20 @@
 /* An HTTP or HTTPS server on one port, built on libmicrohttpd.
  *
  * Two threads own all connections. Each request gets a handler thread while it is
- * served, so idle connections and slow clients do not delay other requests. At most
- * SERVER_REQUESTS handlers run at once, and further requests get status 503. */
+ * served, so idle connections and slow clients do not delay other requests. A handler
+ * takes a slot (slots.h) as soon as it knows the user. There are more threads than
+ * slots, and the spare ones authenticate or refuse requests. A burst waits for them in
+ * a queue. */
 #ifndef CLIENT_GATEWAY_HTTP_SERVER_H
 #define CLIENT_GATEWAY_HTTP_SERVER_H
 
 #include <stdint.h>
 
 #include "client/gateway/http/request.h"
+#include "client/gateway/http/slots.h"
 #include "common/error.h"
 
-#define SERVER_REQUESTS 128
+#define SERVER_THREADS (SLOTS + 32)
 
 typedef struct server server_t;
 

@@ -90,7 +90,8 @@ static const failure_t *use_grant (s3_t *s3, const char *path, const char *subje
 {
     const failure_t *failure = object_get_setting (s3, path, ACL_XATTR, grant);
 
-    if (*grant && acl_verify (s3, *grant, subject, s3->key_id, &s3->access) >= needed)
+    if (*grant &&
+        acl_verify (s3, *grant, subject, s3->key_id, &s3->access) >= (int)needed)
         return use_key (s3);
     free (*grant);
     free (s3->access.dir);

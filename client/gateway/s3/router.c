@@ -110,6 +110,8 @@ static const failure_t *serve (s3_t *s3)
     if (failure)
         return failure;
     request_set_operation (s3->request, s3->route->operation);
+    if (!request_take_slot (s3->request, s3->access.owner))
+        return &FAILURE_SLOW_DOWN;
     dfs_error_t err = {0};
     s3->dfs = backend_dfs (s3->gateway->backend, &err);
     failure = s3->dfs ? encryption_check_request (s3)

@@ -102,7 +102,7 @@ int download_links_create (api_call_t *call)
 }
 
 static int check_link (const gateway_t *gateway, const char *id, const char *token,
-                       const char *path, dfs_error_t *err)
+                       const char *path, uint32_t *owner, dfs_error_t *err)
 {
     keyring_key_t found = {0};
     uint8_t key[DIGEST_LEN];
@@ -112,6 +112,7 @@ static int check_link (const gateway_t *gateway, const char *id, const char *tok
     if (rc < 0)
         return rc;
     free (found.dir);
+    *owner = found.owner;
     derive_key (found.secret, path, key);
     return found.impersonate &&
                    token_check (key, PURPOSE, token, clock_wall () / SEC, &token_id)
@@ -124,12 +125,15 @@ void download_links_serve (const gateway_t *gateway, request_t *request,
 {
     char *id = api_query (request, "key"), *token = api_query (request, "token");
     dfs_error_t err = {0};
-    int rc = check_link (gateway, id, token, path, &err);
+    uint32_t owner = 0;
+    int rc = check_link (gateway, id, token, path, &owner, &err);
 
     if (rc == DFS_ENOENT)
         reply_text (request, 403, "This download link has expired or is not valid.\n");
     else if (rc < 0)
         api_reply_error (request, &err);
+    else if (!request_take_slot (request, owner))
+        reply_busy (request);
     else {
         backend_t *backend = backend_pool_acquire (gateway->backend_pool, id);
         dfs_t *dfs = backend_dfs (backend, &err);

@@ -136,6 +136,10 @@ static void run_route (const gateway_t *gateway, request_t *request,
         ask_for_login (request, route->auth);
         return;
     }
+    if (route->auth != OPEN && !request_take_slot (request, token_user (as))) {
+        reply_busy (request);
+        return;
+    }
     /* The handler acts with the permissions of the logged-in user. */
     gateway_t scoped = *gateway;
     if (*as)

@@ -194,6 +194,9 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
             strndup ((const char *)result->paths[0].data, result->paths[0].len);
         access->right =
             result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE;
+        const Dfs__User *key = result->n_users == 1 ? result->users[0] : NULL;
+        access->dir_right = key && key->has_most ? (uint64_t)key->most : access->right;
+        access->owner = key ? key->owner : 0;
         assert (access->dir);
         explicit_bzero (result->secret, strlen (result->secret));
     }

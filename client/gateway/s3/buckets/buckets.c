@@ -14,6 +14,7 @@
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/tool/folders.h"
 
 #define BODY_MAX (64 * 1024)
 #define PAGE_MAX 10000 /* buckets in one reply */
@@ -136,9 +137,11 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
             return failure == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : failure;
     } else if (rc < 0)
         return failure_from_error (&err, &FAILURE_INTERNAL);
-    return metadata_write (s3->dfs, (dfs_at_t){0, path}, metadata, NULL, &err) < 0
-               ? failure_from_error (&err, &FAILURE_NO_BUCKET)
-               : NULL;
+    if (metadata_write (s3->dfs, (dfs_at_t){0, path}, metadata, NULL, &err) == 0)
+        return NULL;
+    if (rc == 0)
+        dfs_rmdir (s3->dfs, path, NULL);
+    return failure_from_error (&err, &FAILURE_NO_BUCKET);
 }
 
 const failure_t *s3_create_bucket (s3_t *s3)
@@ -180,26 +183,21 @@ static void set_found (const key_walk_item_t *object, void *found)
     *(bool *)found = true;
 }
 
-static const failure_t *why_not_empty (const s3_t *s3)
+const failure_t *s3_delete_bucket (s3_t *s3)
 {
     dfs_error_t err = {0};
     bool found = false, more;
     const key_walk_query_t query = {s3->bucket, "", "", "", 1, set_found, &found};
 
-    return key_walk (s3, s3->dfs, &query, &more, &err) < 0 || found
-               ? &FAILURE_BUCKET_NOT_EMPTY
-               : &FAILURE_BUCKET_HAS_OTHERS;
-}
-
-const failure_t *s3_delete_bucket (s3_t *s3)
-{
-    dfs_error_t err = {0};
-    dfs_t *dfs = s3->dfs;
+    if (key_walk (s3, s3->dfs, &query, &more, &err) < 0)
+        return failure_from_error (&err, &FAILURE_NO_BUCKET);
+    if (found)
+        return &FAILURE_BUCKET_NOT_EMPTY;
     char *path = s3_path_join (s3, s3->bucket, NULL);
-    int rc = dfs_rmdir (dfs, path, &err);
+    int rc = folder_remove_tree (s3->dfs, path, &err);
     free (path);
     if (rc == DFS_ENOTEMPTY)
-        return why_not_empty (s3);
+        return &FAILURE_BUCKET_HAS_OTHERS;
     if (rc < 0)
         return failure_from_error (&err, &FAILURE_NO_BUCKET);
     reply_send (s3->request, 204, NULL, "", 0);

@@ -344,7 +344,7 @@ static int add_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, dfs_error_t
     for (size_t i = 0; i < n; i++) {
         if (rc == 0 && (codes[i] == 0 || codes[i] == DFS_ENOTDIR))
             rc = add_one_plain (dfs, dir, self, of[i], names[i], err);
-        else if (rc == 0 && codes[i] != DFS_ENOENT)
+        else if (rc == 0 && codes[i] != DFS_ENOENT && codes[i] != DFS_EPERM)
             rc = codes[i];
         free (names[i]);
         dfs_stat_clear (&st[i]);

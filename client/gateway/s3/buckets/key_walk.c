@@ -9,6 +9,7 @@
 #include "client/gateway/s3/buckets/dir_scan.h"
 #include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/object.h"
 
 #define ENTRIES_MIN 100 /* the smallest page that is requested from a directory */
 
@@ -92,9 +93,20 @@ static size_t max_size (size_t a, size_t b)
     return a > b ? a : b;
 }
 
+/* Reports the directory DIR as the key BASE, if it is a key. */
+static int emit_folder (walk_t *w, const char *dir, const char *base,
+                        const dir_scan_t *scan)
+{
+    const int is_key = !scan->self.implicit ? 1
+                       : scan->has_names    ? 0
+                                         : object_is_empty_folder (w->dfs, dir, w->err);
+
+    return is_key > 0 ? emit (w, base, &scan->self) : is_key;
+}
+
 /* Reports the keys in the directory DIR, which all begin with BASE. The directory
- * itself is the key BASE, unless it is the bucket (TOP), is implicit and not empty, or
- * contains a file for that key. */
+ * itself can be the key BASE, unless it is the bucket (TOP) or contains a file for that
+ * key. */
 static int walk (walk_t *w, const char *dir, const char *base, bool top)
 {
     char *resume_after = NULL;
@@ -109,9 +121,8 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top)
         rc = dir_scan (w->dfs, dir, &scan, w->err);
         truncated = scan.truncated;
         bool own = scan.n > 0 && !*scan.entries[0].part;
-        if (rc == 0 && first && !top && !own &&
-            (!scan.self.implicit || !scan.has_names))
-            rc = emit (w, base, &scan.self);
+        if (rc == 0 && first && !top && !own)
+            rc = emit_folder (w, dir, base, &scan);
         if (rc == 0)
             rc = visit (w, dir, &scan);
         if (scan.n > 0) {

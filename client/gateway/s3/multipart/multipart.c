@@ -270,10 +270,12 @@ const failure_t *s3_create_multipart (s3_t *s3)
     int rc = make_dir (s3, dir, &err);
     if (rc == 0) {
         inherit_policy (s3, dir);
-        rc = dfs_symlink (dfs, link_text, to, false, &err);
+        /* The link comes last, because it makes the upload visible. */
+        if ((rc = metadata_write (dfs, (dfs_at_t){0, dir}, &metadata, NULL, &err)) <
+                0 ||
+            (rc = dfs_symlink (dfs, link_text, to, false, &err)) < 0)
+            dfs_unlink (dfs, dir, true, NULL);
     }
-    if (rc == 0)
-        rc = metadata_write (dfs, (dfs_at_t){0, dir}, &metadata, NULL, &err);
     metadata_clear (&metadata);
     free (dir);
     free (to);
@@ -369,8 +371,9 @@ static int copy_range (dfs_t *dfs, dfs_at_t from, uint64_t offset, uint64_t leng
     return n < 0 ? (int)n : 0;
 }
 
-/* Copies RANGE of FROM to the file PATH. If FROM has changed since it was loaded, PATH
- * could mix two versions. The function then removes PATH and sets *RC to DFS_ESTALE. */
+/* Copies RANGE of FROM to the file PATH, by way of a temporary file, so that a failure
+ * keeps an earlier part. Sets *RC to DFS_ESTALE if FROM has changed since it was
+ * loaded. */
 static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
                                            const char *range, const char *path, int *rc,
                                            dfs_error_t *err)
@@ -381,12 +384,18 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     const failure_t *failure = read_range (range, from->st.size, &offset, &length);
     if (failure)
         return failure;
-    *rc = copy_range (dfs, source, offset, length, path, err);
+    char *temporary = NULL;
+    if (asprintf (&temporary, "%s.%016" PRIx64, path, rng_secret_u64 ()) < 0)
+        abort ();
+    *rc = copy_range (dfs, source, offset, length, temporary, err);
     if (dfs_at_stat (dfs, source, false, &attr, NULL) < 0 ||
-        attr.version != from->st.version) {
+        attr.version != from->st.version)
         *rc = fail (err, DFS_ESTALE, "the source object was replaced during the copy");
-        dfs_unlink (dfs, path, false, NULL);
-    }
+    if (*rc == 0)
+        *rc = dfs_rename (dfs, temporary, path, false, err);
+    if (*rc < 0)
+        dfs_unlink (dfs, temporary, false, NULL);
+    free (temporary);
     return NULL;
 }
 

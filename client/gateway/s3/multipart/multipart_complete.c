@@ -32,6 +32,8 @@ typedef struct part {
 
 typedef struct stored_part {
     bool exists;
+    uint64_t inode, version;
+    bool unchanged; /* the listing before the commit found the same version */
     char etag[ETAG_SIZE];
     enum checksum_kind kind; /* the algorithm of the checksum in PART */
     content_part_t part;
@@ -46,6 +48,7 @@ typedef struct completion {
     const char *path; /* of the new object */
     multipart_target_t target;
     content_t content;  /* of the new object */
+    bool encrypted;     /* the parts are */
     uint64_t last_sent; /* time of the last keepalive */
 } completion_t;
 
@@ -114,6 +117,9 @@ static int collect_part (unsigned number, const dfs_attr_t *attr,
     completion_t *self = arg;
     stored_part_t *found = &self->found[number];
     found->exists = true;
+    found->inode = attr->inode;
+    found->version = attr->version;
+    self->encrypted |= attr->key_id != 0;
     found->part.size = attr->size;
     strcpy (found->etag, content->etag);
     found->kind = content->composite ? CHECKSUM_NONE : content->kind;
@@ -226,6 +232,29 @@ static void send_keepalive (void *arg)
     self->last_sent = clock_mono ();
 }
 
+static int compare_part (unsigned number, const dfs_attr_t *attr,
+                         const content_t *content, void *arg)
+{
+    stored_part_t *found = &((completion_t *)arg)->found[number];
+
+    (void)content;
+    found->unchanged = attr->inode == found->inode && attr->version == found->version;
+    return 0;
+}
+
+/* Fails if a part was replaced after check_parts, because the object would then not
+ * match its ETag and its checksum. */
+static int check_unchanged (void *arg, dfs_error_t *err)
+{
+    completion_t *self = arg;
+    int rc = multipart_each_part (self->s3->dfs, self->dir, 0, compare_part, self, err);
+
+    for (size_t i = 0; rc == 0 && i < self->n; i++)
+        if (!self->found[self->parts[i].number].unchanged)
+            rc = fail (err, DFS_ESTALE, "a part was replaced during the completion");
+    return rc;
+}
+
 /* Removes the parts, whose data the pending upload already holds, and waits until their
  * quota is released. */
 static int drop_parts (void *arg, dfs_error_t *err)
@@ -233,7 +262,9 @@ static int drop_parts (void *arg, dfs_error_t *err)
     completion_t *self = arg;
     dfs_error_t quota_err = {0};
     uint64_t size = size_of (&self->content), end = clock_mono () + QUOTA_WAIT;
-    int rc = dfs_unlink (self->s3->dfs, self->dir, true, err);
+    int rc = check_unchanged (self, err);
+    if (rc == 0)
+        rc = dfs_unlink (self->s3->dfs, self->dir, true, err);
     while (rc == 0 && clock_mono () < end &&
            dfs_quota_fits (self->s3->dfs, self->path, size, false, &quota_err) ==
                DFS_EQUOTA) {
@@ -273,6 +304,7 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
                            sources,
                            self->n,
                            .progress = send_keepalive,
+                           .before_commit = check_unchanged,
                            .arg = self};
 
     assert (paths && sources);
@@ -298,6 +330,9 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
     backend_put_options_t options = {.mtime_ns = self->target.mtime_ns};
     const failure_t *failure = headers_find_target (self->s3, dfs, &object, &options);
 
+    /* The encrypted directory may have been moved or removed since the upload began. */
+    if (!failure && self->encrypted)
+        failure = encryption_require (self->s3);
     self->path = object.data_path;
     const int rc = failure ? 0 : join_parts (self, &options, &err);
     if (rc < 0)

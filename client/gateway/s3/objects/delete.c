@@ -13,6 +13,8 @@
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/tool/folders.h"
+#include "msgs/path.h"
 
 #define DELETE_MAX  1000
 #define DELETE_BODY (8 * 1024 * 1024)
@@ -53,6 +55,58 @@ static void set_result (delete_item_t *item, const dfs_error_t *err)
         item->failure = failure_from_error (err, &FAILURE_NO_KEY);
 }
 
+static bool is_folder (const delete_item_t *item)
+{
+    return item->key[strlen (item->key) - 1] == '/';
+}
+
+/* Removes the data of the folder key PATH, if it has VERSION or VERSION is 0. */
+static int remove_folder_data (dfs_t *dfs, const char *path, uint64_t version,
+                               dfs_error_t *err)
+{
+    char *data = key_path_concat (path, OBJECT_SLASH, "");
+    dfs_change_t change = {
+        .kind = DFS_CHANGE_REMOVE_OBJECT, .path = data, .if_version = version};
+    const int rc = dfs_change_many (dfs, &change, 1, err);
+
+    free (data);
+    return rc == DFS_ENOENT ? 0 : rc;
+}
+
+/* Deletes the folder key of ITEM if its directory must stay: the next object would
+ * create it again without its settings. Returns true if the directory is still to be
+ * removed. */
+static bool prepare_folder (const s3_t *s3, delete_item_t *item, uint64_t version)
+{
+    char *path = s3_object_path (s3, s3->bucket, item->key);
+    dfs_error_t err = {0};
+    folder_t folder;
+    int rc = folder_read (s3->dfs, path, &folder, &err);
+
+    if (rc == 0 && folder.has_settings)
+        rc = folder_make_implicit (s3->dfs, &folder, &err);
+    if (rc == 0 && (folder.has_settings || version))
+        rc = remove_folder_data (s3->dfs, path, version, &err);
+    if (rc < 0)
+        set_result (item, &err);
+    free (path);
+    return rc == 0 && !folder.has_settings && !(version && folder.implicit);
+}
+
+/* Below format level 3, the brokers remove an empty directory only if it is explicit.
+ */
+static void remove_empty_folder (const s3_t *s3, const char *key, dfs_error_t *result)
+{
+    object_t object = {0};
+    dfs_error_t err = {0};
+
+    if (object_find (s3, s3->dfs, s3->bucket, key, &object, &err) == 0 &&
+        object.st.type == DFS_DIRECTORY &&
+        dfs_object_folder (s3->dfs, object.path, result) == 0)
+        result->code = dfs_object_remove (s3->dfs, object.path, result);
+    object_clear (&object);
+}
+
 /* Sends all deletes to the brokers in one pipelined batch. */
 static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t n)
 {
@@ -66,7 +120,8 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t
             items[i].failure = &FAILURE_ACCESS_DENIED;
         else if (items[i].etag)
             version = find_version (s3, dfs, &items[i]);
-        if (items[i].failure || items[i].missing)
+        if (items[i].failure || items[i].missing ||
+            (is_folder (&items[i]) && !prepare_folder (s3, &items[i], version)))
             continue;
         changes[n_changes] =
             (dfs_change_t){.kind = DFS_CHANGE_REMOVE_OBJECT,
@@ -79,12 +134,8 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t
     if (n_changes > 0)
         dfs_change_many (dfs, changes, n_changes, NULL);
     for (size_t i = 0; i < n_changes; i++) {
-        /* Below format level 3, the brokers do not treat an empty implicit directory as
-         * a key. */
-        if (changes[i].err.code == DFS_ENOENT &&
-            owners[i]->key[strlen (owners[i]->key) - 1] == '/' &&
-            dfs_rmdir (dfs, changes[i].path, NULL) == 0)
-            changes[i].err.code = 0;
+        if (changes[i].err.code == DFS_ENOENT && is_folder (owners[i]))
+            remove_empty_folder (s3, owners[i]->key, &changes[i].err);
         set_result (owners[i], &changes[i].err);
         free ((char *)(uintptr_t)changes[i].path);
     }

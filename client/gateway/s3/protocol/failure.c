@@ -37,6 +37,7 @@ static const struct {
 } special[] = {
     {DFS_EVERSION, &FAILURE_OLD_FORMAT},
     {DFS_EQUOTA, &FAILURE_QUOTA}, /* clients would retry a 507 */
+    {DFS_EINUSE, &FAILURE_HAS_SETTINGS},
     {DFS_EROFS, &FAILURE_ELSEWHERE},
     {DFS_EELSEWHERE, &FAILURE_ELSEWHERE},
     {DFS_EAGAIN, &FAILURE_SLOW_DOWN},

@@ -25,6 +25,10 @@
     X (BUCKET_HAS_OTHERS, "BucketNotEmpty", 409,                                       \
        "The bucket has no objects, but it contains symbolic links or other entries "   \
        "that S3 cannot list. Remove them with dfs-client or on a mount.")              \
+    X (HAS_SETTINGS, "InvalidRequest", 409,                                            \
+       "This would remove a directory with settings that S3 cannot create again, "     \
+       "such as "                                                                      \
+       "an encryption key, permissions or an access key. Use 'dfs-client rm -r'.")     \
     X (BUCKET_IS_FILE, "BucketAlreadyExists", 409,                                     \
        "The bucket name is not available, because a file with that name exists.")      \
     X (BUCKET_NOT_EMPTY, "BucketNotEmpty", 409,                                        \

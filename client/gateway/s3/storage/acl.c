@@ -77,19 +77,21 @@ char *acl_from_request (const s3_t *s3)
     return acl_grant (s3, acl_canned_level (s3));
 }
 
-enum acl_level acl_verify (const s3_t *s3, const char *grant, const char *subject,
-                           char id[SIGNATURE_ID_SIZE], keyring_key_t *key)
+int acl_verify (const s3_t *s3, const char *grant, const char *subject,
+                char id[SIGNATURE_ID_SIZE], keyring_key_t *key)
 {
     const int level = *grant - '0';
     dfs_error_t err = {0};
 
     if ((level != ACL_READ && level != ACL_WRITE) ||
-        sscanf (grant + 1, " %128s", id) != 1 ||
-        keyring_find (s3->gateway->keyring, id, key, &err) < 0)
+        sscanf (grant + 1, " %128s", id) != 1)
         return ACL_PRIVATE;
+    const int rc = keyring_find (s3->gateway->keyring, id, key, &err);
+    if (rc < 0)
+        return rc == DFS_ENOENT || rc == DFS_EPERM ? ACL_PRIVATE : -1;
     char *expected = make_grant (level, id, key->secret, subject);
     const bool good = strlen (grant) == strlen (expected) &&
                       CRYPTO_memcmp (grant, expected, strlen (grant)) == 0;
     free (expected);
-    return good ? (enum acl_level)level : ACL_PRIVATE;
+    return good ? level : ACL_PRIVATE;
 }

@@ -31,8 +31,9 @@ char *acl_grant (const s3_t *s3, int level);
 /* Like acl_grant, for the level that x-amz-acl asks for. */
 char *acl_from_request (const s3_t *s3);
 /* Returns the level of GRANT for SUBJECT, the path of a bucket or an object. Above
- * ACL_PRIVATE, ID and KEY are its access key. The caller frees key->dir in any case. */
-enum acl_level acl_verify (const s3_t *s3, const char *grant, const char *subject,
-                           char id[SIGNATURE_ID_SIZE], keyring_key_t *key);
+ * ACL_PRIVATE, ID and KEY are its access key. The caller frees key->dir in any case.
+ * Returns -1 if the cluster could not be asked for that key. */
+int acl_verify (const s3_t *s3, const char *grant, const char *subject,
+                char id[SIGNATURE_ID_SIZE], keyring_key_t *key);
 
 #endif

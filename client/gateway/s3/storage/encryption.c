@@ -30,15 +30,21 @@ const failure_t *encryption_of_target (const s3_t *s3, bool *encrypted)
                                             : NULL;
 }
 
+const failure_t *encryption_require (const s3_t *s3)
+{
+    bool encrypted;
+    const failure_t *failure = encryption_of_target (s3, &encrypted);
+
+    return failure || encrypted ? failure : &FAILURE_NOT_ENCRYPTED;
+}
+
 const failure_t *encryption_check_request (const s3_t *s3)
 {
     const char *algorithm = head_field (s3->head, ENCRYPTION_HEADER);
-    bool encrypted = false;
 
     if (!algorithm)
         return NULL;
-    const failure_t *failure = s3->key && strcmp (algorithm, ENCRYPTION_ALGORITHM) == 0
-                                   ? encryption_of_target (s3, &encrypted)
-                                   : NULL;
-    return failure || encrypted ? failure : &FAILURE_NOT_ENCRYPTED;
+    return s3->key && strcmp (algorithm, ENCRYPTION_ALGORITHM) == 0
+               ? encryption_require (s3)
+               : &FAILURE_NOT_ENCRYPTED;
 }

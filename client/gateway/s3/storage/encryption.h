@@ -17,5 +17,7 @@ void encryption_add_header (const s3_t *s3, bool encrypted);
 const failure_t *encryption_of_target (const s3_t *s3, bool *encrypted);
 /* Refuses a request for an encryption that its object would not get. */
 const failure_t *encryption_check_request (const s3_t *s3);
+/* Fails unless the request's object would be stored under a managed key. */
+const failure_t *encryption_require (const s3_t *s3);
 
 #endif

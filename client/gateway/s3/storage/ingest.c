@@ -37,7 +37,8 @@ static const failure_t *stream_body (const s3_t *s3, body_t *body,
         body_content (body, content);
         metadata_store (*upload, options->metadata, content, &err);
     }
-    if (n == 0 && err.code == 0)
+    /* The directory may have been replaced while the body arrived. */
+    if (n == 0 && err.code == 0 && !(failure = encryption_check_request (s3)))
         dfs_upload_commit_key (upload, NULL, &key_id, &err);
     encryption_add_header (s3, key_id != 0);
     dfs_upload_discard (upload);

@@ -13,6 +13,7 @@
 #include "client/gateway/s3/request/path.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
+#include "client/tool/folders.h"
 #include "msgs/path.h"
 
 #define LOAD_TRIES 5 /* attempts while the file keeps being replaced */
@@ -27,18 +28,28 @@ static int stat_path (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
     return rc == DFS_ENOTDIR ? fail (err, DFS_ENOENT, "no such key") : rc;
 }
 
-/* Returns 1 if the directory PATH is a key of its own: if it is explicit or empty. */
+int object_is_empty_folder (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    folder_t folder;
+    const int rc = folder_read (dfs, path, &folder, err);
+
+    return rc == DFS_ENOENT ? 0 : rc < 0 ? rc : !folder.has_settings;
+}
+
+/* Returns 1 if the directory PATH is a key of its own. */
 static int is_key (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
     const dfs_dir_options_t options = {.page = 1, .basic = true};
     dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, path}, &options, err);
     const dfs_entry_t *entry;
-    dfs_attr_t attr;
+    dfs_attr_t attr = {0};
     int rc = dir ? dfs_dir_stat (dir, &attr, err) : err->code;
 
     if (rc == 0 && attr.implicit)
         rc = dfs_dir_read (dir, &entry, err);
     dfs_dir_close (&dir);
+    if (rc == 0 && attr.implicit)
+        return object_is_empty_folder (dfs, path, err);
     return rc < 0 ? rc : rc == 0;
 }
 

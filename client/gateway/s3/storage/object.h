@@ -55,6 +55,9 @@ const failure_t *object_set_xattr (const s3_t *self, const char *name, const cha
 const failure_t *object_get_setting (const s3_t *self, const char *path,
                                      const char *name, char **value);
 
+/* Returns 1 if the empty implicit directory PATH is a key, or else 0 or an error. It is
+ * no key if it remains only for its settings. */
+int object_is_empty_folder (dfs_t *dfs, const char *path, dfs_error_t *err);
 /* Finds the file with the data of the object PATH. That is PATH itself, or PATH/%=
  * while other keys lie below it. Returns DFS_ENOENT if there is neither. */
 int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t *err);

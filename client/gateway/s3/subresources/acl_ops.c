@@ -43,10 +43,14 @@ const failure_t *s3_get_acl (s3_t *s3)
     keyring_key_t key = {0};
     char id[SIGNATURE_ID_SIZE], *subject = acl_subject (s3);
     const failure_t *failure = object_read_subject (s3, &object);
+    const int level = failure ? 0
+                              : acl_verify (s3, object.metadata.text[METADATA_GRANT],
+                                            subject, id, &key);
 
+    if (level < 0)
+        failure = &FAILURE_UNAVAILABLE;
     if (!failure)
-        reply_acl (s3, acl_verify (s3, object.metadata.text[METADATA_GRANT], subject,
-                                   id, &key));
+        reply_acl (s3, (enum acl_level)level);
     explicit_bzero (key.secret, sizeof key.secret);
     free (key.dir);
     free (subject);

@@ -2,6 +2,7 @@
 /* Tests the gateway's HTTP layer: the parsing of URLs, queries, ranges and tokens, and
  * the transfer of bodies between the server's threads and a handler. */
 #include <arpa/inet.h>
+#include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -261,10 +262,18 @@ typedef struct busy {
 static void serve_slowly (void *arg, request_t *request)
 {
     busy_t *self = arg;
+    const char *user = head_field (request_head (request), "user");
+    if (user && !request_take_slot (request, (uint32_t)*user)) {
+        reply_busy (request);
+        return;
+    }
     self->begun++;
     while (!self->end)
         usleep (1000);
-    reply_text (request, 200, "done");
+    size_t len;
+    char *body = request_read_all (request, 100, &len);
+    reply_text (request, body ? 200 : 400, "done");
+    free (body);
 }
 
 /* Reads the start of the status line, discards the rest of the reply, and closes FD. */
@@ -278,28 +287,68 @@ static void read_status (int fd, char line[16])
     close (fd);
 }
 
-static void who_comes_when_all_are_busy_is_told (void **state)
+static int ask_as (const server_t *server, char user)
+{
+    char text[100];
+
+    snprintf (text, sizeof text, "GET / HTTP/1.0\r\nUser: %c\r\n\r\n", user);
+    return ask (server_port (server), text);
+}
+
+static void expect_success (const int *fds, size_t n)
+{
+    char line[16];
+
+    for (size_t i = 0; i < n; i++) {
+        read_status (fds[i], line);
+        assert_string_equal (line, "HTTP/1.1 200 OK");
+    }
+}
+
+static void each_user_leaves_slots_to_the_others (void **state)
+{
+    static const unsigned shares[] = {128, 43, 14, 5, 2, 0};
+    busy_t busy = {0};
+    const server_options_t options = {
+        .bind = "127.0.0.1", .serve = serve_slowly, .arg = &busy};
+    int fds[SLOTS];
+    unsigned n = 0;
+    char line[16];
+    (void)state;
+    server_t *server = server_new (&options, &(dfs_error_t){0});
+    assert_non_null (server);
+    for (size_t user = 0; user < sizeof shares / sizeof *shares; user++) {
+        for (unsigned i = 0; i < shares[user]; i++)
+            fds[n++] = ask_as (server, "abcdef"[user]);
+        while (busy.begun < n)
+            usleep (1000);
+        read_status (ask_as (server, "abcdef"[user]), line);
+        assert_string_equal (line, "HTTP/1.1 503 Se");
+    }
+    busy.end = true;
+    expect_success (fds, n);
+    assert_true (server_destroy (&server));
+}
+
+static void a_burst_waits_for_a_thread (void **state)
 {
     busy_t busy = {0};
     const server_options_t options = {
         .bind = "127.0.0.1", .serve = serve_slowly, .arg = &busy};
-    int fds[SERVER_REQUESTS];
-    char line[16];
-    dfs_error_t err;
+    int fds[SERVER_THREADS + 1];
     (void)state;
-    server_t *server = server_new (&options, &err);
+    server_t *server = server_new (&options, &(dfs_error_t){0});
     assert_non_null (server);
-    for (int i = 0; i < SERVER_REQUESTS; i++)
+    for (int i = 0; i < SERVER_THREADS; i++)
         fds[i] = ask (server_port (server), GET);
-    while (busy.begun < SERVER_REQUESTS)
+    while (busy.begun < SERVER_THREADS)
         usleep (1000);
-    read_status (ask (server_port (server), GET), line);
-    assert_string_equal (line, "HTTP/1.1 503 Se");
+    fds[SERVER_THREADS] =
+        ask (server_port (server), "PUT / HTTP/1.0\r\nContent-Length: 4\r\n\r\nbody");
+    struct pollfd reply = {.fd = fds[SERVER_THREADS], .events = POLLIN};
+    assert_int_equal (poll (&reply, 1, 100), 0);
     busy.end = true;
-    for (int i = 0; i < SERVER_REQUESTS; i++) {
-        read_status (fds[i], line);
-        assert_string_equal (line, "HTTP/1.1 200 OK");
-    }
+    expect_success (fds, SERVER_THREADS + 1);
     assert_true (server_destroy (&server));
 }
 
@@ -355,7 +404,8 @@ int main (void)
         cmocka_unit_test (ring_keeps_the_order),
         cmocka_unit_test (replies_come_whole),
         cmocka_unit_test (bodies_come_in_few_pieces),
-        cmocka_unit_test (who_comes_when_all_are_busy_is_told),
+        cmocka_unit_test (each_user_leaves_slots_to_the_others),
+        cmocka_unit_test (a_burst_waits_for_a_thread),
         cmocka_unit_test (tokens_hold_for_one_purpose_and_time),
         cmocka_unit_test (tokens_name_their_user),
     };

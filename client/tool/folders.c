@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the settings from the attributes that a lookup or a listing returns. */
+#include "client/tool/folders.h"
+
+#include <assert.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_admin.h"
+#include "client/lib/internal.h"
+#include "common/error.h"
+#include "msgs/features.h"
+
+#define TREE_MAX 4096 /* directories that folder_remove_tree removes */
+
+int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
+{
+    char *own = strdup (path), *copy = strdup (path);
+    dfs_stat_t st = {0};
+    list_extra_t extra = {0};
+    dfs_attr_t parent = {0};
+    int code;
+
+    assert (own && copy);
+    for (size_t len = strlen (own); len > 1 && own[len - 1] == '/'; len--)
+        own[len - 1] = 0;
+    int rc =
+        stat_with_extra (dfs, &(const char *){own}, 1, false, &st, &extra, &code, err);
+    if (rc == DFS_ENOTDIR || (rc == 0 && st.type != DFS_DIRECTORY))
+        rc = fail (err, DFS_ENOENT, "no such directory");
+    if (rc == 0)
+        rc = dfs_at_stat (dfs, (dfs_at_t){0, dirname (copy)}, true, &parent, err);
+    if (rc == DFS_ENOTDIR) /* it was removed in between */
+        rc = fail (err, DFS_ENOENT, "no such directory");
+    *out =
+        (folder_t){.inode = st.inode,
+                   .key_id = extra.key_id,
+                   .mode = st.mode,
+                   .implicit = extra.implicit,
+                   .confidential = extra.is_private || extra.key_id != parent.key_id};
+    out->has_settings = out->confidential || extra.shares || extra.quota_bytes ||
+                        extra.quota_files || st.policy != parent.policy;
+    dfs_stat_clear (&st);
+    free (copy);
+    free (own);
+    return rc;
+}
+
+int folder_make_implicit (dfs_t *dfs, const folder_t *folder, dfs_error_t *err)
+{
+    const dfs_attr_t attr = {.mode = folder->mode | MODE_IMPLICIT};
+    dfs_level_t level = {0};
+    int rc = dfs_programs (dfs, &level, NULL, NULL, err);
+
+    if (rc == 0 && level.now < FEATURE_IMPLICIT_SETTINGS)
+        rc = fail (err, DFS_EINUSE, "the directory has settings of its own");
+    return rc < 0 || folder->implicit
+               ? rc
+               : dfs_at_setattr (dfs, (dfs_at_t){folder->inode, ""}, &attr,
+                                 DFS_ATTR_MODE, NULL, err);
+}
+
+typedef struct tree {
+    folder_t top;
+    bool confidential, occupied;
+    char *paths[TREE_MAX]; /* relative to the top, parents first */
+    size_t n;
+} tree_t;
+
+static int collect (const char *path, const dfs_stat_t *st, const list_extra_t *extra,
+                    void *arg)
+{
+    tree_t *self = arg;
+
+    if (st->type != DFS_DIRECTORY || !extra->implicit || self->n == TREE_MAX) {
+        self->occupied = true;
+        return 1;
+    }
+    self->confidential |= extra->is_private || extra->key_id != self->top.key_id;
+    self->paths[self->n] = strdup (path);
+    assert (self->paths[self->n]);
+    self->n++;
+    return 0;
+}
+
+int folder_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    tree_t tree = {0};
+    int rc = folder_read (dfs, path, &tree.top, err);
+
+    if (rc == 0)
+        rc = list_with_extra (dfs, path, &options, collect, &tree, err);
+    if (tree.occupied)
+        rc = fail (err, DFS_ENOTEMPTY, "the directory is not empty");
+    else if (rc == 0 && (tree.top.confidential || tree.confidential))
+        rc = fail (err, DFS_EINUSE, "a directory is private or has its own key");
+    /* This attempt checks the permission before anything is removed. */
+    if (rc == 0)
+        rc = dfs_rmdir (dfs, path, err);
+    const bool prune = rc == DFS_ENOTEMPTY && !tree.occupied;
+    if (prune)
+        rc = 0;
+    while (tree.n > 0) {
+        char *below = tree.paths[--tree.n];
+        if (rc == 0 && prune)
+            rc = dfs_at_remove (dfs, (dfs_at_t){tree.top.inode, below}, true, err);
+        free (below);
+    }
+    return rc < 0 || !prune ? rc : dfs_rmdir (dfs, path, err);
+}
