@@ -12,7 +12,6 @@
 #include "common/daemon/daemon_options.h"
 #include "common/io.h"
 #include "common/log.h"
-#include "common/memory.h"
 #include "common/metrics/metrics_server.h"
 #include "common/units.h"
 #include "config.h"
@@ -69,8 +68,6 @@ static int load_keys (const char *recovery_key, const cluster_t *cluster,
         key_source_load (&source, NULL, keys, why);
         key_source_clear (&source);
     }
-    if (keys->n > 0)
-        memory_disable_core_dumps ();
     return rc;
 }
 
@@ -197,6 +194,12 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
     strftime (when, sizeof when, "%F %T %z", localtime_r (&seconds, &tm));
     printf ("%s: restored the metadata as of %s, %llu files\n", node->name, when,
             (unsigned long long)found.totals.files);
+    if (found.recovery_key)
+        printf ("the recovery key is now that of the backup, with the ID %016llx; if "
+                "you have "
+                "replaced that key since, run 'dfs-client admin encryption rotate "
+                "--recovery' again\n",
+                (unsigned long long)found.recovery_key);
     return fflush (stdout) == 0 ? 0 : 1;
 }
 

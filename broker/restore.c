@@ -22,9 +22,6 @@
 #include "common/log.h"
 #include "common/units.h"
 
-/* A restore advances the log index by this much. Replicas that workers stored after the
- * backup are thus older than every new entry. */
-#define INDEX_JUMP   (1ULL << 40)
 #define RESULT_ARENA (8 * 1024 * 1024)
 #define COMMIT_EVERY 4096 /* log entries per commit */
 
@@ -157,6 +154,9 @@ static int load_backup (load_t *load, int fd, const char *file, const key_list_t
                               .encrypted = found.encrypted};
     namespace_identity (load->ns, out->cluster_id, &incarnation);
     namespace_totals (load->ns, &out->totals);
+    const ProtobufCBinaryData *recovery = &namespace_cluster_keys (load->ns)->recovery;
+    if (recovery->len == SECRET_LEN)
+        out->recovery_key = keywrap_id (recovery->data);
     return DFS_OK;
 }
 
@@ -317,7 +317,7 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
     namespace_identity (load->ns, cluster, &before);
     if (incarnation <= before)
         incarnation = before + 1;
-    *index = namespace_applied (load->ns) + INDEX_JUMP;
+    *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP;
     int rc = namespace_renew (load->ns, *index, incarnation, why, err);
     if (rc == DFS_OK)
         rc = journal_renew (part, mark->node, id ? id : 1, *index, err);

@@ -15,6 +15,7 @@ typedef struct restore_result {
     uint64_t time_ns;
     uint64_t entries; /* log entries after the copy of the namespace */
     uint64_t cut;     /* ignored bytes at the end, left by a crash */
+    uint64_t recovery_key; /* the ID of the key in force, or 0 */
     bool encrypted;
     bool locked; /* no key was given, so TIME_NS is that of the file, and there are no
                     totals */

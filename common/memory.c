@@ -11,6 +11,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+/* Assertions also check allocations and the results of cryptographic functions. Every
+ * program and libdfs contain this file. */
+#ifdef NDEBUG
+#error "dfs needs its assertions: remove -DNDEBUG from CPPFLAGS and CFLAGS"
+#endif
+
 void *memory_zalloc (size_t size)
 {
     void *data = calloc (1, size > 0 ? size : 1);

@@ -7,7 +7,8 @@
 #include <spawn.h>
 #include <unistd.h>
 
-int shell_spawn (char *command, const char *dir, int in, int out, pid_t *pid)
+int shell_spawn (char *command, const char *dir, int in, int out, int errors,
+                 pid_t *pid)
 {
     char *const argv[] = {(char *)"sh", (char *)"-c", command, NULL};
     posix_spawn_file_actions_t actions;
@@ -23,6 +24,7 @@ int shell_spawn (char *command, const char *dir, int in, int out, pid_t *pid)
         posix_spawn_file_actions_addopen (&actions, STDIN_FILENO, "/dev/null", O_RDONLY,
                                           0);
     posix_spawn_file_actions_adddup2 (&actions, out, STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2 (&actions, errors, STDERR_FILENO);
     posix_spawn_file_actions_addchdir_np (&actions, dir);
     posix_spawnattr_init (&attributes);
     posix_spawnattr_setsigmask (&attributes, &none);

@@ -117,6 +117,7 @@ SHELL_TESTS += \
 	t/5510-key-rotation.t \
 	t/5515-encrypted-backup.t \
 	t/5520-master-key-hosts.t \
+	t/5525-key-files.t \
 	t/5600-copy-across-keys.t \
 	t/5610-encrypted-mirrors.t \
 	t/6000-hosts.t \

@@ -23,6 +23,7 @@ typedef struct options {
     bool rebuild_index;
     bool quarantine;
     const char *restore;
+    bool dry_run;
     const char *format;
     bool force;
 } options_t;
@@ -32,6 +33,7 @@ enum {
     OPT_REBUILD_INDEX,
     OPT_QUARANTINE,
     OPT_RESTORE,
+    OPT_DRY_RUN,
     OPT_FORMAT,
     OPT_FORCE
 };
@@ -53,6 +55,7 @@ static const struct argp_option option_table[] = {
      0},
     {"format", OPT_FORMAT, "DIR", 0,
      "Label DIR, one of this worker's data directories, as a new, empty disk", 0},
+    {"dry-run", OPT_DRY_RUN, NULL, 0, "Only show what --format would erase", 0},
     {"force", OPT_FORCE, NULL, 0,
      "Let --format label a directory that is not empty; this erases the dfs data in it",
      0},
@@ -74,6 +77,9 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
         break;
     case OPT_RESTORE:
         o->restore = arg;
+        break;
+    case OPT_DRY_RUN:
+        o->dry_run = true;
         break;
     case OPT_FORMAT:
         o->format = arg;
@@ -144,13 +150,18 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
 static bool run_offline (const cluster_t *cluster, const cluster_node_t *node,
                          const options_t *options, int *rc, dfs_error_t *err)
 {
+    if (options->dry_run && !options->format) {
+        *rc = fail (err, DFS_EUSAGE, "--dry-run requires --format");
+        return true;
+    }
     if (!options->format && !options->rebuild_index && !options->restore &&
         !options->quarantine && !options->dump)
         return false;
     daemon_is_none ();
     daemon_as_owner (options->format ? options->format : node->data[0]);
     if (options->format)
-        *rc = offline_format (cluster, node, options->format, options->force, err);
+        *rc = offline_format (cluster, node, options->format, options->force,
+                              options->dry_run, err);
     else if (options->rebuild_index)
         *rc = offline_rebuild_index (node, err);
     else if (options->restore)

@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
+#include "common/units.h"
+#include "msgs/mark.h"
 #include "worker/bucket/bucket.h"
 #include "worker/offline.h"
 #include "worker/store/store.h"
@@ -109,14 +115,46 @@ static const char *data_directory (const cluster_node_t *node, const char *dir)
     return found;
 }
 
+static int preview_format (const cluster_t *cluster, const char *dir, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/volumes", dir), size[32];
+    DIR *volumes = opendir (path);
+    int rc = volumes || errno == ENOENT ? 0 : fail_errno (err, "%s", path);
+    uint64_t bytes = 0;
+    const char *name;
+    struct stat st;
+    mark_t mark;
+
+    while (volumes && (rc = io_next_name (volumes, &name, err)) > 0)
+        if (fstatat (dirfd (volumes), name, &st, 0) == 0 && S_ISREG (st.st_mode))
+            bytes += (uint64_t)st.st_blocks * S_BLKSIZE;
+    if (volumes)
+        closedir (volumes);
+    free (path);
+    if (rc < 0)
+        return rc;
+    if (mark_read (dir, &mark, NULL) < 0)
+        printf ("%s has no valid label\n", dir);
+    else
+        printf ("%s belongs to %s %s of %s cluster\n", dir, mark.role, mark.node,
+                memcmp (mark.cluster_id, cluster->id, sizeof cluster->id) == 0
+                    ? "this"
+                    : "another");
+    printf ("--force would erase its label, its index and %s of volumes\n",
+            units_format_size (size, sizeof size, bytes));
+    return DFS_OK;
+}
+
 int offline_format (const cluster_t *cluster, const cluster_node_t *node,
-                    const char *dir, bool force, dfs_error_t *err)
+                    const char *dir, bool force, bool dry_run, dfs_error_t *err)
 {
     const char *own = data_directory (node, dir);
     if (!own)
         return fail (err, DFS_EUSAGE,
                      "%s is not listed as a data directory of worker %s in %s", dir,
                      node->name, cluster->path);
+    if (dry_run)
+        return preview_format (cluster, own, err);
     int rc = store_format (own, cluster->id, node->name, force, err);
     if (rc == DFS_OK)
         printf ("labeled %s: worker %s will use it after its next start\n", own,

@@ -14,8 +14,8 @@ int offline_quarantine (const cluster_node_t *node, dfs_error_t *err);
 /* Takes a dropped copy back, or "all" of them. */
 int offline_restore (const cluster_node_t *node, const char *chunk, dfs_error_t *err);
 /* Marks DIR, one of NODE's data directories, for it; what DIR holds under another mark
- * is removed only with FORCE. */
+ * is removed only with FORCE. DRY_RUN only prints what would be removed. */
 int offline_format (const cluster_t *cluster, const cluster_node_t *node,
-                    const char *dir, bool force, dfs_error_t *err);
+                    const char *dir, bool force, bool dry_run, dfs_error_t *err);
 
 #endif

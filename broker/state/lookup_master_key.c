@@ -95,6 +95,32 @@ static int plan_announce (rotation_t *r, dfs_error_t *err)
     return 1;
 }
 
+/* The key must be in the source, and not only in memory. */
+static int check_new_key (rotation_t *r, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[SECRET_LEN], public_key[SECRET_LEN];
+    master_keys_status_t source;
+    int rc = master_keys_get (r->tables->master_keys, id, key, err);
+
+    if (rc < 0)
+        return rc;
+    keywrap_public_key (key, public_key);
+    explicit_bzero (key, sizeof key);
+    if (r->keys->recovery.len == SECRET_LEN &&
+        memcmp (public_key, r->keys->recovery.data, SECRET_LEN) == 0)
+        return fail (
+            err, DFS_ENOKEY,
+            "the recovery key cannot be the master key: remove it from the key source");
+    master_keys_status (r->tables->master_keys, &source);
+    for (size_t i = 0; i < source.n; i++)
+        if (source.ids[i] == id && source.eligible[i])
+            return DFS_OK;
+    return fail (err, DFS_ENOKEY,
+                 "the new master key %016" PRIx64
+                 " is not on a line of its own in the key source",
+                 id);
+}
+
 static int check_switch (rotation_t *r, dfs_error_t *err)
 {
     master_keys_t *held = r->tables->master_keys;
@@ -109,7 +135,7 @@ static int check_switch (rotation_t *r, dfs_error_t *err)
                   !keywrap_box (request->recovery.data, request->recovery.data, boxed)
             : !keys->master)
         return fail (err, DFS_EINVAL, "the public recovery key is missing or invalid");
-    int rc = master_keys_get (held, request->master, NULL, err);
+    int rc = check_new_key (r, request->master, err);
     if (rc < 0 || !keys->master)
         return rc;
     if (r->secrets.n > 0)

@@ -64,6 +64,9 @@ static void take_keys (master_keys_t *self, const key_list_t *loaded)
     self->keys = keys;
     self->status.n = loaded->n;
     memcpy (self->status.ids, loaded->ids, sizeof self->status.ids);
+    memcpy (self->status.eligible, loaded->eligible, sizeof self->status.eligible);
+    for (size_t i = 0; i < loaded->n; i++)
+        self->status.n_eligible += loaded->eligible[i];
     key_list_clear (&keys);
 }
 
@@ -78,9 +81,8 @@ static void load (master_keys_t *self, const key_source_t *source)
                           : fail (&err, DFS_ENOKEY,
                                   "the cluster has 'security = none', so keys would "
                                   "cross the network unencrypted");
-    if (rc == DFS_OK)
-        memory_disable_core_dumps ();
     pthread_mutex_lock (&self->lock);
+    self->status.n_eligible = 0;
     if (rc == DFS_OK)
         take_keys (self, &loaded);
     else
@@ -106,7 +108,8 @@ static void *run (void *arg)
             self->new_source = (key_source_t){0};
         }
         /* Before the cluster is seeded, the ID of its key is not known. */
-        const bool retry = lacks_wanted (self) || (source.command && self->keys.n == 0);
+        const bool retry = lacks_wanted (self) || (source.command && !self->wanted[0] &&
+                                                   self->status.n_eligible != 1);
         if (self->requested)
             delay = RETRY_MIN;
         else if (thread_cond_wait (&self->changed, &self->lock,

@@ -23,6 +23,8 @@ typedef struct master_keys_status {
     bool tried; /* the source has been read, or has failed, at least once */
     size_t n;
     uint64_t ids[KEY_LIST_MAX]; /* of the keys that the source last provided */
+    bool eligible[KEY_LIST_MAX]; /* the key may become a new master key */
+    size_t n_eligible;
     dfs_error_t trouble;        /* of the last attempt */
 } master_keys_status_t;
 

@@ -62,7 +62,7 @@ int verb_admin (int argc, char **argv);
 int admin_brokers (char **operands, int n);
 /* Runs "admin encryption" with the N OPERANDS that follow these words. */
 int admin_encryption (char **operands, int n, bool force, bool recovery,
-                      const char *recovery_key);
+                      const char *recovery_key, bool dry_run);
 int admin_user_transfer (const char *from, const char *to);
 int snapshot_show (const char *name);
 int admin_upgrade (dfs_t *dfs, bool dry_run);

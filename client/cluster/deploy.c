@@ -15,20 +15,18 @@
 
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
+#include "client/cluster/membership/host_files.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
-#include "common/hash/digest.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "msgs/crypto/key_source.h"
 
 #define COPY_MS 600000
-#define MARK_MS 30000
+#define LIST_MS 60000
 
-#define CLUSTERS "clusters" /* beside the config: a directory for each that is known */
-#define BROUGHT  ".deployed" /* in one that came by deploy */
-
-enum { KEY_PREFIX = 256, KEY_FROM, KEY_NEW, KEY_DRY_RUN };
+enum { KEY_PREFIX = 256, KEY_FROM, KEY_FORCE, KEY_DRY_RUN };
 
 const tool_option_t deploy_options[] = {
     {KEY_PREFIX, "prefix", "P",
@@ -36,6 +34,10 @@ const tool_option_t deploy_options[] = {
     {KEY_FROM, "from", "TREE",
      "with --prefix: read the installation from TREE/P, as written by 'make install "
      "DESTDIR=TREE' (default: /)"},
+    {KEY_DRY_RUN, "dry-run", NULL,
+     "only show which configurations and keys would be replaced or deleted"},
+    {KEY_FORCE, "force", NULL,
+     "replace newer files too, except for a master key that is not retired"},
     {0, NULL, NULL, NULL},
 };
 
@@ -70,7 +72,7 @@ static void name_key (const node_t *node, char out[160])
 }
 
 /* Returns true if NAME, in the keys directory, is the master key file. */
-static bool is_master_key (const cluster_t *cluster, const char *name)
+bool deploy_is_master_key (const cluster_t *cluster, const char *name)
 {
     char *path = node_path (cluster->keys_dir, name, "");
     key_source_t source;
@@ -84,17 +86,55 @@ static bool is_master_key (const cluster_t *cluster, const char *name)
     return same;
 }
 
+char *deploy_master_key (const cluster_t *cluster)
+{
+    DIR *keys = opendir (cluster->keys_dir);
+    char *name = NULL;
+
+    /* Of several names for the file, the one that the brokers open is preferred. */
+    const char *named = cluster->master_key_file
+                            ? strrchr (cluster->master_key_file, '/') + 1
+                            : "master-key";
+    if (deploy_is_master_key (cluster, named))
+        name = memory_strdup (named);
+    for (const struct dirent *e; keys && !name && (e = readdir (keys));)
+        if (deploy_is_master_key (cluster, e->d_name))
+            name = memory_strdup (e->d_name);
+    if (keys)
+        closedir (keys);
+    return name;
+}
+
+/* Recognizes a copy of a secret key, such as user-admin_secret.bak. */
+static bool holds_secret (const cluster_t *cluster, const char *name)
+{
+    char *path = node_path (cluster->keys_dir, name, "");
+    bool secret = strstr (name, "_secret") != NULL;
+    void *text;
+    size_t len;
+
+    if (io_slurp (path, KEY_LIST_TEXT_MAX, &text, &len, NULL) == 0) {
+        secret =
+            strstr (text, "secret-key =") || (secret && !strstr (text, "public-key"));
+        explicit_bzero (text, len);
+        free (text);
+    }
+    free (path);
+    return secret;
+}
+
 bool deploy_is_secret (const cluster_t *cluster, const char *name)
 {
     return ends_with (name, "_secret") || strcmp (name, "cluster-hmac") == 0 ||
-           strncmp (name, "vault-", 6) == 0 || is_master_key (cluster, name);
+           strncmp (name, "vault-", 6) == 0 || deploy_is_master_key (cluster, name) ||
+           holds_secret (cluster, name);
 }
 
 bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char *name)
 {
     char own[160];
 
-    if (strcmp (name, KEY_SOURCE_SEED) == 0 || is_master_key (cluster, name))
+    if (strcmp (name, KEY_SOURCE_SEED) == 0 || deploy_is_master_key (cluster, name))
         return strcmp (node->role, "broker") == 0;
     if (!deploy_is_secret (cluster, name))
         return strncmp (name, "broker-", 7) == 0 || strncmp (name, "worker-", 7) == 0 ||
@@ -105,7 +145,7 @@ bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char 
 }
 
 /* Whether HOST may have the file NAME of the keys. */
-static bool is_key_of (const nodes_t *nodes, const char *host, const char *name)
+bool deploy_host_needs_key (const nodes_t *nodes, const char *host, const char *name)
 {
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
         if (strcmp (node->config->host, host) == 0 &&
@@ -115,9 +155,9 @@ static bool is_key_of (const nodes_t *nodes, const char *host, const char *name)
 }
 
 /* Whether a link on HOST needs the other clusters that are known here. */
-static bool needs_clusters (const nodes_t *nodes, const char *host)
+bool deploy_host_needs_clusters (const nodes_t *nodes, const char *host)
 {
-    char *path = node_path (nodes->cluster->dir, CLUSTERS, "");
+    char *path = node_path (nodes->cluster->dir, HOST_CLUSTERS, "");
     bool known = access (path, F_OK) == 0, needs = false;
 
     free (path);
@@ -127,9 +167,12 @@ static bool needs_clusters (const nodes_t *nodes, const char *host)
     return needs;
 }
 
-/* `tar -c …` of what HOST gets. Returns owned, NULL when the keys cannot be listed. */
-static char *pack (const nodes_t *nodes, const char *host, dfs_error_t *err)
+/* `tar -c …` of what HOST gets. Returns owned, NULL when the keys cannot be listed.
+ * Links are followed only for a host that already stores the master key. */
+static char *pack (const host_files_t *files, dfs_error_t *err)
 {
+    const nodes_t *nodes = files->nodes;
+    const char *host = files->host;
     const cluster_t *cluster = nodes->cluster;
     DIR *keys = opendir (cluster->keys_dir);
     if (!keys) {
@@ -143,19 +186,19 @@ static char *pack (const nodes_t *nodes, const char *host, dfs_error_t *err)
     assert (file);
     /* The keys of another cluster may include a user's vault keys. */
     fprintf (file,
-             "tar -C %s -c -f - --exclude='" CLUSTERS "/*/vault-*' --exclude='" CLUSTERS
-             "/*/master-key' -- %s",
-             dir, config);
+             "tar -C %s%s -c -f - --exclude='" HOST_CLUSTERS
+             "/*/vault-*' --exclude='" HOST_CLUSTERS "/*/master-key' -- %s",
+             dir, files->has_master_key ? " -h" : "", config);
     for (const struct dirent *e; (e = readdir (keys));)
-        if (is_key_of (nodes, host, e->d_name)) {
+        if (deploy_host_needs_key (nodes, host, e->d_name)) {
             char *path = node_path (keys_name (cluster), e->d_name, "");
             char *quoted = tool_quoted (path);
             fprintf (file, " %s", quoted);
             free (quoted);
             free (path);
         }
-    if (needs_clusters (nodes, host))
-        fprintf (file, " " CLUSTERS);
+    if (deploy_host_needs_clusters (nodes, host))
+        fprintf (file, " " HOST_CLUSTERS);
     fclose (file);
     closedir (keys);
     free (config);
@@ -166,41 +209,58 @@ static char *pack (const nodes_t *nodes, const char *host, dfs_error_t *err)
 /* Clusters that an earlier deploy has brought, and that are not known here any more or not
  * needed there, go with their keys; those that somebody made known there stay. */
 static const char take_clusters[] =
-    "for old in " CLUSTERS "/*/" BROUGHT "; do name=${old%/*}; "
-    "if test -e \"$old\" && test ! -e \".deploy/$name\"; then rm -rf \"$name\"; fi; done; "
-    "if test -e .deploy/" CLUSTERS "; then mkdir -p " CLUSTERS "; "
-    "for new in .deploy/" CLUSTERS "/*/; do "
-    "if test -d \"$new\"; then : >\"$new" BROUGHT "\"; fi; done; "
-    "cp -Rp .deploy/" CLUSTERS "/. " CLUSTERS "; fi; ";
+    "for old in " HOST_CLUSTERS "/*/" HOST_DEPLOYED "; do name=${old%/*}; "
+    "if test -e \"$old\" && test ! -e \".deploy/$name\"; then rm -rf \"$name\"; fi; "
+    "done; "
+    "if test -e .deploy/" HOST_CLUSTERS "; then mkdir -p " HOST_CLUSTERS "; "
+    "for new in .deploy/" HOST_CLUSTERS "/*/; do "
+    "if test -d \"$new\"; then : >\"$new" HOST_DEPLOYED "\"; fi; done; "
+    "cp -Rp .deploy/" HOST_CLUSTERS "/. " HOST_CLUSTERS "; fi; ";
 
-/* What the host's shell does with that: the files stand whole, or not at all, and never
- * in place of another cluster's. */
-static char *unpack (const cluster_t *cluster)
+/* A link replaces nothing. A link on the host stays, and its target gets the content.
+ */
+static const char take_keys[] =
+    "mkdir -p \"$keys\"; for new in \".deploy/$keys\"/*; do old=${new#.deploy/}; "
+    "if test -L \"$new\"; then if test -e \"$old\" || test -L \"$old\"; then rm "
+    "\"$new\"; fi; "
+    "elif test -L \"$old\"; then if test ! -e \"$old\"; then "
+    "echo \"warning: $(pwd)/$old is a link to a missing file, and was not updated\" "
+    ">&2; "
+    "elif ! cmp -s \"$new\" \"$old\"; then old=$(readlink -f \"$old\"); "
+    "cp -p \"$new\" \"$old.new\"; sync \"$old.new\"; mv -f \"$old.new\" \"$old\"; "
+    "sync \"${old%/*}/\"; fi; rm \"$new\"; fi; done; "
+    "find \".deploy/$keys\" ! -type d -exec mv -f -t \"$keys\" {} +; ";
+
+/* Takes SCRIPT, and makes it the command of R, whatever the login shell is. */
+static void set_script (remote_t *r, char *script)
 {
-    char *dir = tool_quoted (cluster->dir), *keys = tool_quoted (keys_name (cluster));
-    char *config = tool_quoted (strrchr (cluster->path, '/') + 1);
-    char id[33], *script = NULL, *command = NULL;
-    digest_hex (cluster->id, sizeof cluster->id, id);
-    if (asprintf (
-            &script,
-            "set -e; umask 077; mkdir -p %s; cd %s; if test -e %s; then "
-            "grep -qi '^ *id *= *\"*%s' %s || { echo \"$(pwd) already holds another "
-            "cluster\" >&2; exit 4; }; fi; "
-            "rm -rf .deploy; mkdir .deploy; tar -C .deploy -x -p -o -f -; "
-            "mkdir -p %s; mv -f .deploy/%s/* %s/; "
-            "%smv -f .deploy/%s %s; rm -rf .deploy",
-            dir, dir, config, id, config, keys, keys, keys, take_clusters, config,
-            config) < 0)
-        abort ();
     char *quoted = tool_quoted (script);
-    if (asprintf (&command, "exec sh -c %s", quoted) < 0)
-        abort ();
+
+    free (r->command);
+    r->command = memory_printf ("exec sh -c %s", quoted);
     free (quoted);
     free (script);
-    free (config);
-    free (keys);
+}
+
+/* Returns the script that installs each file atomically, unless the host's files have
+ * changed since they were checked. */
+static char *unpack (const host_files_t *files)
+{
+    const cluster_t *cluster = files->nodes->cluster;
+    char *dir = tool_quoted (cluster->dir), *enter = host_files_enter (cluster);
+    char *script = memory_printf (
+        "umask 077; mkdir -p %s; %stest \"$state\" = '%s' || { "
+        "echo \"$(pwd) has changed meanwhile: run the command again\" >&2; exit 4; }; "
+        "rm -rf .deploy; mkdir .deploy; trap 'rm -rf .deploy' EXIT; "
+        "tar -C .deploy -x -p -o -f -; find .deploy -type f -exec sync {} +; %s%s"
+        "test ! -e \"$config\" || cmp -s \".deploy/$config\" \"$config\" || "
+        "cp -fp \"$config\" \"$config.previous\"; "
+        "mv -f \".deploy/$config\" \"$config\"; sync \"$keys\" .",
+        dir, enter, files->state, take_keys, take_clusters);
+
+    free (enter);
     free (dir);
-    return command;
+    return script;
 }
 
 /* The programs: TREE/PREFIX here is PREFIX there, and DIR/bin leads to them. */
@@ -216,11 +276,7 @@ static void plan_programs (const nodes_t *nodes, const char *prefix, const char 
                   "ln -sfn %s/bin %s/bin",
                   p, dir, p, p, dir) < 0)
         abort ();
-    char *inner = tool_quoted (script);
-    if (asprintf (&r->command, "exec sh -c %s", inner) < 0)
-        abort ();
-    free (inner);
-    free (script);
+    set_script (r, script);
     free (dir);
     free (p);
     free (quoted);
@@ -245,22 +301,85 @@ static void choose (nodes_t *nodes, char **hosts, int n)
 }
 
 /* A host where a step failed takes no further part. */
-static int run_step (nodes_t *nodes, remote_t **all, size_t n)
+static void end_step (nodes_t *nodes, remote_t **all, size_t n)
 {
-    int status = hosts_run (*all, n, COPY_MS);
     for (size_t k = 0; k < n; k++)
         for (size_t i = 0; i < nodes->n; i++)
             if ((*all)[k].status &&
                 strcmp (nodes->all[i].config->host, (*all)[k].host) == 0)
                 nodes->all[i].chosen = false;
     hosts_free (all, n);
+}
+
+/* Fills FILES for each chosen host that responds, and sets *STATUS if another does not.
+ * Returns an exit status if the local directory is outdated; no host is chosen then. */
+static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t *files,
+                        int *status)
+{
+    size_t n;
+    remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
+    int refused = 0;
+
+    for (size_t k = 0; k < n; k++)
+        set_script (&all[k], host_files_list (nodes->cluster));
+    if (n > 0)
+        remote_run (all, n, LIST_MS);
+    for (size_t k = 0; k < n && !refused; k++) {
+        dfs_error_t err = {0};
+        if (all[k].status) {
+            fputs (all[k].answered && all[k].err ? all[k].err : "", stderr);
+            tool_worst (status, all[k].answered ? all[k].status : TOOL_EXIT_FAILED);
+            continue;
+        }
+        *files = (host_files_t){.nodes = nodes,
+                                .host = all[k].host,
+                                .force = plan->force,
+                                .dry_run = plan->dry_run};
+        if (host_files_check (files++, &all[k], &err) < 0)
+            refused = tool_fail (all[k].host, &err);
+    }
+    end_step (nodes, &all, n);
+    for (size_t i = 0; refused && i < nodes->n; i++)
+        nodes->all[i].chosen = false;
+    return refused;
+}
+
+int deploy_check (const char *dir)
+{
+    nodes_t *nodes = nodes_new (dir, NULL, 0, false);
+    host_files_t *files = memory_zalloc (nodes->n * sizeof *files);
+    int unreachable = 0; /* such a host is checked again before it gets any file */
+
+    for (size_t i = 0; i < nodes->n; i++)
+        nodes->all[i].chosen =
+            i < nodes->cluster->n_brokers && keys_name (nodes->cluster);
+    const int status = check_hosts (nodes, &(deploy_plan_t){0}, files, &unreachable);
+    free (files);
+    nodes_destroy (&nodes);
     return status;
 }
 
-static void drop_command (remote_t *r)
+/* Copies the programs if FILES is NULL, and otherwise the configuration and keys. */
+static int copy (nodes_t *nodes, const deploy_plan_t *plan, const host_files_t *files)
 {
-    free (r->command);
-    r->command = NULL;
+    dfs_error_t err = {0};
+    size_t n;
+    remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
+
+    for (size_t k = 0; k < n; k++) {
+        if (!files) {
+            plan_programs (nodes, plan->prefix, plan->tree ? plan->tree : "", &all[k]);
+            continue;
+        }
+        while (strcmp (files->host, all[k].host) != 0)
+            files++;
+        set_script (&all[k], unpack (files));
+        if (!(all[k].input = pack (files, &err)))
+            exit (tool_fail (NULL, &err));
+    }
+    const int status = n ? hosts_run (all, n, COPY_MS) : 0;
+    end_step (nodes, &all, n);
+    return status;
 }
 
 static int mark_here (const nodes_t *nodes, bool again)
@@ -278,12 +397,19 @@ static int mark_here (const nodes_t *nodes, bool again)
     return status;
 }
 
-int deploy_files (nodes_t *nodes, const char *prefix, const char *tree)
+int deploy_mark (const nodes_t *nodes, bool again)
+{
+    int status = mark_here (nodes, again);
+
+    tool_worst (&status, hosts_do (nodes, NULL, "mark", again ? "--new" : "", "",
+                                   DEPLOY_MARK_MS));
+    return status;
+}
+
+int deploy_files (nodes_t *nodes, const deploy_plan_t *plan)
 {
     const cluster_t *cluster = nodes->cluster;
     int status = 0;
-    size_t n;
-    dfs_error_t err = {0};
     if (!keys_name (cluster)) {
         tool_error (cluster->keys_dir,
                     "cannot deploy a keys directory that is outside %s: copy the "
@@ -291,35 +417,26 @@ int deploy_files (nodes_t *nodes, const char *prefix, const char *tree)
                     cluster->dir);
         exit (TOOL_EXIT_USAGE);
     }
-    if (prefix) {
-        remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
-        for (size_t k = 0; k < n; k++) {
-            drop_command (&all[k]);
-            plan_programs (nodes, prefix, tree, &all[k]);
-        }
-        status = run_step (nodes, &all, n);
-    }
-    remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
-    for (size_t k = 0; k < n; k++) {
-        drop_command (&all[k]);
-        all[k].command = unpack (cluster);
-        if (!(all[k].input = pack (nodes, all[k].host, &err))) {
-            hosts_free (&all, n);
-            exit (tool_fail (NULL, &err));
-        }
-    }
-    tool_worst (&status, run_step (nodes, &all, n));
-    return status;
+    host_files_t *files = memory_zalloc (nodes->n * sizeof *files);
+    const int refused = check_hosts (nodes, plan, files, &status);
+    if (!plan->dry_run && plan->prefix)
+        tool_worst (&status, copy (nodes, plan, NULL));
+    if (!plan->dry_run)
+        tool_worst (&status, copy (nodes, plan, files));
+    free (files);
+    return refused ? refused : status;
 }
 
-int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree)
+int deploy_hosts (nodes_t *nodes, const deploy_plan_t *plan)
 {
-    int status = hosts_any (nodes) ? deploy_files (nodes, prefix, tree) : 0;
+    int status = hosts_any (nodes) ? deploy_files (nodes, plan) : 0;
     size_t n;
 
+    if (plan->dry_run)
+        return status;
     tool_worst (&status, mark_here (nodes, false));
     remote_t *all = hosts_plan (nodes, NULL, "mark", "", "", &n);
-    int rc = n ? hosts_run (all, n, MARK_MS) : 0;
+    int rc = n ? hosts_run (all, n, DEPLOY_MARK_MS) : 0;
     for (size_t k = 0; k < n; k++)
         if (all[k].status == 0)
             tool_say ("%s: deployed\n", all[k].host);
@@ -330,82 +447,27 @@ int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree)
 
 int verb_deploy (int argc, char **argv)
 {
-    const char *value, *prefix = NULL, *tree = NULL;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_PREFIX)
-            prefix = value;
-        else
-            tree = value;
-    if (optind >= argc)
-        tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
-    if (prefix && *prefix != '/')
-        tool_usage ("--prefix: '%s' is not an absolute path", prefix);
-    if (tree && !prefix)
-        tool_usage ("--from requires --prefix");
-    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
-    choose (nodes, argv + optind + 1, argc - optind - 1);
-    int status = deploy_hosts (nodes, prefix, tree ? tree : "");
-    nodes_destroy (&nodes);
-    return status;
-}
-
-const tool_option_t mark_options[] = {
-    {KEY_NEW, "new", NULL,
-     "label empty directories that were labeled before, after a disk was replaced"},
-    {KEY_DRY_RUN, "dry-run", NULL,
-     "only show which directories have a label and which are empty"},
-    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-int deploy_mark (const nodes_t *nodes, bool again)
-{
-    int status = mark_here (nodes, again);
-
-    tool_worst (&status,
-                hosts_do (nodes, NULL, "mark", again ? "--new" : "", "", MARK_MS));
-    return status;
-}
-
-static int show_marks (const nodes_t *nodes)
-{
-    int status = 0;
-
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        for (size_t i = 0; node->chosen && node->local && i < node->config->n_data;
-             i++) {
-            dfs_error_t err = {0};
-            int rc = seed_has_mark (nodes->cluster, node->role, node->config, i, &err);
-            if (rc < 0)
-                tool_worst (&status, tool_fail (node->config->name, &err));
-            else
-                printf ("%s: %s\n", node->config->data[i],
-                        rc ? "has its label, and is kept" : DEPLOY_UNLABELED);
-        }
-    tool_worst (&status, hosts_do (nodes, NULL, "mark", "--dry-run", "", MARK_MS));
-    return status;
-}
-
-int verb_mark (int argc, char **argv)
-{
-    bool here = false, again = false, dry_run = false;
+    deploy_plan_t plan = {0};
     const char *value;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_NEW)
-            again = true;
-        else if (key == KEY_DRY_RUN)
-            dry_run = true;
+        if (key == KEY_PREFIX)
+            plan.prefix = value;
+        else if (key == KEY_FROM)
+            plan.tree = value;
+        else if (key == KEY_FORCE)
+            plan.force = true;
         else
-            here = true;
+            plan.dry_run = true;
     if (optind >= argc)
         tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
-    if (again && argc - optind < 2)
-        tool_usage ("--new requires a NODE: name each node whose disks were replaced");
-    nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
-    int status = dry_run ? show_marks (nodes) : deploy_mark (nodes, again);
+    if (plan.prefix && *plan.prefix != '/')
+        tool_usage ("--prefix: '%s' is not an absolute path", plan.prefix);
+    if (plan.tree && !plan.prefix)
+        tool_usage ("--from requires --prefix");
+    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+    choose (nodes, argv + optind + 1, argc - optind - 1);
+    int status = deploy_hosts (nodes, &plan);
     nodes_destroy (&nodes);
     return status;
 }

@@ -5,12 +5,23 @@
 
 #include "client/cluster/node.h"
 
-/* Gives the hosts of the chosen nodes config, keys and marks and, unless PREFIX is
- * NULL, the programs installed under TREE/PREFIX. Unchooses nodes whose host failed.
+#define DEPLOY_MARK_MS 30000
+
+typedef struct deploy_plan {
+    const char *prefix,
+        *tree; /* with PREFIX, the programs in TREE/PREFIX are copied too */
+    bool force, dry_run;
+} deploy_plan_t;
+
+/* Gives the hosts of the chosen nodes the configuration, keys and disk labels.
+ * Unchooses nodes whose host failed. Changes no host if any of them has newer files.
  * Returns an exit status. */
-int deploy_hosts (nodes_t *nodes, const char *prefix, const char *tree);
+int deploy_hosts (nodes_t *nodes, const deploy_plan_t *plan);
+/* Only compares DIR with the brokers' hosts. Commands call this before they change DIR.
+ */
+int deploy_check (const char *dir);
 /* These are the two steps of deploy_hosts. AGAIN has the meaning of "mark --new". */
-int deploy_files (nodes_t *nodes, const char *prefix, const char *tree);
+int deploy_files (nodes_t *nodes, const deploy_plan_t *plan);
 int deploy_mark (const nodes_t *nodes, bool again);
 /* "mark --dry-run" prints this text, and "replace" looks for it. */
 #define DEPLOY_UNLABELED "is empty or missing, and needs a label"
@@ -18,5 +29,11 @@ int deploy_mark (const nodes_t *nodes, bool again);
  * one, and a broker also the key that signs grants. */
 bool deploy_is_secret (const cluster_t *cluster, const char *name);
 bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char *name);
+bool deploy_is_master_key (const cluster_t *cluster, const char *name);
+bool deploy_host_needs_key (const nodes_t *nodes, const char *host, const char *name);
+bool deploy_host_needs_clusters (const nodes_t *nodes, const char *host);
+/* Returns the name of the master key file in the keys directory, which the caller
+ * frees, or NULL. */
+char *deploy_master_key (const cluster_t *cluster);
 
 #endif

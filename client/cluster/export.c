@@ -6,8 +6,10 @@
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cluster/deploy.h"
+#include "client/cluster/membership/host_files.h"
 #include "client/cluster/verbs.h"
 #include "common/io.h"
 
@@ -78,6 +80,38 @@ static int check_leftovers (const nodes_t *nodes, const char *dir, dfs_error_t *
     return rc;
 }
 
+/* A broker may run from DIR, and have the only copy of its master key there. */
+static int check_master_key (const nodes_t *nodes, const char *dir, dfs_error_t *err)
+{
+    char *name = deploy_master_key (nodes->cluster);
+    char *path = name && is_needed (nodes, name, "") ? node_path (dir, name, "") : NULL;
+    key_list_t theirs = {0};
+    int rc = path ? key_list_read (&theirs, path, err) : DFS_ENOENT;
+
+    if (rc == DFS_ENOENT || (rc == DFS_ENOKEY && theirs.n == 0))
+        rc = 0;
+    else if (rc == 0 && host_files_check_master (nodes->cluster, &theirs, err) < 0)
+        rc = wrap (err, "%s", path);
+    key_list_clear (&theirs);
+    free (path);
+    free (name);
+    return rc;
+}
+
+static int check_same_cluster (const cluster_t *cluster, const char *dest,
+                               dfs_error_t *err)
+{
+    char *path = node_path (dest, "cluster.cfg", "");
+    cluster_t *other = cluster_load_client (path, err);
+    int rc = other || access (path, F_OK) < 0 ? 0 : err->code;
+
+    if (other && memcmp (other->id, cluster->id, sizeof cluster->id) != 0)
+        rc = fail (err, DFS_EEXIST, "%s already holds another cluster", dest);
+    cluster_destroy (&other);
+    free (path);
+    return rc;
+}
+
 static int make_directory (const char *path, dfs_error_t *err)
 {
     const int rc = io_mkdir (path, 0700, err);
@@ -99,11 +133,15 @@ int verb_export (int argc, char **argv)
         nodes_new (argv[optind], argv + optind + 2, argc - optind - 2, true);
     const char *dest = argv[optind + 1];
     char *keys = node_path (dest, "keys", "");
-    int rc = make_directory (dest, &err);
+    int rc = check_same_cluster (nodes->cluster, dest, &err);
+    if (rc == 0)
+        rc = make_directory (dest, &err);
     if (rc == 0)
         rc = make_directory (keys, &err);
     if (rc == 0)
         rc = check_leftovers (nodes, keys, &err);
+    if (rc == 0)
+        rc = check_master_key (nodes, keys, &err);
     if (rc == 0)
         rc = copy_keys (nodes, keys, &err);
     if (rc == 0)

@@ -442,10 +442,13 @@ int verb_init (int argc, char **argv)
     }
     char *text = plan.from ? adopt (plan.from, &err) : compose (&plan);
     cluster_t *cluster = text ? seed_try (path, text, plan.from, &err) : NULL;
+    if (cluster)
+        text = seed_note_encryption (text, plan.master_key);
     if (!cluster)
         status = tool_fail (
             plan.from && strstr (err.text, plan.from) ? NULL : plan.from, &err);
-    else if (seed_encryption_keys (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
+    else if (seed_check_unused (cluster, &err) < 0 ||
+             seed_encryption_keys (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
              make_all (cluster, text, &err) < 0)
         status = tool_fail (given, &err);
     else

@@ -59,6 +59,7 @@ typedef struct scan {
     uint64_t index;
     size_t n;      /* the number of workers that have a backup */
     bool *has_log; /* for each node: it is a broker that has a log */
+    const node_t *unchecked; /* a broker whose host could not be scanned */
     bool encrypted; /* the newest backup is encrypted */
     key_list_t recovery_keys;
 } scan_t;
@@ -124,6 +125,10 @@ static int scan_hosts (nodes_t *nodes, scan_t *self)
             parse_line (nodes, self, line);
         if (all[i].err_len)
             fwrite (all[i].err, 1, all[i].err_len, stderr);
+        for (size_t k = 0; all[i].status && k < nodes->cluster->n_brokers; k++)
+            if (all[i].host ? strcmp (all[i].host, nodes->all[k].config->host) == 0
+                            : nodes->all[k].local)
+                self->unchecked = &nodes->all[k];
         tool_worst (&status, all[i].status);
     }
     hosts_free (&all, n);
@@ -291,6 +296,13 @@ static int start_all (nodes_t *nodes, const scan_t *self)
  * log. */
 static int check_no_metadata (const nodes_t *nodes, const scan_t *self, bool begun)
 {
+    if (self->unchecked && !begun) {
+        tool_error (
+            self->unchecked->config->name,
+            "cannot check whether this broker still has metadata: "
+            "repair its host, or delete the broker from cluster.cfg if it is lost");
+        return TOOL_EXIT_FAILED;
+    }
     for (size_t i = 0; i < nodes->n && !begun; i++)
         if (self->has_log[i]) {
             tool_error (nodes->all[i].config->name,
@@ -309,7 +321,8 @@ static int recover (nodes_t *nodes, scan_t *self)
     dfs_error_t err = {0};
     size_t at;
     const node_t *first = first_broker (nodes, &at);
-    int status = check_no_metadata (nodes, self, access (begun, F_OK) == 0);
+    int status =
+        check_no_metadata (nodes, self, self->has_log[at] && access (begun, F_OK) == 0);
 
     if (status != 0) {
         free (begun);
@@ -363,11 +376,8 @@ int verb_resurrect (int argc, char **argv)
             index = key == KEY_WRITE ? strtoull (value, NULL, 10) : 0;
         }
     tool_operands (argc, 1, step ? INT32_MAX : 1);
-    if (recovery_key) {
-        memory_disable_core_dumps ();
-        if (key_list_read (&scan.recovery_keys, recovery_key, &err) < 0)
-            return tool_fail (NULL, &err);
-    }
+    if (recovery_key && key_list_read (&scan.recovery_keys, recovery_key, &err) < 0)
+        return tool_fail (NULL, &err);
     nodes_t *nodes =
         nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
     int status = 0;

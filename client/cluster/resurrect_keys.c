@@ -61,7 +61,7 @@ static int deploy_to_brokers (void *arg, dfs_error_t *err)
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen =
             !nodes->all[i].local && strcmp (nodes->all[i].role, "broker") == 0;
-    if (hosts_any (nodes) && deploy_hosts (nodes, NULL, "") != 0)
+    if (hosts_any (nodes) && deploy_hosts (nodes, &(deploy_plan_t){0}) != 0)
         return fail (err, DFS_EUNAVAIL,
                      "cannot copy the new master key to the brokers");
     return DFS_OK;
@@ -70,7 +70,7 @@ static int deploy_to_brokers (void *arg, dfs_error_t *err)
 int resurrect_master_key (nodes_t *nodes, const key_list_t *recovery_keys)
 {
     const master_key_change_t change = {MASTER_KEY_RECOVER, recovery_keys,
-                                        deploy_to_brokers, nodes};
+                                        deploy_to_brokers, nodes, false};
     const dfs_options_t options = {.config = nodes->cluster->path,
                                    .timeout_ms = LIFECYCLE_START_MS};
     dfs_error_t err = {0};

@@ -3,6 +3,7 @@
  * or restore a backup. */
 #include "client/cluster/resurrect.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -55,12 +56,14 @@ static char *find_backup (const cluster_node_t *node, uint64_t *index)
 }
 
 /* Returns whether the broker has both a log and a namespace. A restore installs the
- * namespace last, so an interrupted restore does not count. */
+ * namespace last, so an interrupted restore does not count. A directory that this user
+ * cannot read may have both. */
 static bool has_log (const cluster_node_t *node)
 {
     char *vote = node_path (node->data[0], "journal/vote", "");
     char *namespace = node_path (node->data[0], "namespace/data.mdb", "");
-    bool exists = access (vote, F_OK) == 0 && access (namespace, F_OK) == 0;
+    bool exists =
+        (access (vote, F_OK) == 0 && access (namespace, F_OK) == 0) || errno == EACCES;
 
     free (vote);
     free (namespace);

@@ -11,6 +11,7 @@
 #include "client/cluster/seed.h"
 #include "client/tool/master_key.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 #include "msgs/mark.h"
@@ -194,6 +195,40 @@ int seed_commit (const char *path, const char *text, bool replace, dfs_error_t *
     return rc;
 }
 
+int seed_check_unused (const cluster_t *cluster, dfs_error_t *err)
+{
+    char *hmac = node_path (cluster->keys_dir, "cluster-hmac", "");
+    const bool has_keys = access (hmac, F_OK) == 0;
+    const cluster_node_t *node;
+    mark_t mark;
+
+    free (hmac);
+    if (has_keys)
+        return fail (err, DFS_EEXIST, "%s already holds the keys of a cluster",
+                     cluster->keys_dir);
+    for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
+        for (size_t k = 0; k < node->n_data; k++)
+            if (mark_read (node->data[k], &mark, NULL) == 0 &&
+                node_is_local (node->host))
+                return fail (err, DFS_ECLUSTER, "%s belongs to another cluster",
+                             node->data[k]);
+    return DFS_OK;
+}
+
+char *seed_note_encryption (char *text, bool master_key)
+{
+    static const char note[] = KEY_SEED_NOTE "\n";
+    char *old = strstr (text, KEY_SEED_NOTE);
+
+    if (old) {
+        const char *rest = old + strcspn (old, "\n");
+        memmove (old, rest, strlen (rest) + 1);
+    }
+    char *noted = memory_printf ("%s%s", master_key ? note : "", text);
+    free (text);
+    return noted;
+}
+
 /* The secret recovery key is printed, and is stored nowhere. */
 int seed_encryption_keys (const cluster_t *cluster, bool master_key, bool encrypt_root,
                           dfs_error_t *err)
@@ -212,8 +247,6 @@ int seed_encryption_keys (const cluster_t *cluster, bool master_key, bool encryp
                      "would cross the network unencrypted");
     int rc = io_mkdir (cluster->keys_dir, 0700, err);
     if (rc == DFS_OK || rc == DFS_EEXIST)
-        rc = master_key_ensure_file (cluster, err);
-    if (rc >= 0)
-        rc = master_key_new_recovery (seed.recovery, err);
+        rc = master_key_create (cluster, seed.recovery, err);
     return rc < 0 ? rc : key_seed_write (cluster, &seed, err);
 }

@@ -34,6 +34,11 @@ cluster_t *seed_try (const char *path, const char *text, const char *source,
 /* Writes TEXT to PATH in one step; unless REPLACE, DFS_EEXIST when it is there. */
 int seed_commit (const char *path, const char *text, bool replace, dfs_error_t *err);
 
+/* Fails if the keys directory or a local disk of the new CLUSTER belongs to another. */
+int seed_check_unused (const cluster_t *cluster, dfs_error_t *err);
+/* Takes the TEXT of a new cluster.cfg, and returns it with KEY_SEED_NOTE if MASTER_KEY
+ * is true, or else without. */
+char *seed_note_encryption (char *text, bool master_key);
 /* With MASTER_KEY, creates the master key unless its source already has one, and prints
  * a new recovery key. ENCRYPT_ROOT gives the root directory a managed key. */
 int seed_encryption_keys (const cluster_t *cluster, bool master_key, bool encrypt_root,

@@ -27,7 +27,8 @@ static const tool_verb_t setup_verbs[] = {
      .description = "Copy cluster.cfg, the public keys and each host's own secret keys "
                     "to DIR on every HOST (default: all hosts). Each host then creates "
                     "and labels its new data directories. Run this command again after "
-                    "you edit cluster.cfg. It does not restart any node.\n\n"
+                    "you edit cluster.cfg. It does not restart any node. It changes "
+                    "nothing if a host has newer keys or nodes.\n\n"
                     "Each host needs ssh access without a password prompt. It also "
                     "needs the dfs programs, unless you copy them with --prefix.",
      .examples = "dfs-cluster deploy /srv/dfs\n"
@@ -226,6 +227,7 @@ static const tool_verb_t recovery_verbs[] = {
     {.name = "rescue",
      .args = "DIR",
      .help = "replace the lost key of the user admin",
+     .options = rescue_options,
      .run = verb_rescue,
      .description =
          "Create a new key for the user admin, and revoke the previous keys of that "

@@ -9,7 +9,7 @@ extern const tool_info_t cluster_info;
 extern const tool_option_t init_options[], add_options[], remove_options[],
     start_options[], restart_options[], here_options[], mark_options[], log_options[],
     deploy_options[], upgrade_options[], resurrect_options[], add_broker_options[],
-    remove_broker_options[], replace_options[];
+    remove_broker_options[], replace_options[], rescue_options[];
 
 int verb_init (int argc, char **argv);
 int verb_start (int argc, char **argv);

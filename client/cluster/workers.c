@@ -3,6 +3,7 @@
  * lines of the worker; brokers that run read it again at SIGHUP. */
 #include <assert.h>
 #include <getopt.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -11,6 +12,7 @@
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/node.h"
+#include "client/cluster/membership/brokers.h"
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
@@ -19,7 +21,15 @@
 
 #define ASK_MS  30000
 
-enum { KEY_HOST = 256, KEY_PORT, KEY_DATA, KEY_LOCATION, KEY_FORCE, KEY_BUCKET };
+enum {
+    KEY_HOST = 256,
+    KEY_PORT,
+    KEY_DATA,
+    KEY_LOCATION,
+    KEY_FORCE,
+    KEY_DRY_RUN,
+    KEY_BUCKET
+};
 
 /* The option KEY_BUCKET + I sets the key of cluster.cfg that has its name. */
 static const char *const bucket_keys[] = {"bucket", "bucket-credentials",
@@ -29,6 +39,7 @@ enum { BUCKET_KEYS = sizeof bucket_keys / sizeof *bucket_keys };
 const tool_option_t remove_options[] = {
     {KEY_FORCE, "force", NULL,
      "remove a dead worker that was not drained, even if data is lost"},
+    {KEY_DRY_RUN, "dry-run", NULL, "only show what would be removed"},
     {0, NULL, NULL, NULL},
 };
 
@@ -110,7 +121,7 @@ static int give (const char *dir, const char *name)
         node->chosen = !node->local && (strcmp (node->role, "broker") == 0 ||
                                         strcmp (node->config->name, name) == 0);
     }
-    int status = hosts_any (nodes) ? deploy_hosts (nodes, NULL, NULL) : 0;
+    int status = hosts_any (nodes) ? deploy_hosts (nodes, &(deploy_plan_t){0}) : 0;
     nodes_destroy (&nodes);
     return status;
 }
@@ -200,7 +211,9 @@ int verb_add_worker (int argc, char **argv)
     if (!plan.location)
         plan.location = location = node_path (
             strcmp (plan.host, "127.0.0.1") == 0 ? "local" : plan.host, plan.name, "");
-    int status = add (&plan);
+    int status = deploy_check (plan.dir);
+    if (status == 0)
+        status = add (&plan);
     if (status == 0)
         status = take_in (&plan);
     free (data);
@@ -219,8 +232,31 @@ static bool let_go (const cluster_t *cluster, const char *name, bool force,
     int rc = !dfs    ? err->code
              : force ? dfs_worker_abandon (dfs, name, err)
                      : dfs_worker_remove (dfs, name, err);
+    const bool gone = rc >= 0 || (dfs && rc == DFS_ENOENT);
     dfs_close (&dfs);
-    return rc >= 0 || rc == DFS_ENOENT;
+    return gone;
+}
+
+static void preview_removal (const cluster_t *cluster, const char *name)
+{
+    dfs_status_t status = {0};
+    dfs_t *dfs = brokers_connect (cluster, &status);
+
+    for (size_t i = 0; i < status.n_workers; i++)
+        if (strcmp (status.workers[i].name, name) == 0)
+            printf ("worker %s is %s, is %sdrained, and has %" PRIu64 " replicas\n",
+                    name, status.workers[i].state,
+                    status.workers[i].drained ? "" : "not ", status.workers[i].copies);
+    if (status.chunks_lost)
+        printf ("%" PRIu64
+                " chunks have no reachable replica, and may be only on this worker; "
+                "'dfs-client analyze' lists their files\n",
+                status.chunks_lost);
+    printf ("a removal would give up its replicas, and delete its key and its entry in "
+            "%s\n",
+            cluster->path);
+    dfs_status_clear (&status);
+    dfs_close (&dfs);
 }
 
 /* Its lines and files go. */
@@ -252,29 +288,35 @@ int verb_remove_worker (int argc, char **argv)
 {
     plan_t plan = {.port = -1};
     const char *value;
-    bool force = false;
+    bool force = false, dry_run = false;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_FORCE)
             force = true;
+        else
+            dry_run = true;
     tool_operands (argc, 2, 2);
     plan.dir = argv[optind];
     plan.name = argv[optind + 1];
+    int status = deploy_check (plan.dir);
+    if (status)
+        return status;
     nodes_t *nodes = nodes_new (plan.dir, &argv[optind + 1], 1, false);
     const cluster_t *cluster = nodes->cluster;
     dfs_error_t err = {0};
-    int status = 0;
     if (!cluster_worker (cluster, plan.name)) {
         tool_error (plan.name, "no such worker in %s", cluster->path);
         status = dfs_error_status (DFS_ENOENT);
-    } else if (!let_go (cluster, plan.name, force, &err))
+    } else if (dry_run)
+        preview_removal (cluster, plan.name);
+    else if (!let_go (cluster, plan.name, force, &err))
         status = tool_fail (plan.name, &err);
     else
         status = end_process (nodes, plan.name, force);
-    if (status == 0)
+    if (status == 0 && !dry_run)
         status = forget (cluster, &plan);
     nodes_destroy (&nodes);
-    if (status)
+    if (status || dry_run)
         return status;
     tool_say ("removed worker %s; its data directories were not deleted\n", plan.name);
     status = give (plan.dir, plan.name);

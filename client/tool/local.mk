@@ -7,6 +7,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/look.c client/tool/look.h \
 	client/tool/node_versions.c client/tool/node_versions.h \
 	client/tool/master_key.c client/tool/master_key.h \
+	client/tool/master_key_file.c client/tool/master_key_file.h \
 	client/tool/master_key_rotate.c \
 	client/tool/output.c client/tool/output.h \
 	client/tool/output_status.c \

@@ -7,20 +7,23 @@
 #include "client/lib/dfs.h"
 #include "msgs/crypto/key_source.h"
 
-/* Adds a random key to the front of KEYS, and returns its ID, or 0 if KEYS is full. */
-uint64_t master_key_generate (key_list_t *keys);
-/* Creates the master key file of CLUSTER, unless it exists or a command provides the
- * key. */
-int master_key_ensure_file (const cluster_t *cluster, dfs_error_t *err);
+/* Adds a random key to KEYS. */
+void master_key_generate (key_list_t *keys);
+/* Prepares the keys of a new cluster: prints a recovery key as below, and creates the
+ * master key file unless it has a key or a command provides one. */
+int master_key_create (const cluster_t *cluster, uint8_t recovery[SECRET_LEN],
+                       dfs_error_t *err);
+/* Returns true if stdout is /dev/null. */
+bool master_key_output_is_lost (void);
 /* Creates a recovery key, and prints its secret on stdout even with --quiet. Fails if
- * the secret could not be written, so that such a key is never used. */
+ * the secret could not be written and synced, so that such a key is never used. */
 int master_key_new_recovery (uint8_t public_key[SECRET_LEN], dfs_error_t *err);
 
 enum master_key_goal {
     MASTER_KEY_INIT,
     MASTER_KEY_ROTATE,
     MASTER_KEY_ROTATE_RECOVERY, /* replaces the recovery key too */
-    MASTER_KEY_RECOVER,         /* does nothing if a broker has the master key */
+    MASTER_KEY_RECOVER,         /* does nothing if the leader's source has the key */
 };
 
 typedef struct master_key_change {
@@ -30,6 +33,7 @@ typedef struct master_key_change {
      * do that. */
     int (*deploy) (void *arg, dfs_error_t *err);
     void *arg;
+    bool dry_run; /* only says which keys a rotation would retire */
 } master_key_change_t;
 
 /* Gives the cluster a new master key. If this machine has the cluster's key file, the

@@ -5,16 +5,15 @@
  * leaves the file only after the cluster has stopped using it. */
 #include "client/tool/master_key.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "client/lib/internal.h"
+#include "client/tool/master_key_file.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/memory.h"
@@ -23,6 +22,7 @@
 #define POLL_MS         100
 #define CONFIRM_FILE    (5 * SEC) /* for all brokers to confirm a new key */
 #define CONFIRM_COMMAND (45 * SEC)
+#define CONFIRM_BACKUP  (600 * SEC) /* for a worker to store a new backup */
 
 typedef struct key_rotation {
     dfs_t *dfs;
@@ -30,8 +30,8 @@ typedef struct key_rotation {
     Dfs__MasterKeyReply *status; /* owned; the latest one */
     key_source_t source;
     bool maintains_file; /* this machine has the cluster's key file, or will have it */
-    key_list_t file;     /* its keys */
-    int lock_fd;
+    master_key_file_t file;
+    bool has_workers;
 } key_rotation_t;
 
 /* --- requests --- */
@@ -95,20 +95,6 @@ static bool contains (const uint64_t *ids, size_t n, uint64_t id)
 
 /* --- the key file --- */
 
-/* Two rotations must not edit the file at the same time. */
-static int lock_file (key_rotation_t *self, dfs_error_t *err)
-{
-    char *dir = memory_strdup (self->source.file);
-
-    strrchr (dir, '/')[1] = 0;
-    self->lock_fd = open (dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    free (dir);
-    if (self->lock_fd >= 0 && flock (self->lock_fd, LOCK_EX | LOCK_NB) < 0)
-        return fail (err, DFS_EINUSE, "another command is changing %s",
-                     self->source.file);
-    return 0;
-}
-
 /* A file without the current key is maintained only if that key does not exist, and
  * only in the cluster's own directory, which has the other secrets of the brokers. */
 static int open_file (key_rotation_t *self, const cluster_t *cluster, dfs_error_t *err)
@@ -118,78 +104,145 @@ static int open_file (key_rotation_t *self, const cluster_t *cluster, dfs_error_
     key_source_init (&self->source, cluster);
     if (!self->source.file || self->status->command)
         return 0;
-    int rc = lock_file (self, err);
-    if (rc == 0)
-        rc = key_source_load (&self->source, NULL, &self->file, err);
-    if (rc < 0 && rc != DFS_ENOENT)
+    int rc = master_key_file_open (&self->file, cluster, self->source.file, err);
+    if (rc < 0)
         return rc;
     char *hmac = memory_printf ("%s/cluster-hmac", cluster->keys_dir);
-    self->maintains_file = key_list_master (&self->file, self->status->keys->master) ||
-                           ((goal == MASTER_KEY_INIT || goal == MASTER_KEY_RECOVER) &&
-                            access (hmac, F_OK) == 0);
+    self->maintains_file =
+        key_list_master (&self->file.keys, self->status->keys->master) ||
+        ((goal == MASTER_KEY_INIT || goal == MASTER_KEY_RECOVER) &&
+         access (hmac, F_OK) == 0);
     free (hmac);
-    return 0;
+    return self->maintains_file ? master_key_file_check_owner (&self->file, err) : 0;
+}
+
+/* Returns true if the cluster has a worker that can store a backup now. */
+static bool is_worker_up (key_rotation_t *self)
+{
+    dfs_status_t status = {0};
+    bool up = false;
+
+    self->has_workers = dfs_status (self->dfs, &status, NULL) < 0;
+    for (size_t i = 0; i < status.n_workers; i++) {
+        const char *state = status.workers[i].state;
+        self->has_workers |= strcmp (state, "removed") != 0;
+        up |= strcmp (state, "removed") != 0 && strcmp (state, "dead") != 0;
+    }
+    dfs_status_clear (&status);
+    return up;
+}
+
+/* Returns 1 once the workers' backup no longer needs the old key, 0 if it still does,
+ * or a negative code. The reload makes the leader prompt the workers. */
+static int await_backup (key_rotation_t *self, dfs_error_t *err)
+{
+    const uint64_t deadline = clock_mono () + CONFIRM_BACKUP;
+    int rc = reload (self, err);
+
+    if (rc == 0 && !self->status->copied)
+        tool_say (
+            "waiting for a worker to store a metadata backup under the new key\n");
+    while (rc == 0 && !self->status->copied && is_worker_up (self) &&
+           clock_mono () < deadline)
+        rc = query_later (self, err);
+    return rc < 0 ? rc : self->status->copied || !self->has_workers;
+}
+
+static bool has_retired (const Dfs__ClusterKeys *keys, const uint64_t *ids, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (contains (keys->retired, keys->n_retired, ids[i]))
+            return true;
+    return false;
 }
 
 static int drop_old_keys (key_rotation_t *self, dfs_error_t *err)
 {
     const Dfs__ClusterKeys *keys = self->status->keys;
-    key_list_t kept = {0};
-    int rc = 0;
+    const key_list_t *file = &self->file.keys;
+    const bool edits = self->maintains_file && self->file.owned &&
+                       has_retired (keys, file->ids, file->n) &&
+                       key_list_master (file, keys->master);
+    const uint32_t serial = keys->serial;
 
-    for (size_t i = 0; i < self->file.n; i++)
-        if (!contains (keys->retired, keys->n_retired, self->file.ids[i]))
-            key_list_add (&kept, self->file.keys[i]);
-    if (self->maintains_file && kept.n < self->file.n &&
-        key_list_master (&kept, keys->master)) {
-        rc = key_list_write (&kept, self->source.file, err);
-        self->file = kept;
-        if (rc == 0)
-            tool_say ("removed the old key from %s; if brokers run on other hosts, run "
-                      "'dfs-cluster deploy' to remove it there\n",
-                      self->source.file);
-    } else if (keys->n_retired > 0 &&
-               contains (self->status->loaded, self->status->n_loaded,
-                         keys->retired[0]))
-        tool_say ("now remove the old key %016" PRIx64
-                  " from the brokers' key source\n",
+    if (!edits && !has_retired (keys, self->status->loaded, self->status->n_loaded))
+        return 0;
+    int rc = await_backup (self, err);
+    if (rc == 0)
+        tool_error (NULL, "warning: keep the old key in the key source, because the "
+                          "metadata backups on the "
+                          "workers still need it; start the workers, and rotate again");
+    if (rc <= 0)
+        return rc;
+    keys = self->status->keys;
+    if (keys->serial != serial)
+        return fail (err, DFS_ECONFLICT, "another rotation has started meanwhile");
+    if (!edits) {
+        tool_say ("now remove the old key %016" PRIx64 " from the brokers' key source, "
+                  "unless another cluster uses it\n",
                   keys->retired[0]);
-    key_list_clear (&kept);
+        return 0;
+    }
+    rc = master_key_file_remove (&self->file, keys->retired, keys->n_retired, err);
+    if (rc == 0)
+        tool_say ("removed the old key from %s; if brokers run on other hosts, run "
+                  "'dfs-cluster deploy' to remove it there\n",
+                  self->file.path);
     return rc;
 }
 
 /* --- the steps --- */
 
+/* Counts the keys that could become the master key, and sets *ID to one of them. The
+ * announced key of an interrupted rotation takes precedence. */
+static size_t count_candidates (const key_rotation_t *self, uint64_t *id)
+{
+    const Dfs__ClusterKeys *keys = self->status->keys;
+    const key_list_t *file = self->maintains_file ? &self->file.keys : NULL;
+    const uint64_t *ids = file ? file->ids : self->status->loaded;
+    const uint8_t *recovery =
+        file && keys->recovery.len == SECRET_LEN
+            ? key_list_recovery (file, keywrap_id (keys->recovery.data))
+            : NULL;
+    size_t found = 0;
+
+    for (size_t i = 0; i < (file ? file->n : self->status->n_loaded); i++) {
+        if (ids[i] == keys->master || has_retired (keys, &ids[i], 1) ||
+            (file && (!file->eligible[i] || file->keys[i] == recovery)))
+            continue;
+        *id = ids[i];
+        if (*id == keys->next)
+            return 1;
+        found++;
+    }
+    return found;
+}
+
 /* Sets *ID to a key that the cluster has never used. */
 static int choose_key (key_rotation_t *self, uint64_t *id, dfs_error_t *err)
 {
     const Dfs__MasterKeyReply *status = self->status;
-    const Dfs__ClusterKeys *keys = status->keys;
-    const uint64_t *ids = self->maintains_file ? self->file.ids : status->loaded;
-    const size_t n = self->maintains_file ? self->file.n : status->n_loaded;
+    const size_t found = count_candidates (self, id);
 
-    for (size_t i = 0; i < n; i++)
-        if (ids[i] != keys->master &&
-            !contains (keys->retired, keys->n_retired, ids[i])) {
-            *id = ids[i];
-            return 0;
-        }
+    if (found == 1)
+        return 0;
+    if (found > 1 && !self->maintains_file)
+        return fail (err, DFS_ENOKEY,
+                     "the brokers' key source has %zu unused keys: remove all but "
+                     "the new master key",
+                     found);
     if (!self->maintains_file)
         return fail (
             err, DFS_ENOKEY,
             "the brokers have no new master key%s%.150s%s: add the output of "
-            "'dfs-client admin encryption new-key' to %s",
+            "'dfs-client admin encryption new-key' as a separate line to %s",
             status->trouble ? " (" : "", status->trouble ? status->trouble : "",
             status->trouble ? ")" : "",
             status->command
                 ? "the keys that master-key-command prints"
                 : "the key file of every broker, or run this command where the "
                   "cluster's directory is");
-    *id = master_key_generate (&self->file);
-    if (!*id)
-        return fail (err, DFS_ETOOBIG, "%s has too many keys: remove the unused ones",
-                     self->source.file);
-    return key_list_write (&self->file, self->source.file, err);
+    return master_key_file_add (&self->file, id, err);
 }
 
 /* Lists the brokers that have not confirmed the new key. A recovery needs only the
@@ -291,15 +344,33 @@ static int recover (key_rotation_t *self, dfs_error_t *err)
                      "this is not the cluster's recovery key, which has the ID "
                      "%016" PRIx64,
                      recovery_id);
-    if (keys->rewrapping && contains (status->loaded, status->n_loaded, keys->master))
+    /* A key that the brokers have only in memory is lost at their next restart. */
+    if (!contains (status->loaded, status->n_loaded, keys->master))
+        return replace_key (self, err);
+    if (keys->rewrapping)
         return finish (self, err);
-    for (size_t i = 0; i < status->n_brokers; i++)
-        if (status->brokers[i]->holds_master) {
-            tool_say ("broker %s has the master key, so there is nothing to recover\n",
-                      status->brokers[i]->name);
-            return 0;
-        }
-    return replace_key (self, err);
+    tool_say (
+        "the leader's key source has the master key, so there is nothing to recover\n");
+    if (self->maintains_file && !key_list_master (&self->file.keys, keys->master))
+        tool_error (
+            self->file.path,
+            "warning: this file lacks the master key: copy it from the leader's host");
+    return 0;
+}
+
+static int preview (const key_rotation_t *self)
+{
+    const Dfs__ClusterKeys *keys = self->status->keys;
+
+    printf ("would retire master key %016" PRIx64
+            ", which existing backup files need\n",
+            keys->previous ? keys->previous : keys->master);
+    if (self->maintains_file && self->file.owned)
+        printf ("would remove all retired keys from %s\n", self->file.path);
+    if (self->change->goal == MASTER_KEY_ROTATE_RECOVERY)
+        printf ("would retire recovery key %016" PRIx64 "\n",
+                keywrap_id (keys->recovery.data));
+    return 0;
 }
 
 static int run (key_rotation_t *self, dfs_error_t *err)
@@ -316,6 +387,12 @@ static int run (key_rotation_t *self, dfs_error_t *err)
         return fail (err, DFS_ENOENT,
                      "the cluster has no master key: create one with 'dfs-client admin "
                      "encryption init'");
+    if (self->change->dry_run)
+        return preview (self);
+    if (goal == MASTER_KEY_ROTATE_RECOVERY && master_key_output_is_lost ())
+        return fail (err, DFS_EIO,
+                     "cannot print the recovery key: standard output is closed or goes "
+                     "to /dev/null");
     if (goal == MASTER_KEY_RECOVER)
         return recover (self, err);
     if (keys->rewrapping) {
@@ -329,7 +406,7 @@ static int run (key_rotation_t *self, dfs_error_t *err)
 int master_key_change (dfs_t *dfs, const cluster_t *cluster,
                        const master_key_change_t *change, dfs_error_t *err)
 {
-    key_rotation_t self = {.dfs = dfs, .change = change, .lock_fd = -1};
+    key_rotation_t self = {.dfs = dfs, .change = change};
     int rc = reload (&self, err);
 
     if (rc == 0)
@@ -338,9 +415,7 @@ int master_key_change (dfs_t *dfs, const cluster_t *cluster,
         rc = run (&self, err);
     if (self.status)
         dfs__master_key_reply__free_unpacked (self.status, NULL);
-    if (self.lock_fd >= 0)
-        close (self.lock_fd);
-    key_list_clear (&self.file);
+    master_key_file_close (&self.file);
     key_source_clear (&self.source);
     return rc;
 }

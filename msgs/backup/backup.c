@@ -93,6 +93,11 @@ void backup_destroy (backup_t **self_p)
     *self_p = NULL;
 }
 
+bool backup_supersedes (uint64_t index, uint64_t earlier)
+{
+    return index >= earlier && index / BACKUP_INDEX_JUMP == earlier / BACKUP_INDEX_JUMP;
+}
+
 uint64_t backup_index (const backup_t *self)
 {
     return self->index;

@@ -4,10 +4,11 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/hash/digest.h"
-#include "common/io.h"
+#include "common/memory.h"
 #include "msgs/control.pb-c.h"
 
 enum { KEY_DIGITS = 2 * SECRET_LEN };
@@ -52,45 +53,131 @@ const uint8_t *key_list_recovery (const key_list_t *self, uint64_t id)
 
 /* --- text --- */
 
+#define HEX_DIGITS "0123456789abcdef"
+#define LINE_END   "\r\n"
+
+typedef struct parser {
+    key_list_t *list;
+    const char *line; /* the start of the current line */
+    size_t found;
+    size_t longest; /* the most digits in anything that was no key */
+    bool overflow;
+} parser_t;
+
+static bool is_word (char c)
+{
+    return c == '-' || (c > 0 && isalnum ((unsigned char)c));
+}
+
+/* Returns true if the line presents the digits at KEY as a master key, and not as a
+ * checksum, an ID or another kind of key. */
+static bool is_eligible (const char *line, const char *key)
+{
+    size_t label = (size_t)(key - line);
+
+    while (label > 0 && !is_word (line[label - 1]))
+        label--;
+    if (label > 0)
+        return label >= 3 && memcmp (line + label - 3, "key", 3) == 0 &&
+               !memmem (line, label, "recovery", 8) &&
+               !memmem (line, label, "public", 6);
+    for (const char *p = key + KEY_DIGITS; !strchr ("#" LINE_END, *p); p++)
+        if (is_word (*p))
+            return false;
+    return true;
+}
+
+static void take_key (parser_t *self, const char *digits, size_t n, bool eligible)
+{
+    char hex[KEY_DIGITS + 1] = "";
+    uint8_t key[SECRET_LEN];
+    const size_t at = self->list->n;
+
+    if (n != KEY_DIGITS) {
+        self->longest = n > self->longest ? n : self->longest;
+        return;
+    }
+    memcpy (hex, digits, KEY_DIGITS);
+    digest_unhex (hex, key, sizeof key);
+    self->overflow |= !key_list_add (self->list, key);
+    if (self->list->n > at)
+        self->list->eligible[at] = eligible;
+    self->found++;
+    explicit_bzero (hex, sizeof hex);
+    explicit_bzero (key, sizeof key);
+}
+
+/* Reads a key that was copied from paper: in groups, with letters that look like 0 and
+ * 1, and on several lines if WRAPS is true. Bytes outside ASCII count as separators. */
+static void take_transcription (parser_t *self, const char *p, bool wraps)
+{
+    char digits[KEY_DIGITS];
+    size_t n = 0;
+
+    for (; *p; p++)
+        if (strchr (n < KEY_DIGITS ? HEX_DIGITS "oil" : HEX_DIGITS, *p)) {
+            if (n < KEY_DIGITS)
+                digits[n] = (char)(*p == 'o' ? '0' : *p > 'f' ? '1' : *p);
+            n++;
+        } else if (n >= KEY_DIGITS ||
+                   !(*p & 0x80 || strchr (wraps ? "- \t\f\v" LINE_END : "- \t", *p)))
+            break;
+    take_key (self, digits, n, false);
+    explicit_bzero (digits, sizeof digits);
+}
+
+/* The '#' in a label such as "Key #1:" starts no comment. */
+static bool is_comment (const char *line, const char *p)
+{
+    if (*p != '#')
+        return false;
+    const size_t number = strspn (p + 1, "0123456789");
+    return p == line || number == 0 || p[number + 1] != ':';
+}
+
+static void parse_line (parser_t *self)
+{
+    const char *line = self->line, *end = line;
+    const size_t before = self->found;
+
+    while (!strchr (LINE_END, *end) && !is_comment (line, end)) {
+        const size_t n = strspn (end, HEX_DIGITS);
+        take_key (self, end, n, n == KEY_DIGITS && is_eligible (line, end));
+        end += n ? n : 1;
+    }
+    for (const char *p = line; p <= end; p++)
+        if (p - line >= 2 && p[-2] == 'y' && p[-1] == '-')
+            take_transcription (self, p, true);
+        else if (self->found == before && (p == line || p[-1] == ':' || p[-1] == 'y'))
+            take_transcription (self, p, false);
+}
+
 /* NUL bytes are skipped, so that a file in UTF-16 works too. */
 int key_list_parse (key_list_t *self, const char *text, size_t len, const char *source,
                     dfs_error_t *err)
 {
-    char digits[KEY_DIGITS + 1] = "";
-    uint8_t key[SECRET_LEN];
-    size_t run = 0, found = 0;
-    bool comment = false, fits = true, prefixed = false;
-    int previous = 0;
+    char *lower = memory_zalloc (len + 1);
+    parser_t parser = {.list = self, .line = lower};
 
-    for (size_t i = 0; i <= len; i++) {
-        const int c = i < len ? (unsigned char)text[i] : '\n';
-        /* A recovery key may be wrapped, because people copy it from paper. */
-        if (c == 0 || (prefixed && run < KEY_DIGITS && i < len && isspace (c)))
-            continue;
-        if (!comment && isxdigit (c)) {
-            if (run < KEY_DIGITS)
-                digits[run] = (char)tolower (c);
-            run++;
-            continue;
-        }
-        if (run == KEY_DIGITS && digest_unhex (digits, key, sizeof key) == 0) {
-            fits &= key_list_add (self, key);
-            found++;
-        }
-        run = 0;
-        comment = c == '#' || (comment && c != '\n' && c != '\r');
-        prefixed = !comment && c == '-' && tolower (previous) == 'y';
-        previous = c;
+    for (size_t i = 0, n = 0; i < len; i++)
+        if (text[i])
+            lower[n++] = (char)tolower ((unsigned char)text[i]);
+    while (*parser.line) {
+        parse_line (&parser);
+        parser.line += strcspn (parser.line, LINE_END);
+        parser.line += strspn (parser.line, LINE_END);
     }
-    explicit_bzero (digits, sizeof digits);
-    explicit_bzero (key, sizeof key);
-    if (!fits)
+    explicit_bzero (lower, len);
+    free (lower);
+    if (parser.overflow)
         return fail (err, DFS_ENOKEY, "%s contains more than %d keys", source,
                      KEY_LIST_MAX);
-    return found
-               ? DFS_OK
-               : fail (err, DFS_ENOKEY,
-                       "%s contains no key (a key has 64 hexadecimal digits)", source);
+    if (parser.found)
+        return DFS_OK;
+    return fail (err, DFS_ENOKEY,
+                 "%s contains no key (a key has 64 hexadecimal digits, but the longest "
+                 "sequence has %zu)",
+                 source, parser.longest);
 }
 
 int key_list_read (key_list_t *self, const char *path, dfs_error_t *err)
@@ -102,7 +189,10 @@ int key_list_read (key_list_t *self, const char *path, dfs_error_t *err)
         return fail (err, DFS_EINVAL,
                      "expected the name of a file, but got the recovery key itself: "
                      "save the key in a file");
-    FILE *file = fopen (path, "re");
+    memory_disable_core_dumps ();
+    FILE *file = strcmp (path, "-") == 0 ? stdin : fopen (path, "re");
+    if (file == stdin)
+        path = "standard input";
     if (!file)
         return fail_errno (err, "cannot open the key file %s", path);
     setvbuf (file, NULL, _IONBF, 0); /* a buffer would keep a copy of the keys */
@@ -111,7 +201,8 @@ int key_list_read (key_list_t *self, const char *path, dfs_error_t *err)
              : len == sizeof text
                  ? fail (err, DFS_ENOKEY, "%s is too large for a key file", path)
                  : key_list_parse (self, text, len, path, err);
-    fclose (file);
+    if (file != stdin)
+        fclose (file);
     explicit_bzero (text, len);
     return rc;
 }
@@ -126,15 +217,6 @@ size_t key_list_format (const key_list_t *self, char text[KEY_LIST_MAX * KEY_LIS
         text[len++] = '\n';
     }
     return len;
-}
-
-int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err)
-{
-    char text[KEY_LIST_MAX * KEY_LIST_LINE];
-    int rc = io_replace (path, text, key_list_format (self, text), 0600, err);
-
-    explicit_bzero (text, sizeof text);
-    return rc;
 }
 
 /* --- wrapping --- */

@@ -2,9 +2,13 @@
 /* Master keys and secret recovery keys: their text form, and the wrapping of other keys
  * with them. The functions keep no state.
  *
- * In text, a key is a run of exactly 64 hexadecimal digits. All other text is ignored,
- * and so is the rest of a line after '#'. The ID of a master key is its keywrap_id, and
- * the ID of a recovery key is the keywrap_id of its public key. */
+ * In text, a key is a run of exactly 64 hexadecimal digits, or a transcription of them
+ * in groups. All other text is ignored, and so is the rest of a line after '#'. This
+ * leniency is safe for finding a key by its ID. Only an *eligible* key may become a new
+ * master key: it stands alone on its line, or after a label such as "key:".
+ *
+ * The ID of a master key is its keywrap_id, and the ID of a recovery key is the
+ * keywrap_id of its public key. */
 #ifndef MSGS_CRYPTO_KEY_LIST_H
 #define MSGS_CRYPTO_KEY_LIST_H
 
@@ -22,6 +26,7 @@ typedef struct key_list {
     size_t n;
     uint64_t ids[KEY_LIST_MAX]; /* as master keys */
     uint8_t keys[KEY_LIST_MAX][SECRET_LEN];
+    bool eligible[KEY_LIST_MAX]; /* set by key_list_parse */
 } key_list_t;
 
 void key_list_clear (key_list_t *self);
@@ -35,13 +40,12 @@ const uint8_t *key_list_recovery (const key_list_t *self, uint64_t id);
  * SOURCE names the text in errors. */
 int key_list_parse (key_list_t *self, const char *text, size_t len, const char *source,
                     dfs_error_t *err);
-/* Appends the keys in the file or pipe PATH. */
+/* Appends the keys in the file or pipe PATH, or on standard input for "-". The process
+ * writes no core dump from then on. */
 int key_list_read (key_list_t *self, const char *path, dfs_error_t *err);
 /* Writes one line for each key to TEXT, without a NUL. Returns the length. */
 size_t key_list_format (const key_list_t *self,
                         char text[KEY_LIST_MAX * KEY_LIST_LINE]);
-/* Replaces the file PATH atomically. Only its owner can read it. */
-int key_list_write (const key_list_t *self, const char *path, dfs_error_t *err);
 
 /* Returns the fingerprint and both wrapped forms of SECRET in ARENA, or NULL if the
  * public key RECOVERY is invalid. */

@@ -7,13 +7,16 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/config/zpl.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -23,6 +26,11 @@
 #define DEFAULT_TIMEOUT (30 * SEC)
 #define POLL_MS         10
 #define PLAIN_ROOT      "root = plain"
+#define HEX             "0123456789abcdefABCDEF"
+#define BASE64          HEX "ghijklmnopqrstuvwxyzGHIJKLMNOPQRSTUVWXYZ+/"
+
+/* The shortest runs of such characters that are taken for a secret */
+enum { HEX_SECRET = 16, BASE64_SECRET = 43 };
 
 void key_source_init (key_source_t *self, const cluster_t *cluster)
 {
@@ -49,9 +57,11 @@ void key_source_clear (key_source_t *self)
 /* --- the command --- */
 
 /* Reads the output of PID from FD until the process exits. A daemon that the command
- * has started may keep the pipe open, so the end of the pipe is not awaited. */
+ * has started may keep the pipe open, so the end of the pipe is not awaited. The file
+ * ERRORS is in memory, and is kept short. */
 static int collect (const key_source_t *self, const atomic_bool *cancel, pid_t pid,
-                    int fd, char text[KEY_LIST_TEXT_MAX], size_t *len, dfs_error_t *err)
+                    int fd, int errors, char text[KEY_LIST_TEXT_MAX], size_t *len,
+                    dfs_error_t *err)
 {
     const uint64_t deadline = clock_mono () + self->timeout_ns;
     struct pollfd output = {.fd = fd, .events = POLLIN};
@@ -59,6 +69,8 @@ static int collect (const key_source_t *self, const atomic_bool *cancel, pid_t p
     int status = 0;
 
     for (bool exited = false; *len < KEY_LIST_TEXT_MAX;) {
+        if (lseek (errors, 0, SEEK_END) > KEY_LIST_TEXT_MAX)
+            io_ftruncate (errors, KEY_LIST_TEXT_MAX, NULL);
         if (poll (&output, 1, exited ? 0 : POLL_MS) > 0) {
             const ssize_t n = read (fd, text + *len, KEY_LIST_TEXT_MAX - *len);
             if (n > 0)
@@ -88,6 +100,32 @@ static int collect (const key_source_t *self, const atomic_bool *cancel, pid_t p
                  units_format_duration (limit, sizeof limit, self->timeout_ns));
 }
 
+static void mask_runs (char *text, const char *alphabet, size_t shortest)
+{
+    while (*(text += strcspn (text, alphabet))) {
+        const size_t n = strspn (text, alphabet);
+        if (n >= shortest)
+            memset (text, '*', n);
+        text += n;
+    }
+}
+
+/* Copies the start of the command's error output from FD to the log. The trace of "set
+ * -x" is left out, because it also shows the passwords that unlock the key. */
+static void relay_errors (int fd)
+{
+    char text[KEY_LIST_TEXT_MAX] = "";
+    char *rest = pread (fd, text, sizeof text - 1, 0) > 0 ? text : NULL;
+
+    for (char *line; (line = strsep (&rest, "\n"));)
+        if (*line && *line != '+') {
+            mask_runs (line, BASE64, BASE64_SECRET);
+            mask_runs (line, HEX, HEX_SECRET);
+            fprintf (stderr, "master-key-command: %s\n", line);
+        }
+    explicit_bzero (text, sizeof text);
+}
+
 static int run_command (const key_source_t *self, const atomic_bool *cancel,
                         key_list_t *keys, dfs_error_t *err)
 {
@@ -96,17 +134,36 @@ static int run_command (const key_source_t *self, const atomic_bool *cancel,
     int ends[2];
     pid_t pid;
 
-    if (pipe2 (ends, O_CLOEXEC) < 0)
-        return fail_errno (err, "cannot run master-key-command");
-    int rc = shell_spawn (self->command, self->dir, -1, ends[1], &pid);
+    memory_disable_core_dumps ();
+    const int errors = memfd_create ("key-errors", MFD_CLOEXEC);
+    if (errors < 0 || fcntl (errors, F_SETFL, O_APPEND) < 0 ||
+        pipe2 (ends, O_CLOEXEC) < 0) {
+        const int code = fail_errno (err, "cannot run master-key-command");
+        if (errors >= 0)
+            close (errors);
+        return code;
+    }
+    int rc = shell_spawn (self->command, self->dir, -1, ends[1], errors, &pid);
     close (ends[1]);
     rc = rc ? fail (err, DFS_ENOKEY, "cannot run master-key-command: %s", strerror (rc))
-            : collect (self, cancel, pid, ends[0], text, &len, err);
+            : collect (self, cancel, pid, ends[0], errors, text, &len, err);
     close (ends[0]);
+    relay_errors (errors);
+    close (errors);
     if (rc == DFS_OK)
         rc = key_list_parse (keys, text, len, "the output of master-key-command", err);
     explicit_bzero (text, len);
     return rc;
+}
+
+int key_source_check_mode (const char *path, mode_t mode, dfs_error_t *err)
+{
+    if (mode & 077)
+        return fail (
+            err, DFS_ENOKEY,
+            "key file %s is accessible to other users: restrict it with 'chmod 600'",
+            path);
+    return DFS_OK;
 }
 
 int key_source_load (const key_source_t *self, const atomic_bool *cancel,
@@ -120,12 +177,8 @@ int key_source_load (const key_source_t *self, const atomic_bool *cancel,
         return fail_errno (err, "cannot read the key file %s", self->file);
     if (!S_ISREG (st.st_mode))
         return fail (err, DFS_ENOKEY, "key file %s is not a regular file", self->file);
-    if (st.st_mode & 077)
-        return fail (
-            err, DFS_ENOKEY,
-            "key file %s is accessible to other users: restrict it with 'chmod 600'",
-            self->file);
-    return key_list_read (keys, self->file, err);
+    const int rc = key_source_check_mode (self->file, st.st_mode, err);
+    return rc < 0 ? rc : key_list_read (keys, self->file, err);
 }
 
 /* --- the seed --- */
@@ -146,6 +199,21 @@ int key_seed_write (const cluster_t *cluster, const key_seed_t *seed, dfs_error_
     return rc;
 }
 
+static int check_no_seed (const cluster_t *cluster, const char *path, dfs_error_t *err)
+{
+    char *config = zpl_text (cluster->path, err);
+    int rc = config ? 0 : DFS_ECONFIG;
+
+    if (config && strstr (config, KEY_SEED_NOTE))
+        rc =
+            fail (err, DFS_ENOKEY,
+                  "the cluster was created with encryption, but %s is missing: copy it "
+                  "from the machine where 'dfs-cluster init' ran",
+                  path);
+    free (config);
+    return rc;
+}
+
 int key_seed_read (const cluster_t *cluster, key_seed_t *seed, dfs_error_t *err)
 {
     char *path = memory_printf ("%s/" KEY_SOURCE_SEED, cluster->keys_dir);
@@ -159,8 +227,10 @@ int key_seed_read (const cluster_t *cluster, key_seed_t *seed, dfs_error_t *err)
     if (rc == DFS_OK) {
         memcpy (seed->recovery, keys.keys[0], SECRET_LEN);
         seed->encrypt_root = !strstr (text, PLAIN_ROOT);
-    }
+        rc = 1;
+    } else if (rc == DFS_ENOENT)
+        rc = check_no_seed (cluster, path, err);
     free (text);
     free (path);
-    return rc == DFS_OK ? 1 : rc == DFS_ENOENT ? 0 : rc;
+    return rc;
 }

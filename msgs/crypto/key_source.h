@@ -6,11 +6,16 @@
 #define MSGS_CRYPTO_KEY_SOURCE_H
 
 #include <stdatomic.h>
+#include <sys/types.h>
 
 #include "msgs/config/cluster.h"
 #include "msgs/crypto/key_list.h"
 
 #define KEY_SOURCE_SEED "encryption-seed" /* a file in the keys directory */
+/* This line in cluster.cfg makes that file mandatory. It is a comment, because older
+ * clients reject a configuration with an unknown setting. */
+#define KEY_SEED_NOTE                                                                  \
+    "#   Keep this line: the first start requires " KEY_SOURCE_SEED "."
 
 typedef struct key_source {
     char *file; /* NULL if there is a command */
@@ -21,6 +26,8 @@ typedef struct key_source {
 
 void key_source_init (key_source_t *self, const cluster_t *cluster);
 void key_source_clear (key_source_t *self);
+/* Fails if other users can access a key file with MODE. */
+int key_source_check_mode (const char *path, mode_t mode, dfs_error_t *err);
 /* Appends the master keys to KEYS. Returns DFS_ENOENT if the file does not exist. A
  * command is killed when its time is up, or when *CANCEL (may be NULL) is true. */
 int key_source_load (const key_source_t *self, const atomic_bool *cancel,

@@ -43,6 +43,7 @@ struct metadata_backup {
     int fd; /* -1 if no file is open */
     backup_t *backup;
     bool complete;         /* the open file is PATH rather than PART */
+    uint64_t replaced;     /* the index of PATH while PART is written, or 0 */
     uint64_t retry;        /* the last delay after a failure; 0 after a success */
     uint64_t initial_size; /* file size when the backup was completed or resumed */
 };
@@ -59,6 +60,8 @@ static void close_file (metadata_backup_t *self)
 
 static int begin_file (metadata_backup_t *self, dfs_error_t *err)
 {
+    if (self->complete && self->backup)
+        self->replaced = backup_index (self->backup);
     close_file (self);
     self->complete = false;
     self->fd = io_open (self->part, O_RDWR | O_CREAT | O_TRUNC, 0600, err);
@@ -90,15 +93,37 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* Syncs a backup that has caught up with the leader. A new backup then replaces the
- * previous file. */
+/* The brokers were started on empty disks, or restored from a backup that may be older.
+ * The previous file may be the only copy of the lost metadata, so it gets a permanent
+ * name. */
+static int set_aside (metadata_backup_t *self, dfs_error_t *err)
+{
+    char aside[PATH_MAX + 24];
+
+    snprintf (aside, sizeof aside, "%s.%llu", self->path,
+              (unsigned long long)self->replaced);
+    if (link (self->path, aside) < 0 && errno != EEXIST && errno != ENOENT)
+        return fail (err, DFS_EIO, "cannot create %s: %s", aside, strerror (errno));
+    log_warn (
+        "names_set_aside",
+        "path=\"%s\" err=\"the brokers may have older metadata than this backup\"",
+        aside);
+    self->replaced = 0;
+    return DFS_OK;
+}
+
+/* Syncs the backup. A new backup then replaces the previous file. */
 static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 {
     int rc = io_fdatasync (self->fd, err);
 
     if (rc < 0 || self->complete)
         return rc;
-    rc = io_rename (self->part, self->path, err);
+    if (self->replaced &&
+        !backup_supersedes (backup_index (self->backup), self->replaced))
+        rc = set_aside (self, err);
+    if (rc == DFS_OK)
+        rc = io_rename (self->part, self->path, err);
     if (rc == DFS_OK) {
         self->complete = true;
         self->initial_size = backup_written (self->backup);
@@ -107,24 +132,6 @@ static int commit_file (metadata_backup_t *self, dfs_error_t *err)
                   (unsigned long long)self->initial_size);
     }
     return rc;
-}
-
-/* The leader has less metadata than the backup, for example because all brokers were
- * started on empty disks. Its log entries would corrupt the backup, which may be the
- * only copy of the lost metadata. So the file gets a permanent name, and a new backup
- * begins. */
-static int set_aside (metadata_backup_t *self, dfs_error_t *err)
-{
-    char aside[PATH_MAX + 24];
-
-    snprintf (aside, sizeof aside, "%s.%llu", self->path,
-              (unsigned long long)backup_index (self->backup));
-    if (link (self->path, aside) < 0 && errno != EEXIST)
-        return fail (err, DFS_EIO, "cannot create %s: %s", aside, strerror (errno));
-    log_warn ("names_set_aside",
-              "path=\"%s\" err=\"the brokers have older metadata than this backup\"",
-              aside);
-    return begin_file (self, err);
 }
 
 /* --- the job thread --- */
@@ -151,14 +158,16 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
                    ? FAILED
                    : 0;
     if (self->complete && reply->last < backup_index (self->backup))
-        return set_aside (self, err) < 0 ? FAILED : 0;
+        return begin_file (self, err) < 0 || set_aside (self, err) < 0 ? FAILED : 0;
     rc = backup_append_reply (self->backup, reply, err);
-    if (rc > 0)
+    /* The next request confirms a complete state to the leader, and a rotation of the
+     * master key relies on that. */
+    if (rc > 0 && (self->complete || backup_index (self->backup) <= self->replaced))
         return 0;
     if (rc == DFS_EPRUNED) /* the file and the cluster differ in their encryption */
         return begin_file (self, err) < 0 ? FAILED : 0;
     const bool first = !self->complete;
-    if (rc == 0)
+    if (rc >= 0)
         rc = commit_file (self, err);
     if (rc < 0) { /* reopen the file, so that the next request matches its content */
         dfs_error_t why;

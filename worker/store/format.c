@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A directory becomes an empty disk of a worker, while nobody has it. */
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,7 +87,7 @@ static bool is_empty (const char *dir)
         free (names[i]);
     if (n >= 0)
         free (names);
-    return n <= 0;
+    return n == 0 || (n < 0 && errno == ENOENT);
 }
 
 int store_format (const char *dir, const uint8_t cluster_id[16], const char *node,

@@ -10,6 +10,7 @@
 #include "broker/links/health/key_check.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
+#include "broker/links/workers/backend.h"
 
 int frontend_keys_check_data (const links_t *self, const job_t *job, bool checked,
                               bool encrypted, dfs_error_t *err)
@@ -97,6 +98,16 @@ int frontend_master_key (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
+static bool was_used (const Dfs__ClusterKeys *keys, uint64_t id)
+{
+    for (size_t i = 0; i < keys->n_retired; i++)
+        if (keys->retired[i] == id)
+            return true;
+    return id == keys->master;
+}
+
+/* Clients choose a new master key from the loaded keys, so ineligible ones are left
+ * out. */
 static void describe_brokers (links_t *self, job_t *job, Dfs__MasterKeyReply *reply)
 {
     master_keys_status_t source;
@@ -109,8 +120,10 @@ static void describe_brokers (links_t *self, job_t *job, Dfs__MasterKeyReply *re
                       self->backup_confirmed_index >= reply->keys->changed);
     message_tell (reply, command, self->config.cluster->master_key_command != NULL);
     message_tell (reply, loading, source.loading);
-    reply->loaded = arena_dup (job->out, source.ids, sizeof source.ids);
-    reply->n_loaded = source.n;
+    reply->loaded = arena_need (job->out, sizeof source.ids);
+    for (size_t i = 0; i < source.n; i++)
+        if (source.eligible[i] || was_used (reply->keys, source.ids[i]))
+            reply->loaded[reply->n_loaded++] = source.ids[i];
     if (source.trouble.code < 0)
         reply->trouble =
             arena_dup (job->out, source.trouble.text, strlen (source.trouble.text));
@@ -140,6 +153,9 @@ void frontend_master_key_done (links_t *self, job_t *job)
     Dfs__MasterKeyReply *reply = job->answer.master_key_reply;
 
     describe_brokers (self, job, reply);
+    if (job->env->master_key->step == DFS__MASTER_KEY_STEP__MASTER_KEY_RELOAD &&
+        !reply->copied)
+        backend_backup_hurry (self);
     if (!job->key_change)
         reply_send (self, job);
     else if (propose_key_change (self, job, reply) < 0)

@@ -197,7 +197,15 @@ int seed_encryption (const cluster_t *cluster, master_keys_t *held, Dfs__OpSeed 
     if (source.n == 0)
         return fail (err, DFS_ENOKEY, "the new cluster needs its master key: %.300s",
                      source.tried ? source.trouble.text : "it is still being loaded");
-    keys_in_force_t keys = {.master = source.ids[0]};
+    if (source.n_eligible != 1)
+        return fail (err, DFS_ENOKEY,
+                     "the new cluster needs exactly one master key on a line of its "
+                     "own, but its key source has %zu",
+                     source.n_eligible);
+    keys_in_force_t keys = {0};
+    for (size_t i = 0; i < source.n; i++)
+        if (source.eligible[i])
+            keys.master = source.ids[i];
     memcpy (keys.recovery, choice.recovery, SECRET_LEN);
     seed->keys = message_new (arena, cluster_keys);
     message_set (seed->keys, master, keys.master);

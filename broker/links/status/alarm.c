@@ -67,7 +67,8 @@ static void *run_command (void *arg)
 
     if (input < 0 || json_dumpfd (self->details, input, JSON_INDENT (2)) < 0 ||
         write (input, "\n", 1) != 1 || lseek (input, 0, SEEK_SET) < 0 ||
-        (errno = shell_spawn (self->command, self->dir, input, STDERR_FILENO, &pid)))
+        (errno = shell_spawn (self->command, self->dir, input, STDERR_FILENO,
+                              STDERR_FILENO, &pid)))
         log_error ("alarm_failed", "err=\"cannot start the command: %s\"",
                    strerror (errno));
     else

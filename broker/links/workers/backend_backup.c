@@ -81,6 +81,16 @@ void backend_backup_done (links_t *self, job_t *job)
     job_release (job);
 }
 
+void backend_backup_hurry (links_t *self)
+{
+    Dfs__BackupReply reply = DFS__BACKUP_REPLY__INIT;
+
+    reply.cluster_id.data = (uint8_t *)(uintptr_t)self->config.cluster->id;
+    reply.cluster_id.len = sizeof self->config.cluster->id;
+    message_set (&reply, code, DFS_EAGAIN);
+    backend_order_all (self, &reply.base);
+}
+
 char *backend_backup_warning (const links_t *self)
 {
     if (!self->leads || !self->registry->sorted_workers[0])

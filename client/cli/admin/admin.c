@@ -442,7 +442,7 @@ int verb_admin (int argc, char **argv)
                              wish.follow, wish.recovery_key);
     if (strcmp (argv[optind], "encryption") == 0)
         return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force,
-                                 wish.recovery, wish.recovery_key);
+                                 wish.recovery, wish.recovery_key, wish.dry_run);
     if (strcmp (argv[optind], "user") == 0 && argv[optind + 1] &&
         strcmp (argv[optind + 1], "transfer") == 0)
         return admin_user_transfer (argv[optind + 2], argv[optind + 3]);

@@ -8,15 +8,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/cli/admin/admin_backup.h"
 #include "client/lib/dfs_past.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
+#include "msgs/backup/backup.h"
 #include "msgs/config/cluster.h"
 
 #define FOLLOW_S 1
@@ -27,6 +31,7 @@ extern char **environ;
 
 typedef struct writer {
     const char *file;
+    char *target;     /* FILE with its symbolic links resolved */
     const char *part; /* temporary name, or NULL once the file is complete */
     bool follow;
     bool reported;
@@ -45,12 +50,68 @@ static void report (const writer_t *self, uint64_t version, uint64_t bytes)
                   self->file, version, units_format_size (size, sizeof size, bytes));
 }
 
+/* Leaves FOUND->index at 0 if PATH is missing or holds no usable backup. */
+static int summarize (const char *path, backup_summary_t *found, dfs_error_t *err)
+{
+    const int fd = io_open (path, O_RDONLY, 0, err);
+    const int rc = fd < 0 ? fd : backup_read (fd, &(backup_visitor_t){0}, found, err);
+
+    if (fd >= 0)
+        io_close (fd);
+    return rc == DFS_ENOENT || rc == DFS_EINVAL || rc == DFS_EDAMAGED ? 0 : rc;
+}
+
+/* A scheduled backup of a cluster that has lost its metadata must not destroy the last
+ * copy of that metadata. */
+static int keep_previous (const writer_t *self, dfs_error_t *err)
+{
+    backup_summary_t old = {0}, fresh = {0};
+    int rc = summarize (self->target, &old, err);
+
+    if (rc == 0 && old.index)
+        rc = summarize (self->part, &fresh, err);
+    if (rc < 0 || !old.index ||
+        (backup_supersedes (fresh.index, old.index) &&
+         memcmp (old.head.cluster_id, fresh.head.cluster_id,
+                 sizeof old.head.cluster_id) == 0))
+        return rc;
+    char *aside = memory_printf ("%s.%" PRIu64, self->target, old.index);
+    rc = access (aside, F_OK) == 0
+             ? fail (err, DFS_EEXIST, "cannot keep the previous backup: %s exists",
+                     aside)
+             : io_rename (self->target, aside, err);
+    if (rc == 0)
+        tool_error (self->file,
+                    "warning: the previous backup may have metadata that "
+                    "this cluster lacks, and was kept as %s",
+                    aside);
+    free (aside);
+    return rc;
+}
+
+/* Opens PATH for one writer. A file system without locks is used anyway. */
+static int open_locked (const char *path, int flags, dfs_error_t *err)
+{
+    const int fd = io_open (path, O_RDWR | flags, 0600, err);
+    struct stat opened, named;
+
+    if (fd >= 0 && ((flock (fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) ||
+                    fstat (fd, &opened) < 0 || stat (path, &named) < 0 ||
+                    opened.st_ino != named.st_ino)) {
+        io_close (fd);
+        return fail (err, DFS_EINUSE, "another command is writing this backup");
+    }
+    return fd;
+}
+
 /* Renames the temporary file, which replaces the previous backup. */
 static int put_in_place (const writer_t *self, dfs_error_t *err)
 {
-    char *copy = strdup (self->file);
-    int rc = io_rename (self->part, self->file, err);
+    char *copy = strdup (self->target);
+    int rc = keep_previous (self, err);
 
+    if (rc == 0)
+        rc = io_rename (self->part, self->target, err);
     if (!copy)
         abort ();
     if (rc == 0)
@@ -97,13 +158,15 @@ static int write_new (dfs_t *dfs, writer_t *self)
         return write_to (dfs, self, STDOUT_FILENO, false, &err) < 0
                    ? tool_fail (NULL, &err)
                    : 0;
-    if (asprintf (&part, "%s.part", self->file) < 0)
+    if (asprintf (&part, "%s.part", self->target) < 0)
         abort ();
     do { /* each rotation of the master key ends a backup */
         self->part = part;
-        int fd = io_open (part, O_RDWR | O_CREAT | O_TRUNC, 0600, &err);
-        rc = fd < 0 ? fd : write_to (dfs, self, fd, false, &err);
-        if (rc < 0 && self->part)
+        int fd = open_locked (part, O_CREAT | O_NOFOLLOW, &err);
+        rc = fd < 0 ? fd : io_ftruncate (fd, 0, &err);
+        if (rc == 0)
+            rc = write_to (dfs, self, fd, false, &err);
+        if (fd >= 0 && self->part)
             io_unlink (part, NULL);
         if (fd >= 0)
             io_close (fd);
@@ -117,7 +180,7 @@ static int write_new (dfs_t *dfs, writer_t *self)
 static int write_incremental (dfs_t *dfs, writer_t *self)
 {
     dfs_error_t err = {0};
-    int fd = io_open (self->file, O_RDWR, 0, &err);
+    int fd = open_locked (self->file, 0, &err);
 
     if (fd == DFS_ENOENT)
         return write_new (dfs, self);
@@ -244,9 +307,18 @@ int admin_backup (char **operands, int n, bool add, bool follow,
     if (pipe && (add || tool_common.json))
         tool_usage ("%s cannot be used when the backup goes to standard output",
                     add ? "--add" : "--json");
+    struct stat st;
+    if (!pipe && stat (self.file, &st) == 0 && !S_ISREG (st.st_mode) &&
+        !S_ISDIR (st.st_mode))
+        tool_usage ("%s is not a regular file: use '-', and redirect the output",
+                    self.file);
     dfs_t *dfs = tool_open ();
+    self.target = realpath (self.file, NULL);
+    if (!self.target)
+        self.target = memory_strdup (self.file);
     int status = (add || follow) && !pipe ? write_incremental (dfs, &self)
                                           : write_new (dfs, &self);
+    free (self.target);
     dfs_close (&dfs);
     return status;
 }

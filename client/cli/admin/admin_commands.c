@@ -302,11 +302,13 @@ static const tool_option_t shred_options[] = {
 
 static const tool_option_t rotate_options[] = {
     {ADMIN_RECOVERY, "recovery", NULL, "also replace the recovery key, and print it"},
+    {ADMIN_DRY_RUN, "dry-run", NULL, "only show which keys would be retired"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_option_t recovery_key_options[] = {
-    {ADMIN_RECOVERY_KEY, "recovery-key", "FILE", "read the recovery key from FILE"},
+    {ADMIN_RECOVERY_KEY, "recovery-key", "FILE",
+     "read the recovery key from FILE, or from standard input for -"},
     {0, NULL, NULL, NULL},
 };
 

@@ -159,10 +159,12 @@ static int print_new_key (void)
     return 0;
 }
 
-static int change_key (dfs_t *dfs, enum master_key_goal goal, const char *recovery_key)
+static int change_key (dfs_t *dfs, enum master_key_goal goal, const char *recovery_key,
+                       bool dry_run)
 {
     key_list_t keys = {0};
-    const master_key_change_t change = {goal, recovery_key ? &keys : NULL, NULL, NULL};
+    const master_key_change_t change = {
+        .goal = goal, .recovery_keys = recovery_key ? &keys : NULL, .dry_run = dry_run};
     dfs_error_t err = {0};
     char *path = cluster_find (tool_common.config, &err);
     cluster_t *cluster = path ? cluster_load_client (path, &err) : NULL;
@@ -179,7 +181,7 @@ static int change_key (dfs_t *dfs, enum master_key_goal goal, const char *recove
 }
 
 int admin_encryption (char **operands, int n, bool force, bool recovery,
-                      const char *recovery_key)
+                      const char *recovery_key, bool dry_run)
 {
     const char *action = operands[0];
     int status;
@@ -200,7 +202,7 @@ int admin_encryption (char **operands, int n, bool force, bool recovery,
                              : strcmp (action, "init") == 0 ? MASTER_KEY_INIT
                              : recovery                     ? MASTER_KEY_ROTATE_RECOVERY
                                                             : MASTER_KEY_ROTATE,
-                             recovery_key);
+                             recovery_key, dry_run);
     dfs_close (&dfs);
     free (path);
     return status;

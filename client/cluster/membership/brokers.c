@@ -23,7 +23,7 @@
 
 #define RETRY_TIME (60 * SEC)
 enum { RETRY_MS = 300, BROKER_PORTS = 5, BROKERS_MAX = 15 };
-enum { KEY_HOST = 256, KEY_PORT, KEY_DATA, KEY_FORCE };
+enum { KEY_HOST = 256, KEY_PORT, KEY_DATA, KEY_FORCE, KEY_DRY_RUN };
 
 const tool_option_t add_broker_options[] = {
     {KEY_HOST, "host", "HOST", "run the broker on HOST (default: 127.0.0.1)"},
@@ -38,6 +38,7 @@ const tool_option_t add_broker_options[] = {
 const tool_option_t remove_broker_options[] = {
     {KEY_FORCE, "force", NULL,
      "remove a working voter even if fewer than three remain"},
+    {KEY_DRY_RUN, "dry-run", NULL, "only show what would be removed"},
     {0, NULL, NULL, NULL},
 };
 
@@ -45,7 +46,7 @@ typedef struct request {
     char *dir, *name;
     const char *host, *data; /* NULL: the default */
     int port;                /* -1: the default */
-    bool force;
+    bool force, dry_run;
     cluster_t *cluster; /* the configuration before the change */
     dfs_t *dfs;
     dfs_status_t status;
@@ -280,7 +281,7 @@ static int retire (request_t *self, const cluster_node_t *node)
     if (reconfigure_host_answers (node->host)) {
         nodes_t *nodes = nodes_new (self->dir, &self->name, 1, false);
         /* After an interrupted add-broker, the host may not know the broker yet. */
-        status = hosts_any (nodes) ? deploy_files (nodes, NULL, NULL) : 0;
+        status = hosts_any (nodes) ? deploy_files (nodes, &(deploy_plan_t){0}) : 0;
         tool_worst (&status, lifecycle_stop (nodes, LIFECYCLE_STOP_MS));
         nodes_destroy (&nodes);
     } else
@@ -290,6 +291,17 @@ static int retire (request_t *self, const cluster_node_t *node)
         reconfigure_remove (self->cluster, "broker", self->name, &err) < 0)
         status = tool_fail (self->name, &err);
     return status;
+}
+
+static int preview_removal (const request_t *self)
+{
+    dfs_error_t err = {0};
+
+    if (check_removal (self, &err) < 0)
+        return tool_fail (self->name, &err);
+    printf ("would stop broker %s, and delete its vote, its key and its entry in %s\n",
+            self->name, self->cluster->path);
+    return 0;
 }
 
 static int remove_broker (request_t *self)
@@ -303,6 +315,8 @@ static int remove_broker (request_t *self)
         tool_error (self->name, "no such broker in %s", self->cluster->path);
         return dfs_error_status (DFS_ENOENT);
     }
+    if (self->dry_run)
+        return preview_removal (self);
     int status = node ? retire (self, node) : retry (take_vote, self->dfs, self->name);
     if (status == 0)
         status = reconfigure_spread (self->dir, self->name);
@@ -310,6 +324,10 @@ static int remove_broker (request_t *self)
         return status;
     reconfigure_drop_keys (self->cluster, "broker", self->name);
     tool_say ("removed broker %s; its data directory was not deleted\n", self->name);
+    if (node && !node_is_local (node->host))
+        tool_say (
+            "%s still has the brokers' secrets in %s, including any master key file\n",
+            node->host, self->cluster->keys_dir);
     return 0;
 }
 
@@ -356,6 +374,8 @@ static int run (int argc, char **argv, int (*change) (request_t *self))
             self.port = (int)tool_number ("--port", value, UINT16_MAX);
         else if (key == KEY_DATA)
             self.data = value;
+        else if (key == KEY_DRY_RUN)
+            self.dry_run = true;
         else
             self.force = true;
     tool_operands (argc, 2, 2);
@@ -369,7 +389,9 @@ static int run (int argc, char **argv, int (*change) (request_t *self))
         self.dfs = brokers_connect (self.cluster, &self.status);
     int status = lock < 0 || check_versions (self.dfs, &err) < 0
                      ? tool_fail (NULL, &err)
-                     : change (&self);
+                     : deploy_check (self.dir);
+    if (status == 0)
+        status = change (&self);
     if (status == 0)
         print_voters (self.dfs);
     if (lock >= 0)

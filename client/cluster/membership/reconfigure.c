@@ -117,6 +117,16 @@ static int commit (const cluster_t *cluster, char *text, const char *role,
 int reconfigure_add (const cluster_t *cluster, const char *role, const char *name,
                      const char *lines, dfs_error_t *err)
 {
+    /* The caller has read CLUSTER before it took the lock. */
+    cluster_t *current = cluster_load (cluster->path, err);
+    if (!current)
+        return err->code;
+    const bool exists = strcmp (role, "broker") == 0 ? cluster_broker (current, name)
+                                                     : cluster_worker (current, name);
+    cluster_destroy (&current);
+    if (exists)
+        return fail (err, DFS_EEXIST, "a node with this name already exists in %s",
+                     cluster->path);
     return commit (cluster, edit_node (cluster, role, name, lines, err), role, name,
                    err);
 }
@@ -232,7 +242,7 @@ int reconfigure_spread (const char *dir, const char *stopped)
     nodes_t *nodes = nodes_new (dir, NULL, 0, false);
 
     skip_unreachable_hosts (nodes);
-    int status = hosts_any (nodes) ? deploy_files (nodes, NULL, NULL) : 0;
+    int status = hosts_any (nodes) ? deploy_files (nodes, &(deploy_plan_t){0}) : 0;
     for (size_t i = 0; status == 0 && i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
         if (node->chosen && strcmp (node->config->name, stopped) != 0 &&

@@ -226,7 +226,9 @@ int verb_replace (int argc, char **argv)
     if (self.host)
         self.location = location ? memory_strdup (location)
                                  : default_location (self.worker, self.host);
-    int status = replace (&self);
+    int status = self.host ? deploy_check (self.dir) : 0;
+    if (status == 0)
+        status = replace (&self);
     free (self.location);
     nodes_destroy (&self.nodes);
     return status;

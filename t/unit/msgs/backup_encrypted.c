@@ -252,6 +252,31 @@ static void keys_are_found_in_text (void **state)
     assert_int_equal (parse (utf16, sizeof utf16), 1);
 }
 
+static bool eligible (const char *text)
+{
+    key_list_t keys = {0};
+
+    assert_int_equal (key_list_parse (&keys, text, strlen (text), "text", NULL), 0);
+    assert_int_equal (keys.n, 1);
+    assert_int_equal (keys.keys[0][31], 0x1f);
+    return keys.eligible[0];
+}
+
+static void only_plain_keys_are_eligible (void **state)
+{
+    (void)state;
+    assert_true (eligible ("\xef\xbb\xbf\"" KEY_TEXT "\" # note\r\n"));
+    assert_true (eligible ("{\"key\": \"" KEY_TEXT "\"}"));
+    assert_true (eligible ("MASTER_KEY=" KEY_TEXT));
+    assert_false (eligible ("Digest: sha256:" KEY_TEXT));
+    assert_false (eligible (KEY_TEXT "  -\n"));
+    assert_false (eligible ("Recovery key: " KEY_TEXT));
+    assert_false (eligible ("Key #1: " RECOVERY_KEY_PREFIX KEY_TEXT));
+    assert_false (eligible (RECOVERY_KEY_PREFIX "\n" KEY_TEXT));
+    assert_false (eligible (
+        "OO0l0203-04050607-08090A0B-0C0D0E0F 10111213 14151617 18191a1b 1c1d1e1f."));
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -263,6 +288,7 @@ int main (void)
         cmocka_unit_test_setup_teardown (a_changed_index_is_detected, setup, teardown),
         cmocka_unit_test (the_format_is_fixed),
         cmocka_unit_test (keys_are_found_in_text),
+        cmocka_unit_test (only_plain_keys_are_eligible),
     };
 
     return cmocka_run_group_tests (tests, NULL, NULL);
