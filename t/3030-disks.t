@@ -32,4 +32,10 @@ test_expect_success 'formatted, it is used' '
 
 test_expect_success 'it stops cleanly' 'cluster_down c'
 
+test_expect_success 'a disk with the label of another disk keeps its volumes' '
+    cksum c/data/w1/volumes/*.vol >volumes && cp c/data/w1b/dfs-mark c/data/w1 &&
+    test_might_fail dfs-worker --node w1 --rebuild-index 2>err &&
+    cksum c/data/w1/volumes/*.vol | cmp - volumes && grep "belongs to disk" err
+'
+
 test_done

@@ -7,6 +7,7 @@ test_description="A bucket worker works with real S3 servers, which check signat
 
 PATH=$PATH:$srcdir/build-tools/minio/bin
 command -v minio >/dev/null && test_set_prereq MINIO
+test -z "$DFS_LONG" || test_set_prereq LONG
 
 # store_cases URL [VARIABLE=VALUE...]: runs the store's cases against that bucket, with the current key.
 # One case measures memory, so AddressSanitizer must not hold much freed memory back.
@@ -39,10 +40,10 @@ minio_is_ready () {
 
 test_expect_success 'the gateway of another cluster serves as the bucket' '
     cluster_up remote --workers 1 --gateways 1 && s3_key bucket && s3_curl --noproxy "*" -X PUT "$s3/cold" &&
-    store_cases "$s3/cold/dfs" DFS_TEST_OBJECTS=1010
+    store_cases "$s3/cold/dfs" ${DFS_LONG:+DFS_TEST_OBJECTS=1010}
 '
 
-test_expect_success 'a policy moves chunks to that gateway' '
+test_expect_success LONG 'a policy moves chunks to that gateway' '
     policy_cases "$s3/cold"
 '
 
@@ -59,7 +60,7 @@ test_expect_success MINIO 'MinIO serves as the bucket, over TLS with a private c
             MINIO_UPDATE=off MINIO_BROWSER=off MINIO_CALLHOME_ENABLE=off \
             minio server --address 127.0.0.1:0 --certs-dir "$PWD/certs" "$PWD/minio" >minio.log 2>&1 &
     } && minio=$! && wait_until 60 minio_is_ready &&
-    store_cases "$s3/cold" DFS_TEST_CA="$PWD/certs/public.crt" DFS_TEST_OBJECTS=1010
+    store_cases "$s3/cold" DFS_TEST_CA="$PWD/certs/public.crt" ${DFS_LONG:+DFS_TEST_OBJECTS=1010}
 '
 
 test_expect_success MINIO 'a policy moves chunks to MinIO' '
@@ -67,7 +68,7 @@ test_expect_success MINIO 'a policy moves chunks to MinIO' '
 '
 
 test_expect_success MINIO 'a certificate of an unknown authority is refused' '
-    test_must_fail store_cases "$s3/cold" >out 2>&1 && grep "LIST failed: .*certificate" out &&
+    test_must_fail store_cases "$s3/cold" DFS_TEST_CASE=chunks_survive_a_restart >out 2>&1 && grep "LIST failed: .*certificate" out &&
     kill "$minio" && { wait "$minio" || :; }
 '
 

@@ -5,6 +5,8 @@ test_description="A bucket worker serves reads and repairs, gets no uploads, and
 . "$srcdir/t/lib/bucket.sh"
 . "$srcdir/t/lib/releases.sh"
 
+test -z "$DFS_LONG" || test_set_prereq LONG
+
 # start_worker NAME: starts it in the background, and waits until the broker has its replicas.
 start_worker () {
     { dfs-worker --node "$1" >>"c/logs/$1.log" 2>&1 & } && wait_until 30 worker_is "$1" up
@@ -36,17 +38,19 @@ test_expect_success 'whole files and ranges come from the bucket' '
     reads_back /plain /text && grep "bytes=[1-9]" s3/requests
 '
 
-test_expect_success OLD 'clients of earlier releases read from the bucket, with a file that lacks its keys' '
+test_expect_success OLD,LONG 'clients of earlier releases read from the bucket, with a file that lacks its keys' '
     test_must_fail release 2 dfs-client ls / 2>err && grep bucket err &&
     grep -v "^ *bucket" c/cluster.cfg >c/old.cfg &&
     old_clients_read /plain plain --config c/old.cfg && old_clients_read /text text --config c/old.cfg
 '
 
 test_expect_success 'a new data directory gets its index from the bucket' '
-    stop_worker w2 && replace_disk w2 && wait_until 30 in_bucket 2 && wait_until 30 reads_back /plain /text
+    stop_worker w2 && replace_disk w2 && wait_until 30 in_bucket 2 && wait_until 30 reads_back /plain /text &&
+    wait_until 30 status_is workers.w2.condition read-only &&
+    stop_worker w2 && dfs-worker --node w2 --take-over && start_worker w2 && wait_until 30 in_bucket 2
 '
 
-test_expect_success 'a hanging bucket makes the worker report trouble, and nothing is lost' '
+test_expect_success LONG 'a hanging bucket makes the worker report trouble, and nothing is lost' '
     echo hang >s3/mode && test_must_fail dfs-client --timeout 3 cat /plain >got &&
     wait_until 60 status_is workers.w2.condition read-only && status_field workers.w2.trouble | grep "timed out" &&
     status_is workers.w2.state up && grep " bucket_failed " c/logs/w2.log &&

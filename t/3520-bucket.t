@@ -18,6 +18,9 @@ object_of () {
 is_compressed () {
     test "$(object_of "$1" | cut -d - -f 4)" = 1
 }
+reads_in_parallel () {
+    reads_back "$1" && grep OVERLAP s3/requests
+}
 backup_has () { # INDEX
     dfs-cluster resurrect --look c >backups && awk "\$2 == \"names\" && \$3 >= $1" backups | grep .
 }
@@ -59,6 +62,12 @@ test_expect_success 'whole files and ranges come from the bucket, and verify rea
     test "$(grep -c "^GET .*[.]v1" s3/requests)" -ge 5 && status_is health ok && status_is chunks_under_replicated 0
 '
 
+test_expect_success 'a reader gets several objects at a time from a distant bucket' '
+    random_file long 14000000 6 && dfs-client put -q long /now/ &&
+    wait_until 60 stored 9 2 && echo distant >s3/mode && wait_until 60 reads_in_parallel /now/long && rm s3/mode &&
+    dfs-client rm /now/long && wait_until 60 stored 5 2
+'
+
 test_expect_success OLD 'clients of earlier releases read them' '
     grep -v "^ *bucket" c/cluster.cfg >c/old.cfg &&
     for path in $all; do old_clients_read "$path" "${path##*/}" --config c/old.cfg || return; done
@@ -67,7 +76,8 @@ test_expect_success OLD 'clients of earlier releases read them' '
 test_expect_success 'after the loss of all brokers, the files still come from the bucket' '
     dfs-client mkdir /marker && dfs-client stat --json /marker >marker && wait_until 60 backup_has "$(json version marker)" &&
     dfs-cluster kill c b1 KILL && rm -r c/data/b1 && wait_until 120 dfs-cluster resurrect --go c &&
-    wait_until 60 status_is health ok && reads_back $all && all_verified && stored 5 2 && dfs-client admin reclaim resume
+    wait_until 60 grep "not the owner: the metadata was restored" c/logs/cold.log && reads_back $all &&
+    take_over cold && wait_until 60 status_is health ok && all_verified && wait_until 30 stored 5 2 && dfs-client admin reclaim resume
 '
 
 test_expect_success 'a chunk returns when a file under another policy refers to it' '

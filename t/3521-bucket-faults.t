@@ -27,7 +27,7 @@ test_expect_success 'a cluster has two workers with disks, a bucket worker and a
 '
 
 # A server that garbles only chunks passes the next probe, so the status shows that fault only for a second.
-for fault in "corrupt:wrong bytes" "fail:503" "hang:timed out"; do
+for fault in "corrupt:wrong bytes" ${DFS_LONG:+"fail:503" "hang:timed out"}; do
     test_expect_success "during the move, the mode ${fault%:*} leaves the replicas in place" '
         wait_until 30 status_is health ok && echo "${fault%:*}" >s3/mode && move_after 0 &&
         wait_until 60 grep " bucket_failed .*${fault#*:}" c/logs/cold.log && move_after off &&
@@ -40,7 +40,7 @@ test_expect_success 'the move succeeds when the bucket works' '
     rm -f s3/objects/*.v1 && move_after 0 && wait_until 60 stored 1 0 && object=$(ls s3/objects/*.v1) && objects_are 1
 '
 
-for fault in "fail:503" "hang:timed out" "garbage:wrong bytes"; do
+for fault in "hang:timed out" ${DFS_LONG:+"fail:503" "garbage:wrong bytes"}; do
     test_expect_success "afterwards, the mode ${fault%:*} makes the file unavailable, and the errors name the bucket" '
         echo "${fault%:*}" >s3/mode && read_fails 6 "cannot read from the S3 bucket of worker cold: the bucket fails" &&
         wait_until 30 status_says "cold: bucket: .*${fault#*:}" && grep degraded status &&

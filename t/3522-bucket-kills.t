@@ -4,6 +4,8 @@ test_description="A move to a slow bucket continues after a kill of the bucket w
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/bucket.sh"
 
+test -z "$DFS_LONG" || test_set_prereq LONG
+
 # start_move NAME: stores a new file, and waits until its object exists. The server then delays the read-back.
 start_move () {
     seed=$((seed + 1)) && random_file "$1" 1500000 "$seed" && digest=$(sha256sum <"$1" | cut -c 1-64) &&
@@ -36,23 +38,24 @@ test_expect_success 'the leader is killed while the trim reads the object' '
     wait_until 60 stored 2 0 && reads_back /second
 '
 
-test_expect_success 'the bucket worker is killed while the trim reads the object' '
-    start_move third && wait_until 60 was_read 2 && kill_and_start cold && wait_until 60 stored 3 0 && reads_back /third
+test_expect_success LONG 'the bucket worker is killed while the trim reads the object' '
+    start_move third && wait_until 60 was_read 2 && kill_and_start cold && wait_until 60 stored 3 0 && reads_back /third &&
+    dfs-client rm /third && wait_until 60 stored 2 0
 '
 
 test_expect_success 'a client waits for a bucket longer than for a disk' '
-    echo slow >s3/mode && dfs-client cat /third >got && cmp got third && rm s3/mode
+    echo slow >s3/mode && dfs-client cat /second >got && cmp got second && rm s3/mode
 '
 
 test_expect_success 'a chunk that is read on three days returns to the disks' '
-    random_file hot 1500000 9 && dfs-client put -q hot / && wait_until 60 stored 4 0 &&
-    dfs-client admin policy set default --bucket-after 1d && read_days_ago 2 && read_days_ago 1 && stored 4 0 &&
-    read_days_ago 0 && wait_until 60 stored 3 2 && reads_back /hot
+    random_file hot 1500000 9 && dfs-client put -q hot / && wait_until 60 stored 3 0 &&
+    dfs-client admin policy set default --bucket-after 1d && read_days_ago 2 && read_days_ago 1 && stored 3 0 &&
+    read_days_ago 0 && wait_until 60 stored 2 2 && reads_back /hot
 '
 
 test_expect_success 'the object of the interrupted upload is found by a scrub, and deleted with its file' '
     dfs-client admin scrub && wait_until 30 grep bucket_compared c/logs/cold.log && all_verified &&
-    dfs-client rm /first /second /third /hot && wait_until 60 objects_are 0 && cluster_down c && s3_stop
+    dfs-client rm /first /second /hot && wait_until 60 objects_are 0 && cluster_down c && s3_stop
 '
 
 test_done

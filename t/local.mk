@@ -81,6 +81,7 @@ SHELL_TESTS += \
 	t/3543-forms-tiers.t \
 	t/3544-forms-history.t \
 	t/3522-bucket-kills.t \
+	t/3523-bucket-owner.t \
 	t/3530-savings.t \
 	t/3600-resurrect.t \
 	t/4000-strangers.t \

@@ -26,6 +26,7 @@ typedef struct options {
     bool dry_run;
     const char *format;
     bool force;
+    bool take_over;
 } options_t;
 
 enum {
@@ -35,7 +36,8 @@ enum {
     OPT_RESTORE,
     OPT_DRY_RUN,
     OPT_FORMAT,
-    OPT_FORCE
+    OPT_FORCE,
+    OPT_TAKE_OVER
 };
 
 static const struct argp_option option_table[] = {
@@ -55,9 +57,14 @@ static const struct argp_option option_table[] = {
      0},
     {"format", OPT_FORMAT, "DIR", 0,
      "Label DIR, one of this worker's data directories, as a new, empty disk", 0},
-    {"dry-run", OPT_DRY_RUN, NULL, 0, "Only show what --format would erase", 0},
+    {"dry-run", OPT_DRY_RUN, NULL, 0,
+     "Only show the data that --format or --take-over would affect", 0},
     {"force", OPT_FORCE, NULL, 0,
      "Let --format label a directory that is not empty; this erases the dfs data in it",
+     0},
+    {"take-over", OPT_TAKE_OVER, NULL, 0,
+     "Make this worker the owner of its objects in the bucket, which lets it delete "
+     "them; never use this in a copy of a cluster (the worker must be stopped)",
      0},
     {0},
 };
@@ -86,6 +93,9 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
         break;
     case OPT_FORCE:
         o->force = true;
+        break;
+    case OPT_TAKE_OVER:
+        o->take_over = true;
         break;
     default:
         return ARGP_ERR_UNKNOWN;
@@ -150,18 +160,25 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
 static bool run_offline (const cluster_t *cluster, const cluster_node_t *node,
                          const options_t *options, int *rc, dfs_error_t *err)
 {
-    if (options->dry_run && !options->format) {
-        *rc = fail (err, DFS_EUSAGE, "--dry-run requires --format");
+    if (options->dry_run && !options->format && !options->take_over) {
+        *rc = fail (err, DFS_EUSAGE, "--dry-run requires --format or --take-over");
+        return true;
+    }
+    if (options->take_over &&
+        (options->format || options->restore || options->quarantine || options->dump)) {
+        *rc = fail (err, DFS_EUSAGE, "--take-over excludes the other actions");
         return true;
     }
     if (!options->format && !options->rebuild_index && !options->restore &&
-        !options->quarantine && !options->dump)
+        !options->quarantine && !options->dump && !options->take_over)
         return false;
     daemon_is_none ();
     daemon_as_owner (options->format ? options->format : node->data[0]);
     if (options->format)
         *rc = offline_format (cluster, node, options->format, options->force,
                               options->dry_run, err);
+    else if (options->take_over)
+        *rc = offline_take_over (node, options->dry_run, err);
     else if (options->rebuild_index)
         *rc = offline_rebuild_index (node, err);
     else if (options->restore)

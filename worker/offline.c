@@ -59,6 +59,13 @@ int offline_rebuild_index (const cluster_node_t *node, dfs_error_t *err)
     return on_each (node, rebuild_index, NULL, err);
 }
 
+int offline_take_over (const cluster_node_t *node, bool dry_run, dfs_error_t *err)
+{
+    if (!node->bucket.url)
+        return fail (err, DFS_EUSAGE, "worker %s has no bucket", node->name);
+    return bucket_take_over (node->data[0], &node->bucket, dry_run, stdout, err);
+}
+
 static int quarantine (const char *dir, void *arg, dfs_error_t *err)
 {
     (void)arg;

@@ -17,5 +17,7 @@ int offline_restore (const cluster_node_t *node, const char *chunk, dfs_error_t 
  * is removed only with FORCE. DRY_RUN only prints what would be removed. */
 int offline_format (const cluster_t *cluster, const cluster_node_t *node,
                     const char *dir, bool force, bool dry_run, dfs_error_t *err);
+/* Makes NODE the owner of its objects in the bucket. */
+int offline_take_over (const cluster_node_t *node, bool dry_run, dfs_error_t *err);
 
 #endif

@@ -166,6 +166,15 @@ static uint32_t format_level (void *arg)
     return directory_level (self->directory);
 }
 
+static uint32_t cluster_incarnation (void *arg)
+{
+    worker_t *self = arg;
+    uint32_t incarnation;
+    uint64_t term;
+    epoch_get (self->epoch, &incarnation, &term);
+    return incarnation;
+}
+
 static int start_store (void *ctx, dfs_error_t *err)
 {
     worker_t *self = ctx;
@@ -181,6 +190,7 @@ static int start_store (void *ctx, dfs_error_t *err)
                              .cache_size = self->cluster->cache_size,
                              .bucket = &node->bucket,
                              .level = format_level,
+                             .incarnation = cluster_incarnation,
                              .changed = changed,
                              .done = settle_done,
                              .arg = self};

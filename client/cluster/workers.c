@@ -18,6 +18,7 @@
 #include "client/cluster/verbs.h"
 #include "client/lib/dfs.h"
 #include "client/tool/tool.h"
+#include "common/hash/digest.h"
 
 #define ASK_MS  30000
 
@@ -284,6 +285,19 @@ static int end_process (nodes_t *nodes, const char *name, bool force)
     return 0;
 }
 
+static void report_objects (const cluster_t *cluster, const char *name, bool force)
+{
+    const char *url = cluster_worker (cluster, name)->bucket.url;
+    char id[2 * sizeof cluster->id + 1];
+    if (!url)
+        return;
+    digest_hex (cluster->id, sizeof cluster->id, id);
+    tool_say ("the objects below %s/%s/%s/ were not deleted: %s\n", url, id, name,
+              force ? "they may be the only replicas of some chunks"
+                    : "delete them at the provider, unless this cluster is a copy of "
+                      "one that still uses them");
+}
+
 int verb_remove_worker (int argc, char **argv)
 {
     plan_t plan = {.port = -1};
@@ -315,6 +329,8 @@ int verb_remove_worker (int argc, char **argv)
         status = end_process (nodes, plan.name, force);
     if (status == 0 && !dry_run)
         status = forget (cluster, &plan);
+    if (status == 0)
+        report_objects (cluster, plan.name, force);
     nodes_destroy (&nodes);
     if (status || dry_run)
         return status;

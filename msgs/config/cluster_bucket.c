@@ -27,7 +27,7 @@ static bool url_is_valid (char *url)
     if (url[len - 1] == '/' && url + len > at)
         url[len - 1] = 0;
     len = strspn (at, ALPHANUMERIC ".-_:[]");
-    if (len == 0 || at[len] != '/')
+    if (len == 0)
         return false;
     for (at += len; *at == '/'; at += len) {
         len = strspn (++at, ALPHANUMERIC ".-_");
@@ -58,8 +58,8 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
     if (!url_is_valid (bucket->url))
         return fail (
             err, DFS_EINVAL,
-            "bucket: use the form https://HOST/NAME/PREFIX, with only letters, "
-            "digits, '.', '-' and '_' between the slashes");
+            "bucket: use the form https://HOST/NAME/PREFIX or https://NAME.HOST/PREFIX, "
+            "with only letters, digits, '.', '-' and '_' between the slashes");
     if (!bucket->credentials)
         return fail (
             err, DFS_EINVAL,

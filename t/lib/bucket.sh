@@ -25,6 +25,10 @@ add_bucket () {
     test $# -gt 0 || set -- --bucket "http://127.0.0.1:$(cat s3/port)/cold/dfs" --bucket-credentials ../s3/credentials
     dfs-cluster add-worker "$@" "$PWD/c" "$bucket_worker"
 }
+# take_over NAME: makes that worker the owner of its objects.
+take_over () {
+    dfs-cluster stop c "$1" && dfs-worker --node "$1" --take-over && dfs-cluster start c "$1"
+}
 # cold_cluster [INIT OPTION…]: starts ./c with two replicas, and with timers that delete within seconds.
 cold_cluster () {
     cluster_make c --replicas 2 "$@" && patient &&

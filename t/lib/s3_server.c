@@ -6,6 +6,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <microhttpd.h>
+#include <openssl/evp.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +20,7 @@
 #include "t/lib/s3_server.h"
 
 #define ACCESS_KEY "TESTKEY"
+#define VERSION_ID "v/1="
 
 enum { PAGE_MAX = 7, PATH_LEN = 1200 }; /* small pages exercise the continuation */
 
@@ -26,6 +28,7 @@ struct s3_server {
     char dir[512];
     struct MHD_Daemon *daemon;
     atomic_bool stopping;
+    atomic_uint puts, delayed;
 };
 
 typedef struct request {
@@ -76,9 +79,18 @@ static void replace_all (char *text, char from, char to)
         *text = to;
 }
 
+static bool has_versions (const request_t *request)
+{
+    return in_mode (request, "versions") || in_mode (request, "locked");
+}
+
 static enum MHD_Result queue (request_t *request, unsigned status,
                               struct MHD_Response *response)
 {
+    if (has_versions (request))
+        MHD_add_response_header (response, "x-amz-version-id", VERSION_ID);
+    if (in_mode (request, "region"))
+        MHD_add_response_header (response, "x-amz-bucket-region", "eu-west-1");
     if (status == 307)
         MHD_add_response_header (response, "Location", "/redirected");
     enum MHD_Result result = MHD_queue_response (request->connection, status, response);
@@ -97,7 +109,8 @@ static enum MHD_Result refuse (request_t *request, unsigned status, const char *
 {
     char body[128];
 
-    snprintf (body, sizeof body, "<Error><Code>%s</Code></Error>", code);
+    snprintf (body, sizeof body, "<Error><Code>%s</Code><Message>No.</Message></Error>",
+              code);
     return reply (request, status, body, strlen (body));
 }
 
@@ -109,9 +122,21 @@ static ssize_t send_one_byte (void *arg, uint64_t offset, char *buf, size_t max)
     return offset == 0 ? 1 : MHD_CONTENT_READER_END_WITH_ERROR;
 }
 
+static void delay (s3_server_t *self)
+{
+    FILE *log = self->delayed++ > 0 ? open_in (self, "requests", "ae") : NULL;
+
+    if (log) {
+        fputs ("OVERLAP\n", log);
+        fclose (log);
+    }
+    usleep (150000);
+    self->delayed--;
+}
+
 static enum MHD_Result get_object (request_t *request)
 {
-    bool is_chunk = !strstr (request->name, "dfs-label");
+    bool is_chunk = strstr (request->name, ".v1");
     size_t size, from = 0, last = SIZE_MAX;
     void *data;
 
@@ -119,6 +144,8 @@ static enum MHD_Result get_object (request_t *request)
         return refuse (request, 404, "NoSuchKey");
     if (is_chunk && in_mode (request, "slow"))
         sleep (3);
+    if (is_chunk && in_mode (request, "distant"))
+        delay (request->server);
     bool ranged = !in_mode (request, "norange") &&
                   sscanf (lookup (request, MHD_HEADER_KIND, "Range"), "bytes=%zu-%zu",
                           &from, &last) == 2;
@@ -146,6 +173,14 @@ static enum MHD_Result put_object (request_t *request)
     char hex[2 * DIGEST_LEN + 1], path[PATH_LEN];
     uint8_t sum[DIGEST_LEN];
 
+    if (in_mode (request, "idle") && request->server->puts++ % 2 == 0)
+        return refuse (request, 400, "RequestTimeout");
+    if (in_mode (request, "locked")) {
+        EVP_Digest (request->body, request->len, sum, NULL, EVP_md5 (), NULL);
+        EVP_EncodeBlock ((uint8_t *)hex, sum, 16);
+        if (strcmp (hex, lookup (request, MHD_HEADER_KIND, "Content-MD5")) != 0)
+            return refuse (request, 400, "InvalidRequest");
+    }
     digest_sha256 (request->body, request->len, sum);
     digest_hex (sum, sizeof sum, hex);
     if (strcmp (hex, lookup (request, MHD_HEADER_KIND, "x-amz-content-sha256")) != 0)
@@ -166,12 +201,18 @@ static enum MHD_Result put_object (request_t *request)
 static enum MHD_Result list_objects (request_t *request)
 {
     const char *token = lookup (request, MHD_GET_ARGUMENT_KIND, "continuation-token");
-    char path[PATH_LEN], prefix[PATH_LEN], last[256] = "";
+    char path[PATH_LEN], prefix[PATH_LEN], after[PATH_LEN], last[256] = "";
     struct dirent **names;
     size_t listed = 0;
     bool truncated = false;
     struct stat st;
 
+    if (in_mode (request, "noplus") && strchr (token, '+'))
+        return refuse (request, 403, "SignatureDoesNotMatch");
+    snprintf (after, sizeof after, "%s+%s", request->name,
+              lookup (request, MHD_GET_ARGUMENT_KIND, "start-after"));
+    replace_all (after, '/', '+');
+    token = *token ? token : after;
     snprintf (prefix, sizeof prefix, "%s+%s", request->name,
               lookup (request, MHD_GET_ARGUMENT_KIND, "prefix"));
     replace_all (prefix, '/', '+');
@@ -202,17 +243,52 @@ static enum MHD_Result list_objects (request_t *request)
     return reply (request, 200, request->body, request->len);
 }
 
+static enum MHD_Result delete_object (request_t *request)
+{
+    const char *version = lookup (request, MHD_GET_ARGUMENT_KIND, "versionId");
+    char kept[PATH_LEN];
+    struct stat st;
+
+    if (in_mode (request, "hollow"))
+        return refuse (request, 200, "InternalError");
+    if ((stat (request->path, &st) == 0 && !(st.st_mode & S_IWUSR)) ||
+        (*version && in_mode (request, "locked")))
+        return refuse (request, 403, "AccessDenied");
+    snprintf (kept, sizeof kept, "%s/noncurrent", request->server->dir);
+    if (has_versions (request) && strcmp (version, VERSION_ID) != 0)
+        rename (request->path, kept);
+    else
+        unlink (request->path);
+    return in_mode (request, "mute") ? refuse (request, 500, "InternalError")
+                                     : reply (request, 204, NULL, 0);
+}
+
+static bool has_token (const request_t *request)
+{
+    return strstr (lookup (request, MHD_HEADER_KIND, "x-amz-security-token"),
+                   "/end+=") &&
+           strstr (lookup (request, MHD_HEADER_KIND, "Authorization"),
+                   "x-amz-security-token");
+}
+
 static enum MHD_Result serve (request_t *request, const char *method)
 {
     bool is_get = strcmp (method, "GET") == 0;
 
-    for (read_mode (request); in_mode (request, "hang"); read_mode (request)) {
+    for (read_mode (request);
+         in_mode (request, "hang") ||
+         (in_mode (request, "stall") && !is_get && strstr (request->name, ".v1"));
+         read_mode (request)) {
         if (request->server->stopping)
             return MHD_NO;
         usleep (20000);
     }
     if (in_mode (request, "fail"))
         return refuse (request, 503, "SlowDown");
+    if (in_mode (request, "region"))
+        return refuse (request, 400, "AuthorizationHeaderMalformed");
+    if (in_mode (request, "token") && !has_token (request))
+        return refuse (request, 400, "ExpiredToken");
     if (in_mode (request, "redirect"))
         return refuse (request, 307, "TemporaryRedirect");
     if (in_mode (request, "deny") || (in_mode (request, "readonly") && !is_get) ||
@@ -226,9 +302,7 @@ static enum MHD_Result serve (request_t *request, const char *method)
         return put_object (request);
     if (strcmp (method, "DELETE") != 0)
         return refuse (request, 405, "MethodNotAllowed");
-    unlink (request->path);
-    return in_mode (request, "mute") ? refuse (request, 500, "InternalError")
-                                     : reply (request, 204, NULL, 0);
+    return delete_object (request);
 }
 
 static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
@@ -244,7 +318,12 @@ static enum MHD_Result on_request (void *arg, struct MHD_Connection *connection,
         request->server = arg;
         request->connection = connection;
         request->stream = open_memstream (&request->body, &request->len);
-        snprintf (request->name, sizeof request->name, "%s", url + 1);
+        read_mode (request);
+        snprintf (request->name, sizeof request->name, "%s%s",
+                  !in_mode (request, "hosted") ? ""
+                  : url[1]                     ? "cold/"
+                                               : "cold",
+                  url + 1);
         replace_all (request->name, '/', '+');
         snprintf (request->path, sizeof request->path, "%s/objects/%s",
                   ((s3_server_t *)arg)->dir, request->name);

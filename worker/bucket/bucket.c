@@ -99,12 +99,21 @@ static size_t bucket_disks (store_t *store, store_disk_t *out, size_t max)
     if (out->used >= out->capacity)
         out->condition = CONDITION_FULL;
     pthread_mutex_lock (&self->lock);
-    if (*self->trouble[ACCESS_READ] || *self->trouble[ACCESS_WRITE])
+    if (*self->trouble[ACCESS_READ] || *self->trouble[ACCESS_OWN] ||
+        *self->trouble[ACCESS_WRITE])
         out->condition = CONDITION_READ_ONLY;
     for (int access = 0; access < ACCESSES && !*out->trouble; access++)
         memcpy (out->trouble, self->trouble[access], sizeof out->trouble);
     pthread_mutex_unlock (&self->lock);
+    if (!*out->trouble && summary.listed_day == LEDGER_OUTDATED)
+        strcpy (out->trouble, "bucket: the index is outdated, so chunks appear lost "
+                              "until the listing ends");
     return 1;
+}
+
+static void bucket_outdated (store_t *store)
+{
+    bucket_of (store)->outdated = true;
 }
 
 static void bucket_tune (store_t *store, uint64_t scrub_rate, uint64_t cache_size)
@@ -149,6 +158,8 @@ static const store_backend_t bucket_backend = {
     .chunk_info = bucket_chunk_info,
     .mark_read = bucket_mark_read,
     .prefetch = bucket_prefetch,
+    .read_ahead = bucket_read_ahead,
+    .outdated = bucket_outdated,
     .read = bucket_read,
     .tune = bucket_tune,
     .verify = bucket_verify,
@@ -200,16 +211,17 @@ static int claim_directory (bucket_t *self, mark_t *mark, dfs_error_t *err)
 static int rebuild_index (bucket_t *self, dfs_error_t *err)
 {
     int rc = bucket_list (self, err);
+    bool labeled = ledger_summary (self->ledger).bytes > 0;
 
-    if (rc == DFS_OK && ledger_summary (self->ledger).bytes > 0 &&
-        bucket_read_label (self, err) < 0)
-        rc = bucket_write_label (self, err);
+    /* A worker that cannot repair the label can still read the chunks. */
+    if (rc == DFS_OK && labeled && bucket_read_label (self, err) < 0)
+        labeled = bucket_write_label (self, err) == DFS_OK;
     if (rc < 0)
         return rc;
     ledger_summary_t *summary = ledger_begin (self->ledger);
     uint64_t bytes = summary->bytes;
     summary->complete = true;
-    summary->labeled = bytes > 0;
+    summary->labeled = labeled;
     summary->listed_day = bucket_today (self);
     if ((rc = ledger_commit (self->ledger, err)) == DFS_OK)
         log_info ("bucket_indexed", "url=%s bytes=%" PRIu64, self->config.bucket->url,
@@ -231,6 +243,8 @@ static int load_index (bucket_t *self, const mark_t *mark, bool rebuild,
     if (rc == DFS_OK &&
         !(self->ledger = ledger_open (&self->config, mark->disk_id, rebuild, err)))
         return err->code;
+    if (rc == DFS_OK)
+        rc = bucket_record_url (self, err);
     if (rc == DFS_OK && !ledger_summary (self->ledger).complete)
         rc = rebuild_index (self, err);
     return rc < 0 ? wrap (err, "cannot build the index from the bucket %s",
@@ -251,6 +265,7 @@ bucket_t *bucket_load (const store_config_t *config, bool rebuild, dfs_error_t *
     self->lock_fd = -1;
     pthread_mutex_init (&self->lock, NULL);
     pthread_mutex_init (&self->tending, NULL);
+    pthread_rwlock_init (&self->owning, NULL);
     thread_cond_init (&self->wake);
     digest_hex (config->cluster_id, sizeof config->cluster_id, id);
     snprintf (folder, sizeof folder, "%s/%s", id, config->node);
@@ -258,6 +273,7 @@ bucket_t *bucket_load (const store_config_t *config, bool rebuild, dfs_error_t *
     self->s3 = s3_client_new (config->bucket, folder);
     if (bucket_check (config->bucket, &why) == DFS_OK &&
         claim_directory (self, &mark, &why) == DFS_OK &&
+        bucket_load_claim (self, mark.disk_id, &why) == DFS_OK &&
         load_index (self, &mark, rebuild, &why) == DFS_OK)
         return self;
     fail (err, why.code, "%s", why.text);
@@ -316,6 +332,7 @@ void bucket_close (store_t **store_p)
     s3_client_destroy (&self->s3);
     if (self->lock_fd >= 0)
         io_close (self->lock_fd);
+    pthread_rwlock_destroy (&self->owning);
     pthread_cond_destroy (&self->wake);
     pthread_mutex_destroy (&self->tending);
     pthread_mutex_destroy (&self->lock);

@@ -8,6 +8,7 @@
  *   writes a new object. It never returns DFS_EAGAIN.
  * - store_read waits for the network, unless store_prefetch has returned true.
  * - A failure of the bucket is DFS_EUNAVAIL, and makes the disk read-only for a while.
+ * - Unless it owns its folder in the bucket, it is read-only and deletes nothing.
  * - store_close cancels the uploads in flight.
  *
  * doc/format/bucket.md describes the objects and states the invariants. */
@@ -33,5 +34,9 @@ int bucket_quarantine (const char *dir, const cluster_bucket_t *bucket, FILE *ou
                        dfs_error_t *err);
 int bucket_take_back (const char *dir, const cluster_bucket_t *bucket,
                       const char *chunk, uint64_t *count, dfs_error_t *err);
+/* Rebuilds the index, and makes DIR the owner of the worker's folder. With DRY_RUN, it
+ * only prints the current owner and the amount of data in the folder. */
+int bucket_take_over (const char *dir, const cluster_bucket_t *bucket, bool dry_run,
+                      FILE *out, dfs_error_t *err);
 
 #endif

@@ -14,15 +14,33 @@
 #include "worker/store/backend.h"
 
 #define BUCKET_LABEL "dfs-label"
+#define BUCKET_OWNER "dfs-owner"
 
 /* Each kind of access has its own error, which only its own success clears. */
-enum bucket_access { ACCESS_READ, ACCESS_WRITE, ACCESS_SCRUB, ACCESS_DELETE, ACCESSES };
+enum bucket_access {
+    ACCESS_READ,
+    ACCESS_OWN,
+    ACCESS_WRITE,
+    ACCESS_SCRUB,
+    ACCESS_DELETE,
+    ACCESSES
+};
 
 /* The temporary files of uploads or of downloads. */
 typedef struct spool {
     unsigned files;
     uint64_t bytes;
 } spool_t;
+
+/* The content of the file bucket-claim. */
+typedef struct bucket_claim {
+    uint64_t place; /* identifies the data directory for which the claim was made */
+    uint64_t token; /* the last one that was read back from the bucket, or 0 */
+    uint64_t next_token;  /* one that may have reached the bucket since, or 0 */
+    uint64_t url;         /* a hash of the URL that the index describes */
+    uint32_t incarnation; /* of the cluster; 0 until it is known */
+    bool inherited;       /* the directory used the folder before folders had owners */
+} bucket_claim_t;
 
 typedef struct bucket {
     const store_backend_t *backend;
@@ -40,6 +58,14 @@ typedef struct bucket {
     pthread_mutex_t tending; /* keeps a page of a listing and a deletion apart */
     copykey_t scrub_key;     /* where store_scrub continues, if `scrub_started` */
     bool scrub_started;
+    uint64_t refused_at;  /* the `since` of the last failed deletion; under `tending` */
+    atomic_bool outdated; /* the keeper is to mark the index as outdated */
+    atomic_bool displaced; /* another token has replaced that of the claim */
+    uint64_t place;        /* identifies this data directory */
+
+    pthread_rwlock_t owning; /* guards the next two fields, also during requests */
+    bucket_claim_t claim;
+    uint64_t token_expires; /* monotonic clock */
 
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
@@ -85,8 +111,8 @@ int bucket_record_verified (bucket_t *self, const object_t *object, dfs_error_t 
 /* Records that OBJECT is missing or wrong, for the reason WHY. */
 void bucket_record_damage (bucket_t *self, const object_t *object,
                            const dfs_error_t *why);
-/* Enters the objects of PAGE. A rebuild makes unknown objects live, and any other
- * listing puts them on standby. */
+/* Enters the objects of PAGE. Unknown objects become live if the index is new or
+ * outdated, and are put on standby otherwise. */
 int bucket_record_page (bucket_t *self, const s3_page_t *page, dfs_error_t *err);
 BUCKET_FUNCTION (drop);
 BUCKET_FUNCTION (restore);
@@ -98,6 +124,11 @@ BUCKET_FUNCTION (restore);
 int bucket_note (bucket_t *self, enum bucket_access access, int rc, dfs_error_t *err);
 /* Returns DFS_EUNAVAIL if ACCESS is known to fail at present. */
 int bucket_usable (bucket_t *self, enum bucket_access access, dfs_error_t *err);
+/* Reads the small object NAME as a string. VERSION is that of s3_sink_t. */
+int bucket_get_text (bucket_t *self, const char *name, char *text, size_t size,
+                     char *version, dfs_error_t *err);
+int bucket_put_text (bucket_t *self, const char *name, const char *text,
+                     dfs_error_t *err);
 /* Returns DFS_EUNAVAIL unless the bucket has the correct label. */
 int bucket_read_label (bucket_t *self, dfs_error_t *err);
 int bucket_write_label (bucket_t *self, dfs_error_t *err);
@@ -107,10 +138,26 @@ int bucket_list_page (bucket_t *self, s3_page_t *page, unsigned max, dfs_error_t
 bool bucket_pause (bucket_t *self, uint64_t ns);
 void *bucket_monitor_main (void *arg);
 
+/* --- owner.c; ERR must not be NULL --- */
+
+/* Reads or creates the claim. This must precede the creation of an index. */
+int bucket_load_claim (bucket_t *self, const uint8_t disk_id[16], dfs_error_t *err);
+/* Marks the index as outdated if the URL has changed. No thread may be running yet. */
+int bucket_record_url (bucket_t *self, dfs_error_t *err);
+uint32_t bucket_incarnation (const bucket_t *self);
+/* Asks the bucket whether this worker owns the folder, and records the result. Returns
+ * DFS_EROFS if it does not, and another error if that is unknown. A call with WRITING
+ * must precede each change of the folder, and claims an unused one. */
+int bucket_check_owner (bucket_t *self, bool writing, dfs_error_t *err);
+int bucket_describe_owner (bucket_t *self, FILE *out, dfs_error_t *err);
+int bucket_become_owner (bucket_t *self, dfs_error_t *err);
+
 /* --- spool.c --- */
 
 /* Reserves one file of BYTES in SPOOL. Returns false if the spool is full. */
 bool bucket_spool_reserve (bucket_t *self, spool_t *spool, uint64_t bytes);
+/* Returns whether a download of BYTES would leave most of the spool free. */
+bool bucket_spool_has_spare (bucket_t *self, uint64_t bytes);
 void bucket_spool_release (bucket_t *self, spool_t *spool, uint64_t bytes);
 /* Returns an empty file without a name, or DFS_EUNAVAIL. */
 int bucket_spool_open (bucket_t *self, dfs_error_t *err);
@@ -128,6 +175,7 @@ BUCKET_FUNCTION (close_chunk);
 BUCKET_FUNCTION (chunk_info);
 BUCKET_FUNCTION (mark_read);
 BUCKET_FUNCTION (prefetch);
+BUCKET_FUNCTION (read_ahead);
 BUCKET_FUNCTION (read);
 BUCKET_FUNCTION (verify);
 

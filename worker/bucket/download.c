@@ -68,7 +68,7 @@ static int transfer (download_t *self, dfs_error_t *err)
 
     object_checker_destroy (&self->checker);
     self->checker = object_checker_new (&self->object, self->from, self->to, self->fd);
-    s3_sink_t sink = {restart_all, feed_checker, self->checker, &self->canceled};
+    s3_sink_t sink = {restart_all, feed_checker, self->checker, &self->canceled, NULL};
     object_name (&self->object, name);
     if (self->from == 0) {
         bool whole = self->to == self->object.stored_len;
@@ -252,6 +252,13 @@ bool bucket_prefetch (store_chunk_t *handle, uint64_t offset, uint64_t len)
     chunk->download->references++;
     thread_pool_submit (self->downloader, chunk->download);
     return false;
+}
+
+/* The limit keeps space for the ranges that readers are waiting for. */
+void bucket_read_ahead (store_chunk_t *handle, uint64_t offset, uint64_t len)
+{
+    if (bucket_spool_has_spare (chunk_of (handle)->bucket, len))
+        bucket_prefetch (handle, offset, len);
 }
 
 /* The spool file is checked again, because the local disk may be faulty as well. */

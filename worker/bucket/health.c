@@ -21,7 +21,7 @@
 #define PROBE_INTERVAL (60 * SEC)
 #define LISTING_MAX    (4 * MIB) /* of the XML of one page */
 
-static const char *const access_names[] = {"read", "write", "scrub", "delete"};
+static const char *const access_names[] = {"read", "own", "write", "scrub", "delete"};
 
 int bucket_note (bucket_t *self, enum bucket_access access, int rc, dfs_error_t *err)
 {
@@ -55,6 +55,8 @@ int bucket_usable (bucket_t *self, enum bucket_access access, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     if (self->down)
         rc = fail (err, DFS_EUNAVAIL, "%s", self->trouble[ACCESS_READ]);
+    else if (access != ACCESS_READ && *self->trouble[ACCESS_OWN])
+        rc = fail (err, DFS_EUNAVAIL, "%s", self->trouble[ACCESS_OWN]);
     else if (access == ACCESS_WRITE && *self->trouble[access])
         rc = fail (err, DFS_EUNAVAIL, "%s", self->trouble[access]);
     pthread_mutex_unlock (&self->lock);
@@ -100,32 +102,61 @@ int bucket_list_page (bucket_t *self, s3_page_t *page, unsigned max, dfs_error_t
 {
     reply_t reply = {.data = memory_zalloc (LISTING_MAX), .cap = LISTING_MAX};
     s3_sink_t sink = {.start = reply_start, .write = reply_write, .arg = &reply};
-    char token[sizeof page->next];
+    const s3_cursor_t from = page->next;
+    const char *prefix;
+    int rc = s3_client_list (self->s3, &from, max, &sink, &prefix, err);
 
-    strcpy (token, page->next);
-    int rc = s3_client_list (self->s3, token, max, &sink, err);
     if (rc == DFS_OK)
-        rc =
-            s3_xml_page (reply.data, reply.len, s3_client_prefix (self->s3), page, err);
-    if (rc == DFS_OK && *token && strcmp (token, page->next) == 0)
+        rc = s3_xml_page (reply.data, reply.len, prefix, page, err);
+    if (rc == DFS_OK && *page->next.token &&
+        (*page->next.after ? strcmp (page->next.after, from.after) <= 0
+                           : strcmp (page->next.token, from.token) == 0))
         rc = fail (err, DFS_EUNAVAIL, "the server repeats a page of the listing");
     free (reply.data);
     return rc;
 }
 
+int bucket_get_text (bucket_t *self, const char *name, char *text, size_t size,
+                     char *version, dfs_error_t *err)
+{
+    reply_t reply = {.data = text, .cap = size - 1};
+    s3_sink_t sink = {
+        .start = reply_start, .write = reply_write, .arg = &reply, .version = version};
+    int rc = s3_client_get (self->s3, name, 0, 0, &sink, err);
+
+    text[reply.len] = 0;
+    if (strlen (text) != reply.len)
+        *text = 0; /* the object is not a text */
+    return rc;
+}
+
+int bucket_put_text (bucket_t *self, const char *name, const char *text,
+                     dfs_error_t *err)
+{
+    size_t len = strlen (text);
+    uint8_t sum[DIGEST_LEN];
+    int fd = bucket_spool_open (self, err);
+
+    if (fd < 0)
+        return fd;
+    digest_sha256 (text, len, sum);
+    int rc = io_pwrite (fd, text, len, 0, err);
+    if (rc == DFS_OK)
+        rc = s3_client_put (self->s3, name, fd, len, sum, err);
+    close (fd);
+    return rc < 0 && rc != DFS_ECANCELED ? (err->code = DFS_EUNAVAIL) : rc;
+}
+
 int bucket_read_label (bucket_t *self, dfs_error_t *err)
 {
-    char data[sizeof self->label];
-    reply_t reply = {.data = data, .cap = sizeof data};
-    s3_sink_t sink = {.start = reply_start, .write = reply_write, .arg = &reply};
-    int rc = s3_client_get (self->s3, BUCKET_LABEL, 0, 0, &sink, err);
+    char text[sizeof self->label];
+    int rc = bucket_get_text (self, BUCKET_LABEL, text, sizeof text, NULL, err);
 
     if (rc == DFS_ENOENT)
         return fail (err, DFS_EUNAVAIL,
                      "the object " BUCKET_LABEL " is missing: check the URL, or run "
                      "'dfs-worker --rebuild-index'");
-    if (rc == DFS_OK && (reply.len != strlen (self->label) ||
-                         memcmp (data, self->label, reply.len) != 0))
+    if (rc == DFS_OK && strcmp (text, self->label) != 0)
         return fail (err, DFS_EUNAVAIL,
                      "the server returns wrong bytes for the object " BUCKET_LABEL);
     return rc;
@@ -133,17 +164,10 @@ int bucket_read_label (bucket_t *self, dfs_error_t *err)
 
 int bucket_write_label (bucket_t *self, dfs_error_t *err)
 {
-    size_t len = strlen (self->label);
-    uint8_t sum[DIGEST_LEN];
-    int fd = bucket_spool_open (self, err);
+    int rc = bucket_check_owner (self, true, err);
 
-    if (fd < 0)
-        return fd;
-    digest_sha256 (self->label, len, sum);
-    int rc = io_pwrite (fd, self->label, len, 0, err);
     if (rc == DFS_OK)
-        rc = s3_client_put (self->s3, BUCKET_LABEL, fd, len, sum, err);
-    close (fd);
+        rc = bucket_put_text (self, BUCKET_LABEL, self->label, err);
     if (rc == DFS_OK)
         rc = bucket_read_label (self, err);
     if (rc < 0)
@@ -164,6 +188,17 @@ static int probe_reading (bucket_t *self, dfs_error_t *err)
     return rc;
 }
 
+static void probe_writing (bucket_t *self, bool writes_fail)
+{
+    dfs_error_t err;
+    int rc = writes_fail ? bucket_write_label (self, &err)
+                         : bucket_check_owner (self, false, &err);
+
+    /* A worker that is not the owner has its own error, and needs no fast probes. */
+    if (writes_fail || rc < 0)
+        bucket_note (self, ACCESS_WRITE, rc == DFS_EROFS ? DFS_OK : rc, &err);
+}
+
 static void set_down (bucket_t *self, bool down)
 {
     pthread_mutex_lock (&self->lock);
@@ -175,6 +210,7 @@ void *bucket_monitor_main (void *arg)
 {
     bucket_t *self = arg;
     uint64_t due = 0;
+    uint32_t incarnation = 0;
     dfs_error_t err;
 
     do {
@@ -183,16 +219,18 @@ void *bucket_monitor_main (void *arg)
         bool writes_fail = *self->trouble[ACCESS_WRITE];
         self->suspect = false;
         pthread_mutex_unlock (&self->lock);
-        if (!reads_fail && !writes_fail && clock_mono () < due)
+        if (!reads_fail && !writes_fail && clock_mono () < due &&
+            incarnation == bucket_incarnation (self))
             continue;
+        incarnation = bucket_incarnation (self);
         int rc = probe_reading (self, &err);
         if (rc == DFS_OK)
             set_down (self, false);
         bucket_note (self, ACCESS_READ, rc, &err);
         if (rc < 0)
             set_down (self, true);
-        else if (writes_fail)
-            bucket_note (self, ACCESS_WRITE, bucket_write_label (self, &err), &err);
+        else
+            probe_writing (self, writes_fail);
         due = clock_mono () + PROBE_INTERVAL;
     } while (bucket_pause (self, SEC));
     return NULL;

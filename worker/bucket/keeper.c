@@ -20,10 +20,11 @@
 #define RETRY         (5 * SEC)
 #define STANDBY_FIRST (10 * SEC) /* the delay doubles up to a week */
 
-enum { LISTING_DAYS = 7, SAMPLE_DAYS = 3000, DELETIONS_MAX = 1000 };
+enum { LISTING_DAYS = 7, SAMPLE_DAYS = 3000, DELETIONS_MAX = 1000, REFUSALS_MAX = 8 };
 
 /* --- deleting --- */
 
+/* If the request fails, the row moves to the end of the quarantine. */
 static int delete_object (bucket_t *self, const row_t *expired, dfs_error_t *err)
 {
     char name[S3_NAME_MAX];
@@ -39,32 +40,48 @@ static int delete_object (bucket_t *self, const row_t *expired, dfs_error_t *err
     int rc = ledger_commit (self->ledger, err);
     if (rc < 0 || !unchanged)
         return rc;
-    if ((rc = s3_client_delete (self->s3, object_name (&row.object, name), err)) < 0)
+    if ((rc = s3_client_delete (self->s3, object_name (&row.object, name), err)) < 0) {
+        self->refused_at = row.since = clock_wall ();
+        ledger_begin (self->ledger);
+        ledger_put (self->ledger, &row);
+        ledger_commit (self->ledger, NULL);
         return rc;
+    }
     log_info ("object_deleted", "object=%s", name);
     ledger_begin (self->ledger);
     ledger_remove (self->ledger, &row);
     return ledger_commit (self->ledger, err);
 }
 
-/* Deletes at most MAX objects whose quarantine began before BEFORE. */
+/* Deletes at most MAX objects whose quarantine began before BEFORE. A failure is
+ * reported until its object has been deleted. */
 static int delete_expired (bucket_t *self, uint64_t before, size_t max,
                            dfs_error_t *err)
 {
+    int rc = DFS_OK, refusals = 0;
+    dfs_error_t refusal = {0};
     row_t row;
-    int rc = DFS_OK;
 
-    for (size_t i = 0; i < max && rc == DFS_OK; i++) {
-        rc = ledger_oldest (self->ledger, &row, err);
-        if (rc == 0 || (rc == 1 && row.state != ROW_DELETING && row.since >= before))
-            return bucket_note (self, ACCESS_DELETE, DFS_OK, err);
-        if (rc == 1 && bucket_usable (self, ACCESS_DELETE, err) < 0)
-            return err->code;
-        pthread_mutex_lock (&self->tending);
-        rc = rc < 0 ? rc : delete_object (self, &row, err);
-        pthread_mutex_unlock (&self->tending);
+    pthread_mutex_lock (&self->tending);
+    uint64_t began = clock_wall ();
+    for (size_t i = 0; i < max && refusals < REFUSALS_MAX; i++) {
+        if ((rc = ledger_oldest (self->ledger, &row, err)) < 0)
+            break;
+        if (rc == 0 || row.since > self->refused_at)
+            self->refused_at = 0;
+        if (rc == 0 || row.since >= (row.state == ROW_DELETING ? began : before) ||
+            (rc = bucket_usable (self, ACCESS_DELETE, err)) < 0 ||
+            (rc = bucket_check_owner (self, true, err)) < 0)
+            break;
+        refusals += delete_object (self, &row, &refusal) < 0;
     }
-    return bucket_note (self, ACCESS_DELETE, rc, err);
+    if (rc >= 0)
+        rc = refusals > 0 ? fail (err, refusal.code, "%s", refusal.text) : DFS_OK;
+    if (rc < 0 ? bucket_usable (self, ACCESS_DELETE, NULL) == DFS_OK
+               : self->refused_at == 0)
+        bucket_note (self, ACCESS_DELETE, rc, err);
+    pthread_mutex_unlock (&self->tending);
+    return rc;
 }
 
 int bucket_reclaim (store_t *store, uint64_t before, dfs_error_t *err)
@@ -83,7 +100,7 @@ int bucket_list (bucket_t *self, dfs_error_t *err)
 
     ledger_begin (self->ledger)->listing++;
     int rc = ledger_commit (self->ledger, err);
-    for (bool more = true; more && rc == DFS_OK; more = *page->next) {
+    for (bool more = true; more && rc == DFS_OK; more = *page->next.token) {
         pthread_mutex_lock (&self->tending);
         rc = bucket_list_page (self, page, S3_PAGE, err);
         if (rc == DFS_OK)
@@ -156,6 +173,26 @@ static int compare_listing (bucket_t *self, uint64_t since, dfs_error_t *err)
     if ((rc = ledger_commit (self->ledger, err)) == DFS_OK)
         log_info ("bucket_compared", "standby=%" PRIu64, standby);
     return rc;
+}
+
+/* Brings an outdated index up to date. It reads only the objects that the listing
+ * lacks, and those on standby. */
+static int update_index (bucket_t *self, dfs_error_t *err)
+{
+    ledger_begin (self->ledger)->listed_day = LEDGER_OUTDATED;
+    int rc = ledger_commit (self->ledger, err);
+
+    if (rc < 0)
+        return rc;
+    self->outdated = false;
+    if ((rc = bucket_list (self, err)) < 0)
+        return rc;
+    ledger_begin (self->ledger)->listed_day = bucket_today (self);
+    if ((rc = ledger_commit (self->ledger, err)) < 0)
+        return rc;
+    log_info ("bucket_indexed", "url=%s bytes=%" PRIu64, self->config.bucket->url,
+              ledger_summary (self->ledger).bytes);
+    return scrub_rows (self, 0, true, err);
 }
 
 /* Reads the next object of the sample. Keys are digests, so their order is random.
@@ -266,6 +303,8 @@ static int scrub_step (bucket_t *self, schedule_t *schedule, dfs_error_t *err)
         schedule->standby_at = now + STANDBY_FIRST;
     }
     schedule->standby = summary.standby;
+    if (self->outdated || summary.listed_day == LEDGER_OUTDATED)
+        return update_index (self, err);
     if (schedule->pass_since)
         return run_pass (self, schedule, err);
     if (summary.standby > 0 && now >= schedule->standby_at)

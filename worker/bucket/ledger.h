@@ -32,6 +32,9 @@ typedef struct row {
     uint64_t since;       /* the start of its quarantine, wall clock in ns */
 } row_t;
 
+/* The `listed_day` of an index that is known to lack objects. */
+enum { LEDGER_OUTDATED = 0 };
+
 /* This struct is stored as it is. Another layout only causes a rebuild. */
 typedef struct ledger_summary {
     uint8_t disk_id[16];

@@ -7,9 +7,11 @@ worker_bucket_libbucket_a_SOURCES = \
 	worker/bucket/keeper.c \
 	worker/bucket/ledger.c worker/bucket/ledger.h \
 	worker/bucket/object.c worker/bucket/object.h \
+	worker/bucket/owner.c \
 	worker/bucket/rows.c \
 	worker/bucket/s3_client.c worker/bucket/s3_client.h \
 	worker/bucket/s3_credentials.c worker/bucket/s3_credentials.h \
+	worker/bucket/s3_operations.c worker/bucket/s3_private.h \
 	worker/bucket/s3_xml.c worker/bucket/s3_xml.h \
 	worker/bucket/spool.c \
 	worker/bucket/stopped.c \
@@ -21,7 +23,12 @@ bucket_fixture = t/unit/worker/bucket/bucket_fixture.c t/unit/worker/bucket/buck
 	t/lib/s3_server.c t/lib/s3_server.h $(store_test_common)
 bucket_test_libs = $(bucket_libs) $(MICROHTTPD_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/worker/bucket/bucket_basic t/unit/worker/bucket/bucket_faults \
-	t/unit/worker/bucket/bucket_crash t/unit/worker/bucket/bucket_input
+	t/unit/worker/bucket/bucket_crash t/unit/worker/bucket/bucket_input \
+	t/unit/worker/bucket/bucket_owner t/unit/worker/bucket/bucket_api
+t_unit_worker_bucket_bucket_owner_SOURCES = t/unit/worker/bucket/bucket_owner.c $(bucket_fixture)
+t_unit_worker_bucket_bucket_owner_LDADD = $(bucket_test_libs)
+t_unit_worker_bucket_bucket_api_SOURCES = t/unit/worker/bucket/bucket_api.c $(bucket_fixture)
+t_unit_worker_bucket_bucket_api_LDADD = $(bucket_test_libs)
 t_unit_worker_bucket_bucket_basic_SOURCES = t/unit/worker/bucket/bucket_basic.c $(bucket_fixture)
 t_unit_worker_bucket_bucket_basic_LDADD = $(bucket_test_libs)
 t_unit_worker_bucket_bucket_faults_SOURCES = t/unit/worker/bucket/bucket_faults.c $(bucket_fixture)

@@ -183,8 +183,8 @@ static void enter_object (bucket_t *self, const ledger_summary_t *summary,
     }
     row = (row_t){.object = *object, .listing = summary->listing};
     bool had = find_row (self, &object->key, ROW_LIVE, &live);
-    if (summary->complete || !has_right_size ||
-        (had && live.object.birth >= object->birth)) {
+    if ((summary->complete && summary->listed_day != LEDGER_OUTDATED) ||
+        !has_right_size || (had && live.object.birth >= object->birth)) {
         set_state (self, row, ROW_STANDBY);
         return;
     }
@@ -205,7 +205,8 @@ int bucket_record_page (bucket_t *self, const s3_page_t *page, dfs_error_t *err)
             enter_object (self, summary, &object,
                           page->objects[i].size == object_size (&object));
         else
-            foreign += strcmp (page->objects[i].name, BUCKET_LABEL) != 0;
+            foreign += strcmp (page->objects[i].name, BUCKET_LABEL) != 0 &&
+                       strcmp (page->objects[i].name, BUCKET_OWNER) != 0;
     }
     int rc = ledger_commit (self->ledger, err);
     if (foreign > 0)

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Makes the requests of s3_client.h, on any thread. Idle libcurl handles are kept, so
+/* Sends the requests of s3_client.h, on any thread. Idle libcurl handles are kept, so
  * that requests reuse connections. The credentials file is read for each attempt, so a
  * new access key needs no restart. */
 #include <assert.h>
-#include <curl/curl.h>
-#include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -14,45 +11,14 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/units.h"
-#include "worker/bucket/s3_client.h"
 #include "worker/bucket/s3_credentials.h"
+#include "worker/bucket/s3_private.h"
 #include "worker/bucket/s3_xml.h"
 
 enum {
-    IDLE_MAX = 24,
-    ATTEMPTS = 3,
     MIN_SPEED = 1024,        /* bytes/s; a slower transfer makes no progress */
     IGNORED_MAX = 64 * 1024, /* of a body that no sink takes */
 };
-
-struct s3_client {
-    const cluster_bucket_t *config;
-    char *base;   /* the URL of the bucket, without the prefix */
-    char *prefix; /* ends with a slash */
-    char *signature;
-    atomic_bool canceled;
-    pthread_mutex_t lock; /* guards the idle handles */
-    CURL *idle[IDLE_MAX];
-    size_t n_idle;
-};
-
-typedef struct request {
-    s3_client_t *client;
-    const char *method;
-    char *url;
-    char range[48]; /* empty: the whole object */
-    const s3_sink_t *sink;
-    const uint8_t *sum; /* NULL unless the request has a body, which is in FD */
-    int fd;
-    uint64_t len;
-
-    /* The state of one attempt. */
-    CURL *curl;
-    uint64_t sent;
-    dfs_error_t failure; /* of the sink or of FD */
-    char reply[2048];    /* the start of a body that the sink does not take */
-    size_t reply_len;    /* of the entire body */
-} request_t;
 
 static void start_curl (void)
 {
@@ -64,18 +30,16 @@ s3_client_t *s3_client_new (const cluster_bucket_t *config, const char *folder)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     s3_client_t *self = memory_zalloc (sizeof *self);
-    const char *name = strchr (strstr (config->url, "://") + 3, '/') + 1;
-    const char *prefix = strchrnul (name, '/');
 
     pthread_once (&once, start_curl);
     pthread_mutex_init (&self->lock, NULL);
     self->config = config;
-    self->base = strndup (config->url, (size_t)(prefix - config->url));
-    if (!self->base ||
-        asprintf (&self->prefix, "%s%s%s/", *prefix ? prefix + 1 : "",
-                  *prefix ? "/" : "", folder) < 0 ||
+    if (asprintf (&self->folder, "%s/%s/", config->url, folder) < 0 ||
         asprintf (&self->signature, "aws:amz:%s:s3", config->region) < 0)
         abort ();
+    self->path = strchr (strstr (self->folder, "://") + 3, '/') + 1;
+    bool has_path = self->path < self->folder + strlen (config->url);
+    self->prefix = has_path ? strchr (self->path, '/') + 1 : self->path;
     return self;
 }
 
@@ -88,8 +52,7 @@ void s3_client_destroy (s3_client_t **self_p)
     while (self->n_idle)
         curl_easy_cleanup (self->idle[--self->n_idle]);
     pthread_mutex_destroy (&self->lock);
-    free (self->base);
-    free (self->prefix);
+    free (self->folder);
     free (self->signature);
     free (self);
     *self_p = NULL;
@@ -195,15 +158,32 @@ static int on_progress (void *arg, curl_off_t down_total, curl_off_t down,
 
 /* --- requests --- */
 
-static struct curl_slist *make_headers (const request_t *request)
+/* Adds nothing if VALUE is empty. */
+static void add_header (struct curl_slist **headers, const char *name,
+                        const char *value)
 {
+    char *line;
+
+    if (!*value)
+        return;
+    if (asprintf (&line, "%s: %s", name, value) < 0 ||
+        !(*headers = curl_slist_append (*headers, line)))
+        abort ();
+    free (line);
+}
+
+static struct curl_slist *make_headers (const request_t *request,
+                                        const s3_credentials_t *credentials)
+{
+    struct curl_slist *headers = NULL;
     uint8_t empty[DIGEST_LEN];
-    char line[128] = "x-amz-content-sha256: ";
+    char sum[2 * DIGEST_LEN + 1];
 
     digest_sha256 ("", 0, empty);
-    digest_hex (request->sum ? request->sum : empty, DIGEST_LEN, line + strlen (line));
-    struct curl_slist *headers = curl_slist_append (NULL, line);
-    assert (headers);
+    digest_hex (request->sum ? request->sum : empty, DIGEST_LEN, sum);
+    add_header (&headers, "content-md5", request->md5);
+    add_header (&headers, "x-amz-content-sha256", sum);
+    add_header (&headers, "x-amz-security-token", credentials->token);
     return headers;
 }
 
@@ -257,12 +237,53 @@ static bool configure (request_t *request, const s3_credentials_t *credentials,
     return ok;
 }
 
+static const char *reply_header (const request_t *request, const char *name)
+{
+    struct curl_header *header;
+
+    return curl_easy_header (request->curl, name, 0, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : "";
+}
+
+static const char *hint_for (long status, const char *code)
+{
+    if (strcmp (code, "ExpiredToken") == 0)
+        return ": renew the session token in the credentials file";
+    if (status / 100 == 3)
+        return ": redirects are not followed, so check the host and the region";
+    if (status == 403 || strcmp (code, "AuthorizationHeaderMalformed") == 0)
+        return ": check the credentials, the region and the clock";
+    return status == 200 && !*code ? ": the server does not support ranges" : "";
+}
+
+static int explain (const request_t *request, s3_error_t *error, dfs_error_t *err)
+{
+    long status = request->status;
+
+    sscanf (reply_header (request, "x-amz-bucket-region"), S3_REGION_FORMAT,
+            error->region);
+    bool elsewhere = *error->region &&
+                     strcmp (error->region, request->client->config->region) != 0 &&
+                     (status == 400 || status / 100 == 3);
+    return fail (err,
+                 status == 404 && strcmp (error->code, "NoSuchKey") == 0 ? DFS_ENOENT
+                 : status == 416 && *request->range                      ? DFS_EDAMAGED
+                                                                         : DFS_EUNAVAIL,
+                 "%s failed with HTTP status %ld%s%s%s%s%s%s", request->method, status,
+                 *error->code ? " " : "", error->code,
+                 elsewhere ? ": set the host and 'bucket-region' for "
+                           : hint_for (status, error->code),
+                 elsewhere ? error->region : "",
+                 *error->message ? "; the server says: " : "", error->message);
+}
+
 /* Turns the end of an attempt into a code. *AGAIN says whether to repeat it. */
-static int conclude (const request_t *request, CURLcode result, const char *message,
+static int conclude (request_t *request, CURLcode result, const char *message,
                      bool *again, dfs_error_t *err)
 {
-    long status = status_of (request);
-    char code[S3_CODE_MAX];
+    long status = request->status = status_of (request);
 
     if (is_canceled (request))
         return fail (err, DFS_ECANCELED, "the request was canceled");
@@ -276,25 +297,22 @@ static int conclude (const request_t *request, CURLcode result, const char *mess
         return fail (err, DFS_EUNAVAIL, "%s failed: %s", request->method,
                      *message ? message : curl_easy_strerror (result));
     }
-    if (succeeded (request))
-        return DFS_OK;
-    s3_xml_error_code (request->reply,
-                       request->reply_len < sizeof request->reply
-                           ? request->reply_len
-                           : sizeof request->reply,
-                       code);
-    *again = status >= 500 || status == 429;
-    return fail (err,
-                 status == 404 && strcmp (code, "NoSuchKey") == 0 ? DFS_ENOENT
-                 : status == 416 && *request->range               ? DFS_EDAMAGED
-                                                                  : DFS_EUNAVAIL,
-                 "%s failed with HTTP status %ld%s%s%s", request->method, status,
-                 *code ? " " : "", code,
-                 status / 100 == 3 ? ": redirects are not followed, so check the host "
-                                     "and the region"
-                 : status == 403   ? ": check the credentials, the region and the clock"
-                 : status == 200   ? ": the server does not support ranges"
-                                   : "");
+    /* A server may report an error in the body of a reply with status 200. */
+    s3_error_t error =
+        s3_xml_error (request->reply, request->reply_len < sizeof request->reply
+                                          ? request->reply_len
+                                          : sizeof request->reply);
+    if (!succeeded (request) || *error.code) {
+        *again = status >= 500 || status == 429 || status == 408 ||
+                 succeeded (request) || strcmp (error.code, "RequestTimeout") == 0;
+        return explain (request, &error, err);
+    }
+    const char *version = reply_header (request, "x-amz-version-id");
+    if (*version)
+        request->client->versioned = true;
+    if (request->sink && request->sink->version)
+        snprintf (request->sink->version, S3_VERSION_MAX, "%s", version);
+    return DFS_OK;
 }
 
 static int attempt (request_t *request, bool *again, dfs_error_t *err)
@@ -313,7 +331,7 @@ static int attempt (request_t *request, bool *again, dfs_error_t *err)
     request->failure.code = DFS_OK;
     if (request->sink)
         request->sink->start (request->sink->arg);
-    struct curl_slist *headers = make_headers (request);
+    struct curl_slist *headers = make_headers (request, &credentials);
     int rc =
         configure (request, &credentials, headers, message)
             ? conclude (request, curl_easy_perform (request->curl), message, again, err)
@@ -324,8 +342,7 @@ static int attempt (request_t *request, bool *again, dfs_error_t *err)
     return rc;
 }
 
-/* Takes the URL of REQUEST. */
-static int perform (s3_client_t *self, request_t *request, dfs_error_t *err)
+int s3_perform (s3_client_t *self, request_t *request, dfs_error_t *err)
 {
     bool again = true;
     int rc = DFS_OK;
@@ -349,71 +366,4 @@ static int perform (s3_client_t *self, request_t *request, dfs_error_t *err)
         curl_easy_cleanup (request->curl);
     free (request->url);
     return rc;
-}
-
-static char *object_url (const s3_client_t *self, const char *name)
-{
-    char *url;
-
-    if (asprintf (&url, "%s/%s%s", self->base, self->prefix, name) < 0)
-        abort ();
-    return url;
-}
-
-/* Only for a read does a missing object mean something other than a failure. */
-static int without_enoent (int rc, dfs_error_t *err)
-{
-    if (rc == DFS_ENOENT && err)
-        err->code = DFS_EUNAVAIL;
-    return rc == DFS_ENOENT ? DFS_EUNAVAIL : rc;
-}
-
-int s3_client_get (s3_client_t *self, const char *name, uint64_t offset, uint64_t len,
-                   const s3_sink_t *sink, dfs_error_t *err)
-{
-    request_t request = {.method = "GET", .url = object_url (self, name), .sink = sink};
-
-    if (len > 0)
-        snprintf (request.range, sizeof request.range, "%" PRIu64 "-%" PRIu64, offset,
-                  offset + len - 1);
-    return perform (self, &request, err);
-}
-
-int s3_client_put (s3_client_t *self, const char *name, int fd, uint64_t len,
-                   const uint8_t sum[DIGEST_LEN], dfs_error_t *err)
-{
-    request_t request = {.method = "PUT",
-                         .url = object_url (self, name),
-                         .sum = sum,
-                         .fd = fd,
-                         .len = len};
-
-    return without_enoent (perform (self, &request, err), err);
-}
-
-int s3_client_delete (s3_client_t *self, const char *name, dfs_error_t *err)
-{
-    request_t request = {.method = "DELETE", .url = object_url (self, name)};
-    int rc = perform (self, &request, err);
-
-    return rc == DFS_ENOENT ? DFS_OK : rc;
-}
-
-/* libcurl before version 8.3 signs the query as it is, so the parameters are sorted and
- * escaped here. */
-int s3_client_list (s3_client_t *self, const char *token, unsigned max,
-                    const s3_sink_t *sink, dfs_error_t *err)
-{
-    request_t request = {.method = "LIST", .sink = sink};
-    char *prefix = curl_easy_escape (NULL, self->prefix, 0);
-    char *next = curl_easy_escape (NULL, token, 0);
-
-    if (!prefix || !next ||
-        asprintf (&request.url, "%s?%s%s%slist-type=2&max-keys=%u&prefix=%s",
-                  self->base, *next ? "continuation-token=" : "", next,
-                  *next ? "&" : "", max, prefix) < 0)
-        abort ();
-    curl_free (prefix);
-    curl_free (next);
-    return without_enoent (perform (self, &request, err), err);
 }

@@ -9,7 +9,7 @@
 #include "common/io.h"
 #include "worker/bucket/s3_credentials.h"
 
-enum { FILE_MAX = 4096 };
+enum { FILE_MAX = 16384 };
 
 static bool parse_line (const char *line, s3_credentials_t *out)
 {
@@ -18,7 +18,8 @@ static bool parse_line (const char *line, s3_credentials_t *out)
     line += strspn (line, " \t\r");
     return *line == 0 || *line == '#' ||
            sscanf (line, "access-key = %255s %c", out->id, &more) == 1 ||
-           sscanf (line, "secret-key = %255s %c", out->secret, &more) == 1;
+           sscanf (line, "secret-key = %255s %c", out->secret, &more) == 1 ||
+           sscanf (line, "session-token = %8191s %c", out->token, &more) == 1;
 }
 
 int s3_credentials_read (const char *path, s3_credentials_t *out, dfs_error_t *err)
@@ -38,16 +39,21 @@ int s3_credentials_read (const char *path, s3_credentials_t *out, dfs_error_t *e
     if (io_slurp (path, FILE_MAX, &data, &len, &why) < 0)
         return fail (err, DFS_ECONFIG, "cannot read the credentials file: %s",
                      why.text);
-    for (char *rest = data; valid && rest;)
+    bool is_text = !memchr (data, 0, len);
+    size_t bom = strncmp (data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    for (char *rest = (char *)data + bom; valid && rest;)
         valid = parse_line (strsep (&rest, "\n"), out);
     explicit_bzero (data, len);
     free (data);
     if (valid && *out->id && *out->secret)
         return DFS_OK;
     explicit_bzero (out, sizeof *out);
-    return fail (
-        err, DFS_ECONFIG,
-        "the credentials file %s must have exactly the lines 'access-key = ID' "
-        "and 'secret-key = SECRET'",
-        path);
+    if (!is_text)
+        return fail (err, DFS_ECONFIG,
+                     "the credentials file %s is UTF-16 or binary: save it as UTF-8",
+                     path);
+    return fail (err, DFS_ECONFIG,
+                 "the credentials file %s must have the lines 'access-key = ID' "
+                 "and 'secret-key = SECRET', and may have 'session-token = TOKEN'",
+                 path);
 }

@@ -9,10 +9,12 @@
 typedef struct s3_credentials {
     char id[256];
     char secret[256];
+    char token[8192]; /* empty unless the credentials are temporary */
 } s3_credentials_t;
 
-/* The file has the lines `access-key = ID` and `secret-key = SECRET`. Returns
- * DFS_ECONFIG if it is missing, malformed, or accessible to all users. */
+/* The file has the lines `access-key = ID` and `secret-key = SECRET`, and may have
+ * `session-token = TOKEN`. Returns DFS_ECONFIG if it is missing, malformed, or
+ * accessible to all users. */
 int s3_credentials_read (const char *path, s3_credentials_t *out, dfs_error_t *err);
 
 #endif

@@ -18,7 +18,7 @@ struct parser {
     char text[2048];
     size_t text_len; /* may exceed the buffer, which then has only a part of the text */
 
-    char *code;
+    s3_error_t error;
     const char *prefix;
     s3_page_t *page;
     char name[S3_NAME_MAX]; /* of the current object; empty if it is skipped */
@@ -89,16 +89,20 @@ static bool parse (parser_t *self, const char *xml, size_t len)
 static bool error_element (parser_t *self)
 {
     if (strcmp (self->path, "/Error/Code") == 0)
-        sscanf (self->text, "%47[A-Za-z0-9]", self->code);
+        sscanf (self->text, "%47[A-Za-z0-9]", self->error.code);
+    else if (strcmp (self->path, "/Error/Message") == 0)
+        sscanf (self->text, " %159[ -~]", self->error.message);
+    else if (strcmp (self->path, "/Error/Region") == 0)
+        sscanf (self->text, S3_REGION_FORMAT, self->error.region);
     return true;
 }
 
-void s3_xml_error_code (const char *xml, size_t len, char code[S3_CODE_MAX])
+s3_error_t s3_xml_error (const char *xml, size_t len)
 {
-    parser_t parser = {.element = error_element, .code = code};
+    parser_t parser = {.element = error_element};
 
-    *code = 0;
-    parse (&parser, xml, len); /* the code counts even if the rest was cut off */
+    parse (&parser, xml, len); /* the fields count even if the rest was cut off */
+    return parser.error;
 }
 
 static bool end_object (parser_t *self)
@@ -108,6 +112,9 @@ static bool end_object (parser_t *self)
     if (!self->has_key || !self->has_size || page->n == S3_PAGE)
         return false;
     if (*self->name) {
+        if (self->name[strspn (self->name, "abcdefghijklmnopqrstuvwxyz0123456789.-")] ==
+            0)
+            strcpy (page->next.after, self->name);
         strcpy (page->objects[page->n].name, self->name);
         page->objects[page->n++].size = self->size;
     }
@@ -138,7 +145,7 @@ static bool page_element (parser_t *self)
         self->is_last = strcmp (text, "false") == 0;
         self->is_truncated = strcmp (text, "true") == 0;
     } else if (strcmp (path, "NextContinuationToken") == 0)
-        strcpy (self->page->next, text);
+        strcpy (self->page->next.token, text);
     return true;
 }
 
@@ -147,13 +154,15 @@ int s3_xml_page (const char *xml, size_t len, const char *prefix, s3_page_t *pag
 {
     parser_t parser = {.element = page_element, .prefix = prefix, .page = page};
 
-    _Static_assert(sizeof page->next == sizeof parser.text, "any token fits");
+    _Static_assert(sizeof page->next.token == sizeof parser.text, "any token fits");
     page->n = 0;
-    *page->next = 0;
+    *page->next.token = *page->next.after = 0;
     if (!parse (&parser, xml, len) ||
-        !(parser.is_last || (parser.is_truncated && *page->next)))
-        return fail (err, DFS_EUNAVAIL, "the server sent an invalid listing");
+        !(parser.is_last || (parser.is_truncated && *page->next.token)))
+        return fail (
+            err, DFS_EUNAVAIL,
+            "the server sent an invalid listing: check that the URL names a bucket");
     if (parser.is_last)
-        *page->next = 0;
+        *page->next.token = 0;
     return DFS_OK;
 }

@@ -7,8 +7,7 @@
 
 #include "worker/bucket/s3_client.h"
 
-#define S3_CODE_MAX 48
-#define S3_PAGE     1000
+#define S3_PAGE 1000
 
 typedef struct s3_page {
     size_t n;
@@ -16,12 +15,19 @@ typedef struct s3_page {
         char name[S3_NAME_MAX]; /* without the prefix */
         uint64_t size;
     } objects[S3_PAGE];
-    char next[2048]; /* the token of the next page; empty after the last page */
+    s3_cursor_t next; /* its token is empty after the last page */
 } s3_page_t;
 
-/* Copies the code of an error reply, such as NoSuchKey, to CODE. CODE is empty if the
- * reply has none, and contains only letters and digits. */
-void s3_xml_error_code (const char *xml, size_t len, char code[S3_CODE_MAX]);
+/* A field is empty if the reply lacks it, and contains only printable ASCII. */
+typedef struct s3_error {
+    char code[48]; /* such as NoSuchKey */
+    char message[160];
+    char region[64];
+} s3_error_t;
+
+#define S3_REGION_FORMAT "%63[A-Za-z0-9_-]"
+
+s3_error_t s3_xml_error (const char *xml, size_t len);
 /* Parses a reply to ListObjectsV2. Names that are too long or lack PREFIX are skipped.
  * Returns DFS_EUNAVAIL unless XML is a complete listing. */
 int s3_xml_page (const char *xml, size_t len, const char *prefix, s3_page_t *page,

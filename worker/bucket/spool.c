@@ -24,6 +24,15 @@ bool bucket_spool_reserve (bucket_t *self, spool_t *spool, uint64_t bytes)
     return fits;
 }
 
+bool bucket_spool_has_spare (bucket_t *self, uint64_t bytes)
+{
+    pthread_mutex_lock (&self->lock);
+    bool spare = self->downloads.files < SPOOL_FILES / 4 &&
+                 self->downloads.bytes + bytes <= SPOOL_BYTES / 2;
+    pthread_mutex_unlock (&self->lock);
+    return spare;
+}
+
 void bucket_spool_release (bucket_t *self, spool_t *spool, uint64_t bytes)
 {
     pthread_mutex_lock (&self->lock);

@@ -2,9 +2,11 @@
 /* The offline commands of a bucket worker, on the main thread. They open the store
  * without its background threads, so no object is deleted meanwhile. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/mark.h"
 #include "worker/bucket/bucket_private.h"
@@ -44,6 +46,50 @@ int bucket_rebuild_index (const char *dir, const cluster_bucket_t *bucket,
     stopped_t stopped = {0};
     int rc = stopped_open (&stopped, dir, bucket, true, err);
 
+    stopped_close (&stopped);
+    return rc;
+}
+
+/* Counts the objects in a listing, because the index may lack those of the owner. */
+static int preview_takeover (bucket_t *self, FILE *out, dfs_error_t *err)
+{
+    s3_page_t *page = memory_zalloc (sizeof *page);
+    uint64_t objects = 0, bytes = 0;
+    char size[32];
+    object_t object;
+    int rc = bucket_describe_owner (self, out, err);
+
+    for (bool more = true; more && rc == DFS_OK; more = *page->next.token) {
+        rc = bucket_list_page (self, page, S3_PAGE, err);
+        for (size_t i = 0; i < page->n; i++)
+            if (object_parse (&object, page->objects[i].name)) {
+                objects++;
+                bytes += page->objects[i].size;
+            }
+    }
+    free (page);
+    if (rc == DFS_OK)
+        fprintf (out,
+                 "would take over %" PRIu64 " object%s (%s); reclaim would then delete "
+                                            "all that no file of this cluster uses\n",
+                 objects, objects == 1 ? "" : "s",
+                 units_format_size (size, sizeof size, bytes));
+    return rc;
+}
+
+/* The rebuild empties the quarantine, so that no earlier drop deletes an object. */
+int bucket_take_over (const char *dir, const cluster_bucket_t *bucket, bool dry_run,
+                      FILE *out, dfs_error_t *err)
+{
+    stopped_t stopped = {0};
+    int rc = stopped_open (&stopped, dir, bucket, !dry_run, err);
+
+    if (rc == DFS_OK)
+        rc = dry_run ? preview_takeover (stopped.bucket, out, err)
+                     : bucket_become_owner (stopped.bucket, err);
+    if (rc == DFS_OK && !dry_run)
+        fprintf (out, "%s now owns the objects of worker %s in %s\n", dir,
+                 stopped.mark.node, bucket->url);
     stopped_close (&stopped);
     return rc;
 }

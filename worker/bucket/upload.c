@@ -203,8 +203,10 @@ static int send_and_record (append_t *self, dfs_error_t *err)
 
     if (rc < 0 || (rc = complete_spool (self, sum, err)) == DFS_EDAMAGED)
         return rc;
-    if (rc == DFS_OK && !ledger_summary (bucket->ledger).labeled)
-        rc = bucket_write_label (bucket, err);
+    if (rc == DFS_OK)
+        rc = ledger_summary (bucket->ledger).labeled
+                 ? bucket_check_owner (bucket, true, err)
+                 : bucket_write_label (bucket, err);
     if (rc == DFS_OK)
         rc = s3_client_put (bucket->s3, object_name (&self->object, name), self->fd,
                             object_size (&self->object), sum, err);
@@ -214,6 +216,9 @@ static int send_and_record (append_t *self, dfs_error_t *err)
         bucket_record_rejected (bucket, &self->object);
         wrap (err, "the server returns wrong bytes for a new object");
     }
+    /* After a takeover during the upload, the new owner would delete the object. */
+    if (rc == DFS_OK)
+        rc = bucket_check_owner (bucket, false, err);
     if (rc == DFS_OK)
         rc = bucket_record_upload (bucket, &self->object, self->upload, err);
     if (rc == DFS_OK || rc == DFS_EEXIST)

@@ -138,7 +138,7 @@ void session_cancel (session_t *self, uint64_t piece)
             store_close_chunk (&self->chunk); /* this also ends a download */
             return;
         }
-        cached_chunk_release (&piece_at (self, i)->cached);
+        piece_release (piece_at (self, i));
         self->queued -= piece_at (self, i)->length;
         for (size_t k = i; k + 1 < self->n; k++)
             *piece_at (self, k) = *piece_at (self, k + 1);
@@ -174,6 +174,8 @@ uint64_t session_yield (session_t *self, uint64_t bytes, int orderer)
     for (size_t i = first; i < self->n; i++)
         if (piece_at (self, i)->keep)
             *piece_at (self, first + kept++) = *piece_at (self, i);
+        else
+            piece_release (piece_at (self, i));
     self->n = first + kept;
     self->queued -= given;
     notes_push (self->config->notes, &note);

@@ -31,6 +31,8 @@ typedef struct stream_piece {
     bool stored;            /* the client accepts a whole chunk in its stored form */
     bool gathered;          /* the chunk comes from the cache */
     cached_chunk_t *cached; /* its entry there, or NULL; set by session_queue */
+    store_chunk_t *ahead;   /* owned: the chunk, if it was opened for a read-ahead */
+    uint64_t download_at;   /* when its download began, or 0 */
 } stream_piece_t;
 
 typedef struct session_config {

@@ -55,6 +55,7 @@ struct session {
     uint64_t position;
     uint64_t end;
     store_chunk_t *chunk; /* the last chunk read, kept open for further pieces */
+    size_t read_ahead;    /* the number of later pieces to download from a bucket */
 };
 
 static inline stream_piece_t *piece_at (session_t *self, size_t i)
@@ -77,9 +78,15 @@ static inline void drop_delivered (session_t *self)
     }
 }
 
+static inline void piece_release (stream_piece_t *piece)
+{
+    cached_chunk_release (&piece->cached);
+    store_close_chunk (&piece->ahead);
+}
+
 static inline void piece_done (session_t *self)
 {
-    cached_chunk_release (&piece_at (self, 0)->cached);
+    piece_release (piece_at (self, 0));
     self->queued -= piece_at (self, 0)->length;
     self->head = (self->head + 1) % SESSION_PIECES;
     self->n--;

@@ -14,7 +14,8 @@
 #include "msgs/frames/frame_send.h"
 #include "worker/flow/session_private.h"
 
-#define BUNDLE_BYTES ((size_t)256 * 1024) /* one of the window's buffer sizes */
+#define BUNDLE_BYTES   ((size_t)256 * 1024) /* one of the window's buffer sizes */
+#define READ_AHEAD_MAX 7
 
 /* Clients know only chunks, so the frames of a shard carry the key of its chunk. */
 static copykey_t chunk_key (const stream_piece_t *piece)
@@ -73,10 +74,15 @@ static int check_decoded (const cached_chunk_t *cached, dfs_error_t *err)
 
 static int open_piece (session_t *self, dfs_error_t *err)
 {
-    const stream_piece_t *piece = piece_at (self, 0);
+    stream_piece_t *piece = piece_at (self, 0);
 
     if (piece->gathered)
         return check_decoded (piece->cached, err);
+    if (piece->ahead) {
+        store_close_chunk (&self->chunk);
+        self->chunk = piece->ahead;
+        piece->ahead = NULL;
+    }
     if (self->chunk &&
         copykey_cmp (&store_chunk_info (self->chunk)->key, &piece->key) != 0)
         store_close_chunk (&self->chunk);
@@ -183,6 +189,56 @@ static bool skip_waiting (session_t *self)
     return true;
 }
 
+/* Starts the download of the piece at index I. A compressed chunk is downloaded whole,
+ * so its consecutive pieces share one download. */
+static void read_ahead (session_t *self, size_t i)
+{
+    stream_piece_t *piece = piece_at (self, i);
+    dfs_error_t err;
+
+    if (piece->gathered || piece->download_at)
+        return;
+    piece->download_at = clock_mono ();
+    if (!(piece->ahead = store_open_chunk (self->config->store, &piece->key, &err)))
+        return;
+    const store_info_t *info = store_chunk_info (piece->ahead);
+    uint64_t from = piece->offset / DIGEST_BLOCK * DIGEST_BLOCK;
+    uint64_t to = (piece->offset + piece->length + DIGEST_BLOCK - 1) / DIGEST_BLOCK *
+                  DIGEST_BLOCK;
+
+    if (info->encoding == ENCODING_PLAIN)
+        store_read_ahead (piece->ahead, from,
+                          (to < info->stored_len ? to : info->stored_len) - from);
+    else if (copykey_cmp (&piece->key, &piece_at (self, i - 1)->key) != 0)
+        store_read_ahead (piece->ahead, 0, info->stored_len);
+    else
+        store_close_chunk (&piece->ahead);
+}
+
+/* Downloads share the link, so on a slow one they would delay the first piece beyond
+ * the client's timeout. The read-ahead therefore grows only while downloads are fast.
+ * It stays 0 for disks, whose pieces are always READY. */
+static void tend_downloads (session_t *self, bool ready)
+{
+    stream_piece_t *head = piece_at (self, 0);
+
+    if (!ready && !head->download_at)
+        head->download_at = clock_mono ();
+    if (ready && head->download_at) {
+        uint64_t took = clock_mono () - head->download_at;
+
+        head->download_at = 0;
+        if (took < 500 * MS)
+            self->read_ahead = READ_AHEAD_MAX;
+        else if (took > 2 * SEC)
+            self->read_ahead /= 2;
+        else if (self->read_ahead < READ_AHEAD_MAX)
+            self->read_ahead++;
+    }
+    for (size_t i = 1; i <= self->read_ahead && i < self->n; i++)
+        read_ahead (self, i);
+}
+
 /* Returns true if a piece is queued, has had no read error so far, and can be read
  * without waiting for the network. */
 static bool head_is_ready (session_t *self)
@@ -197,11 +253,13 @@ static bool head_is_ready (session_t *self)
         return false;
     if (piece_at (self, 0)->cached)
         return true;
-    return self->decompress
-               ? store_prefetch (self->chunk, 0,
-                                 store_chunk_info (self->chunk)->stored_len)
-               : store_prefetch (self->chunk, self->position - self->base,
-                                 self->end - self->position);
+    bool ready = self->decompress
+                     ? store_prefetch (self->chunk, 0,
+                                       store_chunk_info (self->chunk)->stored_len)
+                     : store_prefetch (self->chunk, self->position - self->base,
+                                       self->end - self->position);
+    tend_downloads (self, ready);
+    return ready;
 }
 
 /* Reads the next LEN bytes of the first piece into BUF, and fills FRAME with their

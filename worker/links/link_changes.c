@@ -126,8 +126,10 @@ void changes_welcome (broker_link_t *self, peer_t *peer, Dfs__StoreMark *const *
                 pages = marks[i]->has_pages ? marks[i]->pages : 0;
             }
         /* A broker that knows more than there is has seen another past of this disk. */
-        if (seq > last_change (self, disk) && seq > d->last_seq)
+        if (seq > last_change (self, disk) && seq > d->last_seq) {
             known = false;
+            store_outdated (self->config.store);
+        }
         position_start (position, known, seq, self->now);
         position_window (position, pages);
         log_info ("changes_start", "peer=%s disk=%zu from=%" PRIu64 " listing=%d",

@@ -86,6 +86,22 @@ bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len)
     return backend->prefetch ? backend->prefetch (chunk, offset, len) : true;
 }
 
+void store_read_ahead (store_chunk_t *chunk, uint64_t offset, uint64_t len)
+{
+    const store_backend_t *backend = backend_of (chunk);
+
+    if (backend->read_ahead)
+        backend->read_ahead (chunk, offset, len);
+}
+
+void store_outdated (store_t *self)
+{
+    const store_backend_t *backend = backend_of (self);
+
+    if (backend->outdated)
+        backend->outdated (self);
+}
+
 void store_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size)
 {
     backend_of (self)->tune (self, scrub_rate, cache_size);

@@ -21,7 +21,10 @@
 #define STORE_FIELD(name) __typeof__ (store_##name) *(name);
 typedef struct store_backend {
     STORE_OPERATIONS (STORE_FIELD)
-    STORE_FIELD (prefetch) /* NULL if reads never use the network */
+    /* The rest are NULL in a store that does not use the network. */
+    STORE_FIELD (prefetch)
+    STORE_FIELD (read_ahead)
+    STORE_FIELD (outdated)
 } store_backend_t;
 
 #define STORE_DISKS_FUNCTION(name) __typeof__ (store_##name) disks_##name;

@@ -35,6 +35,8 @@ static int clear (const char *dir, const char *sub, dfs_error_t *err)
     snprintf (path, sizeof path, "%s/%s", dir, sub);
     struct dirent **names;
     int n = scandir (path, &names, is_ours, NULL);
+    if (n < 0 && errno != ENOENT)
+        return fail_errno (err, "cannot list %s", path);
     int rc = DFS_OK;
     for (int i = 0; i < n; i++) {
         char file[5000];
@@ -54,10 +56,13 @@ static int wipe (const char *dir, dfs_error_t *err)
     int lock = lock_dir (dir, err);
     if (lock < 0)
         return lock;
-    static const char *const files[] = {"store-state", "index-bad", "spare", "dfs-mark"};
+    static const char *const files[] = {"store-state", "index-bad", "spare",
+                                        "bucket-claim", "dfs-mark"};
     int rc = clear (dir, "volumes", err);
     if (rc == 0)
         rc = clear (dir, "index", err);
+    if (rc == 0)
+        rc = clear (dir, "bucket-index", err);
     for (size_t i = 0; rc == 0 && i < sizeof files / sizeof files[0]; i++) {
         char path[4096];
         snprintf (path, sizeof path, "%s/%s", dir, files[i]);

@@ -69,6 +69,7 @@ typedef struct store_config {
     uint16_t (*today) (void); /* for tests: replaces the day of the wall clock */
     const struct cluster_bucket *bucket; /* only for bucket_open */
     uint32_t (*level) (void *arg); /* only for bucket_open: the active format level */
+    uint32_t (*incarnation) (void *arg); /* likewise: that of the cluster, or 0 */
     store_changed_f *changed;
     store_done_f *done;
     void *arg;
@@ -159,6 +160,9 @@ int store_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
  * waiting for the network. Otherwise it starts a download, and the caller asks again in
  * a few milliseconds. It never blocks, and is always true for a chunk on a disk. */
 bool store_prefetch (store_chunk_t *chunk, uint64_t offset, uint64_t len);
+/* Starts the download of a range that will be read later, if the store has spare
+ * capacity. It never blocks, and does nothing for a chunk on a disk. */
+void store_read_ahead (store_chunk_t *chunk, uint64_t offset, uint64_t len);
 /* Other values for what the config said at the open. Any thread. */
 void store_tune (store_t *self, uint64_t scrub_rate, uint64_t cache_size);
 /* Reads that memory answered, and those that went to a disk. */
@@ -228,6 +232,9 @@ int store_changes (store_t *self, uint32_t disk, uint64_t first, store_change_t 
                    size_t max, dfs_error_t *err);
 /* Changes up to SEQ are no longer wanted by any broker. */
 void store_trim_changes (store_t *self, uint32_t disk, uint64_t seq);
+/* Reports that a broker knows later changes than the store. A store in a bucket then
+ * looks for the chunks that its index lacks. Any thread; it never blocks. */
+void store_outdated (store_t *self);
 /* A page of all copies in key order after AFTER (NULL: from the start). *SEQ is the
  * sequence that the inventory stands for when this is its first page. */
 int store_inventory (store_t *self, uint32_t disk, const copykey_t *after,

@@ -144,7 +144,11 @@ static bool is_enough (const core_t *core, const uint32_t *keepers, uint32_t n,
     for (uint32_t i = 0; i < n; i++) {
         const worker_t *keeper = members_find (core, keepers[i]);
 
-        worth += keeper && keeper->member.bucket ? BUCKET_WORTH : 1;
+        /* A read-only bucket may have another owner, which can delete the object. */
+        if (!keeper || !keeper->member.bucket)
+            worth++;
+        else if (keeper->condition != CONDITION_READ_ONLY)
+            worth += BUCKET_WORTH;
     }
     return worth >= job->health.want;
 }
@@ -176,6 +180,12 @@ static bool add_to_batch (core_t *core, repair_job_t *job)
     }
     if (self->batch_bytes > 0 && self->batch_bytes + found.length > BATCH_BYTES)
         return false;
+    /* This trim completes a move, even if a slow upload or an earlier attempt has cost
+     * the move its slot. */
+    if (job->health.archived &&
+        (job->health.trim_shards ||
+         health_replicas (core, &found, FOR_TRIM, NULL) >= job->health.want))
+        repair_begin_conversion (core, job, CONVERT_BUCKET);
     repair_enqueue (core, job, QUEUE_BATCH);
     job->candidate = candidate;
     self->batch_bytes += found.length;

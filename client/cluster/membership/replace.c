@@ -174,6 +174,11 @@ static int carry_out (replacement_t *self, dfs_t *dfs)
         tool_say ("%s is running; wait until 'dfs-client status' reports ok before you "
                   "work on another node\n",
                   self->name);
+    if (status == 0 && self->worker && self->worker->bucket.url &&
+        (self->host || self->has_new_disk))
+        tool_say ("%s only reads its bucket until you stop it and run 'dfs-worker "
+                  "--node %s --take-over' on its host\n",
+                  self->name, self->name);
     return status;
 }
 

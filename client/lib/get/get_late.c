@@ -165,7 +165,7 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 
 /* --- late --- */
 
-/* A worker downloads one piece after another from its bucket, and sends nothing of a
+/* A worker downloads a few pieces at a time from its bucket, and sends nothing of a
  * piece before it has verified all of it. A new request would start that again. */
 static bool is_late (const get_piece_t *piece, uint64_t now, uint64_t late)
 {

@@ -20,7 +20,7 @@ int site_read_object (site_t *self, uint32_t chunk)
         return DFS_ENOENT;
     if (self->fault == BUCKET_DOWN)
         return DFS_EUNAVAIL;
-    if (self->fault == BUCKET_WORKS && !object->wrong) {
+    if (self->fault != BUCKET_LIES && !object->wrong) {
         object->verified = true;
         return DFS_OK;
     }

@@ -50,7 +50,14 @@ void test_bucket_policies (void **state)
         site_settle (site, false);
         REQUIRE (site, site_fetch (site, (event_piece_t){.length = MIB}, true).worker !=
                            BUCKET);
+        /* The replica stays while another cluster may delete the object. */
+        site_set_fault (site, BUCKET_FOREIGN);
+        site_run (site, 2 * SEC);
         site_set_policy (site, 1, site->config.code);
+        site_run (site, 600 * SEC);
+        REQUIRE (site, site_fetch (site, (event_piece_t){.length = MIB}, true).worker !=
+                           BUCKET);
+        site_set_fault (site, BUCKET_WORKS);
         site_settle (site, false);
         site_set_policy (site, 2, warm);
         site_settle (site, warm.k > 0);
@@ -118,6 +125,8 @@ void test_bucket_each_step (void **state)
             site_set_fault (site, BUCKET_WORKS);
             start_all (site);
             site_settle (site, warm.k > 0);
+            REQUIRE (site, !moves || seed % MISHAPS != BUCKET_FAILS ||
+                               site_status (site).bucket_done == 1);
             site_destroy (&site);
         }
     }

@@ -104,17 +104,18 @@ void site_heartbeats (site_t *self, const site_task_t *task)
 {
     for (uint32_t w = 1; w <= self->config.workers; w++)
         if (self->workers[w].welcomed)
-            site_feed (self,
-                       (event_t){.type = EVENT_HEARTBEAT,
-                                 .u.heartbeat = {
-                                     .worker = w,
-                                     .incarnation = self->workers[w].process,
-                                     .condition = w == self->config.bucket &&
-                                                          self->fault == BUCKET_DOWN
-                                                      ? CONDITION_READ_ONLY
-                                                      : CONDITION_OK,
-                                     .capacity = self->config.capacity,
-                                     .used = site_used (self, w)}});
+            site_feed (
+                self, (event_t){.type = EVENT_HEARTBEAT,
+                                .u.heartbeat = {
+                                    .worker = w,
+                                    .incarnation = self->workers[w].process,
+                                    .condition = w == self->config.bucket &&
+                                                         (self->fault == BUCKET_DOWN ||
+                                                          self->fault == BUCKET_FOREIGN)
+                                                     ? CONDITION_READ_ONLY
+                                                     : CONDITION_OK,
+                                    .capacity = self->config.capacity,
+                                    .used = site_used (self, w)}});
     site_later (self, 500 * MS, task);
 }
 

@@ -86,6 +86,7 @@ enum bucket_fault {
     BUCKET_WORKS,
     BUCKET_DOWN, /* every request fails */
     BUCKET_LIES, /* every object is read with wrong bytes, but stays intact */
+    BUCKET_FOREIGN, /* it has another owner, so the worker only reads */
 };
 
 typedef struct site {

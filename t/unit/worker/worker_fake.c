@@ -411,6 +411,18 @@ bool store_mark_read (store_chunk_t *chunk)
     return hot;
 }
 
+void store_read_ahead (store_chunk_t *chunk, uint64_t offset, uint64_t len)
+{
+    (void)chunk;
+    (void)offset;
+    (void)len;
+}
+
+void store_outdated (store_t *self)
+{
+    (void)self;
+}
+
 void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
 {
     (void)self;

@@ -173,7 +173,17 @@ static int load (disk_t *self, uint32_t number, bool last, dfs_error_t *err)
     }
     if (rc == DFS_EIO && !scan_reads (vol->fd))
         goto out;
-    if (rc < 0 || vh.number != number || memcmp (vh.disk_id, self->id, 16) != 0) {
+    /* Recovery would find no batch of this disk in the volume, and delete it. */
+    if (rc >= 0 && memcmp (vh.disk_id, self->id, 16) != 0) {
+        char id[33];
+        digest_hex (vh.disk_id, 16, id);
+        rc = fail (err, DFS_ECLUSTER,
+                   "volume %08x belongs to disk %s: correct the disk label dfs-mark, "
+                   "or move the volume away",
+                   number, id);
+        goto out;
+    }
+    if (rc < 0 || vh.number != number) {
         /* Its items name disk and place themselves: the volume is still good to read.
          */
         log_error ("volume_header_damaged", "disk=%s volume=%08x", self->dir, number);

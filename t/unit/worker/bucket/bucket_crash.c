@@ -57,14 +57,18 @@ static int run_steps (fixture_t *f, int done, int end, int fd)
     return done;
 }
 
-/* Gives the store an empty directory and a new prefix, which holds only chunk 0. */
+/* Gives the store a new prefix, which holds only chunk 0, and no index. */
 static void start_round (fixture_t *f, uint64_t round)
 {
+    char index[400];
+
     fixture_lose_directory (f);
     sprintf (strrchr (f->url, '/'), "/%u", (unsigned)round);
     fixture_reopen (f);
     fixture_put (f, 0, SMALL);
-    fixture_lose_directory (f);
+    storetest_close (&f->t);
+    snprintf (index, sizeof index, "%s/bucket-index", f->t.dirs[0]);
+    storetest_remove_tree (index);
     f->t.n_changes = 0;
 }
 
@@ -105,6 +109,7 @@ static void check_round (fixture_t *f, int done)
             (seed == 3 && done > PUT_3))
             assert_int_equal (storetest_check (&f->t, seed, SMALL), DFS_OK);
     }
+    fixture_put (f, 4, SMALL); /* the store still owns the folder */
 }
 
 /* Interrupts the store at write K of STEP, and returns the number of completed steps.
@@ -129,7 +134,7 @@ static void interrupt_each_step (fixture_t *f, interrupt_f *interrupt)
 
 static int lose_power (fixture_t *f, int step, uint64_t k)
 {
-    iofault_start (f->t.dirs[0]);
+    iofault_start (f->t.root); /* only syncs of directories below it are seen */
     int done = run_steps (f, 0, step, -1);
     iofault_arm (k, EIO, true);
     done = run_steps (f, done, STEPS, -1);

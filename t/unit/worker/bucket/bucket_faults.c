@@ -9,13 +9,6 @@
 
 #include "msgs/node.h"
 
-static bool trouble_has (fixture_t *f, const char *text)
-{
-    store_disk_t disk = fixture_disk (f);
-
-    return strstr (disk.trouble, text) != NULL;
-}
-
 static bool is_healthy (fixture_t *f)
 {
     store_disk_t disk = fixture_disk (f);
@@ -53,7 +46,7 @@ static void expect_outage (fixture_t *f, const copykey_t *key, const char *text)
 
     assert_int_equal (read_block (f, key, 1, &err), DFS_EUNAVAIL);
     assert_non_null (strstr (err.text, text));
-    assert_true (trouble_has (f, text));
+    assert_true (fixture_trouble_has (f, text));
     assert_int_equal (fixture_disk (f).condition, CONDITION_READ_ONLY);
     assert_int_equal (store_verify (f->t.store, key, NULL, NULL), DFS_EUNAVAIL);
 }
@@ -154,11 +147,12 @@ static void a_hanging_bucket_blocks_only_its_requests (void **state)
     store_info_t info;
 
     WAIT_UNTIL (store_prefetch (ready, 0, SMALL));
-    fixture_mode (f, "hang");
+    fixture_mode (f, "stall");
     size_t puts = fixture_requests (f->server_dir, "PUT");
     int64_t cookie = storetest_put (&f->t, 3, SMALL, 1);
-    assert_false (store_prefetch (waiting, 0, LARGE));
     WAIT_UNTIL (fixture_requests (f->server_dir, "PUT") > puts);
+    fixture_mode (f, "hang");
+    assert_false (store_prefetch (waiting, 0, LARGE));
     assert_int_equal (store_read (ready, 0, data, SMALL, NULL, true, NULL), DFS_OK);
     assert_int_equal (store_find (f->t.store, &key, &info, NULL), 1);
     assert_int_equal (store_drop (f->t.store, &other, 11, NULL), DFS_OK);
@@ -280,7 +274,7 @@ static void a_deletion_with_a_lost_reply_is_final (void **state)
     storetest_drop (&f->t, 1, SMALL);
     fixture_mode (f, "mute");
     assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_EUNAVAIL);
-    assert_true (trouble_has (f, "DELETE failed"));
+    assert_true (fixture_trouble_has (f, "DELETE failed"));
     assert_int_equal (store_restore (f->t.store, &key, NULL), DFS_ENOENT);
     fixture_mode (f, "ok");
     WAIT_UNTIL (fixture_disk (f).used == 0 && is_healthy (f));

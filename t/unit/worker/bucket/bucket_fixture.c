@@ -29,6 +29,7 @@ void fixture_main (void)
     setenv ("AWS_EC2_METADATA_DISABLED", "true", 1);
     signal (SIGPIPE, SIG_IGN);
     storetest_quiet ();
+    cmocka_set_test_filter (getenv ("DFS_TEST_CASE"));
     cmocka_set_message_output (CM_OUTPUT_TAP);
 }
 
@@ -132,6 +133,13 @@ store_disk_t fixture_disk (fixture_t *self)
 
     assert_int_equal (store_disks (self->t.store, &disk, 1), 1);
     return disk;
+}
+
+bool fixture_trouble_has (fixture_t *self, const char *text)
+{
+    store_disk_t disk = fixture_disk (self);
+
+    return strstr (disk.trouble, text) != NULL;
 }
 
 size_t fixture_objects (fixture_t *self, const copykey_t *key, char path[1024])

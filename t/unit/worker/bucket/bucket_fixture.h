@@ -40,7 +40,7 @@ int fixture_setup (void **state);
 int fixture_teardown (void **state);
 #define FIXTURE_TEST(name)                                                             \
     cmocka_unit_test_setup_teardown (name, fixture_setup, fixture_teardown)
-/* Prepares the process for a group of tests. */
+/* Prepares the process for a group of tests. DFS_TEST_CASE selects one case. */
 void fixture_main (void);
 
 /* Closes the store if it is open, and opens it. */
@@ -52,6 +52,7 @@ copykey_t fixture_key (uint64_t seed, size_t len);
 /* Stores a chunk with birth 10, and asserts success. */
 copykey_t fixture_put (fixture_t *self, uint64_t seed, size_t len);
 store_disk_t fixture_disk (fixture_t *self);
+bool fixture_trouble_has (fixture_t *self, const char *text);
 /* Returns the number of objects of KEY on the private server. Unless PATH is NULL, it
  * gets the file of the first one. */
 size_t fixture_objects (fixture_t *self, const copykey_t *key, char path[1024]);

@@ -88,7 +88,8 @@ static void only_complete_listings_count (void **state)
 
 static void credentials_are_private_and_never_quoted (void **state)
 {
-    static const char valid[] = "# a comment\naccess-key=a\r\n\nsecret-key = hush/+=\n";
+    static const char valid[] =
+        "\xef\xbb\xbf# a comment\naccess-key=a\r\n\nsecret-key = hush/+=\n";
     fixture_t *f = *state;
     dfs_error_t err;
 
@@ -136,8 +137,7 @@ static void the_configuration_is_checked (void **state)
     static const char *const invalid[] = {
         URL ("ftp://127.0.0.1/a"),
         URL ("http://"),
-        URL ("http://127.0.0.1"),
-        URL ("http://127.0.0.1/"),
+        URL ("http://127.0.0.1?a"),
         URL ("http://me:hush@127.0.0.1/a"),
         URL ("http://127.0.0.1/a/../b"),
         URL ("http://127.0.0.1/a//b"),
@@ -156,6 +156,8 @@ static void the_configuration_is_checked (void **state)
     assert_string_equal (cluster->workers[1].bucket.url, "https://127.0.0.1:9/a/b");
     assert_int_equal (cluster->workers[1].bucket.credentials[0], '/');
     assert_int_equal (cluster->replicas, 1);
+    cluster_destroy (&cluster);
+    assert_non_null (cluster = load_with (*state, URL ("http://127.0.0.1/"), &err));
     cluster_destroy (&cluster);
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
         assert_null (load_with (*state, invalid[i], &err));
