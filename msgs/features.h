@@ -9,7 +9,6 @@ enum {
     FEATURE_SETID_RULES =
         4, /* changes clear set-ID bits that the owner did not choose */
     FEATURE_ORPHAN_PARENT = 4, /* an unlinked open file keeps its permissions */
-    FEATURE_ENCRYPTION = 3,        /* directory keys and master keys */
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
     FEATURE_FOLDER_SETTINGS = 4, /* deleting the key `a/` keeps such a directory too */
     FEATURE_PRIVATE_PARTS = 4,   /* multipart uploads do not inherit permissions */
