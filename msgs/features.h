@@ -12,6 +12,8 @@ enum {
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
     FEATURE_FOLDER_SETTINGS = 4, /* deleting the key `a/` keeps such a directory too */
     FEATURE_PRIVATE_PARTS = 4,   /* multipart uploads do not inherit permissions */
+    FEATURE_KEY_ROOTS = 4, /* a key lists its directories, and shred checks them */
+    FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a re-encryption */
 };
 
 #endif

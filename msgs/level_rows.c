@@ -322,6 +322,15 @@ const level_field_t level_fields[] = {
     {&dfs__open_result__descriptor, "key", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "key_lookup", LEVEL_PROGRAM | 3},
     {&dfs__envelope__descriptor, "key_lookup_reply", LEVEL_FIRST},
+    {&dfs__dir_key__descriptor, "roots", 4},
+    {&dfs__dir_key__descriptor, "roots_complete", 4},
+    {&dfs__key_info__descriptor, "one_root", LEVEL_FIRST},
+    {&dfs__op_dir_key__descriptor, "inode", LEVEL_FIRST},
+    {&dfs__rec_inode__descriptor, "merged_by", 4},
+    {&dfs__rec_inode__descriptor, "merged_generation", 4},
+    {&dfs__restore_report__descriptor, "rewrites", 4},
+    {&dfs__history_row__descriptor, "reencrypted", LEVEL_FIRST},
+    {&dfs__vault_token__descriptor, "older", LEVEL_FIRST},
 
     /* Master keys. An older client gets no encrypted backup. */
     {&dfs__op__descriptor, "cluster_keys", 3},

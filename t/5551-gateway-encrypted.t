@@ -30,6 +30,13 @@ test_expect_success BOTO3 'S3 stores, copies and reports encrypted objects, and 
     "$python" -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c"
 '
 
+# The first part exceeds the socket buffers, so the upload has its key before the rekey.
+test_expect_success 'a PUT that runs during a rekey completes' '
+    { head -c 24000000 /dev/zero && dfs-client rekey /two && echo end; } |
+        s3_curl -T - -H "Transfer-Encoding:" -H "Content-Length: 24000004" "$s3/two/running" &&
+    test "$(dfs-client get --range 24000000-24000003 /two/running -)" = end && dfs-client rm /two/running
+'
+
 test_expect_success 'ETags survive a rekey, a restore and a restart of the gateway' '
     etag="\"$(md5sum <small | cut -c1-32)\"" && s3_curl -T small "$s3/two/etag" && dfs-client snapshot create before &&
     dfs-client rekey /two && s3_curl -T small "$s3/two/etag2" && dfs-client rm /two/etag &&

@@ -50,7 +50,7 @@ test_expect_success 'cp replaces a file, obeys -n, follows a symlink and reads t
 
 test_expect_success 'without the key, cp and mv fail and change nothing' '
     dfs-client ls -R / >before &&
-    for command in "cp /vault/f /stolen" "cp /tree/large /vault/new" "mv /vault/f /stolen" "mv /tree/large /vault/new" "cp -r /vault /stolen"; do
+    for command in "cp /vault/f /stolen" "cp /tree/large /vault/new" "mv --allow-plaintext /vault/f /stolen" "mv /tree/large /vault/new" "cp -r /vault /stolen"; do
         test_must_fail on boss dfs-client $command 2>err && grep "vault import" err || return 1
     done && dfs-client ls -R / >after && test_cmp before after
 '
@@ -73,7 +73,7 @@ test_expect_success 'also from the history, but never in a plain directory with 
 
 test_expect_success 'mv carries a tree, a file and a symlink through every kind of key' '
     from=/plain && for to in /acme/moved /vault/moved /other/moved /plain; do
-        dfs-client mv $from $to && is_tree $to && ! exists $from && from=$to || return 1
+        dfs-client mv --allow-plaintext $from $to && is_tree $to && ! exists $from && from=$to || return 1
     done &&
     test_expect_code 4 dfs-client mv -n /plain/sub/small /vault/f && dfs-client mv /plain/sub/small /vault/f && reads_as /vault/f tree/sub/small &&
     dfs-client mv /plain/link /plain/large /vault/ && reads_as /vault/large tree/large &&

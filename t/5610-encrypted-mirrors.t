@@ -146,8 +146,23 @@ test_expect_success 'a key that was shredded in the mirror stops it with the rea
     dfs-client admin tree forget /doomed
 '
 
+test_expect_success 'a shred in a mirror deletes nothing in the primary' '
+    away dfs-client mkdir -p --encrypt end-to-end /kept/v >/dev/null && away dfs-client put small /kept/v/ &&
+    dfs-client admin tree mount away:/kept /far && dfs-client admin tree follow away:/kept && caught_up /kept &&
+    test_might_fail dfs-client admin encryption shred --force /kept/v && away reads_as /kept/v/small small &&
+    fails_with 1 "cluster" dfs-client admin encryption shred --force /far/v && dfs-client admin tree forget /kept
+'
+
+test_expect_success 'the key of a vault behind a remote link is listed, moved and forgotten' '
+    dfs-client mkdir --encrypt end-to-end /far/w >/dev/null && dfs-client vault list >out && grep "^away:/kept/w " out &&
+    dfs-client mv /far/w /far/x && dfs-client vault list >out && grep "^away:/kept/x " out &&
+    fails_with 4 "add --force" dfs-client vault forget /far/x && dfs-client vault forget --force away:/kept/x &&
+    dfs-client vault list >out && ! grep /kept out && dfs-client rm /far
+'
+
 test_expect_success 'when the primary is down, its users read the mirror with their own keys' '
     dfs-client admin cluster card --admin away >card && away dfs-client admin cluster add card && caught_up /docs &&
+    away test_expect_code 2 dfs-client admin encryption shred /docs/acme >out && grep "^home:/docs/acme is a mirror" out &&
     kill $link && wait $link && away dfs-client put small /docs/vault/unsent && away dfs-client put small /docs/acme/unsent &&
     away dfs-client mkdir --encrypt end-to-end /docs/late >late.token && away dfs-client put small /docs/late/ &&
     away dfs-client put files/text /docs/acme/empty && cluster_down away &&

@@ -111,6 +111,7 @@ SHELL_TESTS += \
 	t/5160-mount-model.t \
 	t/5170-mount-security.t \
 	t/5450-vault.t \
+	t/5460-key-safety.t \
 	t/5465-markers.t \
 	t/5500-managed-keys.t \
 	t/5550-mount-encrypted.t \

@@ -80,8 +80,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/rename.c \
 	broker/namespace/ops/dirkey_ops.c \
 	broker/namespace/records/dirkey.c broker/namespace/records/dirkey.h \
+	broker/namespace/records/key_roots.c broker/namespace/records/key_roots.h \
 	broker/namespace/access/dirkey_access.c broker/namespace/access/dirkey_access.h \
 	broker/namespace/query/key_lookup.c \
+	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \
 	broker/namespace/restore/restore_keys.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \

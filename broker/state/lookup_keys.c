@@ -42,7 +42,10 @@ int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **o
         return DFS_EAGAIN;
     for (size_t i = 0; i < info->key->n_generations; i++)
         info->key->generations[i]->master = info->key->generations[i]->recovery = NULL;
-    info->key->n_policies = 0;
+    /* Mirrors pass this record on to clusters that may have a lower format level. */
+    message_tell (info, one_root, info->key->roots_complete && info->key->n_roots == 0);
+    message_tell (info->key, roots_complete, false);
+    info->key->n_policies = info->key->n_roots = 0;
     *out = info;
     return 0;
 }

@@ -255,6 +255,15 @@ static void do_job (storage_t *self, job_t *job)
     mailbox_push (self->config.out, job);
 }
 
+static void do_change (storage_t *self, mail_change_t *mail)
+{
+    if (mail->shred)
+        commit (self); /* the reader sees only committed records */
+    else
+        lookup_change (&self->tables, mail);
+    mailbox_push (mail->shred ? self->reader_in : self->config.out, mail);
+}
+
 static void do_totals (storage_t *self, mail_totals_t *mail)
 {
     if (mail->use.policy)
@@ -321,8 +330,7 @@ static bool do_mail (storage_t *self, mail_t *mail)
         mailbox_push (self->config.out, mail);
         break;
     case MAIL_CHANGE:
-        lookup_change (&self->tables, (mail_change_t *)mail);
-        mailbox_push (self->config.out, mail);
+        do_change (self, (mail_change_t *)mail);
         break;
     case MAIL_INSTALL:
         waits (self);
@@ -370,16 +378,6 @@ static int time_left (uint64_t since, uint64_t interval, uint64_t now, int least
     uint64_t left = now >= since + interval ? 0 : since + interval - now;
     int ms = (int)((left + MS - 1) / MS);
     return least < 0 || ms < least ? ms : least;
-}
-
-void storage_stop_reader (storage_t *self)
-{
-    if (!self->reading)
-        return;
-    selfcheck_destroy (&self->selfcheck);
-    mailbox_push (self->reader_in, mail_new (MAIL_STOP, sizeof (mail_t)));
-    pthread_join (self->reader_thread, NULL);
-    self->reading = false;
 }
 
 /* What has waited long enough, or is much, goes to the disk. */

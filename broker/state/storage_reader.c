@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "broker/namespace/query/shred_check.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -102,6 +103,12 @@ static void read_policy (storage_t *self, mail_totals_t *mail)
     mailbox_push (mail->code > 0 ? self->reader_in : self->config.out, mail);
 }
 
+static void read_shred (storage_t *self, mail_change_t *mail)
+{
+    mail->commit.code = shred_check_step (self->reader, mail->shred, POLICY_RECORDS);
+    mailbox_push (mail->commit.code > 0 ? self->reader_in : self->config.out, mail);
+}
+
 static void *reader_main (void *arg)
 {
     storage_t *self = arg;
@@ -116,6 +123,8 @@ static void *reader_main (void *arg)
         }
         if (mail->kind == MAIL_TOTALS)
             read_policy (self, (mail_totals_t *)mail);
+        else if (mail->kind == MAIL_CHANGE)
+            read_shred (self, (mail_change_t *)mail);
         else
             read_job (self, (job_t *)mail);
     }
@@ -127,4 +136,14 @@ void storage_start_reader (storage_t *self)
         abort ();
     self->reading = true;
     self->selfcheck = selfcheck_new (self->tables.ns, self->config.out);
+}
+
+void storage_stop_reader (storage_t *self)
+{
+    if (!self->reading)
+        return;
+    selfcheck_destroy (&self->selfcheck);
+    mailbox_push (self->reader_in, mail_new (MAIL_STOP, sizeof (mail_t)));
+    pthread_join (self->reader_thread, NULL);
+    self->reading = false;
 }

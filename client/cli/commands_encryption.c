@@ -15,11 +15,10 @@ static const tool_verb_t vault_commands[] = {
     {.name = "import",
      .args = "TOKEN [PATH]",
      .help = "store the key of a vault on this machine",
-     .description =
-         "Store the key in TOKEN with your other keys. If TOKEN is '-', the command "
-         "reads it from standard input, which keeps it out of the shell's history. "
-         "Name "
-         "PATH if the vault has moved, or to read a mirror of it.",
+     .description = "Store the key in TOKEN with your other keys. Pass '-' as TOKEN to "
+                    "read tokens from standard input, which keeps them out of the "
+                    "process list and the shell's history. Name PATH if the vault has "
+                    "moved, or to read a mirror of it.",
      .examples = "dfs-client vault import - <token.txt\n"},
     {.name = "list",
      .args = "",
@@ -37,11 +36,12 @@ static const tool_verb_t vault_commands[] = {
      .examples = "dfs-client vault move /vault /archive/vault\n"},
     {.name = "forget",
      .args = "PATH",
-     .help = "delete the keys of a vault from this machine",
+     .help = "release the path of a vault, or delete its keys",
      .options = vault_forget_options,
      .description =
-         "Delete your keys of the vault PATH from this machine. Without another "
-         "copy of the token, the vault and its history are then lost.",
+         "Allow other data at PATH after its vault was moved or deleted. The keys stay "
+         "on this machine, unless you add --force. Without another copy of the token, "
+         "the vault and its history are then lost.",
      .examples = "dfs-client vault forget /vault\n"},
     {0},
 };
@@ -62,7 +62,7 @@ const tool_verb_t encryption_verbs[] = {
          "with 'dfs-client mkdir --encrypt end-to-end'. The servers never have "
          "these keys.",
      .examples = "dfs-client vault export /vault\n"
-                 "dfs-client vault import dfsvault1_…\n",
+                 "dfs-client vault import - <token.txt\n",
      .subcommands = vault_topics},
     {.name = "rekey",
      .args = "PATH",

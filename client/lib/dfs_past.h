@@ -41,6 +41,7 @@ enum dfs_what {
     DFS_WHAT_REPLACED,   /* by another file */
     DFS_WHAT_REMOVED,
     DFS_WHAT_RESTORED, /* the following events belong to the restored file's source */
+    DFS_WHAT_REENCRYPTED, /* the same content, under the newest key generation */
 };
 
 /* One change to a path. The library allocates this struct, and may add members at its

@@ -136,6 +136,48 @@ int remote_key_import (dfs_t *from, const char *source, dfs_t *to, const char *d
 int remote_key_borrow_vaults (dfs_t *dfs, const char *path, const char *config,
                               const char *user, const char *source, dfs_error_t *err);
 
+/* --- the key files of vaults --- */
+
+#define VAULT_TOKEN_PREFIX "dfsvault1_"
+
+typedef struct vault_file {
+    const char *path;
+    uint64_t id;
+    uint32_t generation;
+    bool released; /* the key decrypts data, but does not protect PATH */
+} vault_file_t;
+
+/* Calls EACH for every key file of the user of DFS. If CLUSTER is not NULL, the files
+ * are those for that known cluster, which is not contacted. A damaged file is reported
+ * as an error after the others. */
+int vault_files_list (dfs_t *dfs, const char *cluster,
+                      void (*each) (const vault_file_t *file, void *arg), void *arg,
+                      dfs_error_t *err);
+
+enum vault_change { VAULT_PROTECT, VAULT_RELEASE, VAULT_DELETE };
+/* Changes the files of the key ID (0: of all keys) that are stored for PATH. */
+int vault_files_change (dfs_t *dfs, const char *path, uint64_t id,
+                        enum vault_change change, dfs_error_t *err);
+
+/* --- shredding --- */
+
+typedef struct shred_plan {
+    enum dfs_key_kind kind; /* DFS_KEY_NONE: the key is already destroyed */
+    uint64_t key_id, inode, version;
+    bool exists; /* otherwise only the history has the directory */
+    uint64_t files, bytes;
+} shred_plan_t;
+
+/* Receives a directory outside the shredded one that has its key (SHARED), or one
+ * inside it that has another key. */
+typedef void (shred_note_f) (const char *path, bool shared, void *arg);
+/* The two halves of dfs_shred. shred_examine changes nothing, and returns DFS_ECONFLICT
+ * if the key is shared. NOTE may be NULL. */
+int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_f *note,
+                   void *arg, dfs_error_t *err);
+int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+                   dfs_error_t *err);
+
 /* --- changed directories --- */
 
 /* Sets PARENTS[i] to the directory of the file INODES[i]. For a file with several

@@ -4,6 +4,7 @@ libdfs_sources = \
 	client/lib/internal.h \
 	client/lib/join.c \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \
+	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
 	client/lib/access/login.c \
 	client/lib/access/permissions.c \
@@ -59,6 +60,7 @@ libdfs_sources = \
 	client/lib/keys/key_lookup.c client/lib/keys/key_lookup.h \
 	client/lib/keys/plain_xattrs.c client/lib/keys/plain_xattrs.h \
 	client/lib/keys/vaults.c client/lib/keys/vaults.h \
+	client/lib/keys/secret_memory.c client/lib/keys/secret_memory.h \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \
 	client/lib/namespace/list.c \

@@ -137,7 +137,7 @@ const char *out_event_name (enum dfs_what what)
         [DFS_WHAT_WRITTEN] = "written",       [DFS_WHAT_CHANGED] = "attributes changed",
         [DFS_WHAT_MOVED_FROM] = "moved from", [DFS_WHAT_MOVED_TO] = "moved to",
         [DFS_WHAT_REPLACED] = "replaced",     [DFS_WHAT_REMOVED] = "removed",
-        [DFS_WHAT_RESTORED] = "restored",
+        [DFS_WHAT_RESTORED] = "restored",     [DFS_WHAT_REENCRYPTED] = "re-encrypted",
     };
     size_t n = sizeof names / sizeof names[0];
     return (size_t)what < n && names[what] ? names[what] : "?";

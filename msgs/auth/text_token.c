@@ -6,13 +6,12 @@
 #include <assert.h>
 #include <ctype.h>
 #include <openssl/evp.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bytes.h"
 #include "common/hash/digest.h"
-
-#define BOM "\xef\xbb\xbf"
 
 enum { TEXT_MAX = 8192, CRC_LEN = 4 };
 
@@ -35,48 +34,73 @@ char *text_token_encode (const char *prefix, const ProtobufCMessage *message)
     return text;
 }
 
-/* Copies the characters after the prefix to OUT as standard base64. Returns their
- * number, or 0 if TEXT is not a token. */
-static size_t extract_base64 (const char *prefix, const char *text,
-                              char out[TEXT_MAX + 4])
+/* Mail programs and editors insert these characters when they wrap or quote a line. */
+static bool is_filler (char c)
 {
-    size_t n = 0;
-
-    if (strncmp (text, BOM, strlen (BOM)) == 0)
-        text += strlen (BOM);
-    for (; *text; text++) {
-        unsigned char c = (unsigned char)*text;
-        if (isspace (c) || strchr ("'\"`<>", c))
-            continue;
-        if (n == TEXT_MAX || (!isalnum (c) && c != '-' && c != '_'))
-            return 0;
-        out[n++] = (char)c;
-    }
-    if (n <= strlen (prefix) || memcmp (out, prefix, strlen (prefix)) != 0)
-        return 0;
-    n -= strlen (prefix);
-    memmove (out, out + strlen (prefix), n);
-    for (size_t i = 0; i < n; i++)
-        out[i] = (char)(out[i] == '-' ? '+' : out[i] == '_' ? '/' : out[i]);
-    return n;
+    return (unsigned char)c >= 0x80 || (c && strchr (" \t\n\v\f\r'\"`<>", c));
 }
 
-/* Decodes TEXT into OUT and verifies the checksum. Returns the length of the message,
- * or 0 on failure. */
-static size_t decode (const char *prefix, const char *text, uint8_t out[TEXT_MAX])
+static bool is_digit (char c)
 {
-    char base64[TEXT_MAX + 4];
-    size_t n = extract_base64 (prefix, text, base64), padding = (4 - n % 4) % 4;
+    return (unsigned char)c < 0x80 &&
+           (isalnum ((unsigned char)c) || c == '-' || c == '_');
+}
 
-    if (n == 0 || padding == 3)
+/* Returns the text after PREFIX, or NULL if TEXT does not start with PREFIX. */
+static const char *skip_prefix (const char *prefix, const char *text)
+{
+    for (; *prefix; prefix++) {
+        if (*text++ != *prefix)
+            return NULL;
+        while (is_filler (*text))
+            text++;
+    }
+    return text;
+}
+
+const char *text_token_find (const char *prefix, const char *text)
+{
+    while (*text && !skip_prefix (prefix, text))
+        text++;
+    return *text ? text : NULL;
+}
+
+/* Decodes N digits into OUT and verifies the checksum. Returns the length of the
+ * message, or 0 on failure. */
+static size_t decode_digits (char base64[TEXT_MAX + 4], size_t n, uint8_t out[TEXT_MAX])
+{
+    const size_t padding = (4 - n % 4) % 4;
+
+    if (padding == 3)
         return 0;
     memset (base64 + n, '=', padding);
     int len = EVP_DecodeBlock (out, (const unsigned char *)base64, (int)(n + padding));
-    OPENSSL_cleanse (base64, sizeof base64);
     if (len <= CRC_LEN + (int)padding)
         return 0;
     size_t size = (size_t)len - padding - CRC_LEN;
     return get_le32 (out + size) == digest_crc32c (0, out, size) ? size : 0;
+}
+
+/* A token may be wrapped, and other words may follow it. It therefore ends with the
+ * first word after which the checksum matches. */
+static size_t decode (const char *prefix, const char *text, uint8_t out[TEXT_MAX])
+{
+    char base64[TEXT_MAX + 4];
+    size_t n = 0, size = 0;
+
+    if (!(text = text_token_find (prefix, text)))
+        return 0;
+    for (text = skip_prefix (prefix, text); text && size == 0 && n < TEXT_MAX; text++) {
+        if (is_filler (*text))
+            continue;
+        if (!is_digit (*text))
+            break;
+        base64[n++] = (char)(*text == '-' ? '+' : *text == '_' ? '/' : *text);
+        if (!is_digit (text[1]))
+            size = decode_digits (base64, n, out);
+    }
+    OPENSSL_cleanse (base64, sizeof base64);
+    return size;
 }
 
 void *text_token_decode (const char *prefix, const ProtobufCMessageDescriptor *type,

@@ -9,8 +9,10 @@
 
 /* Returns an owned string. PREFIX consists of letters, digits and '_'. */
 char *text_token_encode (const char *prefix, const ProtobufCMessage *message);
-/* Returns an owned message of TYPE, or NULL if TEXT is not a complete token with
- * PREFIX. White space, quotes and a byte order mark are ignored. */
+/* Returns the start of the first token with PREFIX in TEXT, or NULL. */
+const char *text_token_find (const char *prefix, const char *text);
+/* Returns the first token with PREFIX in TEXT as an owned message of TYPE, or NULL if
+ * it is missing or incomplete. Surrounding text, line breaks and quotes are ignored. */
 void *text_token_decode (const char *prefix, const ProtobufCMessageDescriptor *type,
                          const char *text);
 

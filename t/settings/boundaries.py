@@ -18,12 +18,14 @@ from cell import HOME, client, query, run, wait_for
 #
 # shares:   the result has the chunks of the source     recodes: the result has the content under the destination's key
 # new-key:  the result has a new key of the same kind   refused: DFS_EXDEV, and nothing changes     no-key: status 403
-# stuck:    the mirror says why it copies nothing       -:       the source is no key root
+# stuck:    the mirror says why it copies nothing       -:       does not apply
+# denied:   DFS_EPERM, because the encryption would be weaker, and nothing changes
 TABLE = """
                 same     p-m      p-e      m-p      m-m      m-e      e-p      e-m      e-e
-mv              shares   recodes  recodes  recodes  recodes  recodes  recodes  recodes  recodes
-mv-mount        shares   recodes  recodes  recodes  recodes  recodes  recodes  recodes  recodes
-rename          shares   refused  refused  refused  refused  refused  refused  refused  refused
+mv              shares   recodes  recodes  denied   recodes  recodes  denied   denied   recodes
+mv-decrypt      -        -        -        recodes  -        -        recodes  recodes  -
+mv-mount        shares   recodes  recodes  denied   recodes  recodes  denied   denied   recodes
+rename          shares   refused  refused  denied   refused  refused  denied   denied   refused
 link            shares   refused  refused  refused  refused  refused  refused  refused  refused
 cp              shares   recodes  recodes  recodes  recodes  recodes  recodes  recodes  recodes
 cp-mount        shares   recodes  recodes  recodes  recodes  recodes  recodes  recodes  recodes
@@ -118,15 +120,26 @@ def command(*words: str) -> None:
     done = client(*words, check=False)
     if done.returncode == 1 and b" key" in done.stderr:
         raise Refused("refused")
+    if done.returncode == 5 and b"--allow-plaintext" in done.stderr:
+        raise Refused("denied")
     assert done.returncode == 0, (words, done.stderr)
 
 
 def system_call(call: Callable[[str, str], None], old: str, new: str) -> None:
     try:
         call("mnt" + old, "mnt" + new)
+    except PermissionError as error:
+        raise Refused("denied") from error
     except OSError as error:
         assert error.errno == errno.EXDEV, error
         raise Refused("refused") from error
+
+
+def move_in_mount(pair: Pair) -> None:
+    done = subprocess.run(["mv", "mnt" + pair.file, "mnt" + pair.result], capture_output=True, check=False)
+    if done.returncode and b"Permission denied" in done.stderr:
+        raise Refused("denied")
+    assert done.returncode == 0, done.stderr
 
 
 def rename_root(pair: Pair) -> None:
@@ -159,7 +172,8 @@ def mirror(pair: Pair) -> None:
 
 OPERATIONS: dict[str, Callable[[Pair], object]] = {
     "mv": lambda pair: command("mv", pair.file, pair.result),
-    "mv-mount": lambda pair: run("mv", "mnt" + pair.file, "mnt" + pair.result),
+    "mv-decrypt": lambda pair: command("mv", "--allow-plaintext", pair.file, pair.result),
+    "mv-mount": move_in_mount,
     "rename": lambda pair: system_call(os.rename, pair.file, pair.result),
     "link": lambda pair: system_call(os.link, pair.file, pair.result),
     "cp": lambda pair: command("cp", pair.file, pair.result),

@@ -283,7 +283,10 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     else if (change->n_keys > 0) {
         change->replicas = registry_replicas (links->registry, policy);
         change_request_check (links, change, policy, DFS_OK);
-    } else
+    } else if (op->op_case == DFS__OP__OP_DIR_KEY &&
+               op->dir_key->step == DFS__DIR_KEY_STEP__DIR_KEY_SHRED)
+        change_check_shred (links, change);
+    else
         change_propose (links, change);
 }
 

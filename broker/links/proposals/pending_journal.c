@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/namespace/query/shred_check.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending_private.h"
 
@@ -148,11 +149,29 @@ void change_request_check (links_t *links, const pending_change_t *change,
     storage_push (links->storage, &mail->head);
 }
 
+void change_check_shred (links_t *links, const pending_change_t *change)
+{
+    const Dfs__OpDirKey *request = change->op->dir_key;
+    mail_change_t *mail = mail_change_new ();
+    const shred_check_t check = {
+        .where = {request->path_base,
+                  arena_dup (mail->arena, request->path.data, request->path.len),
+                  request->path.len},
+        .user = change->program ? change->program : change->user,
+        .inode = request->inode};
+
+    mail->cookie = change->cookie;
+    mail->shred = arena_dup (mail->arena, &check, sizeof check);
+    assert (mail->shred && check.where.path);
+    storage_push (links->storage, &mail->head);
+}
+
 void pending_checked (links_t *links, const mail_change_t *mail)
 {
     pending_change_t *change = map_get (links->pending->by_cookie, mail->cookie);
     const core_commit_t *commit = &mail->commit;
-    const char *text = dfs_error_text (commit->code);
+    const char *text =
+        mail->shred ? mail->shred->err.text : dfs_error_text (commit->code);
 
     if (!change || !change->op)
         return;

@@ -12,9 +12,10 @@
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/dirkey.h"
-#include "broker/namespace/records/last_name.h"
+#include "broker/namespace/records/key_roots.h"
 #include "common/units.h"
 #include "msgs/crypto/keywrap.h"
+#include "msgs/features.h"
 
 static bool is_managed (const Dfs__DirKey *key)
 {
@@ -111,8 +112,9 @@ static int set_key (op_t *op, const Dfs__OpDirKey *request, uint64_t id,
     const uint64_t dir = rc == 0 && at.inode ? at.inode : op->result->inode;
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, dir, &rec, err);
-    if (rc == 0 && new_key)
-        rc = dirkey_add (op, new_key, dir, err);
+    if (rc == 0)
+        rc = new_key ? dirkey_add (op, new_key, dir, err)
+                     : key_roots_add (op, op->scratch, id, dir, rec->parent, err);
     if (rc == 0)
         rc = dirkey_add_policy (op, id, rec->policy, err);
     if (rc < 0)
@@ -330,6 +332,9 @@ static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
         return rc;
     then.at = last.at;
     rc = read_root_key (op, &then, last.dentry->inode, &key, err);
+    if (rc == 0 && key->n_generations > 0 &&
+        namespace_level (op->ns) >= FEATURE_KEY_ROOTS)
+        rc = key_roots_check (op->view, op->ns->leaf, &last, request->inode, key, err);
     if (rc == 0 && key->n_generations > 0)
         rc = check_locks (op, key, err);
     if (rc != 0)

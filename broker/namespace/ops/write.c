@@ -191,6 +191,10 @@ static int apply_edits (op_t *op, const write_plan_t *plan, dfs_error_t *err)
         set_field (rec, layout, op->index);
     else
         rec->version = op->index;
+    if (plan->write->merge && rec->key_id) {
+        set_field (rec, merged_by, op->user);
+        set_field (rec, merged_generation, op->generations);
+    }
     rec->has_root = whole.page != 0;
     rec->root = whole.page;
     set_field (rec, size, plan->end);

@@ -15,6 +15,7 @@
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dir_path.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/last_name.h"
 #include "msgs/path.h"
@@ -108,6 +109,28 @@ static bool is_event (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec
            end <= rec->version;
 }
 
+/* Adds a row if REC is the first merge of a re-encryption. */
+static int add_reencryption (history_gather_t *g, uint64_t id, const Dfs__RecInode *rec)
+{
+    view_t before = *g->view;
+    Dfs__RecInode *old;
+    int rc =
+        is_merge (rec) ? dirkey_is_reencrypted (g->view, g->scratch, rec, g->err) : 0;
+
+    before.at = rec->since - 1;
+    if (rc <= 0 || (rc = inode_read (&before, g->scratch, id, &old, g->err)) < 0)
+        return rc;
+    if (rc > 0 && is_merge (old) && old->merged_generation == rec->merged_generation)
+        return 0;
+    Dfs__HistoryRow *row =
+        add_row (g, DFS__HISTORY_WHAT__HISTORY_CHANGED, rec->since, rec->merged_by);
+    if (row) {
+        set_field (row, size, rec->size);
+        set_field (row, reencrypted, true);
+    }
+    return 0;
+}
+
 static void add_version (history_gather_t *g, const Dfs__RecInode *rec)
 {
     uint64_t index = is_merge (rec) ? rec->version : rec->since;
@@ -185,6 +208,8 @@ static int add_inode_versions (history_gather_t *g, uint64_t *id, uint64_t from,
         rc = read_older (g, *id, &until, &rec);
     while (rc > 0 && rec->since >= from && g->out->n_rows < g->cap) {
         const reported_t *reported = find_reported (g, *id, rec->since);
+        if (!reported && rec->since < own.high && add_reencryption (g, *id, rec) < 0)
+            return g->err->code;
         if (!reported && rec->since < own.high && is_event (g, *id, rec))
             add_version (g, rec);
         own.low = reported ? reported->low : rec->since;

@@ -50,7 +50,8 @@ int dirkey_add (op_t *op, const Dfs__DirKey *key, uint64_t dir, dfs_error_t *err
 
     set_field (&rec, root, dir);
     set_field (&rec, created, op->index);
-    rec.n_policies = 0;
+    set_field (&rec, roots_complete, true);
+    rec.n_policies = rec.n_roots = 0;
     return dirkey_write (op, &rec, err);
 }
 
@@ -66,6 +67,19 @@ int dirkey_of_inode (view_t *view, arena_t *arena, uint64_t inode, uint64_t *id,
     if (rc == 0)
         *id = rec->key_id;
     return rc;
+}
+
+int dirkey_is_reencrypted (view_t *view, arena_t *arena, const Dfs__RecInode *rec,
+                           dfs_error_t *err)
+{
+    Dfs__DirKey *key;
+
+    if (!rec->key_id || rec->layout <= rec->version)
+        return 0;
+    if (rec->has_merged_generation)
+        return rec->merged_generation > 1;
+    int rc = read_existing (view, arena, rec->key_id, &key, err);
+    return rc < 0 ? rc : key->n_generations > 1;
 }
 
 int dirkey_of_place (view_t *view, arena_t *arena, const place_t *at, uint64_t *id,

@@ -25,6 +25,10 @@ int dirkey_add (op_t *op, const Dfs__DirKey *key, uint64_t dir, dfs_error_t *err
 /* Sets *ID to the key of INODE, or to 0. */
 int dirkey_of_inode (view_t *view, arena_t *arena, uint64_t inode, uint64_t *id,
                      dfs_error_t *err);
+/* Returns 1 if the extents of REC stem from a merge that may have changed their key
+ * generation, else 0 or a negative code. */
+int dirkey_is_reencrypted (view_t *view, arena_t *arena, const Dfs__RecInode *rec,
+                           dfs_error_t *err);
 /* Sets *ID to the key of the inode at AT, or to the key that a new inode would get. */
 int dirkey_of_place (view_t *view, arena_t *arena, const place_t *at, uint64_t *id,
                      dfs_error_t *err);

@@ -24,6 +24,7 @@
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/check.h"
 #include "msgs/transport/envelope.h"
 
@@ -385,6 +386,8 @@ static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
     state->n_sums = 2;
     state->report = message_new (op->scratch, restore_report);
     message_tell (state, dry_run, request->dry_run);
+    message_tell (state->report, rewrites,
+                  namespace_level (op->ns) >= FEATURE_RESTORE_REWRITES);
     return job;
 }
 

@@ -15,6 +15,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/key_roots.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
@@ -110,7 +111,10 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t di
     set_field (rec, restored, op->index);
     hardlinks_set_parent (op, rec, dir);
     inode_touch (op, id);
-    return inode_add (op, id, rec, err);
+    int rc = inode_add (op, id, rec, err);
+    return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
+               ? rc
+               : key_roots_add (op, r->arena, rec->key_id, id, dir, err);
 }
 
 /* Brings back the deleted inode ID, whose last record is LATEST. */

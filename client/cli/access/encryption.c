@@ -85,6 +85,7 @@ typedef struct rewrite {
     const char *root;
     uint64_t key_id;
     uint64_t files;
+    bool missed; /* a listed file was gone, and may have another name now */
     int status;
 } rewrite_t;
 
@@ -116,6 +117,7 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st, void *arg)
          i++)
         rc = rewrite_file (self, path, &err);
     self->files += rc > 0;
+    self->missed |= rc == DFS_ENOENT;
     if (rc < 0 && rc != DFS_ENOENT)
         tool_worst (&self->status, tool_fail (path, &err));
     free (path);
@@ -127,12 +129,19 @@ static void rewrite_tree (rewrite_t *self)
     const dfs_list_options_t options = {.recursive = true};
     dfs_error_t err = {0};
 
-    if (dfs_list (self->dfs, self->root, &options, rewrite_entry, self, &err) < 0 &&
-        self->status == 0)
-        self->status = tool_fail (self->root, &err);
+    self->missed = true;
+    for (int i = 0; i < REWRITE_ATTEMPTS && self->missed && self->status == 0; i++) {
+        self->missed = false;
+        if (dfs_list (self->dfs, self->root, &options, rewrite_entry, self, &err) < 0 &&
+            self->status == 0)
+            self->status = tool_fail (self->root, &err);
+    }
+    if (self->missed && self->status == 0)
+        self->status = dfs_error_status (DFS_ECONFLICT);
     if (self->status != 0)
-        tool_error (self->root, "some files are still encrypted with an old key: run "
-                                "'dfs-client rekey --resume' to finish");
+        tool_error (self->root,
+                    "some files may still be encrypted with an old key: run "
+                    "'dfs-client rekey --resume' to finish");
 }
 
 static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)

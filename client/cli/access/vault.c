@@ -8,16 +8,20 @@
 #include <string.h>
 
 #include "client/cli/verbs.h"
-#include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
+#include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/memory.h"
+#include "msgs/auth/text_token.h"
+#include "msgs/config/cluster.h"
 
-enum { TOKEN_MAX = 16384 };
+enum { INPUT_MAX = 1024 * 1024, KEY_DRY_RUN = 256 };
 
 const tool_option_t vault_forget_options[] = {
-    {'f', "force", NULL, "delete the keys even though the vault still exists"},
+    {'f', "force", NULL, "delete the keys, even if the vault still exists"},
+    {KEY_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {0, NULL, NULL, NULL},
 };
 
@@ -25,26 +29,42 @@ typedef struct vault_row {
     char *path;
     uint64_t id;
     uint32_t generation; /* the newest one */
+    bool released;
 } vault_row_t;
 
 typedef struct vault_rows {
+    const char *only;    /* the path whose keys are wanted, or NULL */
+    const char *cluster; /* the other cluster whose keys are being added, or NULL */
     vault_row_t *all;
     size_t n, cap;
 } vault_rows_t;
 
-static int add_row (const char *path, uint64_t id, uint32_t generation, void *arg)
+static void add_row (const vault_file_t *file, void *arg)
 {
     vault_rows_t *rows = arg;
 
+    if (rows->only && strcmp (rows->only, file->path) != 0)
+        return;
+    char *path = rows->cluster ? memory_printf ("%s:%s", rows->cluster, file->path)
+                               : memory_strdup (file->path);
     for (vault_row_t *row = rows->all; row < rows->all + rows->n; row++)
-        if (row->id == id && strcmp (row->path, path) == 0) {
-            row->generation =
-                generation > row->generation ? generation : row->generation;
-            return 0;
+        if (row->id == file->id && strcmp (row->path, path) == 0) {
+            if (file->generation > row->generation)
+                row->generation = file->generation;
+            row->released &= file->released;
+            free (path);
+            return;
         }
     ARRAY_GROW (rows->all, rows->cap, rows->n);
-    rows->all[rows->n++] = (vault_row_t){memory_strdup (path), id, generation};
-    return 0;
+    rows->all[rows->n++] =
+        (vault_row_t){path, file->id, file->generation, file->released};
+}
+
+static void clear_rows (vault_rows_t *rows)
+{
+    for (size_t i = 0; i < rows->n; i++)
+        free (rows->all[i].path);
+    free (rows->all);
 }
 
 static int compare_rows (const void *a, const void *b)
@@ -52,15 +72,31 @@ static int compare_rows (const void *a, const void *b)
     return strcmp (((const vault_row_t *)a)->path, ((const vault_row_t *)b)->path);
 }
 
+/* A vault behind a remote link has its key among the keys for that cluster. */
+static int collect_all (dfs_t *dfs, vault_rows_t *rows, dfs_error_t *err)
+{
+    char *config = cluster_find (tool_common.config, err);
+
+    if (!config)
+        return err->code;
+    char **names = remote_clusters_names (config);
+    int rc = vault_files_list (dfs, NULL, add_row, rows, err);
+
+    for (size_t i = 0; (rows->cluster = names[i]); i++)
+        if (vault_files_list (dfs, names[i], add_row, rows, err) < 0)
+            rc = err->code;
+    remote_clusters_free_names (names);
+    free (config);
+    return rc;
+}
+
 static int list_vaults (dfs_t *dfs, dfs_error_t *err)
 {
     vault_rows_t rows = {0};
-    int rc = dfs_vaults (dfs, add_row, &rows, err);
-
-    if (rc < 0)
-        return rc;
+    int rc = collect_all (dfs, &rows, err);
     json_t *array = tool_common.json ? json_array () : NULL;
     table_t *table = array ? NULL : table_new ("llr", stdout);
+
     if (rows.n > 0)
         qsort (rows.all, rows.n, sizeof *rows.all, compare_rows);
     if (table)
@@ -69,24 +105,24 @@ static int list_vaults (dfs_t *dfs, dfs_error_t *err)
         char id[17], *shown = tool_shown (row->path);
         snprintf (id, sizeof id, "%016" PRIx64, row->id);
         if (array)
-            json_array_append_new (array, json_pack ("{s:o, s:s, s:o}", "path",
+            json_array_append_new (array, json_pack ("{s:o, s:s, s:o, s:b}", "path",
                                                      out_text (row->path), "key_id", id,
                                                      "generation",
-                                                     out_number (row->generation)));
+                                                     out_number (row->generation),
+                                                     "released", row->released));
         else {
-            table_add (table, "%s", shown);
+            table_add (table, "%s%s", shown, row->released ? " (released)" : "");
             table_add (table, "%s", id);
             table_add (table, "%u", row->generation);
         }
         free (shown);
-        free (row->path);
     }
     if (array)
         out_json (array);
     else
         table_destroy (&table);
-    free (rows.all);
-    return 0;
+    clear_rows (&rows);
+    return rc;
 }
 
 static int export_token (dfs_t *dfs, const char *path, dfs_error_t *err)
@@ -104,16 +140,19 @@ static int export_token (dfs_t *dfs, const char *path, dfs_error_t *err)
     return 0;
 }
 
-/* Reads a token from standard input. Dropping NUL bytes and a byte order mark also
- * decodes UTF-16, in which Windows tools save text. */
-static void read_token (char token[TOKEN_MAX])
+/* Reads standard input. Dropping NUL bytes also decodes the tokens in UTF-16, in which
+ * Windows tools save text. */
+static int read_input (char text[INPUT_MAX], dfs_error_t *err)
 {
-    size_t n = 0;
+    size_t n = 0, total = 0;
 
-    for (int c; n + 1 < TOKEN_MAX && (c = getchar ()) != EOF;)
-        if (c != 0 && (n > 0 || c < 0x80))
-            token[n++] = (char)c;
-    token[n] = 0;
+    for (int c; (c = getchar ()) != EOF;)
+        if (++total == INPUT_MAX)
+            return fail (err, DFS_EINVAL,
+                         "the input is too large for a list of tokens");
+        else if (c != 0)
+            text[n++] = (char)c;
+    return ferror (stdin) ? fail_errno (err, "standard input") : 0;
 }
 
 static void report (const char *action, const char *path)
@@ -139,106 +178,234 @@ static void warn_unless_current (dfs_t *dfs, const char *path)
     else if (!info.available)
         tool_error (path,
                     "warning: the vault's key is at generation %u, but the token has "
-                    "another generation, so this machine cannot write to the vault",
+                    "another generation, so this machine cannot write to the vault, "
+                    "and may not be able to read all its files",
                     info.generation);
 }
 
-static int import_token (dfs_t *dfs, const char *operand, const char *path)
+static int import_token (dfs_t *dfs, const char *token, const char *path)
 {
-    char buffer[TOKEN_MAX], *stored;
     dfs_error_t err = {0};
+    char *stored;
     int status = 0;
 
-    if (strcmp (operand, "-") == 0) {
-        read_token (buffer);
-        operand = buffer;
-    }
-    if (dfs_vault_import (dfs, operand, path, &stored, &err) < 0)
+    if (dfs_vault_import (dfs, token, path, &stored, &err) < 0)
         status = tool_fail (stored, &err);
     else {
         report ("imported the key of", stored);
         warn_unless_current (dfs, stored);
     }
-    explicit_bzero (buffer, sizeof buffer);
     free (stored);
     return status;
 }
 
+/* Imports every token in TEXT. */
+static int import_text (dfs_t *dfs, char *text, const char *path)
+{
+    int status = 0;
+
+    do {
+        const char *first = text_token_find (VAULT_TOKEN_PREFIX, text);
+        const char *next =
+            first ? text_token_find (VAULT_TOKEN_PREFIX, first + 1) : NULL;
+        char *end = text + (next ? (size_t)(next - text) : strlen (text)), saved = *end;
+        *end = 0;
+        tool_worst (&status, import_token (dfs, text, path));
+        *end = saved;
+        text = end;
+    } while (*text);
+    return status;
+}
+
+static int import_operand (char *operand, const char *path_operand)
+{
+    char *text = memory_zalloc (INPUT_MAX),
+         *path = path_operand ? path_remote (path_operand) : NULL;
+    dfs_error_t err = {0};
+    int rc = 0;
+
+    if (strcmp (operand, "-") == 0)
+        rc = read_input (text, &err);
+    else {
+        snprintf (text, INPUT_MAX, "%s", operand);
+        memset (operand, 'x', strlen (operand)); /* for the process list */
+    }
+    dfs_t *dfs = tool_open ();
+    int status = rc < 0 ? tool_fail (NULL, &err) : import_text (dfs, text, path);
+    dfs_close (&dfs);
+    explicit_bzero (text, INPUT_MAX);
+    free (text);
+    free (path);
+    return status;
+}
+
+/* --- moving and forgetting --- */
+
+/* Sets *ID to the key of the vault at PATH, or to 0 if there is certainly none. */
+static int find_vault (dfs_t *dfs, const char *path, uint64_t *id, dfs_error_t *err)
+{
+    dfs_key_info_t info;
+    int rc = dfs_key_info (dfs, (dfs_at_t){0, path}, &info, err);
+
+    *id = rc == 0 && info.kind == DFS_KEY_END_TO_END ? info.id : 0;
+    return rc == 0 || rc == DFS_ENOTDIR || rc == DFS_ENOKEY
+               ? 0
+               : wrap (err, "cannot check whether the vault still exists");
+}
+
+/* Returns true if this machine has the key ID (0: any key) for PATH. */
+static bool holds_key (dfs_t *dfs, const char *path, uint64_t id)
+{
+    vault_rows_t rows = {.only = path};
+    dfs_error_t ignored;
+    bool found = false;
+
+    vault_files_list (dfs, NULL, add_row, &rows, &ignored);
+    for (size_t i = 0; i < rows.n; i++)
+        found |= !id || rows.all[i].id == id;
+    clear_rows (&rows);
+    return found;
+}
+
 static int move_keys (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err)
 {
-    int rc = dfs_vault_move (dfs, from, to, err);
+    uint64_t old, new;
+    int rc = find_vault (dfs, to, &new, err);
 
+    /* The user may have lost the permission for the old path, if the new one is right.
+     */
+    const bool moved = new &&holds_key (dfs, from, new);
+    if (rc < 0 || ((rc = find_vault (dfs, from, &old, err)) < 0 && !moved))
+        return rc;
+    if (old && holds_key (dfs, from, old))
+        return fail (
+            err, DFS_EEXIST,
+            "the vault is still at this path, and would lose its protection: to "
+            "use a key at another path too, run 'dfs-client vault import - PATH'");
+    rc = dfs_vault_move (dfs, from, to, err);
     if (rc == 0)
         return fail (err, DFS_ENOENT,
                      "this machine has no key for a vault at this path");
-    if (rc > 0)
+    if (rc > 0 && moved)
+        rc = vault_files_change (dfs, to, new, VAULT_PROTECT, err);
+    if (rc >= 0)
         report ("moved the keys to", to);
     return rc;
 }
 
-/* Sets the ID at ARG to 0 if this machine has a key with that ID. */
-static int clear_if_held (const char *path, uint64_t id, uint32_t generation, void *arg)
+/* The vault of a key may exist under another name or in the history, so only FORCE
+ * deletes a key. If PATH is a vault, the keys of its predecessors stay even then. */
+static int forget_keys (dfs_t *dfs, const char *path, bool force, bool dry,
+                        dfs_error_t *err)
 {
-    uint64_t *wanted = arg;
+    vault_rows_t rows = {.only = path};
+    uint64_t current;
 
-    (void)path;
-    (void)generation;
-    if (id == *wanted)
-        *wanted = 0;
-    return *wanted == 0;
-}
-
-/* Returns true if this machine has any generation of the key that applies at PATH. */
-static bool holds_key_in_use (dfs_t *dfs, const char *path)
-{
-    dfs_key_info_t info;
-
-    return dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL) == 0 &&
-           info.kind == DFS_KEY_END_TO_END &&
-           dfs_vaults (dfs, clear_if_held, &info.id, NULL) == 0 && info.id == 0;
-}
-
-static int forget_keys (dfs_t *dfs, const char *path, bool force, dfs_error_t *err)
-{
-    if (!force && holds_key_in_use (dfs, path))
+    if (!holds_key (dfs, path, 0))
+        return fail (err, DFS_ENOENT,
+                     "this machine has no key for a vault at this path");
+    int rc = find_vault (dfs, path, &current, err);
+    if (rc < 0 && !(force && rc == DFS_EPERM))
+        return rc;
+    const bool in_use = current && holds_key (dfs, path, current);
+    if (in_use && !force)
         return fail (
             err, DFS_EEXIST,
             "the vault still exists, and is lost if this is its only key: save the "
             "token with 'dfs-client vault export', and then add --force");
-    int rc = dfs_vault_forget (dfs, path, err);
-    if (rc == 0)
-        report ("deleted the keys of", path);
+    json_t *result =
+        json_pack ("{s:o, s:[], s:[]}", "path", out_text (path), "deleted", "released");
+    char id[17], *shown = tool_shown (path);
+    rc = vault_files_list (dfs, NULL, add_row, &rows, err);
+    for (const vault_row_t *row = rows.all; rc == 0 && row < rows.all + rows.n; row++) {
+        const bool deletes = force && (!in_use || row->id == current);
+        if (!dry &&
+            (rc = vault_files_change (dfs, path, row->id,
+                                      deletes ? VAULT_DELETE : VAULT_RELEASE, err)) < 0)
+            break;
+        snprintf (id, sizeof id, "%016" PRIx64, row->id);
+        json_array_append_new (
+            json_object_get (result, deletes ? "deleted" : "released"),
+            json_string (id));
+        if (deletes)
+            tool_say ("%s the key %s of %s\n", dry ? "would delete" : "deleted", id,
+                      shown);
+        else
+            tool_say (
+                "%s the path %s; the key %s stays, because its vault may have moved\n",
+                dry ? "would release" : "released", shown, id);
+    }
+    if (rc == 0 && tool_common.json)
+        out_json (json_incref (result));
+    json_decref (result);
+    clear_rows (&rows);
+    free (shown);
     return rc;
+}
+
+static dfs_t *open_cluster (const char *name)
+{
+    const dfs_options_t options = tool_options (tool_common.timeout_ms);
+    dfs_error_t err = {0};
+    char *config = cluster_find (tool_common.config, &err);
+    dfs_t *dfs = config ? remote_clusters_open (config, name, &options, &err) : NULL;
+
+    free (config);
+    if (!dfs)
+        exit (tool_fail (name, &err));
+    return dfs;
+}
+
+/* Opens the cluster for which the keys of OPERAND are stored, and sets the owned *PATH
+ * to the path there. OPERAND may be CLUSTER:/PATH, or lead through a remote link. */
+static dfs_t *open_home (const char *operand, char **path)
+{
+    char *cluster, *there;
+    const char *rest = remote_clusters_split_path (operand, &cluster);
+    dfs_t *dfs = rest ? open_cluster (cluster) : tool_open ();
+
+    *path = path_remote (rest ? rest : operand);
+    if (!rest && !holds_key (dfs, *path, 0) &&
+        dfs_where (dfs, *path, &cluster, &there, NULL) > 0) {
+        dfs_close (&dfs);
+        dfs = open_cluster (cluster);
+        free (*path);
+        *path = there;
+    }
+    free (cluster);
+    return dfs;
 }
 
 int verb_vault (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    bool force = false;
-    int rc, status;
+    bool force = false, dry = false;
+    char *path = NULL, *second = NULL;
+    dfs_t *dfs;
+    int rc;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        force = true;
+    for (int key; (key = tool_next (argc, argv, NULL)) != -1;)
+        *(key == KEY_DRY_RUN ? &dry : &force) = true;
     tool_check (argc, argv);
     const char *command = argv[optind];
-    const bool importing = strcmp (command, "import") == 0;
-    char *path =
-        !importing && optind + 1 < argc ? path_remote (argv[optind + 1]) : NULL;
-    char *second = optind + 2 < argc ? path_remote (argv[optind + 2]) : NULL;
-    dfs_t *dfs = tool_open ();
-    if (importing)
-        status = import_token (dfs, argv[optind + 1], second);
-    else {
-        if (!path)
-            rc = list_vaults (dfs, &err);
-        else if (second)
-            rc = move_keys (dfs, path, second, &err);
-        else if (strcmp (command, "export") == 0)
-            rc = export_token (dfs, path, &err);
-        else
-            rc = forget_keys (dfs, path, force, &err);
-        status = rc < 0 ? tool_fail (path, &err) : 0;
+    if (strcmp (command, "import") == 0)
+        return import_operand (argv[optind + 1],
+                               optind + 2 < argc ? argv[optind + 2] : NULL);
+    if (strcmp (command, "list") == 0) {
+        dfs = tool_open ();
+        rc = list_vaults (dfs, &err);
+    } else if (strcmp (command, "move") == 0) {
+        path = path_remote (argv[optind + 1]);
+        second = path_remote (argv[optind + 2]);
+        dfs = tool_open ();
+        rc = move_keys (dfs, path, second, &err);
+    } else {
+        dfs = open_home (argv[optind + 1], &path);
+        rc = strcmp (command, "export") == 0
+                 ? export_token (dfs, path, &err)
+                 : forget_keys (dfs, path, force, dry, &err);
     }
+    const int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);
     free (second);

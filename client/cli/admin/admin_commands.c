@@ -369,8 +369,9 @@ static const tool_verb_t encryption_commands[] = {
      .description =
          "Destroy the key of the encrypted directory PATH, and then delete the "
          "directory and its history. PATH may already be deleted. The command "
-         "fails while a history lock or a locked snapshot applies. If it is "
-         "interrupted, run it again.",
+         "fails while another directory has the same key, or while a history lock "
+         "or a locked snapshot applies. Without --force, it only shows what it "
+         "would destroy. If it is interrupted, run it again.",
      .examples = "dfs-client admin encryption shred --force /acme\n"},
     {0},
 };

@@ -5,42 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/admin/admin_shred.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
 #include "client/tool/master_key.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
-
-static int shred (dfs_t *dfs, const char *path, bool force)
-{
-    dfs_error_t err = {0};
-    dfs_key_info_t info;
-
-    if (!force) {
-        tool_error (path,
-                    "shredding permanently destroys the key of this directory, its "
-                    "files, their history and their snapshots: add --force to do it");
-        return TOOL_EXIT_USAGE;
-    }
-    dfs_key_info (dfs, (dfs_at_t){0, path}, &info, NULL);
-    if (dfs_shred (dfs, path, &err) < 0)
-        return tool_fail (path, &err);
-    if (tool_common.json)
-        out_json (json_pack ("{s:o, s:b}", "path", out_text (path), "shredded", 1));
-    char *shown = tool_shown (path);
-    tool_say (
-        "shredded %s\n%s", shown,
-        info.kind == DFS_KEY_END_TO_END
-            ? "The machines that used this vault still have its key. Run "
-              "'dfs-client vault forget' on each of\nthem, and destroy the tokens.\n"
-            : "For a managed key, older backups and the brokers' disks may still "
-              "hold it in wrapped form.\nTo complete the erasure, run 'dfs-client "
-              "admin encryption rotate --recovery', and then\ndestroy all copies "
-              "of every earlier master key and recovery key.\n");
-    free (shown);
-    return 0;
-}
 
 /* --- status --- */
 
@@ -193,7 +164,7 @@ int admin_encryption (char **operands, int n, bool force, bool recovery,
     char *path = strcmp (action, "shred") == 0 ? path_remote (operands[n - 1]) : NULL;
     dfs_t *dfs = tool_open ();
     if (path)
-        status = shred (dfs, path, force);
+        status = admin_shred (dfs, path, force);
     else if (strcmp (action, "status") == 0)
         status = show_status (dfs);
     else

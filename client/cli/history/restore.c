@@ -37,6 +37,7 @@ typedef struct restorer {
     uint64_t at; /* version to restore, or 0 for the last one before the deletion */
     const char *to;
     bool missing, dry, partial;
+    uint64_t changed; /* the count of a dry run, which includes re-encrypted files */
 } restorer_t;
 
 /* --- one request --- */
@@ -124,6 +125,8 @@ static int print_plan (const restorer_t *self, const char *path, const diff_t *d
 {
     char size[32];
     sums_t sums = summarize (self, path, d);
+    if (self->changed > sums.changed)
+        sums.changed = self->changed;
     if (self->missing)
         sums.changed = sums.gone = 0;
     if (tool_common.json) {
@@ -255,7 +258,7 @@ static int restore_tree (const restorer_t *self, const char *path)
     outcome_t outcome = {.path = path};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    bool existed = dfs_stat (self->dfs, dest, false, &st, NULL) == 0;
+    bool existed = dfs_stat (self->dfs, dest, false, &st, NULL) != DFS_ENOENT;
 
     dfs_stat_clear (&st);
     int rc = request (self, (dfs_restore_options_t){.at = self->at, .to = self->to},
@@ -296,11 +299,12 @@ static int restore_root_entry (const restorer_t *self, const char *name, bool ex
     return status;
 }
 
+/* A failed lookup counts as true, so that it never causes a deletion. */
 static bool existed_then (const restorer_t *self, const char *name)
 {
     dfs_stat_t st = {0};
     char *path = path_join ("/", name);
-    bool exists = dfs_stat (self->source, path, false, &st, NULL) == 0;
+    bool exists = dfs_stat (self->source, path, false, &st, NULL) != DFS_ENOENT;
     dfs_stat_clear (&st);
     free (path);
     return exists;
@@ -399,6 +403,7 @@ static int restore_one (const restorer_t *self, const char *path)
             return tool_fail (path, &err);
         dfs_read_at (self->source, own.at);
     }
+    own.changed = trial.report.changed;
     tool_worst (&status, restore_from_diff (&own, path));
     return status;
 }

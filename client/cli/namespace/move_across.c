@@ -36,6 +36,7 @@ typedef struct move {
     const char *from, *to;
     uint64_t key_id;  /* of FROM */
     bool keeps_roots; /* the destination can contain key roots */
+    bool decrypt;
     int status;
     bool unfinished;   /* a repetition could delete more of the source */
     char *root;        /* the last key root in the listing, relative to FROM */
@@ -102,7 +103,7 @@ static bool copy (move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
 {
     const link_tree_t from = {self->then, self->from}, to = {self->now, temporary};
     const link_apply_options_t options = {.remove = true,
-                                          .allow_plaintext = true,
+                                          .allow_plaintext = self->decrypt,
                                           .progress = copy_remote_progress,
                                           .failed = report,
                                           .arg = self};
@@ -306,6 +307,24 @@ static bool publish (move_t *self, const dfs_stat_t *st, const list_extra_t *ext
     return done;
 }
 
+/* Refuses to copy FROM under a weaker KIND of key. */
+static int check_protection (dfs_t *dfs, const char *from, enum dfs_key_kind kind,
+                             dfs_error_t *err)
+{
+    char *parent = path_above (from);
+    dfs_key_info_t source;
+    int rc = dfs_key_info (dfs, (dfs_at_t){0, parent}, &source, err);
+
+    free (parent);
+    if (rc < 0 || source.kind == DFS_KEY_NONE || source.kind == kind)
+        return rc;
+    return fail (
+        err, DFS_EPERM,
+        "the source is %sencrypted, but the destination is not: add --allow-plaintext "
+        "to move it anyway",
+        source.kind == DFS_KEY_END_TO_END ? "end-to-end " : "");
+}
+
 /* Moves FROM to TO, and returns the exit status. If VERSION is not 0, TO already is the
  * copy of FROM at that version. */
 static int run (const move_across_t *handles, const char *from, const char *to,
@@ -325,6 +344,9 @@ static int run (const move_across_t *handles, const char *from, const char *to,
         rc = stat_with_extra (handles->then, &from, 1, false, &st, &extra, &code, &err);
     if (rc == 0)
         rc = dfs_key_info (handles->now, (dfs_at_t){0, parent}, &key, &err);
+    if (rc == 0 && !version && !handles->decrypt && key.kind != DFS_KEY_END_TO_END)
+        rc = check_protection (handles->now, from, key.kind, &err);
+    self->decrypt = handles->decrypt;
     self->now = handles->now;
     self->then = handles->then;
     self->from = from;
@@ -380,7 +402,7 @@ bool move_across (move_across_t *self, dfs_t *dfs, const dfs_change_t *rename,
         in_parent ? in_parent : find_marker (dfs, rename->path, rename->other);
     const bool moves = version || code == DFS_EXDEV;
     if (moves && !self->now)
-        *self = (move_across_t){open_handle (), open_handle ()};
+        *self = (move_across_t){open_handle (), open_handle (), self->decrypt};
     if (moves)
         *status = run (self, rename->path, in_parent ? parent : rename->other, version,
                        rename->option);

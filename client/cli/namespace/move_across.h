@@ -13,6 +13,7 @@
 typedef struct move_across {
     dfs_t *now;
     dfs_t *then; /* reads the source at the point in time of the copy */
+    bool decrypt; /* the destination may have weaker encryption than the source */
 } move_across_t;
 
 /* Takes a RENAME that the cluster of DFS has refused. Returns false if the refusal is

@@ -19,7 +19,7 @@
 
 #define RM_BATCH 512
 
-enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS };
+enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
 
 const tool_option_t rm_options[] = {
     {'r', "recursive", NULL, "delete directories and their contents atomically"},
@@ -32,6 +32,8 @@ const tool_option_t rm_options[] = {
 
 const tool_option_t move_options[] = {
     {'n', "no-clobber", NULL, "do not overwrite anything; exit with status 4 instead"},
+    {KEY_DECRYPT, "allow-plaintext", NULL,
+     "allow a move that removes or weakens encryption"},
     {'f', "force", NULL, NULL},
     {0, NULL, NULL, NULL},
 };
@@ -208,15 +210,19 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
 
 int verb_mv (int argc, char **argv)
 {
-    bool no_replace = false;
+    bool no_replace = false, decrypt = false;
     target_t target = {0};
     dfs_error_t err = {0};
     int key;
     while ((key = tool_next (argc, argv, NULL)) != -1)
-        no_replace = key == 'n'; /* the last one counts, as with mv(1) */
+        if (key == KEY_DECRYPT)
+            decrypt = true;
+        else
+            no_replace = key == 'n'; /* the last one counts, as with mv(1) */
     tool_operands (argc, 2, INT32_MAX);
     int n = argc - optind - 1;
     run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}};
+    move.across.decrypt = decrypt;
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
     const char *dest = argv[argc - 1];
     /* `mv DIR NEW/` names a directory that is about to be. */

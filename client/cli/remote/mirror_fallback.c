@@ -14,6 +14,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 #define QUERY_TIMEOUT_MS                                                               \
@@ -100,6 +101,25 @@ const mirror_record_t *mirror_fallback_find (const char *id, const char *path,
             *cluster = remote->name;
         }
     return best;
+}
+
+void mirror_fallback_each (const char *id, const char *path,
+                           void (*each) (const char *mirror, void *arg), void *arg)
+{
+    for (const remote_t *remote = all_remotes (); remote->name; remote++)
+        for (size_t i = 0; i < remote->trees.n; i++) {
+            const mirror_record_t *tree = &remote->trees.all[i];
+            const char *part = tree->source && path_is_within (tree->source, path)
+                                   ? tree->source
+                                   : path;
+            if (!has_path (tree, id, part))
+                continue;
+            char *there = mirror_fallback_path (tree, part);
+            char *mirror = memory_printf ("%s:%s", remote->name, there);
+            each (mirror, arg);
+            free (mirror);
+            free (there);
+        }
 }
 
 char *mirror_fallback_path (const mirror_record_t *tree, const char *path)

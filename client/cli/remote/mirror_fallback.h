@@ -13,6 +13,10 @@
  * *CLUSTER to the name of the mirror's cluster. Both results are borrowed. */
 const mirror_record_t *mirror_fallback_find (const char *id, const char *path,
                                              const char **cluster);
+/* Calls EACH with "CLUSTER:/PATH" for every mirror of PATH or of a directory below it.
+ */
+void mirror_fallback_each (const char *id, const char *path,
+                           void (*each) (const char *mirror, void *arg), void *arg);
 /* Translates PATH of the primary to its path in the mirror TREE. The caller frees the
  * result. */
 char *mirror_fallback_path (const mirror_record_t *tree, const char *path);

@@ -65,6 +65,18 @@ static bool is_key_fixed (dfs_t *dfs, const char *path, uint64_t id)
     return has_entries || (rc == 0 && id && id != list_stream_parent_key (dfs, path));
 }
 
+/* Sets the ID at ARG to 0 if this machine has a key with that ID. */
+static int clear_if_held (const char *path, uint64_t id, uint32_t generation, void *arg)
+{
+    uint64_t *wanted = arg;
+
+    (void)path;
+    (void)generation;
+    if (id == *wanted)
+        *wanted = 0;
+    return *wanted == 0;
+}
+
 /* Refuses a vault that this machine cannot read, before its copy gets a key. */
 static int check_readable (dfs_t *dfs, const char *path, const dfs_key_info_t *key,
                            dfs_error_t *err)
@@ -73,12 +85,12 @@ static int check_readable (dfs_t *dfs, const char *path, const dfs_key_info_t *k
 
     if (key->kind != DFS_KEY_END_TO_END ||
         dfs_key_info (dfs, (dfs_at_t){0, path}, &now, NULL) < 0 || now.id != key->id ||
-        now.available)
+        now.available ||
+        (dfs_vaults (dfs, clear_if_held, &now.id, NULL) == 0 && now.id == 0))
         return 0;
-    return fail (
-        err, DFS_ENOKEY,
-        "cannot copy the vault, because this machine does not have its current "
-        "key: run 'dfs-client vault import TOKEN'");
+    return fail (err, DFS_ENOKEY,
+                 "cannot copy the vault, because this machine does not have its "
+                 "key: run 'dfs-client vault import -'");
 }
 
 bool copy_across_key_root (const copy_across_t *self, const char *from, const char *to,

@@ -7,12 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/dfs_past.h"
+#include "client/lib/internal.h"
 #include "client/lib/keys/key_lookup.h"
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "common/memory.h"
 #include "common/rng.h"
+#include "msgs/auth/text_token.h"
 #include "msgs/crypto/keywrap.h"
 #include "msgs/path.h"
 
@@ -30,6 +31,8 @@ typedef struct described {
     const char *path; /* for the rule of dirkeys_check_path, or NULL */
     dfs_key_info_t info;
     uint8_t fingerprints[KEY_GENERATIONS_MAX][FINGERPRINT_LEN];
+    uint8_t previous[VAULT_OLDER_MAX]
+                    [WRAPPED_LEN]; /* of the generations, newest first */
     dfs_error_t failure;     /* of the lookup */
     dfs_error_t unavailable; /* the reason unless info.available is set */
 } described_t;
@@ -59,6 +62,12 @@ static void describe_result (size_t i, const Dfs__KeyLookupResult *result, void 
         if (key->generations[k]->fingerprint.len == FINGERPRINT_LEN)
             memcpy (self->fingerprints[k], key->generations[k]->fingerprint.data,
                     FINGERPRINT_LEN);
+    for (size_t age = 0; age < VAULT_OLDER_MAX && age < key->n_generations; age++) {
+        const Dfs__KeyGeneration *generation =
+            key->generations[key->n_generations - 1 - age];
+        if (generation->previous.len == WRAPPED_LEN)
+            memcpy (self->previous[age], generation->previous.data, WRAPPED_LEN);
+    }
 }
 
 static int describe_with (dfs_t *dfs, dfs_at_t at, unsigned flags, described_t *out,
@@ -101,14 +110,32 @@ int dfs_key_info (dfs_t *dfs, dfs_at_t at, dfs_key_info_t *info, dfs_error_t *er
     return rc;
 }
 
-static bool is_generation_of (const vault_t *vault, const described_t *key)
+/* Returns true if VAULT has the secret of a GENERATION of KEY. */
+static bool has_generation (const vault_t *vault, const described_t *key,
+                            uint32_t generation)
 {
-    return vault->id == key->info.id && vault->generation <= key->info.generation &&
+    const uint8_t *secret = vault_secret (vault, generation);
+
+    return vault->id == key->info.id && secret && generation <= key->info.generation &&
            keywrap_matches (
-               vault->secret,
-               &(ProtobufCBinaryData){
-                   FINGERPRINT_LEN,
-                   (uint8_t *)(uintptr_t)key->fingerprints[vault->generation - 1]});
+               secret, &(ProtobufCBinaryData){
+                           FINGERPRINT_LEN,
+                           (uint8_t *)(uintptr_t)key->fingerprints[generation - 1]});
+}
+
+/* Adds the older secrets to VAULT, which has the newest generation of KEY. */
+static void unwrap_older (vault_t *vault, const described_t *key)
+{
+    const uint8_t *secret = vault->secret;
+    uint32_t n = 0;
+
+    while (n < VAULT_OLDER_MAX && n + 1 < vault->generation &&
+           keywrap_unwrap (secret,
+                           &(ProtobufCBinaryData){
+                               WRAPPED_LEN, (uint8_t *)(uintptr_t)key->previous[n]},
+                           vault->older[n]))
+        secret = vault->older[n++];
+    vault->n_older = n;
 }
 
 /* Returns the highest generation of the key ID that this machine has confirmed. */
@@ -125,8 +152,8 @@ static uint32_t highest_generation (dfs_t *dfs, uint64_t id)
 }
 
 /* Copies the key file of the newest generation of KEY to OUT, and prefers one whose
- * path contains PATH. A pending key is confirmed, because the cluster evidently has it.
- */
+ * path contains PATH. Such a key is confirmed if it is pending, because the cluster
+ * evidently has it. */
 static int find_newest (const described_t *key, const char *path, vault_t *out,
                         dfs_error_t *err)
 {
@@ -135,8 +162,7 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
     vaults_t *vaults = dirkeys_lock (key->dfs->keys);
     const vault_t *found = NULL;
     for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
-        if (vault->generation == key->info.generation &&
-            is_generation_of (vault, key) &&
+        if (has_generation (vault, key, key->info.generation) && !vault->exposed &&
             (!found || path_is_within (path, vault->path)))
             found = vault;
     int rc = found ? 0
@@ -147,8 +173,14 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
         *out = *found;
         out->path = memory_strdup (found->path);
         out->file = NULL;
-        out->pending = false;
-        rc = found->pending ? vaults_save (vaults, out, err) : 0;
+        out->pending = found->pending && !path_is_within (path, found->path);
+        rc = out->pending != found->pending ? vaults_save (vaults, out, err) : 0;
+        if (found->generation > key->info.generation)
+            memcpy (out->secret,
+                    found->older[found->generation - key->info.generation - 1],
+                    SECRET_LEN);
+        out->generation = key->info.generation;
+        unwrap_older (out, key);
     }
     dirkeys_unlock (key->dfs->keys);
     return rc;
@@ -195,6 +227,9 @@ static int submit_generation (dfs_t *dfs, Dfs__OpDirKey *request, const char *pa
     bool unsure = false;
 
     memcpy (old, vault->secret, sizeof old);
+    memmove (vault->older + 1, vault->older, sizeof vault->older - SECRET_LEN);
+    memcpy (vault->older[0], old, sizeof old);
+    vault->n_older += vault->generation > 0 && vault->n_older < VAULT_OLDER_MAX;
     rng_secret (vault->secret, sizeof vault->secret);
     keywrap_fingerprint (vault->secret, fingerprint);
     keywrap_wrap (vault->secret, old, previous);
@@ -308,6 +343,10 @@ static int rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
         return submit (dfs, &request, normal, NULL, err);
     key.kind = DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
     rc = find_newest (&current, normal, &vault, err);
+    if (vault.pending) { /* the new key must not claim a released path again */
+        free (vault.path);
+        vault.path = memory_strdup (normal);
+    }
     /* A cluster that was restored from a backup has lost its latest generations. The
      * new one must exceed them, or machines with a lost one would refuse to write. */
     const uint32_t highest = highest_generation (dfs, key.id);
@@ -333,23 +372,6 @@ int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
         *token = NULL;
     ROUTE (dfs, path, false, rc, err, rekey (dfs, path, token, err));
     return rc;
-}
-
-int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
-{
-    Dfs__OpDirKey request = DFS__OP_DIR_KEY__INIT;
-
-    request.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
-    int rc = submit (dfs, &request, path, NULL, err);
-    if (rc < 0)
-        return rc;
-    rc = dfs_unlink (dfs, path, true, err);
-    if (rc == 0 || rc == DFS_ENOENT)
-        rc = dfs_erase (dfs, path, 0, err);
-    /* If a parent was deleted too, the names stay until the history expires. */
-    return rc == 0 || rc == DFS_ENOENT
-               ? 0
-               : wrap (err, "the key is destroyed, but the names remain");
 }
 
 /* --- tokens --- */
@@ -396,9 +418,11 @@ static int import_vault (dfs_t *dfs, const char *path, vault_t *vault, dfs_error
         rc = describe (dfs, (dfs_at_t){0, normal}, &key, err);
     if (rc != 0)
         return rc;
-    const bool is_newer =
-        vault->id == key.info.id && vault->generation > key.info.generation;
-    if (!is_newer && !is_generation_of (vault, &key) &&
+    bool fits = vault->id == key.info.id &&
+                vault->generation - vault->n_older > key.info.generation;
+    for (uint32_t age = 0; age <= vault->n_older; age++)
+        fits |= has_generation (vault, &key, vault->generation - age);
+    if (!fits &&
         (rc = dfs_at_stat (dfs, (dfs_at_t){0, normal}, true, &attr, err)) != DFS_ENOENT)
         return rc < 0
                    ? rc
@@ -417,7 +441,11 @@ int dfs_vault_import (dfs_t *dfs, const char *token, const char *path,
                       char **stored_path, dfs_error_t *err)
 {
     vault_t vault = {0};
-    int rc = vault_decode (token, &vault, err);
+    const char *first = text_token_find (VAULT_TOKEN_PREFIX, token);
+    int rc = first && text_token_find (VAULT_TOKEN_PREFIX, first + 1)
+                 ? fail (err, DFS_EINVAL,
+                         "the text contains several vault tokens: import one at a time")
+                 : vault_decode (token, &vault, err);
 
     if (stored_path)
         *stored_path = rc == 0 ? memory_strdup (path ? path : vault.path) : NULL;

@@ -31,8 +31,9 @@ int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,
 
     placement->policy = (put_policy_t){attr->policy, attr->replicas};
     *key = (write_key_t){.checked = true};
-    if (!self->key_id ||
-        (!fresh && dirkeys_recall (keys, self->key_id, attr->policy, key)))
+    if (!self->key_id)
+        return dirkeys_check_write (keys, 0, err);
+    if (!fresh && dirkeys_recall (keys, self->key_id, attr->policy, key))
         return 0;
     int rc =
         key_lookup_for_writing (self->dfs, (dfs_at_t){attr->inode, ""}, 0, key, err);

@@ -25,7 +25,8 @@ static int report_event (const Dfs__HistoryRow *row,
                          int (*each) (const dfs_event_t *event, void *arg), void *arg)
 {
     char *path = row->has_path ? text_of (&row->path) : NULL;
-    dfs_event_t event = {.what = (enum dfs_what)row->what,
+    dfs_event_t event = {.what = row->reencrypted ? DFS_WHAT_REENCRYPTED
+                                                  : (enum dfs_what)row->what,
                          .version = row->index,
                          .time_ns = row->time_ns,
                          .size = row->size,

@@ -4,9 +4,10 @@
  * callback for notes runs in the calling thread. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/lib/dfs_past.h"
-#include "client/lib/session/client.h"
+#include "client/lib/session/at.h"
 #include "common/memory.h"
 #include "msgs/check.h"
 #include "msgs/transport/envelope.h"
@@ -18,6 +19,7 @@ typedef struct step {
     uint64_t job;
     uint8_t *report; /* packed and owned, or NULL */
     size_t report_len;
+    uint64_t rewrites_after; /* the restore point, if the broker keeps re-encryptions */
 } step_t;
 
 /* Runs in the I/O thread. */
@@ -59,6 +61,7 @@ static void pass_report (step_t *step, const dfs_restore_options_t *options)
     step->report = NULL;
     if (!report)
         return;
+    step->rewrites_after = report->rewrites ? 0 : report->at;
     if (options->report)
         *options->report = (dfs_restore_report_t){.at = report->at,
                                                   .at_ns = report->at_ns,
@@ -71,6 +74,77 @@ static void pass_report (step_t *step, const dfs_restore_options_t *options)
         pass_note (report->notes[i], options);
     dfs__restore_report__free_unpacked (report, NULL);
 }
+
+/* --- re-encrypted files, which a cluster at format level 3 takes for unchanged --- */
+
+typedef struct rewrites {
+    dfs_t *dfs;
+    const char *path;
+    const step_t *step;
+    const dfs_restore_options_t *options;
+    dfs_error_t failure;
+} rewrites_t;
+
+/* Gives the file PATH its old extents, unless the restore or a later write has replaced
+ * them. Returns 1 if PATH is a directory, else 0 or a negative code. */
+static int undo_rewrite (rewrites_t *self, const char *path)
+{
+    const uint64_t point = self->step->rewrites_after;
+    const bool dry = self->options->flags & DFS_RESTORE_DRY_RUN;
+    const dfs_at_t at = {0, path};
+    Dfs__OpClone clone = DFS__OP_CLONE__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    dfs_attr_t attr;
+    int rc = dfs_at_stat (self->dfs, at, false, &attr, &self->failure);
+
+    if (rc < 0 || !S_ISREG (attr.mode))
+        return rc == DFS_ENOENT ? 0 : rc < 0 ? rc : S_ISDIR (attr.mode);
+    const bool revived =
+        !dry && attr.version == self->step->version && attr.generation <= point;
+    if (!attr.key_id || attr.layout <= point || (attr.version > point && !revived))
+        return 0;
+    clone.from = clone.to = at_path (at);
+    message_set (&clone, at, point);
+    op.op_case = DFS__OP__OP_CLONE;
+    op.clone = &clone;
+    rc = dry ? 0 : at_change (self->dfs, &op, at, NULL, &self->failure);
+    if (rc == 0 && !revived && self->options->report)
+        self->options->report->changed++;
+    /* The broker has already reported the mirrors and the files that it has skipped. */
+    return rc == DFS_EROFS || ((rc == DFS_EPRUNED || rc == DFS_ENOENT) &&
+                               self->options->flags & DFS_RESTORE_PARTIAL)
+               ? 0
+               : rc;
+}
+
+static int visit_file (const char *name, const dfs_stat_t *st, void *arg)
+{
+    rewrites_t *self = arg;
+
+    if (st->type != DFS_FILE || st->has_tree) /* a merge removes the digest */
+        return 0;
+    char *path = memory_printf ("%s/%s", self->path, name);
+    int rc = undo_rewrite (self, path);
+    free (path);
+    return rc < 0;
+}
+
+static int undo_rewrites (rewrites_t *self, dfs_error_t *err)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    dfs_error_t why = {0};
+    int rc = undo_rewrite (self, self->path);
+
+    if (rc > 0 &&
+        (rc = dfs_list (self->dfs, self->path, &options, visit_file, self, &why)) < 0)
+        self->failure = why;
+    return rc == 0 ? 0
+                   : fail (err, self->failure.code,
+                           "cannot restore the re-encrypted files: %.400s",
+                           self->failure.text);
+}
+
+/* --- the request --- */
 
 int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *options,
                  uint64_t *version, dfs_error_t *err)
@@ -113,6 +187,11 @@ int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *opti
               "stopped waiting (%s); the cluster will complete the restore in the "
               "background",
               dfs_error_text (rc));
+    if (rc == 0 && step.rewrites_after && client_facts (dfs).encrypted &&
+        strcmp (path, to) == 0)
+        rc = undo_rewrites (
+            &(rewrites_t){.dfs = dfs, .path = path, .step = &step, .options = options},
+            err);
     if (rc == 0 && version)
         *version = step.version;
     return rc;

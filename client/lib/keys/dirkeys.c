@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/keys/secret_memory.h"
 #include "common/clock.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -24,6 +25,7 @@ typedef struct generation {
 } generation_t;
 
 typedef struct known_key {
+    bool is_vault; /* core dumps omit this struct and its generations */
     generation_t *generations;
     size_t n;
     write_key_t recent; /* the result of the last lookup for writing */
@@ -47,18 +49,33 @@ dirkeys_t *dirkeys_new (const char *keys_dir, const char *user)
     return self;
 }
 
-static void free_generations (known_key_t *key)
+/* A gateway can know too many managed keys to spend whole pages on each. */
+static void *alloc_block (bool is_vault, size_t size)
 {
-    if (key->generations)
-        explicit_bzero (key->generations, key->n * sizeof *key->generations);
-    free (key->generations);
+    return is_vault ? secret_memory_alloc (size) : memory_zalloc (size);
 }
 
-static void free_key (void *key)
+static void free_block (bool is_vault, void *block, size_t size)
 {
+    if (is_vault)
+        secret_memory_free (block, size);
+    else if (block) {
+        explicit_bzero (block, size);
+        free (block);
+    }
+}
+
+static void free_generations (known_key_t *key)
+{
+    free_block (key->is_vault, key->generations, key->n * sizeof *key->generations);
+}
+
+static void free_key (void *arg)
+{
+    known_key_t *key = arg;
+
     free_generations (key);
-    explicit_bzero (key, sizeof (known_key_t));
-    free (key);
+    free_block (key->is_vault, key, sizeof *key);
 }
 
 void dirkeys_destroy (dirkeys_t **self_p)
@@ -153,6 +170,17 @@ static const vault_t *newest_vault (const vaults_t *vaults, uint64_t id)
     return newest;
 }
 
+int dirkeys_check_write (dirkeys_t *self, uint64_t id, dfs_error_t *err)
+{
+    const vaults_t *vaults = dirkeys_lock (self);
+    int rc = vaults->damage.code < 0 && !newest_vault (vaults, id)
+                 ? fail (err, DFS_ENOKEY, "%s", vaults->damage.text)
+                 : 0;
+
+    dirkeys_unlock (self);
+    return rc;
+}
+
 static void learn (generation_t *generation, const uint8_t secret[SECRET_LEN],
                    bool local)
 {
@@ -171,17 +199,24 @@ static bool is_known (const generation_t *generation,
                    FINGERPRINT_LEN) == 0;
 }
 
-/* Learns the generation of VAULT, and follows the chain to the older ones. */
+/* Learns the newest generation that VAULT and the cluster share, and follows the chain
+ * to the older ones. */
 static void learn_from_vault (known_key_t *key, const Dfs__DirKey *reported,
                               const vault_t *vault)
 {
     uint8_t secret[SECRET_LEN];
-    size_t i = vault->generation;
+    const uint8_t *shared = NULL;
+    size_t i = vault->generation < reported->n_generations ? vault->generation
+                                                           : reported->n_generations;
 
-    if (i > reported->n_generations ||
-        is_known (&key->generations[i - 1], reported->generations[i - 1], true))
+    if (is_known (&key->generations[i - 1], reported->generations[i - 1], true))
         return;
-    memcpy (secret, vault->secret, sizeof secret);
+    while (i > 0 && (shared = vault_secret (vault, (uint32_t)i)) &&
+           !keywrap_matches (shared, &reported->generations[i - 1]->fingerprint))
+        i--;
+    if (!shared)
+        return;
+    memcpy (secret, shared, sizeof secret);
     while (i-- > 0 &&
            keywrap_matches (secret, &reported->generations[i]->fingerprint)) {
         learn (&key->generations[i], secret, true);
@@ -208,11 +243,15 @@ static known_key_t *find_or_add (dirkeys_t *self, const Dfs__DirKey *reported)
     known_key_t *key = map_get (self->keys, reported->id);
 
     if (!key) {
-        key = memory_zalloc (sizeof *key);
+        const bool is_vault =
+            self->vaults.dir && reported->kind != DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;
+        key = alloc_block (is_vault, sizeof *key);
+        key->is_vault = is_vault;
         map_put (self->keys, reported->id, key);
     }
     if (key->n < reported->n_generations) {
-        generation_t *all = memory_zalloc (reported->n_generations * sizeof *all);
+        generation_t *all =
+            alloc_block (key->is_vault, reported->n_generations * sizeof *all);
         for (size_t i = 0; i < key->n; i++)
             all[i] = key->generations[i];
         free_generations (key);
@@ -224,6 +263,8 @@ static known_key_t *find_or_add (dirkeys_t *self, const Dfs__DirKey *reported)
 
 static int refuse_vault (const dirkeys_t *self, uint64_t id, dfs_error_t *err)
 {
+    if (self->vaults.damage.code < 0)
+        return fail (err, DFS_ENOKEY, "%s", self->vaults.damage.text);
     if (!self->vaults.dir)
         return fail (
             err, DFS_ENOKEY,
@@ -234,7 +275,7 @@ static int refuse_vault (const dirkeys_t *self, uint64_t id, dfs_error_t *err)
         err, DFS_ENOKEY,
         "the directory is end-to-end encrypted, and %s: run 'dfs-client vault "
         "export' on a machine that has the key, and then 'dfs-client vault import "
-        "TOKEN' here",
+        "-' here",
         newest_vault (&self->vaults, id)
             ? "the key on this machine is outdated or wrong"
             : "this machine does not have its key");
@@ -251,6 +292,12 @@ static int accept_key (dirkeys_t *self, const Dfs__KeyInfo *info, dfs_error_t *e
         return refuse_vault (self, reported->id, err);
     if (!local && info->unavailable)
         return fail (err, DFS_ENOKEY, "%.400s", info->unavailable);
+    for (const vault_t *vault = vaults->all; vault < vaults->all + vaults->n; vault++)
+        if (vault->id == reported->id && vault->exposed)
+            return fail (err, DFS_ENOKEY,
+                         "key file %s is accessible to other users: restrict it with "
+                         "'chmod 600'",
+                         vault->file ? vault->file : "of the primary");
     /* After a restore from a backup, a generation's number can have a new secret. */
     for (size_t i = 0; i < key->n; i++)
         key->generations[i].known &=
@@ -336,9 +383,8 @@ int dirkeys_get_newest (dirkeys_t *self, const Dfs__KeyInfo *info, bool compress
         vault && vault->generation > key.generation
             ? fail (err, DFS_ENOKEY,
                     "the cluster reports generation %u of the vault's key, but this "
-                    "machine has generation %u: if the metadata was restored from a "
-                    "backup, "
-                    "run 'dfs-client rekey' on a machine that also has the older key",
+                    "machine has generation %u: after a takeover or a restore from a "
+                    "backup, run 'dfs-client rekey'",
                     key.generation, vault->generation)
             : get_keys (self, key.id, key.generation, &key.keys, err);
 
@@ -377,7 +423,7 @@ Dfs__KeyUse *write_key_describe (const write_key_t *key, Dfs__KeyUse *out)
 {
     dfs__key_use__init (out);
     out->id = key->id;
-    out->has_generation = key->generation != 0;
+    out->has_generation = key->generation != 0 && !key->any_generation;
     out->generation = key->generation;
     return key->checked ? out : NULL;
 }

@@ -21,6 +21,8 @@ typedef struct write_key {
     uint64_t id;  /* 0: the destination is not encrypted */
     uint32_t generation;
     bool compress;
+    bool
+        any_generation; /* the change is valid even if the key was replaced meanwhile */
     content_keys_t keys;
 } write_key_t;
 
@@ -38,6 +40,9 @@ void dirkeys_unlock (dirkeys_t *self);
  */
 int dirkeys_check_path (dirkeys_t *self, const char *path, uint64_t id,
                         dfs_error_t *err);
+/* Checks that new data may be stored under the key ID (may be 0). A damaged key file
+ * may belong to any path, so it limits writes to the vaults with intact key files. */
+int dirkeys_check_write (dirkeys_t *self, uint64_t id, dfs_error_t *err);
 /* Checks the key ID (may be 0) that a broker has reported for PATH, and learns its
  * generations from INFO. Returns DFS_ENOKEY if no generation is available. */
 int dirkeys_accept (dirkeys_t *self, const char *path, uint64_t id,

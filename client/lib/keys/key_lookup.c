@@ -105,6 +105,8 @@ int key_lookup_accept (dfs_t *dfs, const char *path, const Dfs__KeyLookupResult 
 
     if (rc == 0)
         rc = dirkeys_accept (dfs->keys, path, id, result->key, err);
+    if (rc == 0)
+        rc = dirkeys_check_write (dfs->keys, id, err);
     if (rc == 0 && id)
         return dirkeys_get_newest (dfs->keys, result->key, result->compress, out, err);
     if (rc == 0)

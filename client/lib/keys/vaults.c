@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "client/lib/internal.h"
+#include "client/lib/keys/secret_memory.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -16,7 +18,6 @@
 #include "msgs/control.pb-c.h"
 #include "msgs/path.h"
 
-#define TOKEN_PREFIX "dfsvault1_"
 #define PENDING      ".pending"
 
 enum { HASH_BYTES = 8, HASH_DIGITS = 2 * HASH_BYTES, FILE_MAX = 16384 };
@@ -26,6 +27,15 @@ void vault_clear (vault_t *self)
     free (self->path);
     free (self->file);
     explicit_bzero (self, sizeof *self);
+}
+
+const uint8_t *vault_secret (const vault_t *self, uint32_t generation)
+{
+    const uint32_t age = self->generation - generation;
+
+    if (generation > self->generation || age > self->n_older)
+        return NULL;
+    return age ? self->older[age - 1] : self->secret;
 }
 
 char *vault_encode (const vault_t *self)
@@ -38,18 +48,23 @@ char *vault_encode (const vault_t *self)
         (ProtobufCBinaryData){SECRET_LEN, (uint8_t *)(uintptr_t)self->secret};
     token.path = (ProtobufCBinaryData){strlen (self->path), (uint8_t *)self->path};
     token.has_compress = token.compress = self->compress;
-    return text_token_encode (TOKEN_PREFIX, &token.base);
+    token.has_older = self->n_older > 0;
+    token.older = (ProtobufCBinaryData){(size_t)self->n_older * SECRET_LEN,
+                                        (uint8_t *)(uintptr_t)self->older};
+    return text_token_encode (VAULT_TOKEN_PREFIX, &token.base);
 }
 
 int vault_decode (const char *text, vault_t *out, dfs_error_t *err)
 {
     Dfs__VaultToken *token =
-        text_token_decode (TOKEN_PREFIX, &dfs__vault_token__descriptor, text);
+        text_token_decode (VAULT_TOKEN_PREFIX, &dfs__vault_token__descriptor, text);
     char path[PATH_MAX_LEN + 1];
-    bool valid = token && token->id && token->generation > 0 &&
-                 token->generation <= KEY_GENERATIONS_MAX &&
-                 token->secret.len == SECRET_LEN &&
-                 path_normalise (token->path.data, token->path.len, path, NULL) > 0;
+    bool valid =
+        token && token->id && token->generation > 0 &&
+        token->generation <= KEY_GENERATIONS_MAX && token->secret.len == SECRET_LEN &&
+        token->older.len % SECRET_LEN == 0 && token->older.len <= sizeof out->older &&
+        token->older.len / SECRET_LEN < token->generation &&
+        path_normalise (token->path.data, token->path.len, path, NULL) > 0;
 
     if (valid) {
         *out = (vault_t){.id = token->id,
@@ -57,7 +72,12 @@ int vault_decode (const char *text, vault_t *out, dfs_error_t *err)
                          .compress = token->compress,
                          .path = memory_strdup (path)};
         memcpy (out->secret, token->secret.data, SECRET_LEN);
+        out->n_older = (uint32_t)(token->older.len / SECRET_LEN);
+        if (out->n_older > 0)
+            memcpy (out->older, token->older.data, token->older.len);
     }
+    if (token && token->older.data)
+        explicit_bzero (token->older.data, token->older.len);
     if (token && token->secret.data)
         explicit_bzero (token->secret.data, token->secret.len);
     if (token)
@@ -67,7 +87,7 @@ int vault_decode (const char *text, vault_t *out, dfs_error_t *err)
                : fail (
                      err, DFS_EINVAL,
                      "the vault token is incomplete or mistyped: copy the entire line "
-                     "that starts with '" TOKEN_PREFIX
+                     "that starts with '" VAULT_TOKEN_PREFIX
                      "', or pass a file as '- <FILE'");
 }
 
@@ -75,7 +95,7 @@ void vaults_clear (vaults_t *self)
 {
     while (self->n > 0)
         vault_clear (&self->all[--self->n]);
-    free (self->all);
+    secret_memory_free (self->all, self->cap * sizeof *self->all);
     self->all = NULL;
     self->cap = 0;
     self->loaded = (struct timespec){0};
@@ -94,39 +114,58 @@ static const char *file_suffix (const char *name, const char *user)
     return !*suffix || strcmp (suffix, PENDING) == 0 ? suffix : NULL;
 }
 
-static int load_file (vaults_t *self, const char *name, bool pending, dfs_error_t *err)
+/* Returns the unused element after the last key. */
+static vault_t *reserve (vaults_t *self)
+{
+    if (self->n == self->cap) {
+        const size_t cap = 2 * self->cap + 3;
+        vault_t *all = secret_memory_alloc (cap * sizeof *all);
+        for (size_t i = 0; i < self->n; i++)
+            all[i] = self->all[i];
+        secret_memory_free (self->all, self->cap * sizeof *all);
+        self->all = all;
+        self->cap = cap;
+    }
+    return &self->all[self->n];
+}
+
+static void load_file (vaults_t *self, const char *name, bool pending)
 {
     char *file = memory_printf ("%s/%s", self->dir, name);
-    vault_t vault;
+    vault_t *vault = reserve (self);
+    dfs_error_t why = {0};
     struct stat st;
     void *text = NULL;
     size_t len = 0;
-    int rc = io_slurp (file, FILE_MAX, &text, &len, err);
+    int rc = io_slurp (file, FILE_MAX, &text, &len, &why);
 
-    if (rc == 0 && stat (file, &st) == 0 && st.st_mode & 077)
-        rc = fail (
-            err, DFS_ENOKEY,
-            "key file %s is accessible to other users: restrict it with 'chmod 600'",
-            file);
-    if (rc == 0 && vault_decode (text, &vault, NULL) < 0)
-        rc = fail (
-            err, DFS_ENOKEY,
-            "key file %s is damaged: delete it, and run 'dfs-client vault import' "
-            "with the token of the vault",
-            file);
+    if (rc == 0 && vault_decode (text, vault, NULL) < 0)
+        rc = fail (&why, DFS_ENOKEY, "key file %s is damaged", file);
     if (text)
         explicit_bzero (text, len);
     free (text);
-    if (rc != 0) {
-        free (file);
-        return rc == DFS_ENOENT ? 0 : rc; /* another process has just removed it */
+    if (rc == 0) {
+        vault->exposed = stat (file, &st) == 0 && st.st_mode & 077;
+        vault->pending = pending;
+        vault->file = file;
+        self->n++;
+        return;
     }
-    vault.pending = pending;
-    vault.file = file;
-    ARRAY_GROW (self->all, self->cap, self->n);
-    self->all[self->n++] = vault;
-    explicit_bzero (&vault, sizeof vault);
-    return 0;
+    if (rc != DFS_ENOENT) /* otherwise another process has just removed it */
+        fail (&self->damage, DFS_ENOKEY,
+              "%.350s: repair this vault key, or move it out of the keys directory and "
+              "import its token with 'dfs-client vault import -'",
+              why.text);
+    free (file);
+}
+
+/* A repair of a key file does not change the time of its directory. */
+static bool awaits_repair (const vaults_t *self)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (self->all[i].exposed)
+            return true;
+    return self->damage.code < 0;
 }
 
 /* Forgets the keys that came from files, and keeps the borrowed ones. */
@@ -140,13 +179,15 @@ static void drop_loaded (vaults_t *self)
         else
             self->all[kept++] = self->all[i];
     self->n = kept;
+    self->damage.code = 0;
     self->loaded = (struct timespec){0};
 }
 
 void vaults_borrow (vaults_t *self, const vault_t *vault, const char *path)
 {
-    ARRAY_GROW (self->all, self->cap, self->n);
-    vault_t *copy = &self->all[self->n++];
+    vault_t *copy = reserve (self);
+
+    self->n++;
     *copy = *vault;
     copy->path = memory_strdup (path);
     copy->file = NULL;
@@ -168,12 +209,11 @@ int vaults_refresh (vaults_t *self, dfs_error_t *err)
     if (!dir) /* a user who may not list the directory cannot have stored a key there */
         return errno == EACCES ? 0 : fail_errno (err, "keys directory %s", self->dir);
     while ((rc = io_next_name (dir, &name, err)) > 0)
-        if ((suffix = file_suffix (name, self->user)) &&
-            (rc = load_file (self, name, *suffix, err)) < 0)
-            break;
+        if ((suffix = file_suffix (name, self->user)))
+            load_file (self, name, *suffix);
     closedir (dir);
     /* Time stamps are coarse, so a recent one may hide a second change. */
-    if (rc == 0 && labs (time (NULL) - st.st_mtim.tv_sec) > 1)
+    if (rc == 0 && !awaits_repair (self) && labs (time (NULL) - st.st_mtim.tv_sec) > 1)
         self->loaded = st.st_mtim;
     return rc;
 }
@@ -214,6 +254,18 @@ int vaults_save (vaults_t *self, const vault_t *vault, dfs_error_t *err)
     free_secret (line);
     free_secret (token);
     return rc < 0 ? wrap (err, "cannot store the key of the vault") : 0;
+}
+
+int vaults_set_pending (vaults_t *self, const vault_t *vault, bool pending,
+                        dfs_error_t *err)
+{
+    char *token = vault_encode (vault), *file = file_of (self, token, pending);
+    int rc = io_rename (vault->file, file, err);
+
+    self->loaded = (struct timespec){0};
+    free (file);
+    free_secret (token);
+    return rc < 0 ? rc : io_sync_dir (self->dir, err);
 }
 
 int vaults_remove (vaults_t *self, const vault_t *vault, dfs_error_t *err)

@@ -18,22 +18,33 @@ static void set_key (size_t i, const Dfs__KeyLookupResult *result, void *arg)
     put_task_t *task = self->tasks[i];
     dfs_error_t err = {0};
 
-    if (task->refused || task->fixed_key ||
-        key_lookup_accept (self->dfs, task->dest, result, &task->placement.key, &err) ==
-            0)
+    if (task->refused || task->fixed_key)
         return;
+    if (key_lookup_accept (self->dfs, task->dest, result, &task->placement.key, &err) ==
+        0) {
+        /* A stream cannot be read again, so it finishes under its first generation. In
+         * a vault, that generation may be on a lost machine, and the stream must fail.
+         */
+        task->placement.key.any_generation =
+            result->key &&
+            result->key->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED &&
+            !put_source_is_repeatable (&task->source);
+        return;
+    }
     task->refused = memory_zalloc (sizeof *task->refused);
     *task->refused = err;
 }
 
-/* Returns 1 if a destination is in a vault of this machine, 0 if not, or an error. */
+/* Returns 1 if a destination may be in a vault of this machine, 0 if not, or an error.
+ */
 static int any_in_vault (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                          dfs_error_t *err)
 {
     int rc = dirkeys_refresh (dfs->keys, err);
 
     for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = dirkeys_check_path (dfs->keys, tasks[i]->dest, 0, NULL) < 0;
+        rc = dirkeys_check_path (dfs->keys, tasks[i]->dest, 0, NULL) < 0 ||
+             dirkeys_check_write (dfs->keys, 0, NULL) < 0;
     return rc;
 }
 

@@ -90,6 +90,27 @@ void vaults_follow_rename (request_t *request, const char *name, node_t *new_par
     free (to);
 }
 
+int vaults_refuse_rename (request_t *request, uint64_t from, uint64_t to)
+{
+    dfs_t *dfs = request->mount->dfs;
+    dfs_key_info_t source, dest;
+    int rc = dfs_key_info (dfs, (dfs_at_t){from, ""}, &source, &request->err);
+
+    if (rc < 0 ||
+        (rc = dfs_key_info (dfs, (dfs_at_t){to, ""}, &dest, &request->err)) < 0)
+        return rc;
+    if (source.kind == DFS_KEY_NONE || source.kind == dest.kind ||
+        dest.kind == DFS_KEY_END_TO_END)
+        return DFS_EXDEV;
+    char *path = path_of (request->mount, request->node, NULL);
+    rc = fail (&request->err, DFS_EPERM,
+               "the destination has weaker encryption: copy the files, or run "
+               "'dfs-client mv --allow-plaintext'");
+    log_failure (request->mount, "move_would_decrypt", path, &request->err);
+    free (path);
+    return rc;
+}
+
 void vaults_log_key_error (const request_t *request)
 {
     const char *text = request->err.text;

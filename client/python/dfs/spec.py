@@ -310,8 +310,8 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
 
     def _check_protection(self, source: str, target: str) -> None:
         before, after = self.client.encryption(source), self.client.encryption(self._parent(target))
-        if before == "end-to-end" and after != before:
-            text = "the move would take the data out of its vault: pass allow_plaintext=True"
+        if before and after not in (before, "end-to-end"):
+            text = "the move would weaken the encryption: pass allow_plaintext=True"
             raise OSError(errno.EXDEV, text, source)
 
     def _move_content(self, entry: Entry, target: str, depth: Optional[int], allow_plaintext: bool) -> None:

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MPL-2.0
 """Vaults and managed directories, through dfs.Client and fsspec."""
 
+import base64
 import ctypes
 import errno
 import os
 import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -66,6 +68,32 @@ def test_files_are_stored_encrypted(client: dfs.Client, config: str, secret: str
     assert subprocess.run(["grep", "-rlF", marker, Path(config).parent / "data"]).returncode == 1
 
 
+def dumped_memory(pid: int) -> bytes:
+    """Return the writable memory that a core dump of the process would contain."""
+    parts, start, end = [], 0, 0
+    with open(f"/proc/{pid}/mem", "rb", buffering=0) as memory:
+        for words in map(str.split, Path(f"/proc/{pid}/smaps").read_text().splitlines()):
+            if not words[0].endswith(":"):
+                start, end = (int(address, 16) for address in words[0].split("-"))
+            elif words[0] == "VmFlags:" and "wr" in words and "dd" not in words:
+                parts.append(os.pread(memory.fileno(), end - start, start))
+    return b"".join(parts)
+
+
+@pytest.mark.skipif("asan" in os.environ.get("LD_PRELOAD", ""), reason="the sanitizer maps too much memory")
+def test_a_core_dump_omits_the_key_of_a_vault(client: dfs.Client, config: str) -> None:
+    digits = client.create_vault("/t/dumped").split("_", 1)[1].encode()
+    key = base64.urlsafe_b64decode(digits + b"==")[13:45]
+    write(client, "/t/dumped/file", MARKER)
+    program = f"import dfs; c = dfs.Client({config!r}); data = c.open('/t/dumped/file', 'rb').read(); input('.')"
+    with subprocess.Popen([sys.executable, "-c", program], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as child:
+        assert child.stdout and child.stdout.read(1) == b"."
+        memory = dumped_memory(child.pid)
+        child.communicate(b"\n")
+    found = [text in memory for text in (MARKER, key, digits)]
+    assert found == [True, False, False]
+
+
 def test_a_rename_fails_across_keys_and_a_copy_works(client: dfs.Client, secret: str) -> None:
     write(client, "/t/plain", DATA)
     client.chmod("/t/plain", 0o640)
@@ -88,11 +116,10 @@ def test_fsspec_copies_and_moves_trees(client: dfs.Client, config: str, secret: 
     fs.mv("/t/tree", secret, recursive=True)
     assert not fs.exists("/t/tree") and client.listdir(f"{secret}/tree") == ["empty", "file", "link"]
     assert client.stat(f"{secret}/tree/link", follow_symlinks=False).target == "file"
-    if client.encryption(secret) == "end-to-end":
-        for source in f"{secret}/tree/file", f"{secret}/tree/f*", f"{secret}/tree":
-            with pytest.raises(OSError, match="allow_plaintext"):
-                fs.mv(source, "/t/refused/", recursive=True)
-        assert fs.find("/t/refused") == []
+    for source in f"{secret}/tree/file", f"{secret}/tree/f*", f"{secret}/tree":
+        with pytest.raises(OSError, match="allow_plaintext"):
+            fs.mv(source, "/t/refused/", recursive=True)
+    assert fs.find("/t/refused") == []
     fs.mv(f"{secret}/tree/file", "/t/out", allow_plaintext=True)
     assert fs.cat("/t/out") == MARKER and not fs.exists(f"{secret}/tree/file")
 

@@ -31,7 +31,14 @@ int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err)
     return no_keys (err);
 }
 
-int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
+int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_f *note,
+                   void *arg, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+                   dfs_error_t *err)
 {
     return no_keys (err);
 }
@@ -59,7 +66,15 @@ int dfs_vault_move (dfs_t *dfs, const char *from, const char *to, dfs_error_t *e
     return 0;
 }
 
-int dfs_vault_forget (dfs_t *dfs, const char *path, dfs_error_t *err)
+int vault_files_list (dfs_t *dfs, const char *cluster,
+                      void (*each) (const vault_file_t *file, void *arg), void *arg,
+                      dfs_error_t *err)
+{
+    return 0;
+}
+
+int vault_files_change (dfs_t *dfs, const char *path, uint64_t id,
+                        enum vault_change change, dfs_error_t *err)
 {
     return no_keys (err);
 }

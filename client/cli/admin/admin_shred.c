@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reports what a shred destroys, and which keys remain. */
+#include "client/cli/admin/admin_shred.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "client/cli/remote/clusters.h"
+#include "client/cli/remote/mirror_fallback.h"
+#include "client/lib/internal.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
+#include "common/units.h"
+
+typedef struct findings {
+    const char *path;
+    bool shared;
+    json_t *nested, *mirrors; /* arrays of paths */
+} findings_t;
+
+static void add_path (const char *path, void *array)
+{
+    json_array_append_new (array, out_text (path));
+}
+
+static void note_directory (const char *path, bool shared, void *arg)
+{
+    findings_t *self = arg;
+    char *shown = tool_shown (path);
+
+    self->shared |= shared;
+    if (shared)
+        tool_error (self->path, "its key also encrypts %s", shown);
+    else
+        add_path (path, self->nested);
+    free (shown);
+}
+
+static void print_paths (const json_t *paths, const char *text)
+{
+    for (size_t i = 0; i < json_array_size (paths); i++)
+        tool_say ("%s %s\n", json_string_value (json_array_get (paths, i)), text);
+}
+
+static void print_text (const findings_t *self, const shred_plan_t *plan, bool done)
+{
+    char size[32], *shown = tool_shown (self->path);
+
+    if (done)
+        tool_say ("shredded %s\n", shown);
+    else
+        tool_say ("would destroy the key of %s%s, %" PRIu64
+                  " file%s (%s), and all their history\n",
+                  plan->exists ? "" : "the deleted directory ", shown, plan->files,
+                  plan->files == 1 ? "" : "s",
+                  units_format_size (size, sizeof size, plan->bytes));
+    free (shown);
+    print_paths (self->nested, done ? "was deleted, but has its own key, which remains"
+                                    : "would be deleted, but has its own key, which "
+                                      "would remain: shred it first");
+    print_paths (
+        self->mirrors,
+        "is a mirror, and keeps its key and history: shred it in that cluster");
+    if (json_array_size (self->mirrors) == 0)
+        tool_say ("Any mirror in another cluster keeps its key and history, and must "
+                  "be shredded there.\n");
+    if (done && plan->kind == DFS_KEY_END_TO_END)
+        tool_say ("The machines that used this vault still have its key. Run "
+                  "'dfs-client vault forget --force'\n"
+                  "on each of them, and destroy the tokens.\n");
+    else if (done)
+        tool_say ("For a managed key, older backups and the brokers' disks may still "
+                  "hold it in wrapped form.\nTo complete the erasure, run 'dfs-client "
+                  "admin encryption rotate --recovery', and then\ndestroy all copies "
+                  "of every earlier master key and recovery key.\n");
+}
+
+int admin_shred (dfs_t *dfs, const char *path, bool force)
+{
+    findings_t found = {
+        .path = path, .nested = json_array (), .mirrors = json_array ()};
+    dfs_error_t err = {0};
+    shred_plan_t plan;
+    char id[33];
+    int rc = shred_examine (dfs, path, &plan, note_directory, &found, &err);
+
+    if (found.shared)
+        rc = fail (
+            &err, DFS_ECONFLICT,
+            "nothing was destroyed, because the key is shared: delete the other "
+            "directories first, or erase only this one with 'dfs-client rm -r --now'");
+    if (rc == 0 && clusters_id (NULL, id, NULL) == 0)
+        mirror_fallback_each (id, path, add_path, found.mirrors);
+    if (rc == 0 && force)
+        rc = shred_execute (dfs, path, &plan, &err);
+    if (rc == 0 && tool_common.json)
+        out_json (json_pack ("{s:o, s:b, s:o, s:o, s:O, s:O}", "path", out_text (path),
+                             "shredded", force, "files", out_number (plan.files),
+                             "bytes", out_number (plan.bytes), "nested_keys",
+                             found.nested, "mirrors", found.mirrors));
+    else if (rc == 0)
+        print_text (&found, &plan, force);
+    json_decref (found.nested);
+    json_decref (found.mirrors);
+    if (rc < 0)
+        return tool_fail (path, &err);
+    if (force)
+        return 0;
+    fflush (stdout);
+    tool_error (path, "shredding cannot be undone: add --force to do it");
+    return TOOL_EXIT_USAGE;
+}

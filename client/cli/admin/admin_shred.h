@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "admin encryption shred", on the main thread. */
+#ifndef CLIENT_CLI_ADMIN_ADMIN_SHRED_H
+#define CLIENT_CLI_ADMIN_ADMIN_SHRED_H
+
+#include "client/lib/dfs.h"
+
+/* Without FORCE, only shows what would be destroyed. Returns the exit status. */
+int admin_shred (dfs_t *dfs, const char *path, bool force);
+
+#endif

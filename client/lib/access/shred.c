@@ -1,0 +1,245 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements dfs_shred, in the calling thread. No change is redirected, so a shred in a
+ * mirror or at a remote link never deletes anything in another cluster. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_past.h"
+#include "client/lib/internal.h"
+#include "client/lib/session/at.h"
+#include "common/memory.h"
+#include "msgs/path.h"
+#include "msgs/transport/envelope.h"
+
+typedef struct survey {
+    char path[PATH_MAX_LEN + 1];
+    shred_plan_t *plan;
+    bool one_root;   /* the broker knows that no other inode is a root of the key */
+    const char *top; /* of the listing; "" for the root directory */
+    uint64_t *keys;  /* of the directories from TOP to the current entry */
+    size_t cap;
+    dfs_error_t refusal;
+    shred_note_f *note;
+    void *arg;
+} survey_t;
+
+/* --- the directory and its key --- */
+
+static int result_error (int code, const char *text, dfs_error_t *err)
+{
+    return fail (err, code, "%.400s", text ? text : dfs_error_text (code));
+}
+
+/* The reply describes the directory and its parent. */
+static int on_stat (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    shred_plan_t *plan = ((survey_t *)arg)->plan;
+
+    if (reply->body_case != DFS__ENVELOPE__BODY_STAT_REPLY ||
+        reply->stat_reply->n_results != 2)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    Dfs__StatResult *const *results = reply->stat_reply->results;
+    for (int i = 0; i < 2; i++)
+        if (results[i]->code < 0 || !results[i]->attr)
+            return result_error (results[i]->code < 0 ? results[i]->code : DFS_EPROTO,
+                                 results[i]->text, err);
+    const Dfs__Attr *attr = results[0]->attr, *parent = results[1]->attr;
+    if (!attr->key_id)
+        return fail (err, DFS_EINVAL, "the path is not encrypted");
+    if (attr->type != DFS__FILE_TYPE__FILE_DIRECTORY || attr->key_id == parent->key_id)
+        return fail (err, DFS_EINVAL,
+                     "the path has no key of its own: name the directory that was "
+                     "created with --encrypt");
+    plan->key_id = attr->key_id;
+    plan->inode = attr->inode;
+    plan->version = attr->version;
+    return 0;
+}
+
+/* The reply to an Open of a directory is a refusal, but it describes the key. */
+static int on_opened (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
+{
+    survey_t *self = arg;
+
+    if (reply->body_case != DFS__ENVELOPE__BODY_OPENED || reply->opened->n_results != 1)
+        return fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    const Dfs__OpenResult *result = reply->opened->results[0];
+    if (result->code == DFS_ENOKEY)
+        return 0;
+    if (result->code < 0 && result->code != DFS_EISDIR)
+        return result_error (result->code, result->text, err);
+    if (!result->key || result->key->key->id != self->plan->key_id)
+        return fail (err, DFS_ECONFLICT, "the directory has just been replaced");
+    const Dfs__DirKey *key = result->key->key;
+    self->plan->kind = key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED
+                           ? DFS_KEY_MANAGED
+                           : DFS_KEY_END_TO_END;
+    self->one_root = result->key->one_root && key->root == self->plan->inode;
+    return 0;
+}
+
+/* Describes the directory as it was at version AT, or as it is if AT is 0. */
+static int describe (dfs_t *dfs, survey_t *self, uint64_t at, dfs_error_t *err)
+{
+    const size_t parent_len = (size_t)(strrchr (self->path, '/') - self->path);
+    ProtobufCBinaryData paths[2] = {
+        {strlen (self->path), (uint8_t *)self->path},
+        {parent_len ? parent_len : 1, (uint8_t *)self->path}};
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Stat stat = DFS__STAT__INIT;
+    Dfs__Open open = DFS__OPEN__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    stat.paths = open.paths = paths;
+    stat.n_paths = 2;
+    open.n_paths = 1;
+    message_tell (&stat, at, at);
+    message_tell (&open, at, at);
+    envelope_put (&env, &stat.base);
+    rc = call_ask (&call, &env, 0, on_stat, self, err);
+    envelope_put (&env, &open.base);
+    if (rc == 0)
+        rc = call_ask (&call, &env, 0, on_opened, self, err);
+    call_end (&call);
+    return rc;
+}
+
+static int store_last_version (const dfs_event_t *event, void *at)
+{
+    *(uint64_t *)at = event->version - 1;
+    return 1;
+}
+
+/* --- the other directories --- */
+
+static void note_shared (survey_t *self, const char *path)
+{
+    char shown[300];
+
+    if (self->refusal.code == 0)
+        fail (&self->refusal, DFS_ECONFLICT,
+              "cannot shred the key, because it also encrypts %s",
+              path_escape (path, strlen (path), shown, sizeof shown));
+    if (self->note)
+        self->note (path, true, self->arg);
+}
+
+static int visit (const char *name, const dfs_stat_t *st, const list_extra_t *extra,
+                  void *arg)
+{
+    survey_t *self = arg;
+    char *path = memory_printf ("%s/%s", self->top, name);
+    const bool inside = path_is_within (path, self->path);
+
+    if (st->type == DFS_DIRECTORY) {
+        size_t depth = 1;
+        for (const char *p = name; *p; p++)
+            depth += *p == '/';
+        while (depth >= self->cap)
+            ARRAY_GROW (self->keys, self->cap, self->cap);
+        self->keys[depth] = extra->key_id;
+        const bool is_root = extra->key_id != self->keys[depth - 1];
+        const bool same = extra->key_id == self->plan->key_id;
+        if (is_root && same && !inside && !path_is_within (path, PATH_PARTS))
+            note_shared (self, path);
+        else if (is_root && !same && inside && self->note)
+            self->note (path, false, self->arg);
+    } else if (inside) {
+        self->plan->files++;
+        self->plan->bytes += st->size;
+    }
+    free (path);
+    return 0;
+}
+
+/* Lists the directory, or the whole cluster if other directories may have the key. */
+static int search (dfs_t *dfs, survey_t *self, dfs_error_t *err)
+{
+    const shred_plan_t *plan = self->plan;
+    const dfs_list_options_t options = {.recursive = true};
+    dfs_attr_t attr;
+    const bool alone =
+        plan->kind == DFS_KEY_NONE ||
+        (self->one_root &&
+         (plan->exists || dfs_at_stat (dfs, (dfs_at_t){plan->inode, ""}, false, &attr,
+                                       NULL) == DFS_ENOENT));
+    const char *top = alone ? self->path : "/";
+
+    if (alone && !plan->exists)
+        return 0;
+    int rc = dfs_at_stat (dfs, (dfs_at_t){0, top}, false, &attr, err);
+    if (rc < 0)
+        return rc;
+    if (!alone && attr.key_id == plan->key_id)
+        note_shared (self, top);
+    self->top = alone ? top : "";
+    ARRAY_GROW (self->keys, self->cap, 0);
+    self->keys[0] = attr.key_id;
+    rc = list_with_extra (dfs, top, &options, visit, self, err);
+    free (self->keys);
+    return rc == 0 && self->refusal.code < 0
+               ? fail (err, self->refusal.code, "%s", self->refusal.text)
+               : rc;
+}
+
+int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_f *note,
+                   void *arg, dfs_error_t *err)
+{
+    survey_t self = {.plan = plan, .note = note, .arg = arg};
+    uint64_t at = 0;
+    int rc = path_normalise (path, strlen (path), self.path, err);
+
+    *plan = (shred_plan_t){0};
+    if (rc < 0)
+        return rc;
+    if (!self.path[1])
+        return fail (err, DFS_EINVAL, "cannot shred the key of the root directory");
+    rc = describe (dfs, &self, 0, err);
+    plan->exists = rc == 0;
+    if (rc == DFS_ENOENT &&
+        (rc = dfs_history (dfs, self.path, true, 1, store_last_version, &at, err)) >= 0)
+        rc = describe (dfs, &self, at, err);
+    return rc < 0 ? rc : search (dfs, &self, err);
+}
+
+/* --- destroying --- */
+
+int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+                   dfs_error_t *err)
+{
+    const dfs_at_t at = {0, path};
+    Dfs__OpDirKey shred = DFS__OP_DIR_KEY__INIT;
+    Dfs__OpUnlink removal = DFS__OP_UNLINK__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    shred.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
+    shred.path = removal.path = at_path (at);
+    message_set (&shred, inode, plan->inode);
+    op.op_case = DFS__OP__OP_DIR_KEY;
+    op.dir_key = &shred;
+    int rc = at_change (dfs, &op, at, NULL, err);
+    if (rc < 0)
+        return rc;
+    message_set (&removal, recursive, true);
+    message_set (&removal, expected_version, plan->version);
+    op.op_case = DFS__OP__OP_UNLINK;
+    op.unlink = &removal;
+    rc = at_change (dfs, &op, at, NULL, err);
+    if (rc == 0 || rc == DFS_ENOENT)
+        rc = dfs_erase (dfs, path, 0, err);
+    /* If a parent was deleted too, the names stay until the history expires. */
+    return rc == 0 || rc == DFS_ENOENT
+               ? 0
+               : wrap (err, "the key is destroyed, but the names remain");
+}
+
+int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    shred_plan_t plan;
+    int rc = shred_examine (dfs, path, &plan, NULL, NULL, err);
+
+    return rc < 0 ? rc : shred_execute (dfs, path, &plan, err);
+}
