@@ -14,6 +14,7 @@ enum {
     FEATURE_PRIVATE_PARTS = 4,   /* multipart uploads do not inherit permissions */
     FEATURE_KEY_ROOTS = 4, /* a key lists its directories, and shred checks them */
     FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a re-encryption */
+    FEATURE_UNINVITE = 4,        /* unused invitations can be revoked */
 };
 
 #endif

@@ -41,7 +41,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/auth/grant.c msgs/auth/grant.h \
 	msgs/auth/handle.c msgs/auth/handle.h \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
-	msgs/auth/keys.c msgs/auth/keys.h \
+	msgs/auth/keys.c msgs/auth/keys.h msgs/auth/names.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \

@@ -234,6 +234,9 @@ bool namespace_reads_all (namespace_t *self, uint32_t user);
 void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n, bool *out);
 /* Log index at which somebody last lost a right; 0: never. */
 uint64_t namespace_rights_lost (namespace_t *self);
+/* Returns true if KEY belongs to a download link whose owner may no longer read its
+ * directory. */
+bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key);
 /* A page of the users that are asked for, from ARENA, as ASKER may see them. */
 int namespace_people (namespace_t *self, const Dfs__Users *ask, uint32_t asker, arena_t *arena,
                       Dfs__UsersReply *out, dfs_error_t *err);

@@ -10,6 +10,9 @@ static void fill_rights (namespace_t *ns, mail_directory_t *mail)
     mail->rights_lost = namespace_rights_lost (ns);
     mail->reads_all = arena_need (mail->arena, mail->n_users);
     namespace_read_all (ns, mail->users, mail->n_users, mail->reads_all);
+    mail->link_ended = arena_need (mail->arena, mail->n_users);
+    for (size_t i = 0; i < mail->n_users; i++)
+        mail->link_ended[i] = namespace_download_link_ended (ns, mail->users[i]);
 }
 
 static int fill_directory (namespace_t *ns, mail_directory_t *mail, dfs_error_t *err)

@@ -186,6 +186,7 @@ typedef struct mail_directory {
     Dfs__User **users; /* by number */
     size_t n_users;
     bool *reads_all;      /* of each user: may read everything */
+    bool *link_ended;     /* of each user: see namespace_download_link_ended */
     uint64_t rights_lost; /* log index at which somebody last lost a right */
     Dfs__Policy *policy;  /* the cluster's default; NULL before the seed */
     Dfs__Policy **policies;

@@ -3,6 +3,7 @@
 #include "msgs/auth/invitation.h"
 
 #include <openssl/crypto.h>
+#include <string.h>
 
 #include "msgs/auth/keys.h"
 #include "msgs/auth/text_token.h"
@@ -46,12 +47,46 @@ static int check (const Dfs__Invitation *invitation, dfs_error_t *err)
     return rc;
 }
 
+/* Returns the next complete invitation in *TEXT, or NULL, and advances *TEXT. */
+static Dfs__Invitation *decode_next (const char **text)
+{
+    Dfs__Invitation *found = NULL;
+
+    for (const char *at; !found && (at = text_token_find (PREFIX, *text));
+         *text = at + 1)
+        found = text_token_decode (PREFIX, &dfs__invitation__descriptor, at);
+    return found;
+}
+
+static bool same_bytes (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+{
+    return a->len == b->len && (a->len == 0 || memcmp (a->data, b->data, a->len) == 0);
+}
+
+/* A reply to an email may repeat FIRST, but a different invitation may be a
+ * colleague's. */
+static bool has_another (const Dfs__Invitation *first, const char *text)
+{
+    bool differs = false;
+
+    for (Dfs__Invitation *next; !differs && (next = decode_next (&text));
+         invitation_free (next))
+        differs = !same_bytes (&next->secret, &first->secret) ||
+                  !same_bytes (&next->cluster_id, &first->cluster_id);
+    return differs;
+}
+
 Dfs__Invitation *invitation_decode (const char *text, dfs_error_t *err)
 {
-    Dfs__Invitation *invitation =
-        text_token_decode (PREFIX, &dfs__invitation__descriptor, text);
+    Dfs__Invitation *invitation = decode_next (&text);
     dfs_error_t why;
 
+    if (invitation && has_another (invitation, text)) {
+        invitation_free (invitation);
+        fail (err, DFS_EINVAL,
+              "the text contains several different invitations: copy only one of them");
+        return NULL;
+    }
     if (invitation && check (invitation, &why) == 0)
         return invitation;
     fail (err, DFS_EINVAL,

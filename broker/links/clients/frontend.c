@@ -100,6 +100,13 @@ static bool can_serve (const links_t *self, const session_t *session,
             (healthy || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
 }
 
+/* The web interface tells every user whether a deletion can be undone. */
+static bool asks_for_retention (const session_t *session, const Dfs__Envelope *env)
+{
+    return session->login_expires && env->body_case == DFS__ENVELOPE__BODY_ADMIN &&
+           env->admin->action == DFS__ADMIN_ACTION__ADMIN_POLICIES;
+}
+
 static int check_request (links_t *self, conn_t *conn, job_t *job,
                           const link_handler_entry_t *row)
 {
@@ -132,7 +139,8 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
                    session->trace, envelope_kind (job->env), job->session);
     if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
-    if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user))
+    if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user) &&
+        !asks_for_retention (session, job->env))
         return fail (&job->err, DFS_EPERM, "only administrators can do this");
     return DFS_OK;
 }
@@ -284,8 +292,10 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (use == KEYRING_UNKNOWN)
         return fail (&job->err, DFS_EAUTH, "this key is no longer valid for user %s",
                      user->name);
+    uint8_t machine[32] = {0};
     const Dfs__User *target =
-        hello->as ? login_resolve_user (self, user, hello->as, &job->err) : NULL;
+        hello->as ? login_resolve_user (self, user, hello->as, machine, &job->err)
+                  : NULL;
     if (hello->as && !target)
         return job->err.code;
     /* If an earlier connection had this file descriptor, the monitor has reported its
@@ -305,6 +315,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
                            "cannot open or resume the requested session");
     }
     session->invited = use == KEYRING_INVITED;
+    memcpy (session->login_key, machine, sizeof machine);
     if (target && !target->owner)
         token_parse (hello->as, &session->login_id, &session->login_expires);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};

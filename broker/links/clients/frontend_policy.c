@@ -18,12 +18,29 @@
 #define NAME_MAX_LEN   63
 #define DEFAULT_POLICY 1
 
+/* Returns copies of the N policies in ALL that reveal only their retention. */
+static Dfs__Policy **retention_only (links_t *self, Dfs__Policy *const *all, size_t n)
+{
+    Dfs__Policy **copies = links_alloc (self, n * sizeof *copies);
+
+    for (size_t i = 0; i < n; i++) {
+        const Dfs__Policy *base =
+            registry_policy_by_id (self->registry, all[i]->variant_of);
+        copies[i] = links_new_message (self, policy);
+        copies[i]->id = all[i]->id;
+        copies[i]->history_ns = (base ? base : all[i])->history_ns;
+    }
+    return copies;
+}
+
 int frontend_policy_list (links_t *self, job_t *job)
 {
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
 
     reply.policies = self->registry->directory->policies;
     reply.n_policies = self->registry->directory->n_policies;
+    if (!registry_is_admin (self->registry, job->user))
+        reply.policies = retention_only (self, reply.policies, reply.n_policies);
     return reply_with (self, job, &reply.base);
 }
 

@@ -9,10 +9,41 @@
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
+#include "msgs/auth/names.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 
 #define REQUESTS_MAX 256
 #define CHUNK_MAX    (64 * MIB)
+
+/* A new owner would revive the download link of a disabled user. */
+static int check_key_edit (const links_t *self, const Dfs__OpKeyEdit *edit,
+                           dfs_error_t *err)
+{
+    if (!edit->update || !edit->owner || !names_is_download_link (edit->name))
+        return DFS_OK;
+    const Dfs__User *key = registry_user (self->registry, edit->name);
+    const Dfs__User *owner =
+        key ? registry_user_by_id (self->registry, key->owner) : NULL;
+    if (owner && owner->disabled)
+        return fail (err, DFS_EPERM,
+                     "cannot transfer a download link of a disabled user: remove it "
+                     "with 'dfs-client key remove %s'",
+                     key->name);
+    return DFS_OK;
+}
+
+static int check_user_edit (const links_t *self, const Dfs__OpUserEdit *edit,
+                            dfs_error_t *err)
+{
+    if (self->level < FEATURE_UNINVITE && edit->step == DFS__USER_STEP__USER_FORGET &&
+        edit->label && strcmp (edit->label, NAMES_INVITATIONS) == 0)
+        return fail (err, DFS_EVERSION,
+                     "revoking an invitation needs format level %d: run 'dfs-client "
+                     "admin upgrade', or disable the user until the invitation expires",
+                     FEATURE_UNINVITE);
+    return DFS_OK;
+}
 
 /* Performs the checks that depend on the session or the configuration. Permissions are
  * checked when the entry is applied. */
@@ -32,6 +63,10 @@ static int check_session (links_t *self, const session_t *session, const Dfs__Op
         return fail (err, DFS_EINVAL,
                      "cannot manage users or keys: the cluster has 'security = none', "
                      "so it does not authenticate clients");
+    if (op->op_case == DFS__OP__OP_KEY_EDIT)
+        return check_key_edit (self, op->key_edit, err);
+    if (op->op_case == DFS__OP__OP_USER_EDIT)
+        return check_user_edit (self, op->user_edit, err);
     return DFS_OK;
 }
 

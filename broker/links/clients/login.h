@@ -12,8 +12,10 @@
 link_handler_f login_request;
 /* Returns the user for whom GATEWAY acts. AS is the value of Hello.as, which is a token
  * or the ID of an access key. The result is valid until the registry is replaced.
+ * For a token, MACHINE receives the public key with which the user logged in.
  * Returns NULL and sets ERR if AS is not valid. */
 const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
-                                     const char *as, dfs_error_t *err);
+                                     const char *as, uint8_t machine[32],
+                                     dfs_error_t *err);
 
 #endif

@@ -147,6 +147,20 @@ static void allow_keys (const links_t *links, const char *domain, bool complete,
     free (all.keys);
 }
 
+/* Returns true if the login or access key that GATEWAY uses in SESSION is still valid.
+ */
+static bool may_still_act (const links_t *links, const Dfs__User *gateway,
+                           const session_t *session)
+{
+    const Dfs__User *target = registry_user_by_id (links->registry, session->acts_for);
+
+    if (!target || !registry_can_act_for (links->registry, gateway, target))
+        return false;
+    return target->owner ||
+           (keyring_status (links, target, session->login_key) == KEYRING_VALID &&
+            !registry_logged_out (target, session->login_id, session->login_expires));
+}
+
 static void revoke_sessions (links_t *links)
 {
     size_t n;
@@ -157,14 +171,9 @@ static void revoke_sessions (links_t *links)
         const Dfs__User *user = registry_user_by_id (links->registry, session->user);
         enum keyring_status status =
             user ? keyring_status (links, user, session->key) : KEYRING_UNKNOWN;
-        const Dfs__User *target =
-            registry_user_by_id (links->registry, session->acts_for);
 
         if (status == (session->invited ? KEYRING_INVITED : KEYRING_VALID) &&
-            (!session->acts_for ||
-             (target && registry_can_act_for (links->registry, user, target) &&
-              !registry_logged_out (target, session->login_id,
-                                    session->login_expires))))
+            (!session->acts_for || may_still_act (links, user, session)))
             continue;
         log_info ("user_shut_out", "user=%u session=%016" PRIx64, session->user,
                   session->id);

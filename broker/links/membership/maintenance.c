@@ -281,6 +281,7 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
     report_directory (links);
     report_role (links, current);
     keyring_publish (links);
+    maintenance_revoke_links (links);
     registry_reply_to_waiters (links, mail->index);
     if (current && links->pending->internal_members == 0) {
         arena_t *arena = arena_new (SEED_ARENA);

@@ -28,6 +28,9 @@ void maintenance_import_users (links_t *links);
  * this function proposes it as the key of the user `admin`. */
 void maintenance_rescue_admin (links_t *links);
 
+/* Removes the download links whose owners have lost the permission, so that a later
+ * share does not revive them. */
+void maintenance_revoke_links (links_t *links);
 /* Call this function once a second. */
 void maintenance_expire_keys (links_t *links);
 

@@ -91,6 +91,7 @@ void registry_destroy (registry_t **self_p)
         return;
     mail_free (self->directory);
     jobs_release (&self->waiters);
+    map_destroy (&self->revoking, NULL);
     destroy_indexes (self);
     free (self);
     *self_p = NULL;

@@ -20,6 +20,7 @@ typedef struct registry {
     map_t *removed_names; /* removed workers, by name */
     map_t *users;         /* ID → slot in the directory's list of users */
     map_t *user_names;
+    map_t *revoking; /* IDs of the download links whose removal was proposed, or NULL */
     uint64_t term; /* term, incarnation and role as last reported to the core */
     uint32_t incarnation;
     bool leads;

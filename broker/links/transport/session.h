@@ -84,6 +84,7 @@ struct session {
     uint32_t user;
     uint32_t acts_for;                /* user for whom a gateway acts, or 0 */
     uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
+    uint8_t login_key[32];            /* the machine key that requested the token */
     bool stale;                       /* the client accepts stale reads */
     bool invited;    /* uses an invitation token, so it may only join */
     bool decompresses; /* the client accepts whole chunks in their stored form */

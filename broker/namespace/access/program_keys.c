@@ -17,6 +17,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
 #include "msgs/auth/token.h"
 #include "msgs/path.h"
 
@@ -247,6 +248,29 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload (op, err);
 }
 
+/* --- download links --- */
+
+static bool is_download_link (const Dfs__User *key)
+{
+    return key->access && key->most == DFS__RIGHT__RIGHT_READ &&
+           names_is_download_link (key->name);
+}
+
+bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
+{
+    uint64_t dir = key->dir;
+    int right = 0;
+
+    if (!is_download_link (key))
+        return false;
+    arena_reset (self->scratch);
+    return state_begin (self, NULL) == 0 &&
+           dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
+           permissions_at (&self->view, self->scratch, key->owner, dir, &right, NULL) ==
+               0 &&
+           right == 0;
+}
+
 /* --- requests of gateways --- */
 
 static const Dfs__User *find_access_key (const catalog_t *catalog, const char *id)
@@ -344,7 +368,9 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     if (rc == 0 && at.inode != dir)
         rc = fail (err, DFS_ENOENT, "the directory of this key no longer exists");
     self->view.ways = self->ways;
-    if (rc == 0)
+    if (rc == 0 && is_download_link (program)) /* it needs no subdirectory */
+        rc = permissions_at (&self->view, self->scratch, program->id, dir, &right, err);
+    else if (rc == 0)
         rc = permissions_min_in_tree (&self->view, self->scratch, program->id, dir,
                                       &right, err);
     self->view.ways = NULL;

@@ -15,6 +15,8 @@
 #include "broker/namespace/records/usage.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
+#include "msgs/auth/names.h"
+#include "msgs/features.h"
 
 enum {
     LABEL_MAX = 63,
@@ -67,7 +69,7 @@ static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
            end + INVITATION_RETENTION_NS < now;
 }
 
-/* Adds KEY to USER in memory, and drops the invitations whose retention has ended. */
+/* Adds KEY, if it is not NULL, to USER in memory, and drops obsolete invitations. */
 static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *err)
 {
     Dfs__UserKey **keys = arena_alloc (op->scratch, (user->n_keys + 1) * sizeof *keys);
@@ -78,14 +80,14 @@ static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *e
     for (size_t i = 0; i < user->n_keys; i++)
         if (!is_obsolete (user->keys[i], op->time))
             keys[n++] = user->keys[i];
-    if (n >= USER_KEYS_MAX)
+    if (key && n >= USER_KEYS_MAX)
         return fail (err, DFS_ETOOBIG,
                      "%s has %d keys, and no more are kept: 'dfs-client admin user "
                      "forget' takes those of a machine away",
                      user->name, USER_KEYS_MAX);
-    keys[n++] = key;
+    keys[n] = key;
     user->keys = keys;
-    user->n_keys = n;
+    user->n_keys = n + (key != NULL);
     return 0;
 }
 
@@ -179,6 +181,14 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     return users_write (op, &user, err);
 }
 
+static bool label_selects (const op_t *op, const char *label, const Dfs__UserKey *key)
+{
+    if (key->kind == DFS__KEY_KIND__KEY_MACHINE)
+        return strcmp (key->label ? key->label : "", label) == 0;
+    return namespace_level (op->ns) >= FEATURE_UNINVITE && !key->used_ns &&
+           strcmp (label, NAMES_INVITATIONS) == 0;
+}
+
 /* Removes the keys of the machine LABEL from USER, which is a copy of OLD. */
 static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
                            const char *label, dfs_error_t *err)
@@ -188,12 +198,9 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
 
     if (!keys)
         return fail (err, DFS_ENOMEM, "no room for keys");
-    for (size_t i = 0; i < old->n_keys; i++) {
-        const char *key_label = old->keys[i]->label ? old->keys[i]->label : "";
-        if (old->keys[i]->kind != DFS__KEY_KIND__KEY_MACHINE ||
-            strcmp (key_label, label) != 0)
+    for (size_t i = 0; i < old->n_keys; i++)
+        if (!label_selects (op, label, old->keys[i]))
             keys[n++] = old->keys[i];
-    }
     user->keys = keys;
     user->n_keys = n;
     if (!*label)
@@ -335,7 +342,9 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
     if (!invitation || invitation->kind != DFS__KEY_KIND__KEY_INVITATION ||
         old->disabled)
         return fail (err, DFS_EPERM, "this invitation was taken back");
-    if (key_of (old, &request->key)) /* a repeated request */
+    /* The request is repeated, or comes from a machine that has joined before. */
+    const bool known = key_of (old, &request->key) != NULL;
+    if (known && (invitation->used_ns || namespace_level (op->ns) < FEATURE_UNINVITE))
         return 0;
     if (invitation->used_ns)
         return fail (err, DFS_EEXIST, "this invitation was used on %s by %s",
@@ -347,7 +356,7 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
                      "another with 'dfs-client admin user invite %s'",
                      format_date (invitation->ends_ns, when), old->name);
     int rc = check_label (request->label, err);
-    if (rc == 0)
+    if (rc == 0 && !known)
         rc = users_check_key (catalog, &request->key, err);
     if (rc < 0)
         return rc;
@@ -358,7 +367,7 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
     key.label = used.label = request->label;
     set_field (&key, made_ns, op->time);
     set_field (&used, used_ns, op->time);
-    rc = add_key (op, &user, &key, err);
+    rc = add_key (op, &user, known ? NULL : &key, err);
     for (size_t i = 0; rc == 0 && i < user.n_keys; i++)
         if (user.keys[i] == invitation)
             user.keys[i] = &used;

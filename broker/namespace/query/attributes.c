@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include <stdio.h>
 #include <string.h>
 
 #include "broker/namespace/access/walk.h"
@@ -12,6 +13,7 @@
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
 #include "common/units.h"
+#include "msgs/auth/names.h"
 #include "msgs/transport/envelope.h"
 
 /* As POSIX counts: a directory has its name, "." and the ".." of those in it. One that
@@ -49,7 +51,7 @@ static void fill_basic (const view_t *view, uint64_t id, const Dfs__RecInode *re
     message_tell (out, key_id, rec->key_id);
 }
 
-/* The rest. OUT borrows from REC and from the view's catalog. */
+/* The rest. OUT borrows from REC. */
 static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
 {
     out->has_uid = rec->has_user && rec->has_uid;
@@ -63,9 +65,6 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
         set_field (out, replicas, policy->replicas);
         set_field (out, chunk_size, policy->chunk_size);
     }
-    const Dfs__User *user = catalog_user (view->catalog, inode_owner (rec));
-    if (user)
-        out->owner = user->name;
     if (rec->type == DFS__FILE_TYPE__FILE_REGULAR)
         set_field (out, chunks, rec->has_chunks ? rec->chunks : rec->extents);
     if (rec->has_target)
@@ -87,6 +86,25 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
         set_field (out, xattrs_hash, xattrs_hash (rec));
 }
 
+/* Clients select files by this name, so a removed user must not share it with a later
+ * one. */
+static char *owner_name (const catalog_t *catalog, uint32_t id, arena_t *arena)
+{
+    const Dfs__User *user = catalog_user (catalog, id);
+    char former[64];
+
+    if (!user)
+        return NULL;
+    for (size_t i = catalog->n_users - 1; user->removed && catalog->users[i] != user;
+         i--)
+        if (!catalog->users[i]->owner &&
+            strcmp (catalog->users[i]->name, user->name) == 0) {
+            snprintf (former, sizeof former, NAMES_FORMER_USER, user->name, id);
+            return arena_dup (arena, former, strlen (former));
+        }
+    return arena_dup (arena, user->name, strlen (user->name));
+}
+
 int attributes_new (const view_t *view, arena_t *arena, uint64_t id,
                     const Dfs__RecInode *rec, bool basic, Dfs__Attr **out,
                     dfs_error_t *err)
@@ -98,8 +116,7 @@ int attributes_new (const view_t *view, arena_t *arena, uint64_t id,
     if (basic)
         return 0;
     fill (view, rec, attr);
-    if (attr->owner != protobuf_c_empty_string && attr->owner)
-        attr->owner = arena_dup (arena, attr->owner, strlen (attr->owner));
+    attr->owner = owner_name (view->catalog, inode_owner (rec), arena);
     if (attr->has_target)
         attr->target.data = arena_dup (arena, attr->target.data, attr->target.len);
     if (attr->has_sha256_tree)

@@ -4,7 +4,8 @@
  * had the path before. The rows are sorted newest first.
  *
  * The query runs on the reader thread and sees committed data. A user who may not read
- * the whole namespace gets only the events under the requested name. */
+ * the whole namespace gets earlier names only while they are in readable directories.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,20 +69,28 @@ static Dfs__HistoryRow *add_row (history_gather_t *g, Dfs__HistoryWhat what,
     return g->out->rows[g->out->n_rows++] = row;
 }
 
+/* Returns 1 if the user may read the directory DIR, else 0 or a negative code. */
+static int may_read (history_gather_t *g, uint64_t dir)
+{
+    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
+
+    arena_reset (g->scratch);
+    if (g->restricted)
+        rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
+    return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ;
+}
+
 static int add_moved (history_gather_t *g, Dfs__HistoryWhat what, uint64_t index,
                       uint32_t user, uint64_t dir, const ProtobufCBinaryData *name)
 {
     ProtobufCBinaryData path = {0};
-    int right = DFS__RIGHT__RIGHT_READ, rc = 0;
-    arena_reset (g->scratch);
-    if (g->restricted)
-        rc = permissions_at (g->view, g->scratch, g->asker, dir, &right, g->err);
-    if (rc == 0 && right < DFS__RIGHT__RIGHT_READ) { /* do not reveal the other name */
+    int rc = may_read (g, dir);
+    if (rc == 0) { /* do not reveal the other name */
         if (what == DFS__HISTORY_WHAT__HISTORY_MOVED_TO)
             add_row (g, DFS__HISTORY_WHAT__HISTORY_REMOVED, index, user);
         return 0;
     }
-    if (rc == 0)
+    if (rc > 0)
         rc = dir_path_join (g->view, g->scratch, g->arena, dir, name, &path, g->err);
     Dfs__HistoryRow *row = rc < 0 ? NULL : add_row (g, what, index, user);
     if (row)
@@ -279,7 +288,7 @@ static int follow_renames (history_gather_t *g, arena_t *names, last_name_t last
             return rc;
         rc = add_moved (g, DFS__HISTORY_WHAT__HISTORY_MOVED_FROM, d->since, d->by,
                         d->from_dir, &d->from_name);
-        if (rc < 0 || by_name)
+        if (rc < 0 || by_name || (rc = may_read (g, d->from_dir)) <= 0)
             return rc;
         uint64_t since = d->since;
         rc = last_name_in_dir (g->view, names, since, d->from_dir, d->from_name.data,
@@ -350,11 +359,10 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
             : asked->limit > ROWS_MAX ? ROWS_MAX
                                       : asked->limit;
     g.out = *out = arena_alloc (arena, sizeof **out);
-    Dfs__History own = *asked;
     /* The file's other names may be in directories that the user may not read. */
     if (!permissions_everywhere (&snapshot.view, reader_scratch (self),
                                  reader_asker (self), DFS__RIGHT__RIGHT_READ)) {
-        own.has_name = own.name = g.restricted = true;
+        g.restricted = true;
         g.asker = reader_asker (self);
         rc =
             permissions_check (&snapshot.view, reader_scratch (self),
@@ -365,7 +373,7 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
     if (!g.out || !(g.out->rows = arena_alloc (arena, g.cap * sizeof *g.out->rows)))
         rc = refuse (err, DFS_ENOMEM);
     else if (rc >= 0)
-        rc = gather (&g, reader_scratch (self), &own);
+        rc = gather (&g, reader_scratch (self), asked);
     if (rc >= 0) {
         qsort (g.out->rows, g.out->n_rows, sizeof *g.out->rows, compare);
         g.out->has_more = g.out->more = g.out->n_rows == g.cap;

@@ -48,6 +48,8 @@ int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err)
     if (lost) {
         set_field (&all, lost, op->index);
         op->ns->touched.all = true; /* clients drop their caches */
+        /* The reactor refuses older read handles, and revokes download links. */
+        op->ns->directory = op->ns->directory_asked = true;
     }
     return acl_write (op, 0, &all, err);
 }
