@@ -33,6 +33,7 @@ static const tool_verb_t key_commands[] = {
     {.name = "remove",
      .args = "NAME",
      .help = "revoke a key",
+     .options = key_remove_options,
      .description = "Revoke the program key or access key NAME. A program that uses "
                     "the key loses access within a second.",
      .examples = "dfs-client key remove nightly\n"},
@@ -122,7 +123,8 @@ const tool_verb_t access_verbs[] = {
          "Set up this machine as a client of a cluster. TOKEN is the single-use "
          "invitation token that an administrator created with 'dfs-client admin user "
          "add' or 'admin user invite'. The command creates a key for this machine, and "
-         "writes ~/.config/dfs/cluster.cfg or the file that --config names.",
+         "writes ~/.config/dfs/cluster.cfg or the file that --config names. "
+         "With -, the token is read from standard input.",
      .examples = "dfs-client join dfs1_…\n"},
     {.name = "key",
      .args = TOOL_SUBCOMMAND,

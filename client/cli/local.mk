@@ -8,6 +8,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/omitted.c client/cli/util/omitted.h \
 	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
 	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
+	client/cli/util/token_input.c client/cli/util/token_input.h \
 	client/cli/util/status_query.c client/cli/util/status_query.h \
 	client/cli/history/diff.c client/cli/history/diff.h \
 	client/cli/history/history.c client/cli/history/history.h \
@@ -22,6 +23,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/access/join.c \
 	client/cli/access/key.c \
 	client/cli/access/login.c \
+	client/cli/access/losses.c client/cli/access/losses.h \
 	client/cli/access/quota.c client/cli/access/quota.h \
 	client/cli/access/rate_limit.c client/cli/access/rate_limit.h \
 	client/cli/access/share.c \

@@ -11,7 +11,8 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     history_options[], restore_options[], snapshot_create_options[], analyze_options[],
     monitor_options[], login_options[], key_add_options[], quota_options[],
     share_options[], unshare_options[], rekey_options[], vault_forget_options[],
-    sync_options[], key_set_options[], chmod_options[], chown_options[];
+    sync_options[], key_set_options[], key_remove_options[], chmod_options[],
+    chown_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],
@@ -63,7 +64,7 @@ int admin_brokers (char **operands, int n);
 /* Runs "admin encryption" with the N OPERANDS that follow these words. */
 int admin_encryption (char **operands, int n, bool force, bool recovery,
                       const char *recovery_key, bool dry_run);
-int admin_user_transfer (const char *from, const char *to);
+int admin_user_transfer (const char *from, const char *to, bool dry_run);
 int snapshot_show (const char *name);
 int admin_upgrade (dfs_t *dfs, bool dry_run);
 /* Puts PATH under POLICY; RECURSIVE: with all in it. Returns the exit status. */

@@ -4,6 +4,7 @@
  * so a retry after a lost reply uses the same key. The functions run in the calling
  * thread, and open their own handle. */
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +21,11 @@
 #include "common/io.h"
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
+
+/* The roles of two key files: the successor of a revoked key until the cluster has
+ * accepted it, and the revoked key afterward. */
+#define ROLE_JOINING "joining"
+#define ROLE_REVOKED "revoked"
 
 static char *join_path (const char *dir, const char *name)
 {
@@ -52,8 +58,9 @@ static int make_path (const char *path, dfs_error_t *err)
     return rc;
 }
 
-/* Returns the text of a client's cluster.cfg, which the caller frees. */
-static char *format_config (const Dfs__Invitation *invitation)
+/* Returns the text of a client's cluster.cfg, which the caller frees. KEYS_DIR is next
+ * to that file. */
+static char *format_config (const Dfs__Invitation *invitation, const char *keys_dir)
 {
     char *text = NULL, id[33];
     size_t len;
@@ -64,8 +71,8 @@ static char *format_config (const Dfs__Invitation *invitation)
     fprintf (file, "#   Client configuration for a dfs cluster, written by dfs-client "
                    "join.\n\ncluster\n    name = ");
     zpl_print (file, invitation->cluster);
-    fprintf (file, "\n    id = %s\n    keys = keys\n    user = %s\n\nbrokers\n", id,
-             invitation->user);
+    fprintf (file, "\n    id = %s\n    keys = %s\n    user = %s\n\nbrokers\n", id,
+             strrchr (keys_dir, '/') + 1, invitation->user);
     for (size_t i = 0; i < invitation->n_brokers; i++)
         fprintf (file, "    %s\n        host = %s\n        port = %u\n",
                  invitation->brokers[i]->name, invitation->brokers[i]->host,
@@ -129,7 +136,7 @@ static dfs_t *configure_and_open (const Dfs__Invitation *invitation, const char 
                                   const keypair_t *pair, dfs_error_t *err)
 {
     char *keys_dir = join_path (dir, "keys"), *config = join_path (dir, "cluster.cfg");
-    char *text = format_config (invitation);
+    char *text = format_config (invitation, keys_dir);
     const dfs_options_t options = {.config = config, .user = invitation->user};
     int rc = save_broker_keys (invitation, keys_dir, err);
 
@@ -145,7 +152,7 @@ static dfs_t *configure_and_open (const Dfs__Invitation *invitation, const char 
 }
 
 /* Connects with the key of the invitation, and registers KEY for the user. DIR holds
- * the temporary configuration, and is removed afterward. */
+ * the temporary configuration. */
 static int redeem_invitation (const Dfs__Invitation *invitation, const char *dir,
                               const uint8_t key[32], dfs_error_t *err)
 {
@@ -167,7 +174,6 @@ static int redeem_invitation (const Dfs__Invitation *invitation, const char *dir
         rc = register_key (dfs, pair.public_key, key, err);
     dfs_close (&dfs);
     explicit_bzero (&pair, sizeof pair);
-    remove_config_dir (dir, invitation);
     return rc;
 }
 
@@ -206,17 +212,94 @@ int join_as_remote_user (const Dfs__Invitation *card, const char *config,
 
 /* Reuses the key of an earlier attempt whose result is unknown, because the cluster may
  * have registered that key. Sets *MADE if the key is new. */
-static int load_or_create_key (const char *keys_dir, const char *user, keypair_t *pair,
-                               bool *made, dfs_error_t *err)
+static int load_or_create_key (const char *keys_dir, const char *role, const char *user,
+                               keypair_t *pair, bool *made, dfs_error_t *err)
 {
-    int rc = keys_load_secret (keys_dir, "user", user, pair, err);
+    int rc = keys_load_secret (keys_dir, role, user, pair, err);
 
     if (rc != DFS_ENOENT)
         return rc;
     *made = true;
     if (keys_generate (pair) < 0)
         return fail (err, DFS_ESYS, "cannot generate a key pair");
-    return keys_save (keys_dir, "user", user, pair, err);
+    return keys_save (keys_dir, role, user, pair, err);
+}
+
+/* Returns 1 if the cluster rejects PAIR, else 0 or a negative code. DIR holds the
+ * temporary configuration. */
+static int is_rejected (const Dfs__Invitation *invitation, const char *dir,
+                        const keypair_t *pair, dfs_error_t *err)
+{
+    dfs_t *dfs = configure_and_open (invitation, dir, pair, err);
+    int rc = dfs ? 0 : err->code == DFS_EAUTH ? 1 : err->code;
+
+    dfs_close (&dfs);
+    return rc;
+}
+
+/* Registers a key for this machine, and saves it in KEYS_DIR. A key that the cluster
+ * rejects is not registered again: it may have been revoked because it was copied. */
+static int enroll (const Dfs__Invitation *invitation, const char *keys_dir,
+                   const char *temp_dir, dfs_error_t *err)
+{
+    const char *user = invitation->user;
+    keypair_t pair = {0};
+    bool made = false;
+    int rc = load_or_create_key (keys_dir, "user", user, &pair, &made, err);
+    keypair_t old = pair;
+
+    if (rc == 0 && !made)
+        rc = is_rejected (invitation, temp_dir, &pair, err);
+    const bool replaces = rc > 0;
+    if (replaces)
+        rc = load_or_create_key (keys_dir, ROLE_JOINING, user, &pair, &made, err);
+    if (rc == 0)
+        rc = redeem_invitation (invitation, temp_dir, pair.public_key, err);
+    /* The cluster has refused the key, so it is useless. */
+    if (made && (rc == DFS_EEXIST || rc == DFS_EPERM || rc == DFS_EAUTH))
+        keys_forget (keys_dir, replaces ? ROLE_JOINING : "user", user);
+    if (rc == 0 && replaces)
+        rc = keys_save (keys_dir, ROLE_REVOKED, user, &old, err);
+    if (rc == 0 && replaces)
+        rc = keys_save (keys_dir, "user", user, &pair, err);
+    if (rc == 0 && replaces)
+        keys_forget (keys_dir, ROLE_JOINING, user);
+    explicit_bzero (&pair, sizeof pair);
+    explicit_bzero (&old, sizeof old);
+    return rc;
+}
+
+static bool has_broker_keys (const char *path)
+{
+    DIR *dir = opendir (path);
+    bool found = false;
+
+    if (!dir)
+        return errno != ENOENT;
+    for (const struct dirent *entry; !found && (entry = readdir (dir));)
+        found = strncmp (entry->d_name, "broker-", strlen ("broker-")) == 0;
+    closedir (dir);
+    return found;
+}
+
+/* Returns the keys directory for a new configuration in DIR, which the caller frees.
+ * The files of two clusters have the same names, so they must not share a directory. */
+static char *choose_keys_dir (const char *dir, const Dfs__Invitation *invitation)
+{
+    char *usual = join_path (dir, "keys"), name[sizeof "keys-" + 8] = "keys-";
+    bool usable = !has_broker_keys (usual);
+    keypair_t known;
+
+    for (size_t i = 0; !usable && i < invitation->n_brokers; i++) {
+        const Dfs__InvitedBroker *broker = invitation->brokers[i];
+        usable = keys_load_public (usual, "broker", broker->name, &known, NULL) == 0 &&
+                 memcmp (known.public_key, broker->key.data, 32) == 0;
+    }
+    if (usable)
+        return usual;
+    free (usual);
+    digest_hex (invitation->cluster_id.data, 4, name + strlen (name));
+    return join_path (dir, name);
 }
 
 /* Checks that the cluster.cfg at PATH, if it exists, belongs to the cluster of
@@ -236,7 +319,8 @@ static int check_existing_config (const char *path, const Dfs__Invitation *invit
                    "%s already configures cluster '%s', but the invitation is for "
                    "cluster '%s': use --config FILE to write a separate configuration",
                    path, cluster->name, invitation->cluster);
-    *keys_dir = cluster ? strdup (cluster->keys_dir) : join_path (dir, "keys");
+    *keys_dir =
+        cluster ? strdup (cluster->keys_dir) : choose_keys_dir (dir, invitation);
     cluster_destroy (&cluster);
     free (dir);
     return rc;
@@ -245,30 +329,29 @@ static int check_existing_config (const char *path, const Dfs__Invitation *invit
 static int join (const Dfs__Invitation *invitation, const char *path, dfs_error_t *err)
 {
     char *keys_dir = NULL, *temp_dir = NULL;
-    keypair_t pair = {0};
-    bool exists, made = false;
+    bool exists;
     int rc = check_existing_config (path, invitation, &keys_dir, &exists, err);
 
     if (rc == 0)
-        rc = save_broker_keys (invitation, keys_dir, err);
-    if (rc == 0)
-        rc = load_or_create_key (keys_dir, invitation->user, &pair, &made, err);
+        rc = exists ? make_path (keys_dir, err)
+                    : save_broker_keys (invitation, keys_dir, err);
     if (rc == 0) {
         temp_dir = join_path (keys_dir, "join-XXXXXX");
         if (!mkdtemp (temp_dir))
             rc = fail_errno (err, "make directory %s", temp_dir);
     }
-    if (rc == 0)
-        rc = redeem_invitation (invitation, temp_dir, pair.public_key, err);
-    if (made && (rc == DFS_EEXIST || rc == DFS_EPERM || rc == DFS_EAUTH))
-        /* The cluster has refused the key, so it is useless. */
-        keys_forget (keys_dir, "user", invitation->user);
+    if (rc == 0) {
+        rc = enroll (invitation, keys_dir, temp_dir, err);
+        remove_config_dir (temp_dir, invitation);
+    }
+    /* An outdated invitation must not replace the current keys of the brokers. */
+    if (rc == 0 && exists)
+        rc = save_broker_keys (invitation, keys_dir, err);
     if (rc == 0 && !exists) {
-        char *text = format_config (invitation);
+        char *text = format_config (invitation, keys_dir);
         rc = io_replace (path, text, strlen (text), 0644, err);
         free (text);
     }
-    explicit_bzero (&pair, sizeof pair);
     free (keys_dir);
     free (temp_dir);
     return rc;

@@ -6,33 +6,42 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/token_input.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
+#include "common/memory.h"
+
+/* An email may have broken the token into several words. */
+static char *join_words (char *const *words, int n)
+{
+    size_t len = 1;
+
+    for (int i = 0; i < n; i++)
+        len += strlen (words[i]) + 1;
+    char *text = memory_zalloc (len), *end = text;
+    for (int i = 0; i < n; i++)
+        end = stpcpy (stpcpy (end, i ? " " : ""), words[i]);
+    return text;
+}
 
 int verb_join (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    char *path = NULL, *user = NULL, *token;
-    size_t len = 1;
+    char *path = NULL, *user = NULL;
 
     while (tool_next (argc, argv, NULL) != -1)
         ;
     tool_operands (argc, 1, INT32_MAX);
-    /* An email may have broken the token into several words. */
-    for (int i = optind; i < argc; i++)
-        len += strlen (argv[i]);
-    token = calloc (1, len);
-    if (!token)
-        abort ();
-    for (int i = optind; i < argc; i++)
-        strcat (token, argv[i]);
+    char *token = strcmp (argv[optind], "-") == 0 && argc - optind == 1
+                      ? token_input_read ("-", &err)
+                      : join_words (argv + optind, argc - optind);
     int status = 0;
-    if (dfs_join (token, tool_common.config, &path, &user, &err) < 0)
+    if (!token || dfs_join (token, tool_common.config, &path, &user, &err) < 0)
         status = tool_fail (NULL, &err);
     else
         tool_say ("joined the cluster as user %s and wrote %s; try: dfs-client ls /\n",
                   user, path);
-    free (token);
+    token_input_free (token);
     free (path);
     free (user);
     return status;

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "client/cli/access/gateways.h"
+#include "client/cli/access/losses.h"
 #include "client/cli/access/users.h"
 #include "client/cli/verbs.h"
 #include "client/tool/access_keys.h"
@@ -25,7 +26,8 @@ enum {
     KEY_OWNER,
     KEY_MOUNT,
     KEY_EXPIRES,
-    KEY_INVITE
+    KEY_INVITE,
+    KEY_DRY_RUN
 };
 
 #define OPTION_EXPIRES                                                                 \
@@ -56,6 +58,11 @@ const tool_option_t key_add_options[] = {
 const tool_option_t key_set_options[] = {
     OPTION_EXPIRES,
     {KEY_OWNER, "owner", "USER", "give the key to USER (administrators only)"},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t key_remove_options[] = {
+    {KEY_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {0, NULL, NULL, NULL},
 };
 
@@ -193,7 +200,7 @@ int verb_key (int argc, char **argv)
     char dir[PATH_MAX_LEN + 1] = "/";
     dfs_error_t err = {0};
     const char *value;
-    bool invites = false;
+    bool invites = false, dry_run = false;
     uint64_t new_expiry = UINT64_MAX;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1) {
@@ -201,6 +208,8 @@ int verb_key (int argc, char **argv)
             options.access = true;
         else if (key == KEY_INVITE)
             invites = true;
+        else if (key == KEY_DRY_RUN)
+            dry_run = true;
         else if (key == KEY_EXPIRES)
             options.expires_ns = new_expiry = parse_expiry (value);
         else if (key == KEY_MOUNT)
@@ -225,9 +234,12 @@ int verb_key (int argc, char **argv)
     int rc = invites ? invite (dfs, name, &options, &err)
              : strcmp (subcommand, "set") == 0
                  ? dfs_program_set (dfs, name, options.owner, new_expiry, &err)
-             : adds ? add (dfs, name, &options, &err)
-             : list ? list_keys (dfs, &err)
-                    : access_keys_remove (dfs, name, &err);
+             : adds    ? add (dfs, name, &options, &err)
+             : list    ? list_keys (dfs, &err)
+             : dry_run ? losses_of_key (dfs, name, &err)
+                       : access_keys_remove (dfs, name, &err);
+    if (dry_run)
+        losses_end ();
     int status = rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
     return status;

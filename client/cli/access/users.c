@@ -6,12 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/losses.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
+#include "msgs/auth/names.h"
 
 void users_parse_option (users_options_t *args, int key, const char *value)
 {
@@ -225,14 +227,42 @@ static int check_directory (dfs_t *dfs, const char *path)
     return rc < 0 ? tool_fail (path, &err) : 0;
 }
 
+static int refuse_remote_user (dfs_error_t *err)
+{
+    return fail (err, DFS_EINVAL,
+                 "another cluster manages this user and its keys; to block the "
+                 "user here, use 'admin user disable'");
+}
+
+static int forget (dfs_t *dfs, const users_options_t *args, const char *user,
+                   const char *machine, dfs_error_t *err)
+{
+    if (strchr (user, '@')) /* dfs-link would register the keys again */
+        return refuse_remote_user (err);
+    return args->dry_run ? losses_of_user (dfs, user, machine, err)
+                         : dfs_user_forget (dfs, user, machine, err);
+}
+
+static int uninvite (dfs_t *dfs, const users_options_t *args, const char *user,
+                     dfs_error_t *err)
+{
+    int rc = forget (dfs, args, user, NAMES_INVITATIONS, err);
+
+    return rc == DFS_ENOENT
+               ? fail (err, rc,
+                       "no invitation was revoked: check 'dfs-client admin user list'")
+               : rc;
+}
+
 /* Revokes the keys that USER has on the N MACHINES. */
-static int revoke_machines (dfs_t *dfs, const char *user, char **machines, int n)
+static int revoke_machines (dfs_t *dfs, const users_options_t *args, const char *user,
+                            char **machines, int n)
 {
     dfs_error_t err = {0};
     int status = 0;
 
     for (int i = 0; i < n; i++)
-        if (dfs_user_forget (dfs, user, machines[i], &err) < 0)
+        if (forget (dfs, args, user, machines[i], &err) < 0)
             tool_worst (&status, tool_fail (machines[i], &err));
     return status;
 }
@@ -242,13 +272,14 @@ static int run (dfs_t *dfs, const users_options_t *args, const char *subcommand,
 {
     if (strchr (name, '@') && strcmp (subcommand, "enable") != 0 &&
         strcmp (subcommand, "disable") != 0)
-        return fail (err, DFS_EINVAL,
-                     "another cluster manages this user and its keys; to block the "
-                     "user here, use 'admin user disable'");
+        return refuse_remote_user (err);
     if (strcmp (subcommand, "add") == 0 || strcmp (subcommand, "invite") == 0)
         return add (dfs, args, *subcommand == 'i', name, err);
     if (strcmp (subcommand, "remove") == 0)
-        return dfs_user_remove (dfs, name, err);
+        return args->dry_run ? losses_of_user (dfs, name, NULL, err)
+                             : dfs_user_remove (dfs, name, err);
+    if (strcmp (subcommand, "uninvite") == 0)
+        return uninvite (dfs, args, name, err);
     return dfs_user_disable (dfs, name, *subcommand == 'd', err);
 }
 
@@ -276,10 +307,12 @@ int users_run (const users_options_t *args, char **operands, int n)
     if (!status)
         status = check_directory (dfs, args->read);
     if (forgets)
-        status = revoke_machines (dfs, operands[1], operands + 2, n - 2);
+        status = revoke_machines (dfs, args, operands[1], operands + 2, n - 2);
     for (int k = status || forgets ? n : 1; k < n; k++)
         if (run (dfs, args, subcommand, operands[k], &err) < 0)
             tool_worst (&status, tool_fail (operands[k], &err));
+    if (args->dry_run)
+        losses_end ();
     dfs_close (&dfs);
     return status;
 }
@@ -364,7 +397,7 @@ static int list_groups (dfs_t *dfs, dfs_error_t *err)
     return rc;
 }
 
-int users_run_group (char **operands, int n)
+int users_run_group (const users_options_t *args, char **operands, int n)
 {
     const char *subcommand = n ? operands[0] : "list";
     bool adds = strcmp (subcommand, "add") == 0,
@@ -374,9 +407,13 @@ int users_run_group (char **operands, int n)
     dfs_t *dfs = tool_open ();
     int rc =
         lists ? list_groups (dfs, &err)
-              : dfs_group_edit (dfs, operands[1], (const char *const *)(operands + 2),
-                                (size_t)(n - 2), !adds, &err);
+        : args->dry_run
+            ? losses_of_group (dfs, operands[1], operands + 2, (size_t)(n - 2), &err)
+            : dfs_group_edit (dfs, operands[1], (const char *const *)(operands + 2),
+                              (size_t)(n - 2), !adds, &err);
     int status = rc < 0 ? tool_fail (lists ? NULL : operands[1], &err) : 0;
+    if (args->dry_run)
+        losses_end ();
     dfs_close (&dfs);
     return status;
 }

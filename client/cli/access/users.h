@@ -12,7 +12,7 @@
 typedef struct users_parse_option {
     const char *write, *read, *key, *since;
     uint64_t for_ns;
-    bool admin, gateway, here, users;
+    bool admin, gateway, here, users, dry_run;
 } users_options_t;
 
 /* These are the option keys. users_parse_option records one option, and exits with a
@@ -35,6 +35,6 @@ void users_show_invitation (const char *name, const char *token, uint64_t for_ns
 int users_run (const users_options_t *args, char **operands, int n);
 /* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit
  * status. */
-int users_run_group (char **operands, int n);
+int users_run_group (const users_options_t *args, char **operands, int n);
 
 #endif

@@ -416,7 +416,7 @@ int verb_admin (int argc, char **argv)
         else if (key == ADMIN_FORCE)
             wish.force = true;
         else if (key == ADMIN_DRY_RUN)
-            wish.dry_run = true;
+            wish.dry_run = wish.people.dry_run = true;
         else if (key == ADMIN_ADD)
             wish.add = true;
         else if (key == ADMIN_FOLLOW)
@@ -445,7 +445,7 @@ int verb_admin (int argc, char **argv)
                                  wish.recovery, wish.recovery_key, wish.dry_run);
     if (strcmp (argv[optind], "user") == 0 && argv[optind + 1] &&
         strcmp (argv[optind + 1], "transfer") == 0)
-        return admin_user_transfer (argv[optind + 2], argv[optind + 3]);
+        return admin_user_transfer (argv[optind + 2], argv[optind + 3], wish.dry_run);
     if (strcmp (argv[optind], "user") == 0)
         return users_run (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "limit") == 0) {
@@ -456,7 +456,7 @@ int verb_admin (int argc, char **argv)
     if (strcmp (argv[optind], "audit") == 0)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)
-        return users_run_group (argv + optind + 1, argc - optind - 1);
+        return users_run_group (&wish.people, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "tree") == 0)
         return mirror_admin_run (&wish.trees, argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "cluster") == 0)

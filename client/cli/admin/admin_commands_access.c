@@ -31,6 +31,11 @@ static const tool_option_t invite_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+static const tool_option_t preview_options[] = {
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
 static const tool_option_t limit_options[] = {
     {USERS_READ, "read", "SIZE", "limit reads to SIZE per second, or 'none'"},
     {USERS_WRITE, "write", "SIZE", "limit writes to SIZE per second, or 'none'"},
@@ -78,11 +83,20 @@ const tool_verb_t admin_access_commands[] = {
      .description = "Print a new invitation token for each existing user NAME, so that "
                     "the user can join from another machine.",
      .examples = "dfs-client admin user invite anna\n"},
+    {.name = "user uninvite",
+     .args = "NAME…",
+     .help = "revoke the unused invitation tokens of users",
+     .options = preview_options,
+     .description = "Revoke all unused invitation tokens of each user NAME. Machines "
+                    "that have already joined keep their access.",
+     .examples = "dfs-client admin user uninvite anna\n"},
     {.name = "user forget",
      .args = "NAME MACHINE…",
      .help = "revoke the keys of a user's lost machines",
+     .options = preview_options,
      .description = "Permanently revoke the keys that the user NAME has on each "
-                    "MACHINE. The other machines of the user keep their access. "
+                    "MACHINE, and end the web sessions that were started there. "
+                    "The other machines of the user keep their access. "
                     "'dfs-client admin user list' shows the machine names. Use '' for "
                     "the entries that it shows as 'a key file'.",
      .examples = "dfs-client admin user forget anna laptop-7\n"},
@@ -101,6 +115,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "user transfer",
      .args = "FROM TO",
      .help = "give a user's files, keys and permissions to another user",
+     .options = preview_options,
      .description =
          "Make TO the owner of all files, directories and program keys of FROM, and "
          "grant TO each permission that was granted to FROM by name. Groups, quotas "
@@ -110,6 +125,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "user remove",
      .args = "NAME…",
      .help = "remove users and revoke their keys permanently",
+     .options = preview_options,
      .description =
          "Remove each user NAME, and permanently revoke all keys of that user. The "
          "files of the user stay, and files and history still show the name. A later "
@@ -137,6 +153,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "group remove",
      .args = "GROUP [USER…]",
      .help = "remove users from a group, or delete the group",
+     .options = preview_options,
      .description = "Remove each USER from GROUP. Without USER, delete the group.",
      .examples = "dfs-client admin group remove design ben\n"},
     {.name = "limit",

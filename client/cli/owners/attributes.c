@@ -16,6 +16,7 @@
 #include "client/tool/paths.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "msgs/auth/names.h"
 
 enum { KEY_FROM = 256 };
 
@@ -123,6 +124,10 @@ void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path
     }
     for (const sync_entry_t *entry = spool_first (&self.entries);
          entry && !self.unavailable; entry = spool_next (&self.entries)) {
+        if (change->dry_run) {
+            change->changed++;
+            continue;
+        }
         step_t *step = memory_zalloc (sizeof *step);
         *step =
             (step_t){&self, entry->version, entry->mode, path_join (path, entry->path)};
@@ -140,9 +145,13 @@ typedef struct user_search {
 static int is_wanted_user (const dfs_user_t *user, void *arg)
 {
     const user_search_t *search = arg;
+    char former[64];
 
-    return strcmp (user->name, search->name) == 0 && !user->group && !user->owner &&
-           !user->gateway && (search->removed || !user->removed);
+    snprintf (former, sizeof former, NAMES_FORMER_USER, user->name, user->id);
+    return (strcmp (user->name, search->name) == 0 ||
+            (user->removed && strcmp (former, search->name) == 0)) &&
+           !user->group && !user->owner && !user->gateway &&
+           (search->removed || !user->removed);
 }
 
 void attributes_need_user (dfs_t *dfs, const char *name, bool removed)

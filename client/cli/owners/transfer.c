@@ -10,11 +10,13 @@
 #include "client/cli/verbs.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
+#include "msgs/auth/names.h"
 
 typedef struct handover {
     const char *from, *to;
     enum dfs_right from_right, to_right; /* as set on the current directory */
-    uint64_t shares, keys;
+    bool dry_run, disabled;              /* DISABLED applies to FROM */
+    uint64_t shares, keys, links_left;
 } handover_t;
 
 static int note_grant (const dfs_grant_t *grant, void *arg)
@@ -35,7 +37,8 @@ static int copy_share (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err
     self->from_right = self->to_right = DFS_RIGHT_NONE;
     int rc = dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, note_grant, self, err);
     if (rc == 0 && self->from_right > self->to_right &&
-        (rc = dfs_share (dfs, path, self->to, self->from_right, err)) == 0)
+        (self->dry_run ||
+         (rc = dfs_share (dfs, path, self->to, self->from_right, err)) == 0))
         self->shares++;
     return rc;
 }
@@ -44,16 +47,30 @@ static int move_key (dfs_t *dfs, handover_t *self, const access_key_t *key,
                      dfs_error_t *err)
 {
     dfs_rights_t rights = {0};
-    int rc = dfs_program_set (dfs, key->name, self->to, UINT64_MAX, err);
 
-    if (rc < 0)
+    if (self->disabled && names_is_download_link (key->name)) {
+        self->links_left++; /* a new owner would revive the link */
+        return 0;
+    }
+    if (!self->dry_run &&
+        dfs_program_set (dfs, key->name, self->to, UINT64_MAX, err) < 0)
         return wrap (err, "key %s", key->name);
     self->keys++;
-    if (dfs_rights (dfs, key->dir, self->to, &rights, NULL, NULL, NULL) == 0 &&
+    if (!self->dry_run &&
+        dfs_rights (dfs, key->dir, self->to, &rights, NULL, NULL, NULL) == 0 &&
         rights.right < key->most)
         tool_error (key->dir,
                     "warning: key %s needs %s permission here, which %s lacks",
                     key->name, permission_names[key->most], self->to);
+    return 0;
+}
+
+static int note_state (const dfs_user_t *user, void *arg)
+{
+    handover_t *self = arg;
+
+    if (!user->removed && strcmp (user->name, self->from) == 0)
+        self->disabled = user->disabled;
     return 0;
 }
 
@@ -67,6 +84,8 @@ static int move_access (dfs_t *dfs, handover_t *self, dfs_error_t *err)
         rc = fail (err, DFS_EPERM, "only administrators can do this");
     if (rc == 0)
         rc = settings_scan (dfs, "/", SETTING_SHARES, copy_share, self, err);
+    if (rc == 0)
+        rc = dfs_users (dfs, note_state, self, err);
     if (rc == 0)
         rc = access_keys_list (dfs, &keys, err);
     for (size_t i = 0; rc == 0 && i < keys.n; i++)
@@ -83,19 +102,24 @@ static void report (const handover_t *self, uint64_t entries)
                              out_number (self->keys), "permissions",
                              out_number (self->shares)));
     else
-        tool_say ("transferred to %s: files and directories %" PRIu64 ", keys %" PRIu64
+        tool_say ("%s to %s: files and directories %" PRIu64 ", keys %" PRIu64
                   ", permissions %" PRIu64 "\n",
-                  self->to, entries, self->keys, self->shares);
-    if (self->keys > 0)
+                  self->dry_run ? "would transfer" : "transferred", self->to, entries,
+                  self->keys, self->shares);
+    if (self->links_left > 0)
+        tool_say ("download links that stay with the disabled user: %" PRIu64 "\n",
+                  self->links_left);
+    if (self->keys > 0 && !self->dry_run)
         tool_say ("the secrets of the keys are unchanged: replace each key that %s "
                   "could still use\n",
                   self->from);
 }
 
-int admin_user_transfer (const char *from, const char *to)
+int admin_user_transfer (const char *from, const char *to, bool dry_run)
 {
-    attribute_change_t files = {.recursive = true, .from = from, .owner = to};
-    handover_t self = {.from = from, .to = to};
+    attribute_change_t files = {
+        .recursive = true, .from = from, .owner = to, .dry_run = dry_run};
+    handover_t self = {.from = from, .to = to, .dry_run = dry_run};
     dfs_error_t err = {0};
 
     if (strcmp (from, to) == 0)

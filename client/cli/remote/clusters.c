@@ -11,6 +11,7 @@
 
 #include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/mirror_admin.h"
+#include "client/cli/util/token_input.h"
 #include "client/lib/dfs_people.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
@@ -18,13 +19,12 @@
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 
-#define CARD_MAX  16384
 #define CARD_USER "clusters" /* the default user for other clusters */
-#define BOM       "\xef\xbb\xbf"
 
 static char *dirname_of (const char *path)
 {
@@ -181,26 +181,6 @@ static int card (const users_options_t *args, const char *name)
     return status;
 }
 
-/* Reads the invitation from OPERAND, which is a file, "-" for standard input, or the
- * invitation itself. */
-static int read_card (const char *operand, char card[CARD_MAX], dfs_error_t *err)
-{
-    if (strncmp (operand, "dfs1_", 5) == 0) {
-        snprintf (card, CARD_MAX, "%s", operand);
-        return 0;
-    }
-    FILE *file = strcmp (operand, "-") == 0 ? stdin : fopen (operand, "r");
-    if (!file)
-        return fail_errno (err, "%s", operand);
-    size_t n = fread (card, 1, CARD_MAX - 1, file);
-    card[n] = 0;
-    if (file != stdin)
-        fclose (file);
-    if (strncmp (card, BOM, strlen (BOM)) == 0)
-        memmove (card, card + strlen (BOM), n + 1 - strlen (BOM));
-    return 0;
-}
-
 /* Checks that NAME is valid, that no different cluster has that name, and that this
  * cluster did not issue the invitation. */
 static int check_name (const char *config, const char *name,
@@ -251,10 +231,12 @@ static void remove_unused_keys (const char *path, const Dfs__Invitation *invitat
 
 static int add_card (const char *operand, const char *as, bool users)
 {
-    char text[CARD_MAX], *config = own_config (), *name = NULL, *path = NULL;
+    char *config = own_config (), *name = NULL, *path = NULL;
     dfs_error_t err = {0};
-    int status = 0, rc = read_card (operand, text, &err);
-    Dfs__Invitation *invitation = rc == 0 ? invitation_decode (text, &err) : NULL;
+    int status = 0;
+    const bool pasted = strstr (operand, "dfs1_") && access (operand, F_OK) != 0;
+    char *text = pasted ? memory_strdup (operand) : token_input_read (operand, &err);
+    Dfs__Invitation *invitation = text ? invitation_decode (text, &err) : NULL;
 
     if (invitation) {
         name = strdup (as ? as : invitation->cluster);
@@ -265,7 +247,7 @@ static int add_card (const char *operand, const char *as, bool users)
     if (good && invitation->guests)
         status = clusters_users_join (invitation, name);
     else if (!good || dfs_join (text, path, NULL, NULL, &err) < 0) {
-        status = tool_fail (strncmp (operand, "dfs1_", 5) == 0 ? NULL : operand, &err);
+        status = tool_fail (pasted ? NULL : operand, &err);
         if (path)
             remove_unused_keys (path, invitation);
     } else
@@ -274,7 +256,7 @@ static int add_card (const char *operand, const char *as, bool users)
             name, name);
     if (users && status == 0)
         status = clusters_users_admit (name);
-    explicit_bzero (text, sizeof text);
+    token_input_free (text);
     invitation_free (invitation);
     free (config);
     free (name);

@@ -110,7 +110,13 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
     if (rc < 0 && !options->access)
         users_discard_key (dfs, name, unsure, err);
     explicit_bzero (&pair, sizeof pair);
-    return rc < 0 || !options->access ? rc : dfs_access_find (dfs, id, access, err);
+    if (rc < 0 || !options->access)
+        return rc;
+    rc = dfs_access_find (dfs, id, access, err);
+    if (rc < 0 && dfs_program_remove (dfs, name, &(dfs_error_t){0}) < 0)
+        return wrap (err, "the key was created, but its secret is unavailable");
+    return rc < 0 ? wrap (err, "cannot get the secret, so the key was removed again")
+                  : 0;
 }
 
 int dfs_program_invite (dfs_t *dfs, const char *name,
@@ -168,7 +174,7 @@ int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     body.has_remove = body.remove = true;
     if (rc == 0)
         rc = change (dfs, &body, &unsure, err);
-    if (rc == 0) /* delete the key file, if it is on this machine */
+    if (rc == 0 && !dfs->as) /* the key files of a gateway are not its users' */
         keys_forget (dfs->cluster->keys_dir, "user", name);
     return rc;
 }

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Each item of a preview is one line, or one object in a JSON array. */
+#include "client/cli/access/losses.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/util/settings_scan.h"
+#include "client/tool/access_keys.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
+#include "msgs/auth/names.h"
+
+typedef struct subject {
+    const char *name;
+    bool group;
+    uint32_t id;
+    size_t n_members;
+    uint32_t *members;   /* owned */
+    const char *machine; /* the only machine to show, or NULL */
+    char **leavers;      /* the only members to show, if there are any */
+    size_t n_leavers;
+    size_t shown, remaining; /* keys that were shown; members that would stay */
+    const char *path;        /* the directory whose permissions are being read */
+} subject_t;
+
+static out_array_t items;
+
+static void show (const char *holder, const char *kind, const char *name,
+                  const char *detail)
+{
+    if (tool_common.json) {
+        out_array_add (&items,
+                       json_pack ("{s:o, s:s, s:o, s:o}", "holder", out_text (holder),
+                                  "kind", kind, "name", out_text (name), "detail",
+                                  out_text (detail)));
+        return;
+    }
+    char *shown_name = tool_shown (name), *shown_detail = tool_shown (detail);
+    printf ("%s: would remove %s%s%s", holder, kind, *name ? " " : "", shown_name);
+    if (*detail)
+        printf (" (%s)", shown_detail);
+    putchar ('\n');
+    free (shown_name);
+    free (shown_detail);
+}
+
+void losses_end (void)
+{
+    if (tool_common.json)
+        out_array_end (&items);
+}
+
+static void show_credential (subject_t *self, const dfs_key_t *key)
+{
+    const char *label = key->invitation ? NAMES_INVITATIONS : key->label;
+    char time[64], detail[80] = "a key file";
+
+    if (key->used_ns || (self->machine && strcmp (self->machine, label) != 0))
+        return;
+    if (key->made_ns)
+        snprintf (detail, sizeof detail, "created %s",
+                  out_time (key->made_ns, time, sizeof time));
+    show (self->name, key->invitation ? "invitation" : "machine", key->label, detail);
+    self->shown++;
+}
+
+static int visit_subject (const dfs_user_t *user, void *arg)
+{
+    subject_t *self = arg;
+
+    if (user->removed || user->group != self->group ||
+        strcmp (user->name, self->name) != 0)
+        return 0;
+    self->id = user->id;
+    self->members = calloc (user->n_members + 1, sizeof *self->members);
+    if (!self->members)
+        abort ();
+    for (size_t i = 0; i < user->n_members; i++)
+        self->members[self->n_members++] = user->members[i];
+    for (size_t i = 0; i < user->n_keys; i++)
+        show_credential (self, &user->keys[i]);
+    return 1;
+}
+
+/* Finds the user or group, and shows its machines and invitations. */
+static int begin (dfs_t *dfs, subject_t *self, dfs_error_t *err)
+{
+    dfs_rights_t own = {0};
+    int rc = dfs_rights (dfs, "/", NULL, &own, NULL, NULL, err);
+
+    if (rc == DFS_EPERM || (rc == 0 && !own.admin))
+        return fail (err, DFS_EPERM, "only administrators can do this");
+    if (rc == 0)
+        rc = dfs_users (dfs, visit_subject, self, err);
+    if (rc == 0)
+        return fail (err, DFS_ENOENT, "no such %s", self->group ? "group" : "user");
+    return rc < 0 ? rc : 0;
+}
+
+static bool contains (const uint32_t *ids, size_t n, uint32_t id)
+{
+    for (size_t i = 0; i < n; i++)
+        if (ids[i] == id)
+            return true;
+    return false;
+}
+
+static bool leaves (const subject_t *self, const dfs_user_t *member)
+{
+    for (size_t i = 0; i < self->n_leavers; i++)
+        if (!member->removed && strcmp (self->leavers[i], member->name) == 0)
+            return true;
+    return self->n_leavers == 0;
+}
+
+/* Shows OTHER if it is a key, a group or a leaving member of the subject. */
+static int show_related (const dfs_user_t *other, void *arg)
+{
+    subject_t *self = arg;
+    const bool member = contains (self->members, self->n_members, other->id);
+
+    self->remaining += member && !leaves (self, other);
+    if (other->removed)
+        return 0;
+    if (member && leaves (self, other))
+        show (other->name, "membership", self->name, "");
+    else if (contains (other->members, other->n_members, self->id))
+        show (self->name, "membership", other->name, "");
+    else if (other->owner == self->id)
+        show (self->name, "key", other->name, other->dir ? other->dir : "");
+    return 0;
+}
+
+static int show_grant (const dfs_grant_t *grant, void *arg)
+{
+    const subject_t *self = arg;
+
+    if (strcmp (grant->who, self->name) == 0)
+        show (self->name, "permission", self->path, permission_names[grant->right]);
+    return 0;
+}
+
+static int show_grants (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
+{
+    subject_t *self = arg;
+
+    self->path = path;
+    return dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, show_grant, self, err);
+}
+
+static int show_removal (dfs_t *dfs, subject_t *self, dfs_error_t *err)
+{
+    int rc = dfs_users (dfs, show_related, self, err);
+
+    if (rc < 0 || self->remaining > 0)
+        return rc;
+    show (self->name, self->group ? "group" : "user", self->name, "");
+    return settings_scan (dfs, "/", SETTING_SHARES, show_grants, self, err);
+}
+
+int losses_of_user (dfs_t *dfs, const char *name, const char *machine, dfs_error_t *err)
+{
+    subject_t self = {.name = name, .machine = machine};
+    int rc = begin (dfs, &self, err);
+
+    if (rc == 0 && !machine)
+        rc = show_removal (dfs, &self, err);
+    else if (rc == 0 && self.shown == 0)
+        rc = fail (err, DFS_ENOENT, "user %s has no key for this machine", name);
+    free (self.members);
+    return rc;
+}
+
+int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
+                     dfs_error_t *err)
+{
+    subject_t self = {.name = name, .group = true, .leavers = members, .n_leavers = n};
+    int rc = begin (dfs, &self, err);
+
+    if (rc == 0)
+        rc = show_removal (dfs, &self, err);
+    free (self.members);
+    return rc;
+}
+
+int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err)
+{
+    access_keys_t keys = {0};
+    const access_key_t *key = NULL;
+    int rc = access_keys_list (dfs, &keys, err);
+
+    for (size_t i = 0; i < keys.n; i++)
+        if (strcmp (keys.all[i].name, name) == 0)
+            key = &keys.all[i];
+    if (key)
+        show (*key->owner ? key->owner : "-", "key", name, key->dir);
+    else if (rc == 0)
+        rc = fail (err, DFS_ENOENT, "no such key");
+    access_keys_clear (&keys);
+    return rc;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Shows what the commands that revoke credentials would destroy (--dry-run). The
+ * functions only read, and run on the main thread. */
+#ifndef CLIENT_CLI_ACCESS_LOSSES_H
+#define CLIENT_CLI_ACCESS_LOSSES_H
+
+#include "client/lib/dfs.h"
+
+/* Previews "admin user remove" or, if MACHINE is not NULL, dfs_user_forget. */
+int losses_of_user (dfs_t *dfs, const char *name, const char *machine,
+                    dfs_error_t *err);
+/* Previews "admin group remove" with the N MEMBERS. */
+int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
+                     dfs_error_t *err);
+/* Previews "key remove". */
+int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err);
+/* Completes the output of all previews. */
+void losses_end (void);
+
+#endif

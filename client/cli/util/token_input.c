@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Tokens are ASCII, so dropping NUL bytes decodes them from UTF-16, in which Windows
+ * tools save text. */
+#include "client/cli/util/token_input.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/memory.h"
+
+enum { INPUT_MAX = 1024 * 1024 };
+
+char *token_input_read (const char *path, dfs_error_t *err)
+{
+    FILE *file = strcmp (path, "-") == 0 ? stdin : fopen (path, "r");
+    size_t n = 0, total = 0;
+    int rc = 0;
+
+    if (!file) {
+        fail_errno (err, "%s", path);
+        return NULL;
+    }
+    char *text = memory_zalloc (INPUT_MAX);
+    for (int c; rc == 0 && (c = getc (file)) != EOF;)
+        if (++total == INPUT_MAX)
+            rc = fail (err, DFS_EINVAL, "the input is too large for a list of tokens");
+        else if (c != 0)
+            text[n++] = (char)c;
+    if (ferror (file))
+        rc = fail_errno (err, "%s", file == stdin ? "standard input" : path);
+    if (file != stdin)
+        fclose (file);
+    if (rc == 0)
+        return text;
+    token_input_free (text);
+    return NULL;
+}
+
+void token_input_free (char *text)
+{
+    if (text)
+        explicit_bzero (text, strlen (text));
+    free (text);
+}
