@@ -37,7 +37,8 @@ test_expect_success NODE 'the page names each problem of a conversion' '
 '
 
 test_expect_success 'a cluster with a gateway' '
-    cluster_up c --workers 3 --gateways 1 && web=http://127.0.0.1:$(gateway_port c g1 web)
+    cluster_up c --workers 3 --gateways 1 && web=http://127.0.0.1:$(gateway_port c g1 web) &&
+    dfs-client mkdir -p /payroll/2026 && dfs-client share --private /payroll
 '
 
 test_expect_success 'who is not logged in gets nothing, and no other site can use a login' '
@@ -53,7 +54,7 @@ test_expect_success 'who is not logged in gets nothing, and no other site can us
 
 test_expect_success 'a colleague does on the page what they may, as themselves' '
     dfs-client admin user add anna --here && dfs-client mkdir /hers /others && dfs-client share /hers anna --write &&
-    DFS_USER=anna && export DFS_USER && login; code=$?; unset DFS_USER; test $code = 0 &&
+    login anna &&
     api GET "list?path=/" >out && cat out && grep /hers out && test_must_fail grep /others out &&
     api PUT "file?path=/hers/f" -f --data-binary hello && dfs-client stat --json /hers/f >out && test "$(json owner out)" = anna &&
     dfs-client history /hers/f >out && cat out && grep -q anna out && test "$(api GET "file?path=/hers/f")" = hello &&
@@ -62,7 +63,7 @@ test_expect_success 'a colleague does on the page what they may, as themselves' 
     api GET status -f >out
 '
 
-is_out () { test "$(api GET "list?path=/" -o out -w "%{http_code}")" = 403; }
+is_out () { test "$(api GET "list?path=/" -o out -w "%{http_code}")" = 401; }
 is_in () { test "$(api GET "list?path=/" -o out -w "%{http_code}")" = 200; }
 test_expect_success 'who is disabled is out on the page, too, and a link works once' '
     dfs-client admin user disable anna && wait_until 2 is_out && dfs-client admin user enable anna && wait_until 2 is_in &&
@@ -88,6 +89,11 @@ test_expect_success 'what was deleted comes back, and every version of a file is
     test "$(api POST "restore?path=/old" -o out -w "%{http_code}")" = 409
 '
 
+test_expect_success 'the history of a file omits its time in a folder that the user cannot read' '
+    dfs-client put first /payroll/draft && dfs-client mv /payroll/draft /old/public && dfs-client put second /old/public &&
+    api GET "history?path=/old/public" >out && cat out && grep "\"size\":200000" out && ! grep -e payroll -e "\"size\":300000" out
+'
+
 test_expect_success 'a folder with files whose past is not kept is no folder that comes back' '
     dfs-client admin policy create brief --replicas 2 && dfs-client admin policy set brief --history 1s &&
     dfs-client mkdir -p /mixed/brief && dfs-client admin policy assign brief /mixed/brief &&
@@ -95,10 +101,19 @@ test_expect_success 'a folder with files whose past is not kept is no folder tha
     dfs-client rm -r /old
 '
 
+test_expect_success 'a deletion spares an item that has replaced the listed one' '
+    api PUT "file?path=/swap/x" -f -T first && api GET "list?path=/swap" >out && listed=$(json entries.0.version out) &&
+    dfs-client rm /swap/x && dfs-client put -p first /swap/x/precious &&
+    test "$(api POST "remove?path=/swap/x&version=$listed" -o out -w "%{http_code}")" = 412 &&
+    test "$(api POST "remove?path=/swap/x&version=0" -o out -w "%{http_code}")" = 400 && dfs-client stat /swap/x/precious &&
+    api GET "list?path=/swap" >out && api POST "remove?path=/swap/x&version=$(json entries.0.version out)" -f && dfs-client rmdir /swap &&
+    test "$(api POST "remove?path=/payroll" -o out -w "%{http_code}")" = 403
+'
+
 test_expect_success BROWSER 'a browser does what a person does' '
     mkdir -p "tree/sub & <b>" by-client by-tar by-undo && random_file "tree/long & film.bin" 9000000 1 &&
     echo 1 >"tree/<img src=x onerror=alert(1)>.txt" && echo 2 >"tree/100% + ü?#.txt" && echo 3 >"tree/sub & <b>/3" &&
-    node "$srcdir/t/web/drive.mjs" "$PWD/c" "$PWD/tree" >steps; code=$?; cat steps; test $code = 0
+    DFS_USER=visitor node "$srcdir/t/web/drive.mjs" "$PWD/c" "$PWD/tree"
 '
 
 test_expect_success 'it stops' 'cluster_down c'

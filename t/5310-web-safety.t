@@ -61,7 +61,7 @@ test_expect_success 'an archive has no set-user-ID file, and names the folders t
     dfs-client put program /team/ && dfs-client put program /team/secret/ && dfs-client share /team anna &&
     api GET "archive?path=/team" -f >all.tar && tar tvf all.tar >out && cat out && grep "^-rwxr-xr-x .* team/program" out &&
     test_must_fail grep NOT-IN out && dfs-client share /team/secret --private &&
-    (export DFS_USER=anna && login) && api GET "archive?path=/team" -f >part.tar &&
+    login anna && api GET "archive?path=/team" -f >part.tar &&
     tar xOf part.tar NOT-IN-THIS-ARCHIVE.txt | grep "^secret: you do not have permission to read"
 '
 

@@ -22,7 +22,7 @@ test_expect_success 'a user logs in to a cluster with encrypted folders' '
     dfs-client mkdir --encrypt managed /docs && dfs-client mkdir --encrypt end-to-end /vault && seq 50000 >file &&
     for path in "/docs/a &+.txt" /docs/other /vault/file /hidden; do dfs-client put file "$path" || return 1; done &&
     dfs-client admin user add anna --here --read /docs && dfs-client share /vault anna && dfs-client snapshot create first &&
-    (export DFS_USER=anna && login)
+    login anna
 '
 
 test_expect_success 'that user can read a snapshot, but cannot administer anything' '
@@ -42,6 +42,14 @@ test_expect_success 'a download link gives one file, on every gateway' '
     for path in /hidden /vault/file /docs; do ! replies 200 POST "link?path=$path&for=1h" || return 1; done
 '
 
+test_expect_success 'it follows the versions of its file, but not its name' '
+    echo one | dfs-client put - /docs/offer && dfs-client mkdir /docs/board && dfs-client share --private /docs/board &&
+    replies 200 POST "link?path=/docs/offer&for=1h" && offer=$web/$(json url out) && offer_key=$(json key out) &&
+    echo two | dfs-client put - /docs/offer && test "$(curl -sf "$offer")" = two &&
+    dfs-client rm /docs/offer && echo secret | dfs-client put - /docs/offer && curl -s "$offer" | grep "^The file .* no longer exists" &&
+    is_refused "$(echo "$offer" | sed "s/&file=[0-9]*//")" && replies 204 DELETE "keys?name=$offer_key" && dfs-client rmdir /docs/board
+'
+
 test_expect_success 'it ends with its key, its lifetime, or the permission of its creator' '
     replies 204 DELETE "keys?name=$key" && wait_until 60 is_refused "$url" &&
     new_link 3s && wait_until 60 is_refused "$url" && wait_until 60 eval "dfs-client key list | grep expired" &&
@@ -49,8 +57,14 @@ test_expect_success 'it ends with its key, its lifetime, or the permission of it
     dfs-client unshare /docs anna && wait_until 60 is_refused "$url"
 '
 
-test_expect_success BROWSER 'an administrator does all of this in a wide and a narrow browser' '
-    node "$srcdir/t/web/admin.mjs" 1100 && node "$srcdir/t/web/admin.mjs" 360
+test_expect_success 'the last administrator stays, and a key gets only the requested permission' '
+    login admin && replies 409 POST "users?action=remove&name=admin" && grep "last administrator" out &&
+    replies 400 POST "keys?name=k&dir=/docs&may=readonly" && replies 200 POST "keys?name=k&dir=/docs&may=add" &&
+    dfs-client key list | grep "^k .* add "
+'
+
+test_expect_success BROWSER 'an administrator does all of this in a browser, and each view fits a phone' '
+    node "$srcdir/t/web/admin.mjs" 360 && { test -z "$DFS_LONG" || node "$srcdir/t/web/admin.mjs" 1100; }
 '
 
 test_expect_success 'the cluster stops cleanly' '

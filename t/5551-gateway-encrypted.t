@@ -66,7 +66,7 @@ test_expect_success 'the web interface shows which folders are encrypted' '
 '
 
 test_expect_success BROWSER 'the page marks them, and offers no upload in a vault' '
-    node "$srcdir/t/web/encryption.mjs" "$(dfs-client login)"
+    node "$srcdir/t/web/encryption.mjs" "$(login_link)"
 '
 
 test_expect_success 'it uploads, downloads, renames and restores in a managed folder' '

@@ -12,10 +12,22 @@ gateway_port () {
     awk -v which="$3" '$1 == "ports" { print which == "s3" ? $2 : $3 }' "$PWD/$1/run/$2.ready"
 }
 
-# login URL: logs in with a fresh link; the cookie goes to ./cookies, for get and post.
+# login_link [USER]: prints a login link. The default is $DFS_USER, or else the ordinary user "visitor",
+# who is created on first use and may write everywhere except in private directories.
+login_link () {
+    login_user=${1:-${DFS_USER:-visitor}}
+    if test "$login_user" = visitor && test ! -e "${DFS_CONFIG%/*}/keys/user-visitor"; then
+        dfs-client admin user add -q visitor --here --write / >&2 || return
+    fi
+    dfs-client login --user "$login_user"
+}
+# login [USER]: logs in with a fresh link, which it leaves in $link.
 login () {
-    link=$(dfs-client login) &&
-        curl -sf -c cookies -H "X-Dfs: 1" --data-binary "${link#*#login=}" "${link%%/#*}/api/1/login"
+    link=$(login_link "$@") && open_link "$link"
+}
+# open_link LINK: the cookie goes to ./cookies, where api finds it.
+open_link () {
+    curl -sf -c cookies -H "X-Dfs: 1" --data-binary "${1#*#login=}" "${1%%/#*}/api/1/login"
 }
 # api METHOD PATH [curl options]: asks the gateway at $web as one who is logged in.
 api () {

@@ -18,7 +18,7 @@ const env = {...process.env, LANG: "C.UTF-8", LC_ALL: "C.UTF-8"};
 const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
 const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args, env, timeout: 600000});
 const context = await browser.newContext({viewport: {width: 1200, height: 800}, acceptDownloads: true});
-context.setDefaultTimeout(600000);
+context.setDefaultTimeout(180000);
 const page = await context.newPage();
 const errors = [];
 let expected = null;
@@ -227,19 +227,19 @@ await step("who goes on before a folder is there sees where they went", async ()
     run("dfs-client", "rm", "-r", "/slow", "/quick");
     await page.getByRole("link", {name: "All files"}).click();
 });
-await step("a folder with thousands of names can be used at once", async () => {
+await step("a folder with a thousand names can be used at once", async () => {
     const last = "z\\last"; /* with a backslash that is a part of the name */
     /* A search by role takes about a second on a page of this size. */
     const entry = (name) => page.locator("tbody a").and(page.getByText(name, {exact: true}));
     mkdirSync("many");
-    for (const name of [...Array(2000).keys(), last])
+    for (const name of [...Array(process.env.DFS_LONG ? 2000 : 1000).keys(), last])
         writeFileSync(path.join("many", String(name)), "");
     run("dfs-client", "put", "-r", "many", "/");
     await page.goto(`${page.url().split("#")[0]}#/files/many`);
     await entry("0").waitFor();
     assert.ok(await page.locator("tbody tr").count() < 1000);
-    await page.getByRole("searchbox").fill("1999");
-    await entry("1999").waitFor();
+    await page.getByRole("searchbox").fill("999");
+    await entry("999").waitFor();
     await page.getByRole("searchbox").fill("");
     for (let i = 0; i < 3000 && await entry(last).count() === 0; i++) {
         await page.mouse.wheel(0, 10000);
@@ -247,7 +247,7 @@ await step("a folder with thousands of names can be used at once", async () => {
     }
     await entry(last).waitFor();
     run("dfs-client", "rm", "-r", "/many");
-    await page.getByRole("link", {name: "All files"}).click();
+    await page.locator(".trail a").first().click();
 });
 await step("a deleted folder comes back whole, by keyboard alone", async () => {
     const name = path.basename(tree);
@@ -291,14 +291,15 @@ await step("it says what follows when a server dies", async () => {
     await page.getByText("No files would be lost").waitFor();
 });
 await step("each view fits a telephone, in light and dark", async () => {
-    for (const colorScheme of ["light", "dark"])
-        for (const view of ["Files", "Snapshots", "Nodes", "Throughput", "Users", "Access keys"]) {
+    await page.setViewportSize({width: 360, height: 700});
+    for (const view of ["Files", "Snapshots", "Nodes", "Throughput", "Users", "Access keys"]) {
+        await page.getByRole("link", {name: view, exact: true}).click();
+        await page.locator(`nav a[aria-current=page]`, {hasText: view}).waitFor();
+        for (const colorScheme of ["light", "dark"]) {
             await page.emulateMedia({colorScheme});
-            await page.setViewportSize({width: 360, height: 700});
-            await page.getByRole("link", {name: view, exact: true}).click();
-            await page.locator(`nav a[aria-current=page]`, {hasText: view}).waitFor();
             await fits(view);
         }
+    }
     await page.setViewportSize({width: 1200, height: 800});
 });
 await step("within seconds it says that a server is silent, and when all is well again", async () => {

@@ -10,10 +10,15 @@
 
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
+#include "common/units.h"
+
+#define VERIFY_INTERVAL   (5 * SEC)
+#define VERIFY_TIMEOUT_MS 2000
 
 struct backend {
     const char *config, *user, *as;
     atomic_ullong read_limit;
+    atomic_ullong verify_at; /* when backend_is_refused asks the brokers again */
     pthread_mutex_t lock; /* held while the handle is opened */
     _Atomic (dfs_t *) dfs;
     uint64_t last_attempt; /* when the last attempt to open the handle ended */
@@ -61,6 +66,23 @@ dfs_t *backend_dfs (backend_t *self, dfs_error_t *err)
     dfs_t *dfs = self->dfs;
     pthread_mutex_unlock (&self->lock);
     return dfs;
+}
+
+bool backend_is_refused (backend_t *self)
+{
+    const dfs_options_t options = {
+        .config = self->config, .user = self->user, .timeout_ms = VERIFY_TIMEOUT_MS};
+    dfs_error_t err = {0};
+
+    if (clock_mono () < self->verify_at)
+        return false;
+    /* A request on the shared handle would wait long for a cluster that is down. */
+    dfs_t *probe = dfs_open_as (&options, self->as, &err);
+    bool refused = !probe && err.code == DFS_EAUTH;
+    dfs_close (&probe);
+    if (!refused)
+        self->verify_at = clock_mono () + VERIFY_INTERVAL;
+    return refused;
 }
 
 void backend_limit_reads (backend_t *self, uint64_t bytes)

@@ -18,6 +18,9 @@ void backend_destroy (backend_t **self_p);
 /* Returns the shared handle, which is borrowed. Returns NULL if the handle cannot be
  * opened; the next call tries again. */
 dfs_t *backend_dfs (backend_t *self, dfs_error_t *err);
+/* Returns true if the brokers reject the identity. A result of false may be five
+ * seconds old, so it protects only the replies that need no request to a broker. */
+bool backend_is_refused (backend_t *self);
 /* Opens a separate handle that reads the namespace as of VERSION (0: the present). The
  * caller closes it. */
 dfs_t *backend_dfs_at (const backend_t *self, uint64_t version, dfs_error_t *err);

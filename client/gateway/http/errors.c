@@ -13,6 +13,7 @@ unsigned errors_http_status (int code)
     case DFS_EPRUNED:
         return 410;
     case DFS_EEXIST:
+    case DFS_EINUSE:
     case DFS_ENOTEMPTY:
     case DFS_ENOTDIR:
     case DFS_EISDIR:

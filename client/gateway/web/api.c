@@ -27,7 +27,11 @@ void api_reply_error (request_t *request, const dfs_error_t *err)
     json_t *o = json_object ();
     json_object_set_new (o, "error", json_string (dfs_error_name (err->code)));
     json_object_set_new (o, "text", out_text (text));
-    api_reply_json (request, errors_http_status_of (err), o);
+    if (err->code == DFS_EAUTH) { /* the session was revoked */
+        reply_field (request, "WWW-Authenticate", "Bearer");
+        api_reply_json (request, 401, o);
+    } else
+        api_reply_json (request, errors_http_status_of (err), o);
 }
 
 char *api_query (request_t *request, const char *name)

@@ -272,15 +272,30 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     free (to);
 }
 
+/* With the query parameter "version", only the item that the user has seen is removed.
+ */
 void files_remove (const gateway_t *gateway, request_t *request, const char *path)
 {
+    char *version = api_query (request, "version"), *end;
+    dfs_change_t change = {.kind = DFS_CHANGE_UNLINK,
+                           .option = true,
+                           .path = path,
+                           .if_version = strtoull (version, &end, 10)};
     dfs_error_t err = {0};
-    if (strcmp (path, "/") == 0) {
+    dfs_t *dfs = NULL;
+
+    if (strcmp (path, "/") == 0)
         fail (&err, DFS_EINVAL, "cannot delete the root directory");
-        api_reply_error (request, &err);
-        return;
-    }
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    int rc = dfs ? dfs_unlink (dfs, path, true, &err) : err.code;
+    else if (*end || (*version && !change.if_version))
+        fail (&err, DFS_EINVAL,
+              "the query parameter 'version' must be a positive integer");
+    else
+        dfs = backend_dfs (gateway->backend, &err);
+    int rc = dfs ? dfs_change_many (dfs, &change, 1, &err) : err.code;
+    if (rc == DFS_ECONFLICT)
+        fail (&err, rc,
+              "nothing was deleted, because the item was changed or replaced after it "
+              "was listed");
     api_reply_result (request, rc, &err);
+    free (version);
 }

@@ -145,7 +145,7 @@ void files_retention (const gateway_t *gateway, request_t *request, const char *
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_policies (dfs, &policies, &retention.n, &err) : err.code;
     retention.policies = policies;
-    if (rc == DFS_EPERM) /* policies are for administrators only, so report 0 */
+    if (rc == DFS_EPERM) /* an older broker answers only administrators, so report 0 */
         rc = 0;
     if (rc == 0)
         rc = min_retention (dfs, path, &retention, &err);
@@ -303,9 +303,14 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
         rc = version_find (gateway, path, number, &version, &err);
     options.at = version.at;
     /* The current version needs no restore. */
-    if (rc == 0 && (!*number || version.at))
+    if (rc == 0 && (!*number || version.at)) {
         rc =
             dfs_restore (dfs, version.path ? version.path : path, &options, NULL, &err);
+        /* A restore needs the write permission on the old path, which may no longer
+         * exist. A copy needs only the permission to read the version. */
+        if (rc == DFS_EPERM && version.path)
+            rc = dfs_clone (version.dfs, version.path, path, false, &err);
+    }
     version_clear (&version);
     free (number);
     api_reply_result (request, rc, &err);

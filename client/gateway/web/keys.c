@@ -40,6 +40,16 @@ void keys_list (const gateway_t *gateway, request_t *request)
                     json_pack ("{s:o, s:i}", "keys", array, "port", gateway->s3_port));
 }
 
+/* Returns DFS_RIGHT_NONE and sets ERR if TEXT is not a permission of a key. */
+static enum dfs_right parse_permission (const char *text, dfs_error_t *err)
+{
+    for (enum dfs_right right = DFS_RIGHT_READ; right <= DFS_RIGHT_WRITE; right++)
+        if (strcmp (*text ? text : "write", permission_names[right]) == 0)
+            return right;
+    fail (err, DFS_EINVAL, "'may' must be read, add or write");
+    return DFS_RIGHT_NONE;
+}
+
 void keys_add (const gateway_t *gateway, request_t *request)
 {
     dfs_error_t err = {0};
@@ -48,11 +58,9 @@ void keys_add (const gateway_t *gateway, request_t *request)
         return;
     char *name = api_query (request, "name"), *may = api_query (request, "may");
     const dfs_program_options_t options = {
-        .dir = dir,
-        .most = strcmp (may, "read") == 0 ? DFS_RIGHT_READ : DFS_RIGHT_WRITE,
-        .access = true};
+        .dir = dir, .most = parse_permission (may, &err), .access = true};
     dfs_access_t access = {0};
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    dfs_t *dfs = options.most ? backend_dfs (gateway->backend, &err) : NULL;
     if (!dfs || dfs_program_add (dfs, name, &options, &access, &err) < 0)
         api_reply_error (request, &err);
     else {

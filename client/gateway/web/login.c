@@ -116,10 +116,10 @@ bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_US
     return (reads || head_field (head, "x-dfs")) && has_cookie (gateway, head, as);
 }
 
-bool login_check_metrics (const gateway_t *gateway, const head_t *head)
+bool login_check_metrics (const gateway_t *gateway, const head_t *head,
+                          char as[TOKEN_USER])
 {
     const char *given = head_field (head, "authorization");
-    char as[TOKEN_USER];
     uint64_t id;
     if (gateway->node->gateway.metrics_open || has_cookie (gateway, head, as))
         return true;
@@ -153,6 +153,8 @@ void login_begin (const gateway_t *gateway, request_t *request)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
     free (text);
     if (good && err.code < 0 && err.code != DFS_EPERM) {
+        if (err.code == DFS_EAUTH) /* the gateway's key is at fault, not a session */
+            err.code = DFS_EPERM;
         api_reply_error (request, &err);
         return;
     }
@@ -181,11 +183,10 @@ static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
 
 bool login_is_refused (const gateway_t *gateway)
 {
-    dfs_error_t err = {0};
     bool fresh = false;
 
     status_cache_read (gateway->status_cache, copy_fresh, &fresh);
-    return fresh && !backend_dfs (gateway->backend, &err) && err.code == DFS_EAUTH;
+    return fresh && backend_is_refused (gateway->backend);
 }
 
 void login_end (const gateway_t *gateway, request_t *request)

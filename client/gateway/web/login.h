@@ -19,8 +19,9 @@
  * for dfs_open_as. A request other than GET or HEAD also needs the header X-Dfs, which
  * a form or link on another site cannot send. */
 bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER]);
-/* Returns true if the request may read /metrics. */
-bool login_check_metrics (const gateway_t *gateway, const head_t *head);
+/* Returns true if the request may read /metrics. Sets AS if it uses a session. */
+bool login_check_metrics (const gateway_t *gateway, const head_t *head,
+                          char as[TOKEN_USER]);
 /* Exchanges the login token in the body for a session cookie. */
 void login_begin (const gateway_t *gateway, request_t *request);
 /* Returns true if the brokers refuse the session of GATEWAY's backend, for example

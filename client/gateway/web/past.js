@@ -44,8 +44,7 @@ export async function remove(entry) {
     const kept = seconds >= ENOUGH;
     if (!await mayGo(entry, kept))
         return;
-    await call("POST", `remove?path=${query(entry.ref)}`);
-    renew(entry.ref);
+    await call("POST", `remove?path=${query(entry.ref)}&version=${entry.version}`).finally(() => renew(entry.ref));
     const what = `“${entry.name}”${entry.type === "directory" ? " and its contents" : ""}`;
     if (kept)
         tell(`Deleted ${what}. You can restore it within ${duration(seconds)}.`, () => bringBack(entry));

@@ -96,11 +96,11 @@ static bool send_asset (request_t *request, const char *path)
     return false;
 }
 
-/* Sets AS to the session's identity, but only for a route that needs a login. */
+/* Sets AS to the session's identity, if a session authorizes the request. */
 static bool is_authorized (const gateway_t *gateway, const head_t *head, enum auth auth,
                            char as[TOKEN_USER])
 {
-    return auth == OPEN || (auth == METRICS ? login_check_metrics (gateway, head)
+    return auth == OPEN || (auth == METRICS ? login_check_metrics (gateway, head, as)
                                             : login_check (gateway, head, as));
 }
 
