@@ -215,6 +215,7 @@ const tool_verb_t file_verbs[] = {
     {.name = "rmdir",
      .args = "PATH…",
      .help = "delete empty directories",
+     .options = rmdir_options,
      .run = verb_rmdir,
      .description = "Delete each directory PATH. The command fails with exit status 4 "
                     "if a directory is not empty.",

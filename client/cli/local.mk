@@ -6,6 +6,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/error_path.c client/cli/util/error_path.h \
 	client/cli/util/idset.c client/cli/util/idset.h \
 	client/cli/util/omitted.c client/cli/util/omitted.h \
+	client/cli/util/preview.c client/cli/util/preview.h \
 	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
 	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
 	client/cli/util/token_input.c client/cli/util/token_input.h \
@@ -56,6 +57,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/transfer/get.c \
 	client/cli/transfer/get_batch.c client/cli/transfer/get_batch.h \
 	client/cli/transfer/get_tree.c client/cli/transfer/get_tree.h \
+	client/cli/transfer/modes.c client/cli/transfer/modes.h \
+	client/cli/transfer/name_case.c client/cli/transfer/name_case.h \
 	client/cli/transfer/put.c \
 	client/cli/transfer/put_batch.c client/cli/transfer/put_batch.h \
 	client/cli/transfer/put_replicas.c client/cli/transfer/put_replicas.h \
@@ -68,6 +71,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/filter.c client/cli/sync/filter.h \
 	client/cli/sync/operands.c \
 	client/cli/sync/plan.c \
+	client/cli/sync/renames.c \
 	client/cli/sync/report.c \
 	client/cli/sync/scan.c \
 	client/cli/sync/spool.c client/cli/sync/spool.h \

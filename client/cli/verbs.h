@@ -12,7 +12,7 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     monitor_options[], login_options[], key_add_options[], quota_options[],
     share_options[], unshare_options[], rekey_options[], vault_forget_options[],
     sync_options[], key_set_options[], key_remove_options[], chmod_options[],
-    chown_options[];
+    chown_options[], rmdir_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],

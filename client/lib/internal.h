@@ -24,6 +24,7 @@ typedef struct list_extra {
     bool implicit;   /* as in dfs_attr_t */
     uint64_t key_id; /* as in dfs_attr_t */
     bool remote_link; /* the symlink leads to another cluster */
+    uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool denied;     /* the user may not read the directory */
@@ -35,9 +36,11 @@ typedef struct list_extra {
  * of a tree reproduces an implicit directory. */
 #define MODE_IMPLICIT 0x20000000u
 
+#define MODE_SET_ID 06000u /* set-user-ID and set-group-ID */
+
 static inline uint32_t list_copy_mode (const dfs_stat_t *st, const list_extra_t *extra)
 {
-    return st->mode | (extra->implicit ? MODE_IMPLICIT : 0);
+    return (st->mode & ~extra->ownerless_bits) | (extra->implicit ? MODE_IMPLICIT : 0);
 }
 
 /* These work like dfs_list and dfs_stat_many, and also return the EXTRA attributes. */

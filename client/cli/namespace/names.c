@@ -13,6 +13,7 @@
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
@@ -26,6 +27,7 @@ const tool_option_t rm_options[] = {
     {'f', "force", NULL, "ignore paths that do not exist"},
     {KEY_NOW, "now", NULL,
      "also erase PATH from history and snapshots, permanently (administrators only)"},
+    PREVIEW_OPTION,
     {'R', "", NULL, NULL},
     {0, NULL, NULL, NULL},
 };
@@ -35,6 +37,12 @@ const tool_option_t move_options[] = {
     {KEY_DECRYPT, "allow-plaintext", NULL,
      "allow a move that removes or weakens encryption"},
     {'f', "force", NULL, NULL},
+    PREVIEW_OPTION,
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t rmdir_options[] = {
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
@@ -53,7 +61,7 @@ const tool_option_t mkdir_options[] = {
 
 typedef struct rm {
     dfs_t *dfs;
-    bool force;
+    bool force, dry_run;
     int status;
     char *paths[RM_BATCH];
     size_t n;
@@ -99,15 +107,32 @@ static void rm_flush (rm_t *rm)
     rm->n = 0;
 }
 
-/* What is not there may have been. */
-static int rm_now (const rm_t *rm, const char *path, bool recursive, dfs_error_t *err)
+/* Deletes PATH, which the user wrote as OPERAND. */
+static int rm_one (rm_t *rm, const char *operand, const char *path, bool recursive,
+                   dfs_error_t *err)
 {
-    int removed = dfs_unlink (rm->dfs, path, recursive, err);
+    const preview_t preview = {.dfs = rm->dfs, .status = &rm->status};
+    int rc = path_check (rm->dfs, operand, path, false, err);
+
+    if (rc < 0)
+        return rc;
+    return rm->dry_run ? preview_unlink (&preview, path, recursive, err)
+                       : dfs_unlink (rm->dfs, path, recursive, err);
+}
+
+/* What is not there may have been. */
+static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursive,
+                   dfs_error_t *err)
+{
+    int removed = rm_one (rm, operand, path, recursive, err);
 
     if (removed != 0 && removed != DFS_ENOENT)
         return removed;
-    int rc = dfs_erase (rm->dfs, path, 0, err);
-    if (rc < 0 && removed == 0) {
+    if (rm->dry_run && history_lock_check (rm->dfs, path, err) < 0)
+        return err->code;
+    int rc = rm->dry_run ? preview_erase (rm->dfs, path, err)
+                         : dfs_erase (rm->dfs, path, 0, err);
+    if (rc < 0 && removed == 0 && !rm->dry_run) {
         const dfs_error_t why = *err;
         snprintf (err->text, sizeof err->text,
                   "deleted, but its history was not erased: %.400s", why.text);
@@ -128,10 +153,14 @@ int verb_rm (int argc, char **argv)
             recursive = true;
         else if (key == KEY_NOW)
             now = true;
+        else if (key == PREVIEW_KEY)
+            rm->dry_run = true;
         else
             rm->force = true;
     tool_operands (argc, 1, INT32_MAX);
     rm->dfs = tool_open ();
+    if (now) /* the erase would not reach the history of another cluster */
+        dfs_confine (rm->dfs);
     for (; optind < argc; optind++) {
         char *path = path_remote (argv[optind]);
         dfs_error_t err = {0};
@@ -139,13 +168,11 @@ int verb_rm (int argc, char **argv)
             tool_error (path, "cannot delete the root directory");
             tool_worst (&rm->status, TOOL_EXIT_FAILED);
         } else if (now) {
-            int rc = rm_now (rm, path, recursive, &err);
+            int rc = rm_now (rm, argv[optind], path, recursive, &err);
             rm_report (rm, path, rc, err.text);
-        } else if (recursive || path_means_directory (argv[optind])) {
-            int rc = path_check (rm->dfs, argv[optind], path, false, &err);
-            if (rc == 0)
-                rc = dfs_unlink (rm->dfs, path, recursive, &err);
-            if (rc == 0 && recursive)
+        } else if (recursive || rm->dry_run || path_means_directory (argv[optind])) {
+            int rc = rm_one (rm, argv[optind], path, recursive, &err);
+            if (rc == 0 && recursive && !rm->dry_run)
                 rm_hint (path);
             rm_report (rm, path, rc, err.text);
         } else {
@@ -169,6 +196,7 @@ typedef struct run {
     claims_t claims;
     move_across_t across;
     int status;
+    bool dry_run;
 } run_t;
 
 static void move_done (const dfs_change_t *change, void *arg)
@@ -201,7 +229,10 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
         return;
     if (path_check (move->dfs, operand, from, false, &err) < 0)
         tool_worst (&move->status, tool_fail (from, &err));
-    else
+    else if (move->dry_run) {
+        const int flags = DFS_PUT_CREATE | (no_replace ? 0 : DFS_PUT_REPLACE);
+        preview_move (&(preview_t){move->dfs, flags, &move->status}, from, to);
+    } else
         change_batch_add (batch, &(dfs_change_t){.kind = DFS_CHANGE_RENAME,
                                                  .path = from,
                                                  .other = to,
@@ -210,18 +241,20 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
 
 int verb_mv (int argc, char **argv)
 {
-    bool no_replace = false, decrypt = false;
+    bool no_replace = false, decrypt = false, dry_run = false;
     target_t target = {0};
     dfs_error_t err = {0};
     int key;
     while ((key = tool_next (argc, argv, NULL)) != -1)
         if (key == KEY_DECRYPT)
             decrypt = true;
+        else if (key == PREVIEW_KEY)
+            dry_run = true;
         else
             no_replace = key == 'n'; /* the last one counts, as with mv(1) */
     tool_operands (argc, 2, INT32_MAX);
     int n = argc - optind - 1;
-    run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}};
+    run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = dry_run};
     move.across.decrypt = decrypt;
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
     const char *dest = argv[argc - 1];
@@ -320,15 +353,19 @@ static void rmdir_done (const dfs_change_t *change, void *arg)
 
 int verb_rmdir (int argc, char **argv)
 {
+    bool dry_run = false;
     while (tool_next (argc, argv, NULL) != -1)
-        continue;
+        dry_run = true;
     tool_operands (argc, 1, INT32_MAX);
     run_t run = {.dfs = tool_open ()};
     change_batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
     for (; optind < argc; optind++) {
         char *path = path_remote (argv[optind]);
-        change_batch_add (&batch,
-                          &(dfs_change_t){.kind = DFS_CHANGE_RMDIR, .path = path});
+        dfs_change_t change = {.kind = DFS_CHANGE_RMDIR, .path = path};
+        if (!dry_run)
+            change_batch_add (&batch, &change);
+        else if (preview_rmdir (run.dfs, path, &change.err) < 0)
+            rmdir_done (&change, &run);
         free (path);
     }
     change_batch_finish (&batch);

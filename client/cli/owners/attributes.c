@@ -11,6 +11,7 @@
 #include "client/cli/owners/mode.h"
 #include "client/cli/sync/spool.h"
 #include "client/cli/util/omitted.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/paths.h"
@@ -27,11 +28,13 @@ enum { KEY_FROM = 256 };
 
 const tool_option_t chmod_options[] = {
     OPTIONS_RECURSIVE,
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
 const tool_option_t chown_options[] = {
     OPTIONS_RECURSIVE,
+    PREVIEW_OPTION,
     {KEY_FROM, "from", "USER", "change only the entries that USER owns"},
     {0, NULL, NULL, NULL},
 };
@@ -39,7 +42,7 @@ const tool_option_t chown_options[] = {
 typedef struct selection {
     attribute_change_t *change;
     uint32_t umask;
-    spool_t entries; /* with the new mode, and the inode in VERSION */
+    spool_t entries; /* with the new mode or UINT32_MAX, and the inode in VERSION */
     bool unavailable;
 } selection_t;
 
@@ -59,7 +62,11 @@ static int select_entry (const char *rel, const dfs_stat_t *st,
 
     if (change->mode && st->type != DFS_SYMLINK)
         mode_apply (change->mode, st->type == DFS_DIRECTORY, self->umask, &entry.mode);
-    bool differs = entry.mode != (st->mode & 07777) || change->fields ||
+    if (change->fields && st->type == DFS_FILE) /* as chown(2) does */
+        entry.mode &= ~MODE_SET_ID;
+    if (entry.mode == (st->mode & 07777))
+        entry.mode = UINT32_MAX;
+    bool differs = entry.mode != UINT32_MAX || change->fields ||
                    (change->owner && strcmp (st->owner, change->owner) != 0);
     if (differs && !extra->denied &&
         (!change->from || strcmp (st->owner, change->from) == 0))
@@ -78,8 +85,9 @@ static int run_step (dfs_t *dfs, void *arg, dfs_error_t *err)
     return change->owner
                ? dfs_at_chown (dfs, at, change->owner, err)
                : dfs_at_setattr (dfs, at, &attr,
-                                 change->mode ? DFS_ATTR_MODE : change->fields, NULL,
-                                 err);
+                                 change->fields |
+                                     (step->mode == UINT32_MAX ? 0 : DFS_ATTR_MODE),
+                                 NULL, err);
 }
 
 static void end_step (void *arg, int code, const dfs_error_t *err)
@@ -124,14 +132,15 @@ void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path
     }
     for (const sync_entry_t *entry = spool_first (&self.entries);
          entry && !self.unavailable; entry = spool_next (&self.entries)) {
-        if (change->dry_run) {
-            change->changed++;
-            continue;
-        }
         step_t *step = memory_zalloc (sizeof *step);
         *step =
             (step_t){&self, entry->version, entry->mode, path_join (path, entry->path)};
-        tool_start (dfs, run_step, step, end_step);
+        if (change->list)
+            preview_line ("attributes", step->path);
+        if (change->dry_run)
+            end_step (step, 0, &err);
+        else
+            tool_start (dfs, run_step, step, end_step);
     }
     tool_finish (dfs);
     spool_clear (&self.entries);
@@ -175,6 +184,8 @@ static attribute_change_t read_options (int argc, char **argv)
     for (int key; (key = tool_next (argc, argv, &value)) != -1;)
         if (key == KEY_FROM)
             change.from = value;
+        else if (key == PREVIEW_KEY)
+            change.dry_run = change.list = true;
         else
             change.recursive = true;
     tool_operands (argc, 2, INT32_MAX);

@@ -9,6 +9,7 @@
 typedef struct attribute_change {
     bool recursive;
     bool dry_run;      /* only count the entries */
+    bool list;         /* print each entry */
     const char *from;  /* change only the entries that this user owns; NULL: all */
     const char *mode;  /* as for mode_apply, or NULL */
     const char *owner; /* a dfs user, or NULL */

@@ -9,9 +9,11 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/util/omitted.h"
+#include "client/cli/util/preview.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "client/link/apply.h"
+#include "client/link/content_compare.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -68,6 +70,32 @@ static void print_summary (const link_progress_t *sum)
               sum->removed == 1 ? "" : "s");
 }
 
+static void preview_below (const char *action, const char *top, const char *rel)
+{
+    char *path = path_join (top, rel);
+
+    preview_line (action, path);
+    free (path);
+}
+
+void copy_remote_preview (const link_plan_t *plan, const char *to, bool remove,
+                          bool no_clobber)
+{
+    for (size_t i = 0; i < plan->n_removals; i++) {
+        const link_removal_t *removal = &plan->removals[i];
+        if (remove || (removal->replaced && !removal->directory && !no_clobber))
+            preview_below (removal->directory ? "delete -r" : "delete", to,
+                           removal->path);
+    }
+    for (size_t i = 0; i < plan->n_changes; i++) {
+        const link_change_t *change = &plan->changes[i];
+        if (change->dest_path)
+            preview_below ("create", to, change->dest_path);
+        else if (change->action != LINK_ATTRIBUTES && !(change->exists && no_clobber))
+            preview_below (change->exists ? "replace" : "create", to, change->path);
+    }
+}
+
 /* --- copying --- */
 
 int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
@@ -99,10 +127,13 @@ static void copy (copying_t *self, const char *from, const char *to,
     dfs_error_t err = {0};
     int rc = plan ? 0 : link_compare (&source, &dest, &found, &err);
 
+    if (rc == 0 && self->options->dry_run &&
+        (rc = link_compare_content (&source, &dest, &found, &err)) == 0)
+        copy_remote_preview (&found, to, options.remove, options.no_clobber);
     if (rc == 0 && self->options->remove)
         rc = copy_check_deletions (self->options->remove_max, found.removed,
                                    found.dest_names, &err);
-    if (rc == 0 &&
+    if (rc == 0 && !self->options->dry_run &&
         link_apply (&source, &dest, plan ? plan : &found, &options, &done, &err) < 0 &&
         self->status == 0)
         rc = err.code;
@@ -126,8 +157,13 @@ static void copy_leaf (copying_t *self, const char *from, const char *to,
                             .size = st->size,
                             .path = (char[]){""},
                             .target = st->target};
+    const int flags =
+        DFS_PUT_CREATE | (self->options->no_clobber ? 0 : DFS_PUT_REPLACE);
 
-    copy (self, from, to, &(link_plan_t){.changes = &change, .n_changes = 1});
+    if (self->options->dry_run)
+        preview_write (&(preview_t){self->to, flags, &self->status}, to, false);
+    else
+        copy (self, from, to, &(link_plan_t){.changes = &change, .n_changes = 1});
 }
 
 /* Copies one operand. A directory is copied to DEST itself, whether or not DEST exists,
@@ -251,7 +287,7 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
             copy_one (&copying, paths[i], paths[n - 1], n > 2);
         progress_end ();
         progress_finish_signal ();
-        if (copying.status == 0)
+        if (copying.status == 0 && !self->dry_run)
             print_summary (&copying.sum);
         dfs_close (&copying.from);
         dfs_close (&copying.to);

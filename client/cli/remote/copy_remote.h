@@ -17,7 +17,7 @@
 enum { COPY_DELETE = 256, COPY_DELETE_MAX };
 
 typedef struct copy_remote {
-    bool recursive, no_clobber;
+    bool recursive, no_clobber, dry_run;
     bool remove; /* delete the entries that the source lacks */
     /* 0 means the larger of 1000 and a third of the destination's entries. */
     uint64_t remove_max;
@@ -32,6 +32,11 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
  * so that an empty or mistyped source does not wipe the destination. */
 int copy_check_deletions (uint64_t limit, uint64_t deleted, uint64_t total,
                           dfs_error_t *err);
+
+/* Lists the changes that PLAN makes to the tree TO, for --dry-run. */
+struct link_plan;
+void copy_remote_preview (const struct link_plan *plan, const char *to, bool remove,
+                          bool no_clobber);
 
 /* This is the progress callback for link_apply_options_t. It updates the progress bar,
  * and returns nonzero if the user has interrupted the command. */

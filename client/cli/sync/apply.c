@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -25,11 +26,13 @@ static const struct {
     enum dfs_change_kind kind;
     enum sync_action action;
 } phases[SYNC_PHASES] = {
+    [SYNC_RENAME] = {DFS_CHANGE_RENAME, SYNC_RENAMED},
     [SYNC_UNLOCK] = {DFS_CHANGE_SETATTR, UNREPORTED},
     [SYNC_REPLACE] = {DFS_CHANGE_UNLINK, SYNC_DELETED},
     [SYNC_MKDIR] = {DFS_CHANGE_MKDIR, SYNC_CREATED},
     [SYNC_COPY] = {.action = SYNC_COPIED},
     [SYNC_SYMLINK] = {DFS_CHANGE_SYMLINK, SYNC_COPIED},
+    [SYNC_WIDEN] = {DFS_CHANGE_SETATTR, SYNC_UPDATED},
     [SYNC_DELETE] = {DFS_CHANGE_UNLINK, SYNC_DELETED},
     [SYNC_RMDIR] = {DFS_CHANGE_RMDIR, SYNC_DELETED},
     [SYNC_ATTRIBUTES] = {DFS_CHANGE_SETATTR, SYNC_UPDATED},
@@ -66,6 +69,18 @@ static void on_copied (const char *dest, uint64_t size, void *arg)
     sync_report_change (arg, SYNC_COPIED, dest, size);
 }
 
+/* A user who may only add files cannot change the directory that receives them. */
+static bool is_drop_directory (const sync_t *sync, const dfs_change_t *change)
+{
+    dfs_rights_t rights = {0};
+
+    return change->kind == DFS_CHANGE_SETATTR && sync->dest.in_cluster &&
+           sync->dest.top_entry.type == DFS_DIRECTORY &&
+           strcmp (change->path, sync->dest.top) == 0 &&
+           dfs_rights (sync->dfs, change->path, NULL, &rights, NULL, NULL, NULL) == 0 &&
+           rights.right == DFS_RIGHT_ADD;
+}
+
 static void on_changed (const dfs_change_t *change, void *arg)
 {
     applier_t *self = arg;
@@ -74,7 +89,8 @@ static void on_changed (const dfs_change_t *change, void *arg)
 
     if (code == 0 && action != UNREPORTED)
         sync_report_change (self->sync, action, change->path, 0);
-    if (code == 0 || (code == DFS_ENOENT && action == SYNC_DELETED) || self->stopped)
+    if (code == 0 || (code == DFS_ENOENT && action == SYNC_DELETED) || self->stopped ||
+        (code == DFS_EPERM && is_drop_directory (self->sync, change)))
         return;
     int status = tool_fail (change->path, &change->err);
     note_status (self->sync, status);
@@ -88,13 +104,17 @@ static void on_changed (const dfs_change_t *change, void *arg)
 
 /* --- the local tree --- */
 
-static int unlink_local (const char *path, const sync_entry_t *seen, dfs_error_t *err)
+static int unlink_local (const sync_t *sync, const char *path, const sync_entry_t *seen,
+                         dfs_error_t *err)
 {
     struct stat st;
 
-    if (lstat (path, &st) == 0 &&
-        (st.st_ino != seen->version || (uint64_t)st.st_size != seen->size ||
-         filetime_pack (st.st_mtim) != seen->mtime_ns))
+    if (lstat (path, &st) < 0)
+        return fail_errno (err, "cannot delete");
+    /* After a rename, a FUSE driver may show the same file under a new number. */
+    if ((!sync->renames && st.st_ino != seen->version) ||
+        (uint64_t)st.st_size != seen->size ||
+        filetime_pack (st.st_mtim) != seen->mtime_ns)
         return fail (err, DFS_ECONFLICT,
                      "not deleted, because it changed during the sync");
     return unlink (path) < 0 ? fail_errno (err, "cannot delete") : 0;
@@ -105,8 +125,12 @@ static int set_local_attributes (const char *path, const sync_entry_t *entry,
 {
     const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
                                      filetime_unpack (entry->mtime_ns)};
+    struct stat st;
 
+    /* A needless chmod would clear the set-group-ID bit if the user is not in the
+     * group. */
     if (entry->type != DFS_SYMLINK &&
+        (lstat (path, &st) < 0 || (st.st_mode & 07777) != entry->mode) &&
         fchmodat (AT_FDCWD, path, entry->mode, AT_SYMLINK_NOFOLLOW) < 0)
         return fail_errno (err, "cannot set the mode");
     if (utimensat (AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW) < 0)
@@ -114,9 +138,11 @@ static int set_local_attributes (const char *path, const sync_entry_t *entry,
     return 0;
 }
 
-static int change_local (enum dfs_change_kind kind, const char *path,
-                         const sync_entry_t *entry, dfs_error_t *err)
+static int change_local (const sync_t *sync, enum dfs_change_kind kind,
+                         const char *path, const sync_entry_t *entry, dfs_error_t *err)
 {
+    if (kind == DFS_CHANGE_RENAME)
+        return sync_rename (sync, entry, err);
     if (kind == DFS_CHANGE_MKDIR)
         return mkdir (path, entry->mode | 0700) < 0
                    ? fail_errno (err, "cannot create the directory")
@@ -124,7 +150,7 @@ static int change_local (enum dfs_change_kind kind, const char *path,
     if (kind == DFS_CHANGE_RMDIR)
         return rmdir (path) < 0 ? fail_errno (err, "cannot delete") : 0;
     if (kind == DFS_CHANGE_UNLINK)
-        return unlink_local (path, entry, err);
+        return unlink_local (sync, path, entry, err);
     if (kind == DFS_CHANGE_SYMLINK)
         return path_symlink (entry->target, path, entry->mtime_ns, err);
     return set_local_attributes (path, entry, err);
@@ -152,7 +178,7 @@ static void change_entry (applier_t *self, const char *path, const sync_entry_t 
     else if (self->sync->dest.in_cluster)
         change_batch_add (&self->changes, &change);
     else {
-        change_local (change.kind, path, entry, &change.err);
+        change_local (self->sync, change.kind, path, entry, &change.err);
         on_changed (&change, self);
     }
 }
@@ -181,6 +207,9 @@ static void apply_phase (applier_t *self)
     sync_t *sync = self->sync;
     spool_t *steps = &sync->plan[self->phase];
 
+    if (self->phase == SYNC_WIDEN && !sync->dry_run &&
+        self->downloads.files < sync->plan[SYNC_COPY].count)
+        return; /* a file may still have its old content */
     if (self->phase == SYNC_MKDIR && sync->missing_parent)
         change_entry (
             self, sync->missing_parent,
@@ -212,6 +241,7 @@ void sync_apply (sync_t *self)
     put_batch_init (uploads, self->dfs, DFS_PUT_CREATE | DFS_PUT_REPLACE, 0);
     get_batch_init (downloads, self->dfs, self->fsync);
     uploads->done = downloads->done = on_copied;
+    uploads->vanished = downloads->vanished = sync_skip_vanished;
     uploads->arg = downloads->arg = self;
     uploads->files_total = downloads->files_total = self->plan[SYNC_COPY].count;
     uploads->bytes_total = downloads->bytes_total = self->plan[SYNC_COPY].bytes;

@@ -6,6 +6,7 @@
 
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/sync/sync.h"
+#include "client/cli/transfer/modes.h"
 #include "client/cli/verbs.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
@@ -47,6 +48,7 @@ const tool_option_t sync_options[] = {
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     /* Users of rsync type these out of habit. They change nothing. */
     {'a', "archive", NULL, NULL},
+    {'h', "human-readable", NULL, NULL},
     {'r', "recursive", NULL, NULL},
     {KEY_PROGRESS, "progress", NULL, NULL},
     {0, NULL, NULL, NULL},
@@ -69,6 +71,12 @@ static void set_option (sync_t *self, int key, const char *value)
     dfs_error_t err = {0};
 
     switch (key) {
+    case 'a':
+        self->archive = true;
+        break;
+    case 'h':
+        self->help = true;
+        break;
     case 'n':
         self->dry_run = true;
         break;
@@ -139,6 +147,7 @@ static void clear (sync_t *self)
     free (self->dest.top);
     free (self->name);
     free (self->missing_parent);
+    map_destroy (&self->renames, free);
     filter_clear (&self->filter);
     dfs_close (&self->dfs);
 }
@@ -151,7 +160,11 @@ int verb_sync (int argc, char **argv)
 
     for (int key; (key = tool_next (argc, argv, &value)) != -1;)
         set_option (&self, key, value);
+    if (self.help && optind == argc)
+        tool_help ();
     tool_operands (argc, 2, 2);
+    if (self.archive)
+        modes_warn_owners ('a');
     if (run (&self, argv[optind], argv[optind + 1], &err) < 0)
         tool_worst (&self.status, tool_fail (NULL, &err));
     clear (&self);

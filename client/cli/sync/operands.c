@@ -84,6 +84,7 @@ static int check_parent (sync_t *self, const char *path, dfs_error_t *err)
         rc = fail (
             err, DFS_ENOENT,
             "%s: no such directory; sync creates only the last component of DEST", dir);
+    self->parent_mode = parent.top_entry.mode;
     free (parent.top);
     free (dir);
     return rc;
@@ -108,6 +109,8 @@ static int find_dest (sync_t *self, const char *path, bool must_be_directory,
         return 0;
     if (type == DFS_NONE)
         self->missing_parent = memory_strdup (path);
+    else
+        self->parent_mode = tree->top_entry.mode;
     char *top = path_join (path, self->name);
     rc = sync_set_top (self, tree, top, false, err);
     free (top);

@@ -3,8 +3,11 @@
  * recursion follows the directories, and each step consumes a whole subtree. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/cli/sync/sync.h"
+#include "client/cli/transfer/modes.h"
+#include "client/cli/transfer/name_case.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -18,6 +21,9 @@ typedef struct planner {
     sync_t *sync;
     cursor_t source, dest;
     bool complete; /* both trees were read without an error */
+    bool parent_exists;   /* the destination has the directory of the current entry */
+    uint32_t parent_mode; /* the mode that this directory will have */
+    name_case_t new_names;
 } planner_t;
 
 static void advance (cursor_t *cursor)
@@ -52,23 +58,33 @@ static char *enter (cursor_t *cursor, sync_entry_t *dir)
     return path;
 }
 
-/* A download does not set the set-user-ID and set-group-ID bits, because it does not
- * set the owner. */
-static uint32_t copied_mode (const planner_t *self, const sync_entry_t *entry)
+static uint32_t file_mode (const planner_t *self, uint32_t mode)
 {
-    if (entry->type == DFS_SYMLINK)
+    return mode & (self->sync->dest.in_cluster ? 01777 : 0777);
+}
+
+/* Returns the mode for the copy of FROM. TO is the existing copy, or NULL. Set-ID bits
+ * are not copied, because owners are not. */
+static uint32_t copied_mode (const planner_t *self, const sync_entry_t *from,
+                             const sync_entry_t *to)
+{
+    if (from->type == DFS_SYMLINK)
         return UINT32_MAX;
-    if (self->sync->dest.in_cluster)
-        return entry->mode;
-    return entry->mode & (entry->type == DFS_DIRECTORY ? 01777 : 0777);
+    uint32_t mode = from->type == DFS_DIRECTORY
+                        ? modes_for_directory (
+                              from->mode, to ? to->mode : self->parent_mode & S_ISGID)
+                        : file_mode (self, from->mode);
+    if (to && mode != to->mode && !self->sync->dest.in_cluster) {
+        char *path = path_join (self->sync->dest.top, to->path);
+        mode = modes_keep_acl (path, mode, to->mode);
+        free (path);
+    }
+    return mode;
 }
 
 static void add (planner_t *self, enum sync_phase phase, const sync_entry_t *entry)
 {
-    sync_entry_t step = *entry;
-
-    step.mode = copied_mode (self, entry);
-    spool_add (&self->sync->plan[phase], &step);
+    spool_add (&self->sync->plan[phase], entry);
 }
 
 static bool same_time (const planner_t *self, const sync_entry_t *a,
@@ -79,10 +95,14 @@ static bool same_time (const planner_t *self, const sync_entry_t *a,
     return a->mtime_ns - b->mtime_ns <= window || b->mtime_ns - a->mtime_ns <= window;
 }
 
-static bool same_attributes (const planner_t *self, const sync_entry_t *a,
-                             const sync_entry_t *b)
+/* WANTED has the result of copied_mode. */
+static bool same_attributes (const planner_t *self, const sync_entry_t *wanted,
+                             const sync_entry_t *to)
 {
-    return same_time (self, a, b) && copied_mode (self, a) == copied_mode (self, b);
+    const uint32_t mode = to->type == DFS_FILE ? file_mode (self, to->mode) : to->mode;
+
+    return same_time (self, wanted, to) &&
+           (to->type == DFS_SYMLINK || wanted->mode == mode);
 }
 
 /* Makes the destination's directory DIR writable. Returns false if it already is. */
@@ -152,6 +172,16 @@ static bool free_name (planner_t *self)
 
 /* --- copies --- */
 
+/* Reports that the source's entry REL is unreadable for the reason TEXT. */
+static void report_source (sync_t *sync, const char *rel, const char *text)
+{
+    char *path = path_join (sync->source.top, rel);
+
+    if (!sync_skip_vanished (path, sync))
+        sync_report_error (sync, &sync->source, rel, text);
+    free (path);
+}
+
 /* Returns 1 if the current files or symlinks have the same content, 0 if not, and a
  * negative code after reporting an error. */
 static int same_content (planner_t *self)
@@ -170,7 +200,7 @@ static int same_content (planner_t *self)
     if (rc < 0 && dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL))
         exit (tool_fail (from->path, &err)); /* each further file would time out too */
     if (rc < 0)
-        sync_report_error (self->sync, &self->sync->source, from->path, err.text);
+        report_source (self->sync, from->path, err.text);
     return rc;
 }
 
@@ -179,16 +209,20 @@ static int same_content (planner_t *self)
 
 static bool plan_leaf (planner_t *self, bool exists)
 {
-    const sync_entry_t *from = self->source.entry;
-    int same = exists ? same_content (self) : 0;
+    const sync_entry_t *to = exists ? self->dest.entry : NULL;
+    sync_entry_t from = *self->source.entry;
+    int same = to ? same_content (self) : 0;
 
-    if (same == 0 && from->type == DFS_FILE)
-        add (self, SYNC_COPY, from);
-    else if (same == 0) {
-        add (self, SYNC_SYMLINK, from);
-        add (self, SYNC_FINISH, from);
-    } else if (same > 0 && !same_attributes (self, from, self->dest.entry))
-        add (self, SYNC_ATTRIBUTES, from);
+    from.mode = copied_mode (self, &from, to);
+    if (same == 0 && from.type == DFS_FILE) {
+        add (self, SYNC_COPY, &from);
+        if (to && !self->sync->dest.in_cluster && from.mode & ~to->mode & 0077)
+            add (self, SYNC_WIDEN, &from);
+    } else if (same == 0) {
+        add (self, SYNC_SYMLINK, &from);
+        add (self, SYNC_FINISH, &from);
+    } else if (same > 0 && !same_attributes (self, &from, to))
+        add (self, SYNC_ATTRIBUTES, &from);
     else if (same > 0)
         self->sync->unchanged++;
     advance (&self->source);
@@ -206,10 +240,14 @@ static bool plan_directory (planner_t *self, bool exists)
     char *dest_path = exists ? enter (&self->dest, &to) : NULL;
     bool changed = !exists;
 
+    from.mode = copied_mode (self, &from, exists ? &to : NULL);
     if (!exists)
         add (self, SYNC_MKDIR, &from);
-    while (is_within (&self->source, path) || is_within (&self->dest, path))
+    while (is_within (&self->source, path) || is_within (&self->dest, path)) {
+        self->parent_exists = exists;
+        self->parent_mode = from.mode;
         changed = plan_next (self) || changed;
+    }
     if (*path || !self->sync->dest.keeps_attributes) {
         if (changed && exists)
             unlock (self, to);
@@ -226,6 +264,10 @@ static bool plan_directory (planner_t *self, bool exists)
 /* Returns false if sync omits the source's ENTRY. Warns about unsupported types. */
 static bool is_copied (sync_t *sync, const sync_entry_t *entry)
 {
+    if (entry->state == SYNC_VANISHED) {
+        report_source (sync, entry->path, "no such file or directory");
+        return false;
+    }
     if (entry->state == SYNC_EXCLUDED || entry->type == DFS_NONE)
         return false;
     if (entry->state != SYNC_REMOTE_LINK && entry->type != DFS_SPECIAL)
@@ -240,17 +282,47 @@ static bool is_copied (sync_t *sync, const sync_entry_t *entry)
     return false;
 }
 
+/* Checks the name REL, which the listing of the destination lacks. Returns false after
+ * reporting that it would overwrite another entry. */
+static bool check_new_name (planner_t *self, const char *rel)
+{
+    sync_t *sync = self->sync;
+    char *path = path_join (sync->dest.top, rel);
+    bool usable = true;
+
+    if (sync->dest.in_cluster) {
+        if (strcmp (path_last (path), ".at") == 0 && !tool_common.quiet)
+            tool_error (path, "warning: a mount shows the history under this name, and "
+                              "hides this entry");
+    } else if (self->parent_exists && sync_dest_resolves (sync, rel)) {
+        sync_report_error (
+            sync, &sync->dest, rel,
+            self->complete ? NAME_CASE_COLLISION
+                           : "not replaced, because parts of the trees are unreadable");
+        usable = false;
+    } else if (!sync->dry_run) /* the check may create a temporary file */
+        usable = name_case_claim (&self->new_names, path, &sync->status);
+    free (path);
+    return usable;
+}
+
 static bool plan_source (planner_t *self, bool exists)
 {
     const sync_entry_t *from = self->source.entry, *to = self->dest.entry;
 
-    if (!is_copied (self->sync, from)) {
+    if (exists && to->state == SYNC_VANISHED) {
+        skip_tree (&self->dest);
+        exists = false;
+    }
+    if (!is_copied (self->sync, from) ||
+        (!exists && !check_new_name (self, from->path))) {
         skip_tree (&self->source);
         if (exists)
             skip_tree (&self->dest);
         return false;
     }
-    if (exists && (from->type != to->type || to->state == SYNC_REMOTE_LINK)) {
+    if (exists && (from->type != to->type || to->state == SYNC_REMOTE_LINK ||
+                   to->state == SYNC_EXCLUDED)) {
         exists = false;
         if (!free_name (self)) {
             skip_tree (&self->source);
@@ -276,10 +348,12 @@ static bool plan_next (planner_t *self)
 void sync_plan (sync_t *self)
 {
     spool_t *source = &self->source.entries, *dest = &self->dest.entries;
-    planner_t planner = {self,
-                         {source, spool_first (source)},
-                         {dest, spool_first (dest)},
-                         self->status == 0};
+    planner_t planner = {.sync = self,
+                         .source = {source, spool_first (source)},
+                         .dest = {dest, spool_first (dest)},
+                         .complete = self->status == 0,
+                         .parent_mode = self->parent_mode};
 
     plan_next (&planner);
+    name_case_clear (&planner.new_names);
 }

@@ -5,15 +5,15 @@
 #include <stdlib.h>
 
 #include "client/cli/sync/sync.h"
+#include "client/cli/util/preview.h"
 #include "client/tool/paths.h"
-#include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
 
 static const char *const action_names[SYNC_ACTIONS] = {"copy", "mkdir", "attributes",
-                                                       "delete"};
+                                                       "delete", "rename"};
 static const char *const count_names[SYNC_ACTIONS] = {"copied", "created", "updated",
-                                                      "deleted"};
+                                                      "deleted", "renamed"};
 
 void sync_report_error (sync_t *self, const sync_tree_t *tree, const char *rel,
                         const char *text)
@@ -41,12 +41,8 @@ void sync_report_change (sync_t *self, enum sync_action action, const char *path
                        json_pack ("{s:s, s:o, s:o}", "action", action_names[action],
                                   "path", out_text (path), "bytes",
                                   out_number (bytes)));
-    else if (self->dry_run || tool_common.verbose) {
-        char *shown = tool_shown (path);
-        progress_clear ();
-        printf ("%-10s  %s\n", action_names[action], shown);
-        free (shown);
-    }
+    else if (self->dry_run || tool_common.verbose)
+        preview_line (action_names[action], path);
 }
 
 static void print_json_summary (sync_t *self)
@@ -84,6 +80,7 @@ void sync_report_end (sync_t *self)
               units_format_size (size, sizeof size, self->bytes));
     print_count (self->unchanged, "unchanged");
     print_count (done[SYNC_UPDATED], "with new attributes");
+    print_count (done[SYNC_RENAMED], "renamed");
     print_count (self->skipped, "skipped");
     print_count (done[SYNC_DELETED], "deleted");
     print_count (done[SYNC_CREATED],

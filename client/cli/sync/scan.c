@@ -12,6 +12,7 @@
 #include "client/cli/sync/sync.h"
 #include "client/lib/internal.h"
 #include "client/tool/paths.h"
+#include "client/tool/tool.h"
 #include "common/filetime.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -167,18 +168,34 @@ static bool stat_local (int dir, const char *name, bool follow, sync_entry_t *en
 
 static void mark_unreadable (sync_entry_t *entry, int error)
 {
-    entry->state = SYNC_UNREADABLE;
+    entry->state = error == ENOENT && *entry->path ? SYNC_VANISHED : SYNC_UNREADABLE;
     entry->error = error;
 }
 
+typedef struct name {
+    char *listed; /* as on the disk */
+    char *path;   /* relative to the top, after the planned renames */
+} name_t;
+
 typedef struct names {
-    char **all;
+    name_t *all;
     size_t n, cap;
 } names_t;
 
 static int by_name (const void *a, const void *b)
 {
-    return strcmp (*(char *const *)a, *(char *const *)b);
+    return strcmp (((const name_t *)a)->path, ((const name_t *)b)->path);
+}
+
+static void add_name (const scan_t *self, const char *dir, const char *name,
+                      names_t *names)
+{
+    char *path = join_relative (dir, name);
+
+    ARRAY_GROW (names->all, names->cap, names->n);
+    names->all[names->n++] =
+        (name_t){memory_strdup (name), memory_strdup (sync_renamed (self->sync, path))};
+    free (path);
 }
 
 /* Opens the directory ENTRY and reads its sorted NAMES. Marks ENTRY on failure. */
@@ -190,10 +207,8 @@ static DIR *read_directory (const scan_t *self, sync_entry_t *entry, names_t *na
     int rc = -1;
 
     while (dir && (rc = io_next_name (dir, &name, NULL)) > 0)
-        if (strcmp (name, ".") != 0 && strcmp (name, "..") != 0) {
-            ARRAY_GROW (names->all, names->cap, names->n);
-            names->all[names->n++] = memory_strdup (name);
-        }
+        if (strcmp (name, ".") != 0 && strcmp (name, "..") != 0)
+            add_name (self, entry->path, name, names);
     if (rc < 0)
         mark_unreadable (entry, errno);
     free (path);
@@ -202,14 +217,18 @@ static DIR *read_directory (const scan_t *self, sync_entry_t *entry, names_t *na
     return dir;
 }
 
-/* Adds ENTRY and everything below it. TARGET is a buffer for symlinks. */
-static void scan_local (scan_t *self, sync_entry_t *entry,
+/* Adds ENTRY and everything below it. LISTED is its path before the planned renames.
+ * TARGET is a buffer for symlinks. */
+static void scan_local (scan_t *self, sync_entry_t *entry, const char *listed,
                         char target[PATH_MAX_LEN + 1])
 {
     names_t names = {0};
     DIR *dir = NULL;
 
-    if (is_excluded (self->sync, entry))
+    if (is_excluded (self->sync, entry) ||
+        (self->sync->renames &&
+         is_excluded (self->sync,
+                      &(sync_entry_t){.type = entry->type, .path = listed})))
         entry->state = SYNC_EXCLUDED;
     else if (entry->type == DFS_DIRECTORY)
         dir = read_directory (self, entry, &names);
@@ -217,13 +236,14 @@ static void scan_local (scan_t *self, sync_entry_t *entry,
     if (!dir)
         return;
     for (size_t i = 0; i < names.n; i++) {
-        char *path = join_relative (entry->path, names.all[i]);
-        sync_entry_t child = {.path = path};
-        if (!stat_local (dirfd (dir), names.all[i], false, &child, target))
+        char *path = join_relative (listed, names.all[i].listed);
+        sync_entry_t child = {.path = names.all[i].path};
+        if (!stat_local (dirfd (dir), names.all[i].listed, false, &child, target))
             mark_unreadable (&child, errno);
-        scan_local (self, &child, target);
+        scan_local (self, &child, path, target);
         free (path);
-        free (names.all[i]);
+        free (names.all[i].listed);
+        free (names.all[i].path);
     }
     free (names.all);
     closedir (dir);
@@ -281,12 +301,36 @@ int sync_scan (sync_t *self, dfs_error_t *err)
     if (errno)
         return fail_errno (err, "cannot start a thread");
     if (top.type != DFS_NONE)
-        scan_local (&local, &top, target);
+        scan_local (&local, &top, "", target);
     pthread_join (thread, NULL);
     if (cluster.err.code < 0)
         return fail (err, cluster.err.code, "cannot list %.200s: %s", cluster.tree->top,
                      cluster.err.text);
+    while (!upload && sync_find_renames (self)) {
+        spool_clear (&self->dest.entries);
+        scan_local (&local, &top, "", target);
+    }
     report_unreadable (self, &local);
     report_unreadable (self, &cluster);
     return 0;
+}
+
+/* If the top is gone too, or its disk was unmounted, the source must not look empty. */
+bool sync_skip_vanished (const char *path, void *arg)
+{
+    sync_t *self = arg;
+    sync_tree_t now = {.in_cluster = self->source.in_cluster};
+    const sync_entry_t *found = &now.top_entry;
+    dfs_error_t err = {0};
+    bool vanished =
+        sync_set_top (self, &now, path, false, &err) == 0 && found->type == DFS_NONE &&
+        sync_set_top (self, &now, self->source.top, true, &err) == 0 &&
+        found->type == DFS_DIRECTORY &&
+        (now.in_cluster || found->version == self->source.top_entry.version);
+
+    free (now.top);
+    if (vanished && !tool_common.quiet)
+        tool_error (path, "warning: skipped, because it vanished during the sync");
+    self->skipped += vanished;
+    return vanished;
 }

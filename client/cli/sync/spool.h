@@ -16,6 +16,7 @@ enum sync_state {
     SYNC_EXCLUDED,    /* its contents are not listed */
     SYNC_REMOTE_LINK, /* it leads to another cluster */
     SYNC_UNREADABLE,  /* the entry or its contents may be incomplete */
+    SYNC_VANISHED,    /* it was deleted during the scan */
 };
 
 typedef struct sync_entry {

@@ -8,14 +8,17 @@
 #include "client/cli/sync/filter.h"
 #include "client/cli/sync/spool.h"
 #include "client/tool/output.h"
+#include "common/map.h"
 
 /* The phases of a plan, in the order in which they are applied. */
 enum sync_phase {
+    SYNC_RENAME,  /* change the case of local names; TARGET is the old path */
     SYNC_UNLOCK,  /* make local directories writable */
     SYNC_REPLACE, /* delete the entries whose names are needed for another type */
     SYNC_MKDIR,
     SYNC_COPY,
     SYNC_SYMLINK,
+    SYNC_WIDEN, /* set the modes that a download does not give to a replaced file */
     SYNC_DELETE,
     SYNC_RMDIR,
     SYNC_ATTRIBUTES, /* set the modes and times that differ */
@@ -28,6 +31,7 @@ enum sync_action {
     SYNC_CREATED,
     SYNC_UPDATED,
     SYNC_DELETED,
+    SYNC_RENAMED,
     SYNC_ACTIONS
 };
 
@@ -43,7 +47,8 @@ typedef struct sync_tree {
 
 typedef struct sync {
     /* options */
-    bool delete_extra, checksum, dry_run, fsync;
+    bool delete_extra, checksum, dry_run, fsync, archive;
+    bool help; /* -h, which prints the help only if there are no operands */
     uint64_t delete_max, modify_window_ns, bandwidth;
     filter_t filter;
 
@@ -51,6 +56,8 @@ typedef struct sync {
     sync_tree_t source, dest;
     char *name; /* the source's top as patterns see it; "": only its contents */
     char *missing_parent; /* the directory to create for the top of DEST, or NULL */
+    uint32_t parent_mode; /* of the directory in which the top of DEST is created */
+    map_t *renames; /* from the hash of a local path to its new path; may be NULL */
     spool_t plan[SYNC_PHASES];
 
     /* results */
@@ -65,6 +72,19 @@ int sync_set_top (sync_t *self, sync_tree_t *tree, const char *path, bool follow
                   dfs_error_t *err);
 /* Lists both trees. Unreadable entries are reported, and only set the status. */
 int sync_scan (sync_t *self, dfs_error_t *err);
+/* Returns true, with a warning, if the entry PATH of the source no longer exists while
+ * the source itself does. ARG is the sync_t. */
+bool sync_skip_vanished (const char *path, void *arg);
+
+/* renames.c: finds the local entries whose names differ only in case from those of the
+ * source, if the file system ignores case. Returns true if there are new ones. The
+ * local tree must then be listed again, under the new names. */
+bool sync_find_renames (sync_t *self);
+/* Returns the path that the local entry REL will have. */
+const char *sync_renamed (const sync_t *self, const char *rel);
+/* Returns true if a lookup of REL in the local destination finds an entry. */
+bool sync_dest_resolves (const sync_t *self, const char *rel);
+int sync_rename (const sync_t *self, const sync_entry_t *step, dfs_error_t *err);
 
 /* operands.c: connects to the cluster, and finds the tops of both trees. */
 int sync_open (sync_t *self, const char *source, const char *dest, dfs_error_t *err);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/cli/transfer/change.h"
+#include "client/cli/transfer/modes.h"
 #include "client/tool/tool.h"
 
 enum kind { CHANGE_MKDIR, CHANGE_ATTRIBUTES, CHANGE_SYMLINK };
@@ -18,6 +19,21 @@ typedef struct change {
     bool replace;
 } change_t;
 
+static int set_directory (dfs_t *dfs, const change_t *c, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    uint32_t mode = c->mode;
+
+    if (mode != UINT32_MAX) {
+        int rc = dfs_stat (dfs, c->path, false, &st, err);
+        if (rc < 0 && rc != DFS_EPERM)
+            return rc;
+        mode = modes_for_directory (mode, st.mode);
+        dfs_stat_clear (&st);
+    }
+    return dfs_setattr (dfs, c->path, mode, c->mtime_ns, err);
+}
+
 static int change_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     change_t *c = arg;
@@ -27,7 +43,7 @@ static int change_run (dfs_t *dfs, void *arg, dfs_error_t *err)
     case CHANGE_MKDIR:
         return dfs_mkdir (dfs, c->path, c->mode, true, err);
     case CHANGE_ATTRIBUTES:
-        return dfs_setattr (dfs, c->path, c->mode, c->mtime_ns, err);
+        return set_directory (dfs, c, err);
     case CHANGE_SYMLINK:
         break;
     }

@@ -9,6 +9,7 @@
 
 /* mkdir -p. */
 void change_mkdir (dfs_t *dfs, int *status, const char *path, uint32_t mode);
+/* PATH is a directory, and keeps its set-ID bits. */
 void change_attributes (dfs_t *dfs, int *status, const char *path, uint32_t mode,
                         uint64_t mtime_ns);
 /* MTIME_NS UINT64_MAX: now. */

@@ -9,11 +9,13 @@
 #include "client/cli/transfer/change.h"
 #include "client/cli/transfer/copy_across.h"
 #include "client/cli/transfer/descend.h"
+#include "client/cli/transfer/modes.h"
 #include "client/cli/transfer/resume_hint.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/omitted.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
 #include "client/link/list_stream.h"
@@ -35,6 +37,7 @@ const tool_option_t cp_options[] = {
     {COPY_DELETE, "delete", NULL,
      "delete the entries in DEST that SRC does not have (only between clusters)"},
     {COPY_DELETE_MAX, "delete-max", "N", COPY_DELETE_MAX_HELP},
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
@@ -54,7 +57,7 @@ typedef struct key_scope {
 typedef struct copy {
     dfs_t *dfs;
     dfs_t *source; /* the same, or, with --at, as it was then */
-    bool recursive, no_replace;
+    bool recursive, no_replace, dry_run;
     const char *from, *to; /* tops of the tree under way */
     descend_t way;         /* of the tree under way */
     bool told;             /* why it ended early */
@@ -89,6 +92,13 @@ static void clone_file (copy_t *copy, const char *from, const char *to)
                                                      .option = copy->no_replace});
 }
 
+/* A clone may keep the set-ID bits, but does not copy the owner. A copy
+ * through this machine commits both or neither. */
+static bool has_set_id (const dfs_stat_t *st)
+{
+    return st->type == DFS_FILE && st->mode & MODE_SET_ID;
+}
+
 static void copy_leaf (copy_t *copy, const char *from, const char *to,
                        const dfs_stat_t *st)
 {
@@ -99,6 +109,8 @@ static void copy_leaf (copy_t *copy, const char *from, const char *to,
     if (st->type == DFS_SYMLINK)
         rc = dfs_symlink (copy->dfs, st->target ? st->target : "", to,
                           !copy->no_replace, &err);
+    else if (has_set_id (st))
+        copy_across_add (&copy->across, from, to);
     else if (copy->claims.many)
         clone_file (copy, from, to);
     else
@@ -163,12 +175,13 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
                            const dfs_stat_t *st, const list_extra_t *extra)
 {
     dfs_error_t err = {0};
+    const uint32_t mode = st->mode & ~MODE_SET_ID;
     const enum descent descent = descend (&copy->way, copy->dfs, rel, to, named, &err);
     int rc = 0;
     if (enter_key_scope (copy, rel, extra->key_id) && descent != DESCENT_REFUSED &&
         !extra->denied) {
         char *from = path_join (copy->from, rel);
-        const bool keyed = copy_across_key_root (&copy->across, from, to, st->mode);
+        const bool keyed = copy_across_key_root (&copy->across, from, to, mode);
         free (from);
         if (!keyed) {
             descend_refuse (&copy->way, rel);
@@ -180,8 +193,8 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
         rc = err.code;
         break;
     case DESCENT_FRESH:
-        rc = *rel ? dfs_mkdir (copy->dfs, to, st->mode, true, &err)
-                  : path_make (copy->dfs, to, st->mode, &err);
+        rc = *rel ? dfs_mkdir (copy->dfs, to, mode, true, &err)
+                  : path_make (copy->dfs, to, mode, &err);
         break;
     case DESCENT_THERE:
         break;
@@ -206,15 +219,14 @@ static void make_private (const copy_t *copy, const char *to)
                     err.text);
 }
 
-static list_extra_t extra_of (dfs_t *dfs, const char *path)
+static int extra_of (dfs_t *dfs, const char *path, list_extra_t *extra,
+                     dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    list_extra_t extra = {0};
-    int code;
+    int code, rc = stat_with_extra (dfs, &path, 1, true, &st, extra, &code, err);
 
-    stat_with_extra (dfs, &path, 1, true, &st, &extra, &code, NULL);
     dfs_stat_clear (&st);
-    return extra;
+    return rc;
 }
 
 static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
@@ -238,6 +250,8 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
         if (st->type == DFS_SYMLINK)
             change_symlink (copy->dfs, &copy->status, st->target ? st->target : "", to,
                             st->mtime_ns, !copy->no_replace);
+        else if (has_set_id (st))
+            copy_across_add (&copy->across, from, to);
         else
             clone_file (copy, from, to);
     }
@@ -257,7 +271,11 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
         tool_worst (&copy->status, dfs_error_status (DFS_ELOOP));
         return;
     }
-    const list_extra_t extra = extra_of (copy->source, from);
+    list_extra_t extra = {0};
+    if (extra_of (copy->source, from, &extra, &err) < 0) {
+        tool_worst (&copy->status, tool_fail (from, &err));
+        return;
+    }
     copy->from = from;
     copy->to = to;
     if (copy_directory (copy, "", to, named, st, &extra) == 0) {
@@ -287,7 +305,11 @@ static void copy_one (copy_t *copy, stat_batch_t *lookups, size_t i, const char 
         ;
     else if (stat_batch_get (lookups, i, &st, &err) < 0)
         tool_worst (&copy->status, tool_fail (from, &err));
-    else if (st.type != DFS_DIRECTORY)
+    else if (copy->dry_run && (copy->recursive || st.type != DFS_DIRECTORY)) {
+        const int flags = DFS_PUT_CREATE | (copy->no_replace ? 0 : DFS_PUT_REPLACE);
+        preview_copy (&(preview_t){copy->dfs, flags, &copy->status}, copy->source, from,
+                      &st, to);
+    } else if (st.type != DFS_DIRECTORY)
         copy_leaf (copy, from, to, &st);
     else if (copy->recursive) {
         if (*name && target->into)
@@ -328,8 +350,10 @@ int verb_cp (int argc, char **argv)
     target_t target = {0};
     dfs_error_t err = {0};
     const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
+    int key, preserve = 0;
+    while ((key = tool_next (argc, argv, &value)) != -1) {
+        if (key == 'a' || key == 'p')
+            preserve = key;
         if (key == 'r' || key == 'R' || key == 'a')
             copy.recursive = true;
         else if (key == 'n')
@@ -338,12 +362,17 @@ int verb_cp (int argc, char **argv)
             far.remove = true;
         else if (key == COPY_DELETE_MAX)
             far.remove_max = tool_number ("--delete-max", value, UINT64_MAX);
+        else if (key == PREVIEW_KEY)
+            copy.dry_run = far.dry_run = true;
+    }
     tool_operands (argc, 2, INT32_MAX);
     int n = argc - optind - 1;
     far.recursive = copy.recursive;
     far.no_clobber = copy.no_replace;
     if (copy_remote (&far, argv + optind, n + 1, &copy.status))
         return copy.status;
+    if (preserve)
+        modes_warn_owners (preserve);
     const char *dest = argv[argc - 1];
     copy.claims.many = n > 1;
     copy.source = tool_open ();

@@ -9,6 +9,7 @@
 
 #include "client/cli/transfer/get_tree.h"
 #include "client/cli/transfer/resume_hint.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -24,6 +25,7 @@ const tool_option_t get_options[] = {
     {KEY_SYNC, "sync", NULL, "fsync each file before renaming it into place"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
@@ -34,7 +36,7 @@ typedef struct range {
 } range_t;
 
 typedef struct order {
-    bool recursive, sync;
+    bool recursive, sync, dry_run;
     range_t range;
 } order_t;
 
@@ -116,8 +118,8 @@ static void get_one (get_batch_t *batch, const order_t *order, const char *opera
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
     uint64_t offset = 0, length = UINT64_MAX;
-    bool look =
-        order->recursive || order->range.given || path_means_directory (operand);
+    bool look = order->recursive || order->dry_run || order->range.given ||
+                path_means_directory (operand);
     int rc = 0;
     if (look)
         rc = order->recursive ? look_at (batch->dfs, source, &st, &err)
@@ -126,11 +128,17 @@ static void get_one (get_batch_t *batch, const order_t *order, const char *opera
         rc = apply_range (&order->range, st.size, &offset, &length, &err);
     if (rc == 0 && look && path_means_directory (operand) && st.type != DFS_DIRECTORY)
         rc = fail (&err, DFS_ENOTDIR, "not a directory");
+    if (rc == 0 && order->dry_run && !order->recursive && st.type == DFS_DIRECTORY)
+        rc = fail (&err, DFS_EISDIR, "is a directory; use -r to download directories");
     char *dest = target ? target_for (target, name) : NULL;
     if (rc < 0)
         tool_worst (&batch->status, tool_fail (source, &err));
     else if (dest && !claims_operand (&batch->claims, source, source, dest))
         ;
+    else if (order->dry_run)
+        preview_copy (
+            &(preview_t){NULL, DFS_PUT_CREATE | DFS_PUT_REPLACE, &batch->status},
+            batch->dfs, source, &st, dest);
     else if (order->recursive && st.type == DFS_DIRECTORY && dest)
         get_directory (batch, operand, source, name, &st, target, dest);
     else if (order->recursive && st.type == DFS_SYMLINK && dest) {
@@ -167,7 +175,7 @@ static int run (const order_t *order, char **operands, int n, const char *dest)
     bool to_stdout = strcmp (dest, "-") == 0;
     dfs_t *dfs = tool_open ();
     get_batch_init (&batch, dfs, order->sync);
-    batch.claims.many = n > 1;
+    batch.claims.many = batch.cases.unordered = n > 1;
     progress_begin ("get", tool_common.quiet || (to_stdout && isatty (STDOUT_FILENO)));
     if (!to_stdout && target_local (dest, n > 1, &target, &err) < 0)
         batch.status = tool_fail (dest, &err);
@@ -204,6 +212,9 @@ int verb_get (int argc, char **argv)
         case KEY_RANGE:
             order.range = parse_range (value);
             break;
+        case PREVIEW_KEY:
+            order.dry_run = true;
+            break;
         case KEY_SYNC:
             order.sync = true;
             break;
@@ -216,6 +227,8 @@ int verb_get (int argc, char **argv)
     const char *dest = n == 1 ? "." : operands[--n];
     if (order.recursive && strcmp (dest, "-") == 0)
         tool_usage ("-r cannot write to standard output");
+    if (order.dry_run && strcmp (dest, "-") == 0)
+        tool_usage ("--dry-run requires a file or directory as DEST");
     if (order.recursive && order.range.given)
         tool_usage ("--range cannot be used with -r");
     return run (&order, operands, n, dest);

@@ -26,11 +26,14 @@ void get_batch_clear (get_batch_t *self)
     free (self->items);
     self->items = NULL;
     claims_clear (&self->claims);
+    name_case_clear (&self->cases);
 }
 
 bool get_batch_claims (get_batch_t *self, const char *source, const char *dest,
                        bool follow)
 {
+    if (!name_case_claim (&self->cases, dest, &self->status))
+        return false;
     if (!self->claims.many)
         return true;
     char *real = path_real (dest, follow);
@@ -64,6 +67,9 @@ void get_batch_add (get_batch_t *self, const char *source, const char *dest, int
 
 static void finish (get_batch_t *self, dfs_get_item_t *item)
 {
+    if (item->code == DFS_ENOENT && self->vanished &&
+        self->vanished (item->source, self->arg))
+        return;
     if (item->code == DFS_ECANCELED ||
         (item->code < 0 && !item->dest && progress_unread (item->fd)))
         self->canceled = true;

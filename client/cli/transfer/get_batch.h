@@ -5,6 +5,7 @@
 #ifndef CLIENT_CLI_TRANSFER_GET_BATCH_H
 #define CLIENT_CLI_TRANSFER_GET_BATCH_H
 
+#include "client/cli/transfer/name_case.h"
 #include "client/cli/util/claims.h"
 #include "client/lib/dfs.h"
 
@@ -21,8 +22,12 @@ typedef struct get_batch {
     uint64_t files, bytes;             /* done */
     uint64_t bytes_total, files_total; /* for the bar, 0: not known */
     claims_t claims;                   /* of all that goes through here */
+    name_case_t cases;
     /* If not NULL, receives each finished file, and the batch does not print it. */
     void (*done) (const char *dest, uint64_t size, void *arg);
+    /* If not NULL, receives each SOURCE that failed with DFS_ENOENT. It returns true if
+     * that is no error. */
+    bool (*vanished) (const char *source, void *arg);
     void *arg;
 } get_batch_t;
 

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "client/cli/transfer/get_tree.h"
+#include "client/cli/transfer/modes.h"
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/omitted.h"
 #include "client/tool/paths.h"
@@ -58,6 +59,9 @@ static bool make_directory (tree_t *tree, const char *path, const dfs_stat_t *st
                             bool named)
 {
     struct stat there;
+    uint32_t mode = st->mode;
+    if (!named && !name_case_claim (&tree->batch->cases, path, &tree->batch->status))
+        return false;
     if (mkdir (path, 0700) < 0) {
         int saved = errno;
         if (saved == EEXIST && !named && lstat (path, &there) == 0 &&
@@ -71,6 +75,7 @@ static bool make_directory (tree_t *tree, const char *path, const dfs_stat_t *st
             local_error (tree, path);
             return false;
         }
+        mode = modes_keep_acl (path, mode, there.st_mode);
         if ((there.st_mode & 0700) != 0700)
             chmod (path, (there.st_mode | 0700) & 07777);
     }
@@ -78,7 +83,7 @@ static bool make_directory (tree_t *tree, const char *path, const dfs_stat_t *st
     assert (made);
     made->path = strdup (path);
     assert (made->path);
-    made->mode = st->mode & 01777;
+    made->mode = mode;
     made->mtime_ns = st->mtime_ns;
     made->next = tree->last;
     tree->last = made;
@@ -151,14 +156,24 @@ static int measure (const char *rel, const dfs_stat_t *st, void *arg)
     return progress_interrupted () ? DFS_ECANCELED : 0;
 }
 
+/* A needless chmod would clear the set-group-ID bit if the user is not in the group. */
+static int set_mode (const made_t *made)
+{
+    struct stat st;
+
+    if (stat (made->path, &st) < 0)
+        return -1;
+    uint32_t mode = modes_for_directory (made->mode, st.st_mode);
+    return mode == (st.st_mode & 07777) ? 0 : chmod (made->path, mode);
+}
+
 static void finish_directories (tree_t *tree)
 {
     for (made_t *made; (made = tree->last);) {
         struct timespec times[2];
         tree->last = made->next;
         times_of (made->mtime_ns, times);
-        if (chmod (made->path, made->mode) < 0 ||
-            utimensat (AT_FDCWD, made->path, times, 0) < 0)
+        if (set_mode (made) < 0 || utimensat (AT_FDCWD, made->path, times, 0) < 0)
             local_error (tree, made->path);
         free (made->path);
         free (made);

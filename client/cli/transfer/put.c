@@ -12,6 +12,7 @@
 #include "client/cli/transfer/put_tree.h"
 #include "client/cli/transfer/resume_hint.h"
 #include "client/cli/util/error_path.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -42,18 +43,20 @@ const tool_option_t put_options[] = {
      "keep N replicas of each chunk (default: as the policy specifies)"},
     OPTION_VERSION,
     OPTION_CHUNK,
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
 const tool_option_t update_options[] = {
     OPTION_VERSION,
     OPTION_CHUNK,
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
 typedef struct order {
     int flags; /* enum dfs_put_flags */
-    bool recursive;
+    bool recursive, dry_run;
     uint64_t if_version, chunk_size;
     uint32_t replicas; /* 0: as the directory says */
 } order_t;
@@ -74,6 +77,9 @@ static void read_options (order_t *order, int argc, char **argv)
         case 'n':
             order->flags &= ~DFS_PUT_REPLACE;
             break;
+        case PREVIEW_KEY:
+            order->dry_run = true;
+            break;
         case KEY_REPLICAS:
             order->replicas = (uint32_t)tool_number ("--replicas", value, REPLICAS_MAX);
             if (order->replicas == 0)
@@ -93,6 +99,8 @@ static void read_options (order_t *order, int argc, char **argv)
         default:
             break;
         }
+    if (order->dry_run && tool_common.json)
+        tool_usage ("--dry-run cannot be used with --json");
 }
 
 static void say_sum (const put_batch_t *batch)
@@ -119,6 +127,7 @@ static void put_directory (put_batch_t *batch, const char *source, const char *n
 static void put_one (put_batch_t *batch, const order_t *order, const char *source,
                      const target_t *target)
 {
+    const preview_t preview = {batch->dfs, order->flags, &batch->status};
     struct stat st;
     if (strcmp (source, "-") == 0) {
         if (target->into) {
@@ -126,7 +135,9 @@ static void put_one (put_batch_t *batch, const order_t *order, const char *sourc
                 target->path,
                 "is a directory; to upload standard input, give a file name as DEST");
             tool_worst (&batch->status, dfs_error_status (DFS_EISDIR));
-        } else
+        } else if (order->dry_run)
+            preview_write (&preview, target->path, false);
+        else
             put_batch_add (batch, NULL, STDIN_FILENO, target->path, order->if_version);
         return;
     }
@@ -148,6 +159,10 @@ static void put_one (put_batch_t *batch, const order_t *order, const char *sourc
               (uintmax_t)st.st_ino);
     if (!claims_operand (&batch->claims, source, identity, dest))
         ;
+    else if (order->dry_run && order->recursive)
+        put_tree_preview (batch, source, dest);
+    else if (order->dry_run)
+        preview_write (&preview, dest, false);
     else if (S_ISDIR (st.st_mode))
         put_directory (batch, source, name, target, dest);
     else if (order->recursive && !S_ISREG (st.st_mode))
@@ -183,14 +198,17 @@ static void measure (put_batch_t *batch, const order_t *order, char **sources, i
 }
 
 /* Where DEST is, with the directories that -p asks for. Returns an exit status. */
-static int find_target (dfs_t *dfs, int flags, const char *dest, bool many,
+static int find_target (dfs_t *dfs, const order_t *order, const char *dest, bool many,
                         target_t *target)
 {
     dfs_error_t err = {0};
     int rc = target_remote (dfs, dest, many, target, &err);
-    if (!(flags & DFS_PUT_PARENTS) || target->exists || (rc < 0 && rc != DFS_ENOENT))
+    if (!(order->flags & DFS_PUT_PARENTS) || target->exists ||
+        (rc < 0 && rc != DFS_ENOENT))
         return rc < 0 ? tool_fail (dest, &err) : 0;
     target->into = rc == DFS_ENOENT;
+    if (order->dry_run)
+        return 0;
     char *dir = target->into ? path_join (target->path, "") : path_above (target->path);
     rc = strcmp (dir, "/") == 0 ? 0 : path_make (dfs, dir, 0777 & ~io_umask (), &err);
     if (rc == DFS_EEXIST)
@@ -224,7 +242,7 @@ static int run (order_t *order, char **sources, int n, const char *dest)
     batch.replicas.count = batch.options.replicas = order->replicas;
     progress_begin (order->flags & DFS_PUT_APPEND ? "append" : "put",
                     tool_common.quiet);
-    batch.status = find_target (dfs, order->flags, dest, n > 1, &target);
+    batch.status = find_target (dfs, order, dest, n > 1, &target);
     if (batch.status == 0) {
         batch.claims.many = n > 1;
         if ((order->flags & (DFS_PUT_CREATE | DFS_PUT_APPEND)) == DFS_PUT_CREATE)

@@ -44,7 +44,7 @@ static uint32_t input_mode (int fd)
     struct stat st;
 
     return fstat (fd, &st) == 0 && S_ISREG (st.st_mode)
-               ? (st.st_mode & 07777) | DFS_MODE_IF_NEW
+               ? (st.st_mode & 01777) | DFS_MODE_IF_NEW
                : UINT32_MAX;
 }
 
@@ -113,6 +113,9 @@ static const char *source_name (const dfs_put_item_t *item)
 
 static void finish (put_batch_t *self, dfs_put_item_t *item)
 {
+    if (item->code == DFS_ENOENT && self->vanished &&
+        self->vanished (item->source, self->arg))
+        return;
     if (item->code < 0) {
         if (item->code == DFS_ECANCELED)
             self->canceled = true;

@@ -32,6 +32,9 @@ typedef struct put_batch {
     out_array_t json;
     /* If not NULL, receives each finished file, and the batch does not print it. */
     void (*done) (const char *dest, uint64_t size, void *arg);
+    /* If not NULL, receives each SOURCE that failed with DFS_ENOENT. It returns true if
+     * that is no error. */
+    bool (*vanished) (const char *source, void *arg);
     void *arg;
 } put_batch_t;
 

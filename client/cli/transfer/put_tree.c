@@ -16,6 +16,7 @@
 #include "client/cli/transfer/put_tree.h"
 #include "client/cli/transfer/walk.h"
 #include "client/cli/util/error_path.h"
+#include "client/cli/util/preview.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -120,9 +121,9 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
     case DESCENT_FRESH:
         /* The top one at once: without it nothing has a place. */
         if (top)
-            rc = path_make (dfs, dest, st->st_mode & 07777, &err);
+            rc = path_make (dfs, dest, st->st_mode & 01777, &err);
         else
-            change_mkdir (tree->batch->dfs, &tree->status, dest, st->st_mode & 07777);
+            change_mkdir (tree->batch->dfs, &tree->status, dest, st->st_mode & 01777);
         break;
     case DESCENT_THERE:
         break;
@@ -143,7 +144,7 @@ static int leave (void *arg, const char *path, const char *rel, const struct sta
         free (dest);
     else
         add_later (tree, (later_t){.path = dest,
-                                   .mode = st->st_mode & 07777,
+                                   .mode = st->st_mode & 01777,
                                    .mtime_ns = filetime_pack (st->st_mtim)});
     return go_on (tree);
 }
@@ -257,4 +258,29 @@ void put_tree_measure (const char *source, uint64_t *bytes, uint64_t *files)
     walk_tree (source, &visitor);
     *bytes += sums.bytes;
     *files += sums.files;
+}
+
+/* --- --dry-run --- */
+
+static int preview_entry (void *arg, const char *path, const char *rel,
+                          const struct stat *st)
+{
+    const tree_t *tree = arg;
+    put_batch_t *batch = tree->batch;
+    char *dest = path_join (tree->dest, rel);
+
+    (void)path;
+    if (S_ISDIR (st->st_mode) || S_ISREG (st->st_mode) || S_ISLNK (st->st_mode))
+        preview_write (&(preview_t){batch->dfs, batch->options.flags, &batch->status},
+                       dest, S_ISDIR (st->st_mode));
+    free (dest);
+    return progress_interrupted ();
+}
+
+void put_tree_preview (put_batch_t *batch, const char *source, const char *dest)
+{
+    tree_t tree = {.batch = batch, .dest = dest};
+
+    walk_tree (source,
+               &(walk_visitor_t){preview_entry, pass, preview_entry, trouble, &tree});
 }

@@ -10,5 +10,7 @@
 void put_tree (put_batch_t *batch, const char *source, const char *dest, bool named);
 /* Bytes and files of a tree, for the bar. */
 void put_tree_measure (const char *source, uint64_t *bytes, uint64_t *files);
+/* Lists the changes that put_tree would make. */
+void put_tree_preview (put_batch_t *batch, const char *source, const char *dest);
 
 #endif

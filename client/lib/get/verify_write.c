@@ -5,20 +5,24 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <linux/limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "common/filetime.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "common/rng.h"
 
 #define NAME_LEN 255
 #define TRIES    8
+#define ACL_NAME "system.posix_acl_access"
 
 /* PATH names a descriptor of a process: it is written to as it stands. */
 static bool is_descriptor (const char *path)
@@ -47,12 +51,10 @@ int target_init (target_t *self, const char *path, int fd, dfs_error_t *err)
         self->fd = fd;
         return 0;
     }
-    self->mode = UINT32_MAX;
     if (stat (path, &st) != 0)
         return 0;
     if (S_ISREG (st.st_mode) && lstat (path, &link) == 0 &&
         !(S_ISLNK (link.st_mode) && is_descriptor (path))) {
-        self->mode = st.st_mode & 0777;
         if (!S_ISLNK (link.st_mode))
             return 0;
         self->real = realpath (path, NULL);
@@ -209,6 +211,68 @@ int target_zeros (target_t *self, uint64_t len, uint64_t offset, dfs_error_t *er
     return rc;
 }
 
+/* In a directory such as /tmp, any user can create a file under a predictable name.
+ * That user must not receive the download. */
+static bool is_untrusted (const char *path, const struct stat *old)
+{
+    struct stat dir;
+
+    if (old->st_uid == geteuid ())
+        return false;
+    char *copy = memory_strdup (path);
+    bool untrusted =
+        stat (dirname (copy), &dir) != 0 ||
+        (dir.st_mode & S_ISVTX && dir.st_mode & S_IWOTH && dir.st_uid != old->st_uid);
+    free (copy);
+    return untrusted;
+}
+
+/* Gives the new file the ACL of the old one, instead of the directory's default.
+ * Returns 1 if there is one, 0 if not, or a negative code. */
+static int keep_acl (const target_t *self, dfs_error_t *err)
+{
+    char *acl = memory_zalloc (XATTR_SIZE_MAX);
+    ssize_t size = lgetxattr (self->path, ACL_NAME, acl, XATTR_SIZE_MAX);
+    bool kept = size < 0 && errno == ENOTSUP;
+
+    if (size >= 0)
+        kept = fsetxattr (self->fd, ACL_NAME, acl, (size_t)size, 0) == 0;
+    else if (errno == ENODATA)
+        kept = fgetxattr (self->fd, ACL_NAME, NULL, 0) < 0
+                   ? errno == ENODATA
+                   : fremovexattr (self->fd, ACL_NAME) == 0;
+    int rc = kept ? size >= 0 : fail_errno (err, "%s: cannot keep its ACL", self->path);
+    free (acl);
+    return rc;
+}
+
+/* Gives the new file, which has the attributes ST, the owner, group and ACL of the file
+ * that it replaces, and limits *MODE to the access that other users had. */
+static int keep_access (const target_t *self, const struct stat *st, uint32_t *mode,
+                        dfs_error_t *err)
+{
+    struct stat old;
+
+    if (lstat (self->path, &old) != 0)
+        return errno == ENOENT ? 0 : fail_errno (err, "%s", self->path);
+    if (!S_ISREG (old.st_mode) || is_untrusted (self->path, &old))
+        return 0;
+    if ((old.st_uid != st->st_uid || old.st_gid != st->st_gid) &&
+        fchown (self->fd, old.st_uid, old.st_gid) != 0)
+        return fail_errno (err,
+                           "%s: delete the file first, or download as its owner; "
+                           "cannot keep the owner %u:%u",
+                           self->path, old.st_uid, old.st_gid);
+    int has_acl = keep_acl (self, err);
+    if (*mode == UINT32_MAX)
+        *mode = old.st_mode;
+    if (has_acl > 0) /* the group's bits are the mask of the ACL */
+        *mode = (*mode & 0707) | (old.st_mode & 0070);
+    /* Users who could read the file may get the permission to execute it. */
+    *mode &= old.st_mode | 0700 | (old.st_mode & 0044) >> 2;
+    return has_acl < 0 ? has_acl : 0;
+}
+
 static int set_attributes (target_t *self, uint64_t size, uint32_t mode,
                            uint64_t mtime_ns, dfs_error_t *err)
 {
@@ -217,8 +281,11 @@ static int set_attributes (target_t *self, uint64_t size, uint32_t mode,
     if (fstat (self->fd, &st) != 0 ||
         ((uint64_t)st.st_size != size && ftruncate (self->fd, (off_t)size) != 0))
         return fail_errno (err, "%s", self->path);
+    int rc = keep_access (self, &st, &mode, err);
+    if (rc < 0)
+        return rc;
     if (mode == UINT32_MAX)
-        mode = self->mode != UINT32_MAX ? self->mode : 0666 & ~io_umask ();
+        mode = 0666 & ~io_umask ();
     if (fchmod (self->fd, mode & 0777) != 0)
         return fail_errno (err, "set the mode of %s", self->path);
     if (mtime_ns != UINT64_MAX) {

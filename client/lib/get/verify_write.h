@@ -25,7 +25,6 @@ typedef struct target {
     bool no_unnamed;  /* for tests: as where every file must have a name */
     bool unnamed;     /* TARGET_FILE that has no name while it is written */
     char *temp;       /* of TARGET_FILE while it exists, or is to be renamed */
-    uint32_t mode;    /* of TARGET_FILE, when nobody says another */
     int fd;           /* -1: not open */
     bool own;         /* fd is ours to close */
     uint8_t *memory;  /* borrowed */
@@ -48,7 +47,8 @@ int target_zeros (target_t *self, uint64_t len, uint64_t offset, dfs_error_t *er
 /* Everything is written: size, MODE (UINT32_MAX: that of the file that is replaced,
  * else as umask has it; only permissions are taken: set-user-ID means nothing where
  * owners do not come along) and MTIME_NS (UINT64_MAX: now), fsync when SYNC, then the
- * file appears under its name. Until then nobody else can read it. */
+ * file appears under its name. Until then nobody else can read it. A replaced file
+ * keeps its owner, group and ACL, and no other user gains access to it. */
 int target_finish (target_t *self, uint64_t size, uint32_t mode, uint64_t mtime_ns,
                    bool sync, dfs_error_t *err);
 /* Closes; what has no name yet is gone. */

@@ -31,7 +31,7 @@ static int take_stat (source_t *self, dfs_error_t *err)
         self->mode &= ~io_umask ();
         return 0;
     }
-    self->mode = st.st_mode & 07777;
+    self->mode = st.st_mode & 01777; /* no set-ID bits without the owner */
     self->mtime_ns = filetime_pack (st.st_mtim);
     self->inode = st.st_ino;
     self->size = (uint64_t)st.st_size;

@@ -330,13 +330,27 @@ static put_source_t build_source (transfer_t *self)
         .kind = PUT_SOURCE_REMOTE, .size = size, .remote = &self->known};
 }
 
+/* A commit ignores the owner if the user may not set it. The set-ID bits would then
+ * apply to the owner of the replaced file. */
+static uint32_t copied_mode (const transfer_t *self)
+{
+    const uint32_t mode = self->source.mode;
+    dfs_rights_t rights = {0};
+
+    if (mode & MODE_SET_ID &&
+        dfs_rights (self->to, "/", NULL, &rights, NULL, NULL, NULL) == 0 &&
+        rights.admin)
+        return mode;
+    return mode & ~MODE_SET_ID;
+}
+
 /* Fills ITEM, and returns the request for the upload engine. */
 static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 {
     version_t *source = &self->source;
 
     *item = (dfs_put_item_t){.dest = self->item->dest,
-                             .mode = source->mode,
+                             .mode = copied_mode (self),
                              .mtime_ns = source->mtime_ns,
                              .if_version = self->item->if_version};
     if (self->key.generation)

@@ -126,11 +126,19 @@ void attr_set (const dfs_attr_t *from, int fields, Dfs__OpSetattr *to)
     to->atime_ns = (uint64_t)from->atime_ns;
 }
 
+static uint32_t ownerless_bits (const Dfs__Attr *attr)
+{
+    if (attr->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return 0;
+    return !attr->has_uid ? MODE_SET_ID : !attr->has_gid ? S_ISGID : 0;
+}
+
 list_extra_t attr_to_extra (const Dfs__Attr *attr)
 {
     return (list_extra_t){.xattrs = attr->xattrs_hash,
                           .key_id = attr->key_id,
                           .remote_link = attr->elsewhere,
+                          .ownerless_bits = ownerless_bits (attr),
                           .implicit = is_implicit (attr),
                           .is_private = attr->closed,
                           .denied = attr->denied,

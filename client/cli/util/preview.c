@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A preview looks up names. It does not predict refusals by permissions or quotas. */
+#include "client/cli/util/preview.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "client/cli/util/omitted.h"
+#include "client/tool/paths.h"
+#include "client/tool/progress.h"
+#include "client/tool/tool.h"
+
+typedef struct tree {
+    const preview_t *preview;
+    const char *top;
+} tree_t;
+
+void preview_line (const char *action, const char *path)
+{
+    char *shown = tool_shown (path);
+
+    progress_clear ();
+    fprintf (tool_common.json ? stderr : stdout, "%-10s  %s\n", action, shown);
+    free (shown);
+}
+
+static int print_below (const tree_t *tree, const char *action, const char *rel)
+{
+    char *path = path_join (tree->top, rel);
+
+    preview_line (action, path);
+    free (path);
+    return 0;
+}
+
+static int refuse (dfs_error_t *err, int code)
+{
+    return fail (err, code, "%s", dfs_error_text (code));
+}
+
+/* Returns 1 for a directory, 0 for any other entry, or a negative code. */
+static int is_directory (dfs_t *dfs, const char *path, bool follow, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    struct stat local;
+
+    if (!dfs)
+        return (follow ? stat : lstat) (path, &local) < 0 ? fail_errno (err, "%s", path)
+                                                          : S_ISDIR (local.st_mode);
+    int rc = dfs_stat (dfs, path, follow, &st, err);
+    if (rc == 0)
+        rc = st.type == DFS_DIRECTORY;
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+/* --- writes --- */
+
+/* Returns 1 if the entry to write exists, 0 if it is new, or a negative code. */
+static int check_dest (const preview_t *self, const char *path, bool directory,
+                       dfs_error_t *err)
+{
+    int rc = is_directory (self->dfs, path, directory, err);
+
+    if (rc < 0)
+        return rc == DFS_ENOENT && self->flags & DFS_PUT_CREATE ? 0 : rc;
+    if (rc != directory)
+        return refuse (err, directory ? DFS_ENOTDIR : DFS_EISDIR);
+    return directory || self->flags & (DFS_PUT_REPLACE | DFS_PUT_APPEND)
+               ? 1
+               : refuse (err, DFS_EEXIST);
+}
+
+void preview_write (const preview_t *self, const char *path, bool directory)
+{
+    dfs_error_t err = {0};
+    int rc = check_dest (self, path, directory, &err);
+
+    if (rc < 0)
+        tool_worst (self->status, tool_fail (path, &err));
+    else if (rc == 0)
+        preview_line ("create", path);
+    else if (!directory)
+        preview_line (self->flags & DFS_PUT_APPEND ? "append" : "replace", path);
+}
+
+static int on_copied (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                      void *arg)
+{
+    const tree_t *tree = arg;
+    char *path = path_join (tree->top, rel);
+
+    (void)extra;
+    preview_write (tree->preview, path, st->type == DFS_DIRECTORY);
+    free (path);
+    return progress_interrupted ();
+}
+
+void preview_copy (const preview_t *self, dfs_t *source, const char *from,
+                   const dfs_stat_t *st, const char *to)
+{
+    dfs_error_t err = {0};
+
+    preview_write (self, to, st->type == DFS_DIRECTORY);
+    if (st->type == DFS_DIRECTORY &&
+        omitted_list (source, from, on_copied, &(tree_t){self, to}, self->status,
+                      &err) < 0)
+        tool_worst (self->status, tool_fail (from, &err));
+}
+
+static int on_entry (const char *rel, const dfs_stat_t *st, void *arg)
+{
+    (void)rel;
+    (void)st;
+    (void)arg;
+    return 1;
+}
+
+static int check_empty (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    int rc =
+        dfs_list (dfs, path, &(dfs_list_options_t){.brief = true}, on_entry, NULL, err);
+
+    return rc > 0 ? refuse (err, DFS_ENOTEMPTY) : rc;
+}
+
+void preview_move (const preview_t *self, const char *from, const char *to)
+{
+    dfs_error_t err = {0};
+    int directory = is_directory (self->dfs, from, false, &err);
+    int exists = directory < 0 ? directory : check_dest (self, to, directory, &err);
+
+    if (exists < 0 || (exists && directory && check_empty (self->dfs, to, &err) < 0))
+        tool_worst (self->status, tool_fail (directory < 0 ? from : to, &err));
+    else
+        preview_line (exists ? "replace" : "create", to);
+}
+
+/* --- deletions --- */
+
+static int on_deleted (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                       void *arg)
+{
+    (void)st;
+    (void)extra;
+    return print_below (arg, "delete", rel);
+}
+
+int preview_unlink (const preview_t *self, const char *path, bool recursive,
+                    dfs_error_t *err)
+{
+    int rc = is_directory (self->dfs, path, false, err);
+
+    if (rc > 0 && !recursive)
+        return refuse (err, DFS_EISDIR);
+    if (rc >= 0)
+        preview_line ("delete", path);
+    return rc <= 0 ? rc
+                   : omitted_list (self->dfs, path, on_deleted, &(tree_t){self, path},
+                                   self->status, err);
+}
+
+int preview_rmdir (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    int rc = is_directory (dfs, path, false, err);
+
+    if (rc >= 0)
+        rc = rc ? check_empty (dfs, path, err) : refuse (err, DFS_ENOTDIR);
+    if (rc == 0)
+        preview_line ("delete", path);
+    return rc;
+}
+
+static int on_removed (const dfs_removed_t *removed, void *arg)
+{
+    return print_below (arg, "erase", removed->path);
+}
+
+static int on_event (const dfs_event_t *event, void *arg)
+{
+    (void)event;
+    *(bool *)arg = true;
+    return 0;
+}
+
+int preview_erase (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    int rc = is_directory (dfs, path, false, err);
+    bool found = rc >= 0;
+
+    if (rc == DFS_ENOENT)
+        rc = dfs_history (dfs, path, true, 1, on_event, &found, err);
+    if (rc < 0 || !found)
+        return rc < 0 ? rc : refuse (err, DFS_ENOENT);
+    preview_line ("erase", path);
+    return rc ? dfs_removed (dfs, path, true, on_removed, &(tree_t){.top = path}, err)
+              : 0;
+}

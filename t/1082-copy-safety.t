@@ -1,0 +1,154 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="copies and deletions destroy and expose no more than they name"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/releases.sh"
+fuse_prereq
+mounts_prereq
+test_have_prereq FUSE,MOUNTS && command -v mount.exfat-fuse >/dev/null && command -v mkfs.exfat >/dev/null && test_set_prereq EXFAT
+is_root && : >acl && setfacl -m u:1002:r acl 2>/dev/null && test_set_prereq ACL
+umask 022
+
+anna () {
+    dfs-client --user anna "$@"
+}
+store () { # PATH…: each file contains its own path
+    for path; do echo "$path" | anna put -p - "$path" || return 1; done
+}
+mode_is () { # MODE PATH…
+    mode=$1 && shift && dfs-client stat "$@" >modes && test "$(grep -c "mode.*$mode" modes)" = $#
+}
+to_disk () {
+    anna sync --modify-window 2 "$@" :/u/p/ disk/p
+}
+disk_has () { # "PATH…"
+    test "$(cd disk/p && find . -type f -printf '%P\n' | LC_ALL=C sort | xargs)" = "$1"
+}
+previews () { # "LINES" COMMAND…
+    lines=$1 && shift && "$@" --dry-run >out && cat out && test "$(xargs <out)" = "$lines"
+}
+# sync_around COMMAND SRC DEST: runs COMMAND between the scan and the copies. The sync lists
+# the directories that it creates first, and blocks because that list overfills the pipe.
+sync_around () {
+    { anna sync -v --delete "$2" "$3" 2>err && echo 0 >status || echo $? >status; } |
+        { read -r _ && eval "$1" && cat >out; }
+}
+
+test_expect_success 'a cluster with an ordinary user' '
+    cluster_up c --workers 1 --replicas 1 && dfs-client mkdir /u && dfs-client admin user add anna --here --write /u
+'
+
+test_expect_success EXFAT 'sync --delete to exFAT keeps a file whose name changed its case' '
+    truncate -s 16M disk.img && mkfs.exfat disk.img && mkdir disk && mount -t exfat-fuse -o loop disk.img disk &&
+    store /u/p/Report.txt /u/p/Docs/Ärger /u/p/Docs/old && to_disk && anna mv /u/p/Report.txt /u/p/report.txt &&
+    to_disk --delete && disk_has "Docs/old Docs/Ärger report.txt" && grep Report disk/p/report.txt
+'
+
+test_expect_success EXFAT 'a directory changes its case, with renamed, new, deleted and excluded files' '
+    anna mv /u/p/Docs /u/p/docs && anna mv /u/p/docs/Ärger /u/p/docs/ärger && anna rm /u/p/docs/old && store /u/p/docs/new &&
+    echo mine >disk/p/Docs/mine && to_disk --delete --exclude /Docs/mine -n >out && grep "^rename .*/docs/ärger" out &&
+    disk_has "Docs/mine Docs/old Docs/Ärger report.txt" && to_disk --delete --exclude /Docs/mine >out &&
+    grep "^1 file copied.* 2 renamed, 1 deleted" out && disk_has "docs/mine docs/new docs/ärger report.txt"
+'
+
+test_expect_success EXFAT 'sync and get report colliding names in every run, and copy the rest' '
+    store /u/p/A /u/p/a /u/p/n/D/one /u/p/n/d/two /u/p/z && for run in 1 2; do
+        test_expect_code 1 to_disk 2>err && test "$(grep -c "does not distinguish" err)" = 2 &&
+        test_expect_code 1 anna get -r /u/p/. disk/g 2>err && test "$(grep -c "does not distinguish" err)" = 2 || return 1
+    done && for top in disk/p disk/g; do
+        grep -x /u/p/A $top/A && test "$(ls $top/n/D)" = one && test -f $top/z || return 1
+    done && test_expect_code 1 anna get /u/p/a /u/p/A disk && grep -x /u/p/a disk/a && umount disk
+'
+
+test_expect_success 'such names stay distinct on a disk that respects case' '
+    store /u/q/A /u/q/a && anna sync :/u/q/ q1 && anna get -r /u/q q2 && diff -r q1 q2 && test "$(ls -A q1 | wc -l)" = 2
+'
+
+test_expect_success 'a file that vanishes is skipped, and the deletions are made' '
+    long=$(printf "%0250d" 0) && deep=v/$long/$long/$long/$long/$long/$long/$long/$long/$long/$long && mkdir -p $deep v2 &&
+    (cd $deep && mkdir $(seq $(($(getconf PAGESIZE) / 100)))) && echo x | tee v/lock v/other v2/extra && store /u/v/extra &&
+    sync_around "rm v/lock" v/ :/u/v && grep -x 0 status && grep "v/lock: warning: .*vanished" err && test_expect_code 3 anna stat /u/v/extra &&
+    sync_around "anna rm /u/v/other" :/u/v/ v2 && grep -x 0 status && grep "1 skipped, 1 deleted" out && test ! -e v2/extra
+'
+
+test_expect_success 'a source that vanishes entirely deletes nothing' '
+    store /u/w/extra && sync_around "mv v gone && mkdir v" v/ :/u/w && grep -x 1 status && anna stat /u/w/extra
+'
+
+test_expect_success 'uploads do not copy set-ID bits, and a directory keeps its own' '
+    mkdir -p s/d && echo x >s/f && chmod 6755 s/f && chmod 2770 s/d && anna put -r s /u/s1 && anna sync s/ :/u/s2 && anna put - /u/s3 <s/f &&
+    mode_is 0755 /u/s1/f /u/s2/f /u/s3 && mode_is 0770 /u/s1/d /u/s2/d && anna sync s/ :/u/s2 >out && grep "(0 B), 1 unchanged$" out &&
+    anna chmod 2770 /u/s1/d /u/s2/d && chmod g-s s/d && mkdir -m 770 s/d/e && anna put -r s/. /u/s1 && anna sync s/ :/u/s2 &&
+    mode_is 2770 /u/s1/d /u/s2/d /u/s1/d/e /u/s2/d/e
+'
+
+test_expect_success 'a local directory keeps its set-group-ID bit, and passes it on' '
+    mkdir -p l1/d l2/d && chmod 2770 l1/d l2/d && anna sync :/u/s2/ l1 && anna get -r /u/s2/. l2 &&
+    test "$(stat -c %a l1/d l2/d l1/d/e l2/d/e | uniq)" = 2770 && anna sync :/u/s2/ l3 && test "$(stat -c %a l3/d)" = 770
+'
+
+set_id_stays_with_owner () {
+    store /u/i/f /u/roots && dfs-client chown 1001:1001 /u/i/f && dfs-client chown 0:0 /u/roots && dfs-client chmod 6755 /u/i/f &&
+        anna cp /u/i/f /u/roots && anna cp -r /u/i /u/j && mode_is 0755 /u/roots /u/j/f &&
+        anna chmod 6755 /u/j/f && dfs-client cp /u/j/f /u/roots && dfs-client chown 0:0 /u/j/f && mode_is 0755 /u/roots /u/j/f
+}
+test_expect_success 'cp and chown do not pass set-ID bits to another owner' set_id_stays_with_owner
+
+test_expect_success OLD 'the broker does not either, for an old client' '
+    release 3 anna cp /u/i/f /u/roots && mode_is 0755 /u/roots
+'
+
+test_expect_success ACL 'a replaced local file keeps its owner and ACL, and gets no default ACL' '
+    store /u/o/acl /u/o/plain && for command in "get -r /u/o/." "sync :/u/o/"; do
+        rm -rf o && mkdir o && touch o/acl o/plain && chown 1001:2000 o/* && chmod 600 o/acl && setfacl -m u:1002:rw o/acl &&
+        setfacl -d -m u:1003:r o && getfacl o/* >before && anna $command o && anna $command o && grep acl o/acl &&
+        getfacl o/* >after && test_cmp before after || return 1
+    done
+'
+
+test_expect_success ACL 'a file is not taken from its owner, nor given to a stranger in a public directory' '
+    test_must_fail setpriv --bounding-set=-chown dfs-client --user anna get /u/o/acl o/plain 2>err && grep "owner 1001:2000" err &&
+    grep plain o/plain && mkdir -m 1777 public && touch public/f && chown 1001 public/f && anna get /u/o/acl public/f &&
+    test "$(stat -c %u public/f)" = 0
+'
+
+test_expect_success 'get keeps a replaced file private, and sync lists the change of its mode' '
+    touch private && chmod 600 private && anna get /u/q/a private && test "$(stat -c %a private)" = 600 && echo >private &&
+    anna sync -v :/u/q/a private >out && grep "^attributes  private" out && test "$(stat -c %a private)" = 644
+'
+
+test_expect_success 'sync accepts -h and the add permission, and warns about -a and .at' '
+    dfs-client mkdir /drop && dfs-client share /drop anna --add && mkdir -p drop/.at && echo x >drop/f &&
+    anna sync -ah drop/ :/drop 2>err && grep "not owners" err && grep "/drop/.at: warning" err && anna sync drop/ :/drop &&
+    dfs-client stat /drop/f && anna cp -a /u/q /u/q2 2>err && grep "not owners" err
+'
+
+test_expect_success '--dry-run lists the changes, and makes none' '
+    store /u/d/a /u/d/b /u/d/old && anna rm /u/d/old && anna mkdir /u/e && mkdir d && echo local >d/a && anna ls -lR --json /u >before &&
+    previews "delete /u/d delete /u/d/a delete /u/d/b" anna rm -r /u/d && previews "delete /u/d/a" anna rm /u/d/a &&
+    previews "delete /u/d delete /u/d/a delete /u/d/b erase /u/d erase /u/d/old" dfs-client rm -r --now /u/d &&
+    previews "erase /u/d/old" dfs-client rm --now /u/d/old && test_expect_code 3 dfs-client rm --now --dry-run /u/never &&
+    previews "delete /u/e" anna rmdir /u/e && test_expect_code 4 anna rmdir --dry-run /u/d &&
+    previews "replace /u/d/b" anna mv /u/d/a /u/d/b && test_expect_code 4 anna mv -n --dry-run /u/d/a /u/d/b &&
+    previews "replace /u/q/a create /u/q/b" anna cp -r /u/d/. /u/q && previews "replace /u/d/a" anna put -r d /u &&
+    previews "create /u/x/y/a" anna put -p d/a /u/x/y/ && previews "replace /u/d/b" anna update - /u/d/b <d/a &&
+    previews "replace d/a create d/b" anna get -r /u/d/. d && previews "attributes /u/d/a" anna chmod 600 /u/d/a &&
+    previews "attributes /u/e" dfs-client chown admin /u/e &&
+    anna ls -lR --json /u >after && test_cmp before after && test "$(cat d/*)" = local && anna restore /u/d/old
+'
+
+test_expect_success 'rm --now does not take a file for the directory that it names' '
+    test_must_fail dfs-client rm -r --now /u/q/a/ && anna stat /u/q/a
+'
+
+test_expect_success 'the cluster stops cleanly' '
+    cluster_down c
+'
+
+test_expect_success OLD 'set-ID bits stay with their owner on a cluster at format level 3' '
+    release 3 cluster_up old --workers 1 --replicas 1 && export DFS_CONFIG="$PWD/old/cluster.cfg" && dfs-client mkdir /u &&
+    dfs-client admin user add anna --here --write /u && set_id_stays_with_owner && release 3 cluster_down old
+'
+
+test_done
