@@ -41,6 +41,7 @@ SHELL_TESTS += \
 	t/1070-habits.t \
 	t/1080-sync.t \
 	t/1081-sync-features.t \
+	t/1082-copy-safety.t \
 	t/2000-replicas.t \
 	t/3000-restart.t \
 	t/3010-damage.t \
@@ -141,6 +142,7 @@ SHELL_TESTS += \
 	t/6290-users.t \
 	t/6295-private.t \
 	t/6296-mirror-admin.t \
+	t/6297-mirror-safety.t \
 	t/6500-past.t \
 	t/6510-restore.t \
 	t/6520-snapshots.t \

@@ -35,8 +35,7 @@ typedef struct apply {
     link_paths_t
         /* Directories that could not be made private. Their content is not copied. */
         exposed;
-    link_paths_t
-        unkeyed; /* directories that lack their key, and are not copied at all */
+    link_paths_t skipped; /* directories that lack their key, or whose name is taken */
 } apply_t;
 
 static const char *dest_of (const link_change_t *change)
@@ -179,7 +178,7 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
         return rc;
     if (change->type == DFS_SYMLINK)
         rc = dfs_symlink (dfs, change->target ? change->target : "", self->path,
-                          !options->planned, err);
+                          !options->planned && !options->no_clobber, err);
     else
         rc = make_special (self, err);
     if (rc == 0 && change->xattrs)
@@ -309,10 +308,10 @@ static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *ch
         batch_send (self_p);
 }
 
-static bool is_unkeyed (const apply_t *self, const char *path)
+static bool is_skipped (const apply_t *self, const char *path)
 {
-    for (size_t i = 0; i < self->unkeyed.n; i++)
-        if (!*self->unkeyed.paths[i] || path_is_within (path, self->unkeyed.paths[i]))
+    for (size_t i = 0; i < self->skipped.n; i++)
+        if (!*self->skipped.paths[i] || path_is_within (path, self->skipped.paths[i]))
             return true;
     return false;
 }
@@ -326,7 +325,7 @@ static bool is_wanted (const apply_t *self, const link_change_t *change)
             (strncmp (change->path, dir, len) == 0 && change->path[len] == '/'))
             return false;
     }
-    return !is_unkeyed (self, change->path) &&
+    return !is_skipped (self, change->path) &&
            (!change->exists || !self->options->no_clobber);
 }
 
@@ -361,7 +360,7 @@ static void prepare_keys (apply_t *self, const link_plan_t *plan)
 {
     for (size_t i = 0; i < plan->n_key_dirs && !self->canceled; i++) {
         const link_key_dir_t *dir = &plan->key_dirs[i];
-        if (is_unkeyed (self, dir->path))
+        if (is_skipped (self, dir->path))
             continue;
         char *path = link_path_join (self->to->path,
                                      dir->dest_path ? dir->dest_path : dir->path);
@@ -371,7 +370,7 @@ static void prepare_keys (apply_t *self, const link_plan_t *plan)
         if (rc < 0)
             record_failure (self, path, &err);
         if (rc != 0)
-            link_paths_add (&self->unkeyed, dir->path);
+            link_paths_add (&self->skipped, dir->path);
         self->done->again |= rc > 0;
         free (path);
         wait_for_calls (self, 1);
@@ -406,6 +405,24 @@ static void apply_removals (apply_t *self, const link_plan_t *plan, bool replace
     wait_for_calls (self, 1);
 }
 
+/* Skips each directory whose name a symlink still has, because its files would be
+ * written outside the destination. */
+static void skip_symlinks (apply_t *self, const link_plan_t *plan)
+{
+    for (size_t i = 0; i < plan->n_removals; i++) {
+        const link_removal_t *removal = &plan->removals[i];
+        dfs_error_t err = {0};
+        if (!removal->diverts)
+            continue;
+        char *path = link_path_join (self->to->path, removal->path);
+        fail (&err, DFS_ENOTDIR,
+              "is a symlink; a recursive copy does not write through symlinks");
+        record_failure (self, path, &err);
+        link_paths_add (&self->skipped, removal->path);
+        free (path);
+    }
+}
+
 static void count_totals (const link_plan_t *plan, const apply_t *self)
 {
     for (size_t i = 0; i < plan->n_changes; i++)
@@ -425,6 +442,8 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     *done = (link_progress_t){0};
     read_window_init (&self.window);
     apply_removals (&self, plan, true);
+    if (!options->remove || self.code < 0)
+        skip_symlinks (&self, plan);
     prepare_keys (&self, plan);
     count_totals (plan, &self);
     apply_metadata (&self, plan, LINK_MAKE, true);
@@ -439,7 +458,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     apply_metadata (&self, plan, LINK_ATTRIBUTES, true);
     read_window_destroy (&self.window);
     link_paths_clear (&self.exposed);
-    link_paths_clear (&self.unkeyed);
+    link_paths_clear (&self.skipped);
     if (self.code == 0 && !done->again && options->remove)
         done->removed = plan->removed;
     if (self.canceled)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Only set-ID programs and special files need more than one request. */
+/* A file gets set-ID bits only in the request that also sets its owner. */
 #include "client/link/attributes.h"
 
 #include <stdlib.h>
@@ -49,7 +49,25 @@ static int limit_privileges (const link_tree_t *from, dfs_t *dfs, const char *pa
     return 0;
 }
 
-/* As with "cp -p", the owner is skipped if the user may not change it. */
+/* Makes CHANGE, which sets only the owner of the file PATH, also clear the set-ID bits
+ * that the source does not have. */
+static int clear_old_set_id (dfs_t *dfs, const char *path, link_change_t *change,
+                             dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, err);
+    const uint32_t extra = st.mode & ~change->mode & MODE_SET_ID;
+
+    if (extra) {
+        change->mode = st.mode & ~extra;
+        change->set |= DFS_ATTR_MODE;
+    }
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+/* As with "cp -p", the owner is skipped if the user may not change it. The set-ID bits
+ * are then skipped too. */
 int link_set_attributes (const link_tree_t *from, dfs_t *dfs, const char *path,
                          const link_change_t *planned, dfs_error_t *err)
 {
@@ -58,12 +76,20 @@ int link_set_attributes (const link_tree_t *from, dfs_t *dfs, const char *path,
     const bool privileged =
         change.type == DFS_SPECIAL ||
         (change.type == DFS_FILE && change.mode & (S_ISUID | S_ISGID));
-    int rc = privileged ? limit_privileges (from, dfs, path, &change, err) : 0;
+    int rc = 0;
 
+    if (privileged && change.type == DFS_FILE && change.set & DFS_ATTR_MODE)
+        change.set |= owner;
+    if (privileged)
+        rc = limit_privileges (from, dfs, path, &change, err);
+    else if (change.type == DFS_FILE && change.set & owner &&
+             !(change.set & DFS_ATTR_MODE))
+        rc = clear_old_set_id (dfs, path, &change, err);
     if (rc < 0)
         return rc;
     int set = change.set & ~(change.type == DFS_SYMLINK ? DFS_ATTR_MODE : 0);
     rc = set_fields (dfs, path, &change, set, err);
+    change.mode &= ~MODE_SET_ID;
     return rc == DFS_EPERM && (set & owner)
                ? set_fields (dfs, path, &change, set & ~owner, err)
                : rc;

@@ -127,8 +127,9 @@ static void mark_parent_modified (comparison_t *self)
         self->levels[self->depth - 1].modified = true;
 }
 
-/* Plans the removal of the destination's next entry and of everything below it. */
-static void remove_next (comparison_t *self, bool replaced)
+/* Plans the removal of the destination's next entry and of everything below it. BY is
+ * the type of the entry that takes its place, or DFS_NONE. */
+static void remove_next (comparison_t *self, enum dfs_type by)
 {
     link_plan_t *plan = self->plan;
     const list_stream_entry_t *next = peek_dest (self);
@@ -136,7 +137,8 @@ static void remove_next (comparison_t *self, bool replaced)
 
     ARRAY_GROW (plan->removals, self->removals_cap, plan->n_removals);
     plan->removals[plan->n_removals++] =
-        (link_removal_t){path, next->type == DFS_DIRECTORY, replaced};
+        (link_removal_t){path, next->type == DFS_DIRECTORY, by != DFS_NONE,
+                         next->type == DFS_SYMLINK && by == DFS_DIRECTORY};
     do {
         next_dest (self);
         plan->removed++;
@@ -220,7 +222,7 @@ static void remove_before (comparison_t *self, const char *path)
             continue;
         }
         mark_parent_modified (self);
-        remove_next (self, false);
+        remove_next (self, DFS_NONE);
     }
 }
 
@@ -311,7 +313,7 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed
     if (existing && strcmp (existing->path, path) != 0)
         existing = NULL;
     if (existing && existing->type != st->type) {
-        remove_next (self, true);
+        remove_next (self, st->type);
         existing = NULL;
     }
     bool deferred = defer_directory (self, path, st, !existing);

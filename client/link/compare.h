@@ -42,6 +42,7 @@ typedef struct link_removal {
     char *path;
     bool directory;
     bool replaced; /* a file of another type takes its place */
+    bool diverts;  /* it is a symlink, and a directory takes its place */
 } link_removal_t;
 
 typedef struct link_paths {

@@ -90,6 +90,9 @@ void fence_old_primary (dfs_t *local, const mirror_record_t *record, const char 
 {
     const dfs_options_t options = {0};
     dfs_error_t err = {0};
+
+    if (remote_clusters_check_id (config, record->cluster, record->id, &err) < 0)
+        return;
     dfs_t *remote = remote_clusters_open (config, record->cluster, &options, &err);
     cluster_t *local_cluster = remote ? cluster_load_client (config, &err) : NULL;
     char path[300];

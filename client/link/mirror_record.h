@@ -9,12 +9,19 @@
 #include "client/lib/dfs.h"
 
 #define MIRROR_RECORD_DIR "/.dfs/trees"
+#define MIRROR_NO_INODE   ((uint64_t)INT64_MAX)
+/* The error of a mirror that waits for "admin tree go" begins with the number of
+ * deletions, and contains this text. */
+#define MIRROR_DELETIONS_TEXT " entries no longer exist on the primary"
 
 typedef struct mirror_record {
     char *path;      /* the local directory */
     char *cluster;   /* the local name of the remote cluster */
     char *source;    /* the path in the remote cluster */
     char *id;        /* the ID of the remote cluster, in hexadecimal */
+    /* The only directory with content that dfs-link may overwrite at PATH, or
+     * MIRROR_NO_INODE. 0 stands for the directory that dfs-link finds there. */
+    uint64_t inode;
     bool is_primary; /* this side has taken over, and accepts changes */
     /* with is_primary: new directories are created in the clusters that CLUSTER
      * lists */

@@ -37,16 +37,28 @@ static int open_local (mirror_sync_t *self, dfs_error_t *err)
     return self->local ? 0 : err->code;
 }
 
+static int check_cluster (const mirror_sync_t *self, dfs_error_t *err)
+{
+    return remote_clusters_check_id (self->config, self->record.cluster,
+                                     self->record.id, err);
+}
+
+static void close_remote (mirror_sync_t *self)
+{
+    change_tracker_destroy (&self->tracker);
+    dfs_close (&self->remote);
+}
+
+/* Fails if the cluster was removed or replaced, even while a connection is open. */
 static int open_remote (mirror_sync_t *self, dfs_error_t *err)
 {
     const dfs_options_t options = {0};
+    int rc = check_cluster (self, err);
 
-    if (self->remote && strcmp (self->cluster, self->record.cluster) != 0) {
-        change_tracker_destroy (&self->tracker);
-        dfs_close (&self->remote);
-    }
-    if (self->remote)
-        return 0;
+    if (self->remote && (rc < 0 || strcmp (self->cluster, self->record.cluster) != 0))
+        close_remote (self);
+    if (rc < 0 || self->remote)
+        return rc;
     mirror_record_set_text (&self->cluster, self->record.cluster);
     self->remote = remote_clusters_open (self->config, self->cluster, &options, err);
     if (!self->remote)
@@ -54,6 +66,28 @@ static int open_remote (mirror_sync_t *self, dfs_error_t *err)
     /* Remote links are mirrored as links, and are not followed. */
     dfs_confine (self->remote);
     self->tracker = change_tracker_new (self->remote);
+    return 0;
+}
+
+/* Refuses the directory INODE at the mirror's path if it has content of its own. */
+static int check_directory (const mirror_sync_t *self, uint64_t inode, dfs_error_t *err)
+{
+    uint64_t names = 0;
+
+    if (self->record.inode == 0 || self->record.inode == inode)
+        return 0;
+    int rc = mirror_sync_count (self, self->path, &names, err);
+    if (rc < 0 || names == 0)
+        return rc;
+    return fail (err, DFS_ENOTEMPTY,
+                 "the directory has entries that were not mirrored from the primary; "
+                 "move it away, or run 'dfs-client admin tree forget'");
+}
+
+static int record_inode (mirror_record_t *record, void *inode, dfs_error_t *err)
+{
+    (void)err;
+    record->inode = *(const uint64_t *)inode;
     return 0;
 }
 
@@ -69,13 +103,22 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
         rc = dfs_mkdir (self->local, self->path, 0755, true, err);
     if (rc == 0 && st.inode == 0)
         rc = dfs_stat (self->local, self->path, false, &st, err);
+    if (rc == 0)
+        rc = check_directory (self, st.inode, err);
     if (asprintf (&primary, "%s:%s", self->record.cluster, self->record.source) < 0)
         abort ();
     /* Mark the mirror first. Otherwise the lock would count as a change by another
      * user. */
     if (rc == 0)
         rc = remote_path_set_primary (self->local, self->path, primary, err);
-    self->inode = st.inode;
+    if (rc == 0 && check_directory (self, st.inode, err) < 0) { /* written just now */
+        remote_path_set_primary (self->local, self->path, "", NULL);
+        rc = err->code;
+    }
+    if (rc == 0 && self->record.inode != st.inode)
+        rc = mirror_record_update (self->local, self->path, record_inode, &st.inode,
+                                   err);
+    self->inode = rc == 0 ? st.inode : 0;
     if (rc == 0)
         rc = mirror_sync_lock (self, err);
     if (rc == 0 && self->tracker) /* another daemon may have changed the mirror */
@@ -91,13 +134,14 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
     return rc;
 }
 
-/* Returns true if the mirror's path no longer leads to its directory, for example
+/* Returns true if the mirror's path may no longer lead to its directory, for example
  * because a directory above it was renamed or removed. */
 static bool has_moved (const mirror_sync_t *self)
 {
     dfs_stat_t st = {0};
     int rc = dfs_stat (self->local, self->path, false, &st, NULL);
-    const bool moved = rc == DFS_ENOENT || (rc == 0 && st.inode != self->inode);
+    const bool moved =
+        rc < 0 || st.inode != self->inode || st.inode != self->record.inode;
 
     dfs_stat_clear (&st);
     return moved;
@@ -120,8 +164,9 @@ static uint64_t sync_users (mirror_sync_t *self)
     dfs_error_t err = {0};
     size_t n = 0;
 
-    if (remote_users_sync (self->local, self->config, self->record.cluster, &n, &err) <
-        0)
+    if (check_cluster (self, &err) < 0 ||
+        remote_users_sync (self->local, self->config, self->record.cluster, &n, &err) <
+            0)
         mirror_sync_report_error (self, &err);
     else {
         self->as_of = now;
@@ -150,6 +195,8 @@ static uint64_t step (mirror_sync_t *self)
         mirror_record_clear (&record);
         return POLL_INTERVAL;
     }
+    if (record.id && self->record.id && strcmp (record.id, self->record.id) != 0)
+        close_remote (self);
     mirror_record_clear (&self->record);
     self->record = record;
     if (record.syncs_users)
@@ -190,8 +237,7 @@ static void *run (void *arg)
     while (!atomic_load (&self->stop) && !self->obsolete)
         sleep_unless_stopped (self, step (self));
     link_settings_destroy (&self->settings);
-    change_tracker_destroy (&self->tracker);
-    dfs_close (&self->remote);
+    close_remote (self);
     dfs_close (&self->local);
     atomic_store (&self->ended, true);
     return NULL;

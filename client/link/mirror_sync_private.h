@@ -61,5 +61,8 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err);
 /* Copies one version of the primary. Returns 1 if the primary had changed. */
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
+/* Adds the number of entries below the local directory PATH to *NAMES. */
+int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
+                       dfs_error_t *err);
 
 #endif

@@ -133,28 +133,36 @@ static int check_removal (const mirror_sync_t *self, const link_plan_t *plan,
     if (plan->removed <= removal_max (self, plan))
         return 0;
     return fail (err, DFS_ECONFLICT,
-                 "%" PRIu64 " of %" PRIu64
-                 " entries no longer exist on the primary; to delete them from the "
+                 "%" PRIu64 " of %" PRIu64 MIRROR_DELETIONS_TEXT
+                 "; to delete them from the "
                  "mirror too, run: dfs-client admin tree go %.200s",
                  plan->removed, plan->dest_names, self->path);
 }
 
-/* An incremental plan counts each removed tree as one name. This function replaces the
- * plan's counts with the real numbers. */
-static void count_names (const mirror_sync_t *self, link_plan_t *plan)
+int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
+                       dfs_error_t *err)
 {
     dfs_usage_t usage = {0};
+    int rc = dfs_usage (self->local, (dfs_at_t){0, path}, &usage, err);
 
-    if (dfs_usage (self->local, (dfs_at_t){0, self->path}, &usage, NULL) == 0)
-        plan->dest_names = usage.files + usage.directories + usage.others;
-    uint64_t limit = removal_max (self, plan);
-    for (size_t i = 0; i < plan->n_removals && plan->removed <= limit; i++) {
+    *names += usage.files + usage.directories + usage.others;
+    return rc;
+}
+
+/* An incremental or partial plan does not count the contents of a removed tree. This
+ * function replaces the plan's counts with the real numbers. */
+static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_t *err)
+{
+    plan->dest_names = 0;
+    plan->removed = plan->n_removals;
+    int rc = mirror_sync_count (self, self->path, &plan->dest_names, err);
+    for (size_t i = 0; rc == 0 && i < plan->n_removals; i++) {
         char *path = link_path_join (self->path, plan->removals[i].path);
-        if (plan->removals[i].directory &&
-            dfs_usage (self->local, (dfs_at_t){0, path}, &usage, NULL) == 0)
-            plan->removed += usage.files + usage.directories + usage.others;
+        if (plan->removals[i].directory)
+            rc = mirror_sync_count (self, path, &plan->removed, err);
         free (path);
     }
+    return rc;
 }
 
 /* Returns how many of the N directories must be listed, because their changed names are
@@ -208,8 +216,8 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
     int rc = link_compare_in (&from, &to, &scope, &plan, err);
     self->compare_ns = clock_mono () - began;
     self->partial = plan.partial;
-    if (rc == 0 && dirs && plan.n_removals > 0)
-        count_names (self, &plan);
+    if (rc == 0 && (dirs || plan.partial) && plan.n_removals > 0)
+        rc = count_names (self, &plan, err);
     if (rc == 0)
         rc = check_removal (self, &plan, err);
     self->fetched = 0;

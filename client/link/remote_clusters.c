@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/error.h"
+#include "common/hash/digest.h"
 #include "msgs/config/cluster.h"
 
 const char *remote_clusters_split_path (const char *operand, char **name)
@@ -86,6 +87,29 @@ int remote_clusters_check (const char *config, const char *name, dfs_error_t *er
                        : "unknown cluster '%.100s'; no remote clusters are configured: "
                          "add one with 'dfs-client admin cluster add CARD'%s",
                  name, list);
+}
+
+int remote_clusters_check_id (const char *config, const char *name, const char *id,
+                              dfs_error_t *err)
+{
+    char known[33];
+    int rc = remote_clusters_check (config, name, err);
+
+    if (rc < 0 || !id)
+        return rc;
+    char *path = cluster_known (config, name);
+    cluster_t *cluster = cluster_load_client (path, err);
+    free (path);
+    if (!cluster)
+        return err->code;
+    digest_hex (cluster->id, 16, known);
+    cluster_destroy (&cluster);
+    return strcmp (known, id) == 0
+               ? 0
+               : fail (err, DFS_ECONFLICT,
+                       "the name '%.64s' now stands for a different cluster; add the "
+                       "original cluster under this name again",
+                       name);
 }
 
 dfs_t *remote_clusters_open (const char *config, const char *name,

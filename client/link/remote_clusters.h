@@ -18,6 +18,10 @@ const char *remote_clusters_split_path (const char *operand, char **name);
 /* Returns 0 if the cluster NAME is configured. Otherwise returns DFS_ENOENT, with a
  * message that lists the configured clusters. */
 int remote_clusters_check (const char *config, const char *name, dfs_error_t *err);
+/* Also fails if NAME now stands for a cluster with another ID than the hexadecimal ID,
+ * which may be NULL. */
+int remote_clusters_check_id (const char *config, const char *name, const char *id,
+                              dfs_error_t *err);
 /* Returns the sorted, NULL-terminated list of cluster names. Free it with
  * remote_clusters_free_names. */
 char **remote_clusters_names (const char *config);

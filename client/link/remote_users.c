@@ -199,12 +199,19 @@ int remote_users_sync (dfs_t *local, const char *config, const char *cluster, si
     if (rc == 0)
         rc = user_list_fetch (local, &local_users, err);
     key_index_t key_index = index_keys (&local_users);
-    for (size_t i = 0; rc == 0 && i < remote_users.n; i++)
-        if (is_importable (remote_users.all[i].name, own_name))
-            rc = sync_user (local, &local_users, &key_index, &remote_users.all[i],
-                            cluster, n, err);
-    if (rc == 0)
+    /* The failure for one user must not keep the revoked keys of another one valid. */
+    const bool fetched = rc == 0;
+    if (fetched)
         rc = remove_stale (local, &local_users, &remote_users, cluster, err);
+    for (size_t i = 0;
+         fetched && i < remote_users.n && rc != DFS_EUNAVAIL && rc != DFS_ETIMEOUT;
+         i++) {
+        dfs_error_t cause = {0};
+        if (is_importable (remote_users.all[i].name, own_name) &&
+            sync_user (local, &local_users, &key_index, &remote_users.all[i], cluster,
+                       n, &cause) < 0)
+            rc = fail (err, cause.code, "%s", cause.text);
+    }
     free (key_index.all);
     free (own_name);
     user_list_clear (&local_users);

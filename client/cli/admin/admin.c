@@ -416,7 +416,7 @@ int verb_admin (int argc, char **argv)
         else if (key == ADMIN_FORCE)
             wish.force = true;
         else if (key == ADMIN_DRY_RUN)
-            wish.dry_run = wish.people.dry_run = true;
+            wish.dry_run = wish.people.dry_run = wish.trees.dry_run = true;
         else if (key == ADMIN_ADD)
             wish.add = true;
         else if (key == ADMIN_FOLLOW)

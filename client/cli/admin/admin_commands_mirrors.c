@@ -5,6 +5,16 @@
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/remote/mirror_admin.h"
 
+#define OPTION_DRY_RUN                                                                 \
+    {                                                                                  \
+        ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"          \
+    }
+
+static const tool_option_t dry_run_options[] = {
+    OPTION_DRY_RUN,
+    {0, NULL, NULL, NULL},
+};
+
 static const tool_option_t card_options[] = {
     {USERS_READ, "read", "DIR", "grant the other cluster read permission on DIR"},
     {USERS_WRITE, "write", "DIR", "grant the other cluster write permission on DIR"},
@@ -27,6 +37,7 @@ static const tool_option_t follow_options[] = {
     {MIRROR_ADMIN_HOURS, "hours", "HOURS",
      "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
      "of the dfs-link host"},
+    OPTION_DRY_RUN,
     {0, NULL, NULL, NULL},
 };
 
@@ -34,6 +45,7 @@ static const tool_option_t take_options[] = {
     {MIRROR_ADMIN_LOST, "lost", NULL,
      "take over without contacting the primary; changes that were not yet mirrored are "
      "missing until it returns"},
+    OPTION_DRY_RUN,
     {0, NULL, NULL, NULL},
 };
 
@@ -79,6 +91,7 @@ const tool_verb_t admin_mirror_commands[] = {
     {.name = "cluster remove",
      .args = "NAME",
      .help = "remove a known cluster",
+     .options = dry_run_options,
      .description =
          "Delete the key and configuration of the cluster NAME from this machine. The "
          "users of that cluster can no longer authenticate here.",
@@ -128,6 +141,7 @@ const tool_verb_t admin_mirror_commands[] = {
     {.name = "tree go",
      .args = "PATH",
      .help = "allow a mirror to apply a mass deletion",
+     .options = dry_run_options,
      .description = "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
                     "for this confirmation when more than 1000 entries, and more than "
                     "a third of all entries, were deleted on the primary.",

@@ -11,6 +11,7 @@
 
 #include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/mirror_admin.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/util/token_input.h"
 #include "client/lib/dfs_people.h"
 #include "client/link/remote_clusters.h"
@@ -23,6 +24,7 @@
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
+#include "msgs/path.h"
 
 #define CARD_USER "clusters" /* the default user for other clusters */
 
@@ -87,8 +89,13 @@ int clusters_id (const char *name, char id[33], dfs_error_t *err)
 
 int clusters_check (const char *name, dfs_error_t *err)
 {
+    return clusters_check_id (name, NULL, err);
+}
+
+int clusters_check_id (const char *name, const char *id, dfs_error_t *err)
+{
     char *config = own_config ();
-    int rc = remote_clusters_check (config, name, err);
+    int rc = remote_clusters_check_id (config, name, id, err);
 
     free (config);
     return rc;
@@ -123,6 +130,26 @@ static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
                        "name with 'admin cluster card --admin NAME'");
 }
 
+/* Fails if the existing user NAME has more access than --read or --write suggests. */
+static int check_limited (dfs_t *dfs, const users_options_t *args, const char *name,
+                          dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+
+    if (!args->read && !args->write)
+        return 0;
+    int rc = dfs_rights (dfs, "/", name, &rights, NULL, NULL, err);
+    const enum dfs_right named =
+        args->write && strcmp (args->write, "/") == 0 ? DFS_RIGHT_WRITE
+        : args->read && strcmp (args->read, "/") == 0 ? DFS_RIGHT_READ
+                                                      : DFS_RIGHT_NONE;
+    if (rc < 0 || (!rights.admin && rights.right <= named))
+        return rc;
+    return fail (err, DFS_EEXIST,
+                 "this user exists and has more access to the whole cluster than the "
+                 "options grant; give a new NAME");
+}
+
 /* Creates an invitation for the user NAME, as whom another cluster authenticates. The
  * user is created if necessary. */
 static int invite (dfs_t *dfs, const users_options_t *args, const char *name,
@@ -133,15 +160,18 @@ static int invite (dfs_t *dfs, const users_options_t *args, const char *name,
     bool made = rc == 0;
 
     if (rc == DFS_EEXIST)
-        rc = args->admin ? check_admin (dfs, name, err) : 0;
-    if (rc == 0 && !made)
-        rc = dfs_user_invite (dfs, name, &options, token, err);
+        rc = args->admin ? check_admin (dfs, name, err)
+                         : check_limited (dfs, args, name, err);
     const char *read =
         args->read || args->write || args->admin || !made ? args->read : "/";
     if (rc == 0 && read)
         rc = dfs_share (dfs, read, name, DFS_RIGHT_READ, err);
     if (rc == 0 && args->write)
         rc = dfs_share (dfs, args->write, name, DFS_RIGHT_WRITE, err);
+    if (rc == 0 && !made)
+        rc = dfs_user_invite (dfs, name, &options, token, err);
+    if (rc < 0 && made)
+        dfs_user_remove (dfs, name, NULL);
     return rc;
 }
 
@@ -298,24 +328,25 @@ static int list (void)
 
 /* Deletes the files of a known cluster: the keys of its brokers, this cluster's key for
  * it, and its cluster.cfg. */
-static void remove_files (const char *path)
+static int remove_files (const char *path, dfs_error_t *err)
 {
     cluster_t *cluster = cluster_load_client (path, NULL);
     char *dir = dirname_of (path);
 
-    if (cluster && strncmp (cluster->keys_dir, dir, strlen (dir)) == 0) {
+    if (cluster && path_is_within (cluster->keys_dir, dir)) {
         keys_forget (cluster->keys_dir, "user", cluster->user);
         for (size_t i = 0; i < cluster->n_brokers; i++)
             keys_forget (cluster->keys_dir, "broker", cluster->brokers[i].name);
         rmdir (cluster->keys_dir);
     }
-    unlink (path);
+    int rc = unlink (path) < 0 ? fail_errno (err, "cannot delete %s", path) : 0;
     rmdir (dir);
     cluster_destroy (&cluster);
     free (dir);
+    return rc;
 }
 
-static int remove_cluster (const char *name)
+static int remove_cluster (const char *name, bool dry_run)
 {
     char *config = own_config (), *path = cluster_known (config, name);
     dfs_error_t err = {0};
@@ -323,8 +354,15 @@ static int remove_cluster (const char *name)
 
     if (remote_clusters_check (config, name, &err) < 0)
         status = tool_fail (NULL, &err);
-    else if ((status = clusters_users_revoke (name)) == 0) {
-        remove_files (path);
+    else if (dry_run) {
+        char *dir = dirname_of (path);
+        preview_line ("delete -r", dir);
+        free (dir);
+        status = clusters_users_preview (name);
+    } else if ((status = clusters_users_revoke (name)) == 0 &&
+               remove_files (path, &err) < 0)
+        status = tool_fail (NULL, &err);
+    else if (status == 0) {
         tool_say (
             "removed cluster %s; to revoke the key that was used there, run "
             "'dfs-client admin user remove' or 'admin user forget' on that cluster\n",
@@ -345,5 +383,5 @@ int clusters_run (const users_options_t *args, char **operands, int n)
         return card (args, n > 1 ? operands[1] : CARD_USER);
     if (strcmp (subcommand, "add") == 0)
         return add (args, operands[1], n > 2 ? operands[2] : NULL);
-    return remove_cluster (operands[1]);
+    return remove_cluster (operands[1], args->dry_run);
 }

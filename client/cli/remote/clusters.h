@@ -28,6 +28,9 @@ int clusters_check (const char *name, dfs_error_t *err);
  * name that the caller frees, or NULL if no reachable cluster has free space. */
 char *clusters_choose (const char *names);
 
+/* Fails unless NAME still stands for the cluster with the hexadecimal ID. */
+int clusters_check_id (const char *name, const char *id, dfs_error_t *err);
+
 /* Runs "admin cluster" with the N OPERANDS that follow "cluster". Returns the exit
  * status. */
 int clusters_run (const users_options_t *args, char **operands, int n);

@@ -10,6 +10,7 @@
 
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
+#include "client/cli/util/preview.h"
 #include "client/lib/internal.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_users.h"
@@ -61,8 +62,14 @@ int clusters_users_admit (const char *name)
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     size_t n = 0;
-    int rc = remote_users_sync (dfs, config, name, &n, &err);
+    mirror_record_t record = {0};
+    int rc = mirror_record_load (dfs, path, &record, &err);
 
+    if (rc == 0 || rc == DFS_ENOENT)
+        rc = clusters_check_id (name, record.id, &err);
+    mirror_record_clear (&record);
+    if (rc == 0)
+        rc = remote_users_sync (dfs, config, name, &n, &err);
     if (rc == 0)
         rc = mirror_admin_ensure_user (dfs, &err);
     if (rc == 0)
@@ -94,16 +101,48 @@ int clusters_users_revoke (const char *name)
     int rc = mirror_record_load (dfs, path, &tree, &err);
 
     mirror_record_clear (&tree);
-    /* A user who may not read the record has not admitted any remote users. */
-    bool had_users = rc != DFS_ENOENT && rc != DFS_EPERM;
-    if (rc == 0)
+    const bool had_record = rc == 0;
+    if (had_record)
         rc = mirror_record_remove (dfs, path, &err);
-    if (rc == 0)
+    /* An interrupted command may have left users without a record. */
+    if (rc == 0 || rc == DFS_ENOENT)
         rc = remote_users_remove_all (dfs, name, &err);
-    int status = had_users && rc < 0 ? tool_fail (name, &err) : 0;
+    /* An ordinary user, or a cluster at format level 1, has not admitted any. */
+    if (!had_record && (rc == DFS_EPERM || rc == DFS_EVERSION))
+        rc = 0;
+    int status = rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);
     free (path);
     return status;
+}
+
+static int preview_user (const dfs_user_t *user, void *arg)
+{
+    const char *at = strchr (user->name, '@');
+
+    if (at && !user->removed && strcmp (at + 1, *(const char **)arg) == 0)
+        preview_line ("revoke", user->name);
+    return 0;
+}
+
+int clusters_users_preview (const char *name)
+{
+    dfs_t *dfs = tool_open ();
+    mirror_records_t records = {0};
+    dfs_error_t err = {0};
+    int rc = mirror_records_load (dfs, &records, &err);
+
+    for (size_t i = 0; i < records.n; i++) {
+        const mirror_record_t *record = &records.all[i];
+        if (!record->is_primary && !record->syncs_users &&
+            strcmp (record->cluster, name) == 0)
+            preview_line ("disconnect", record->path);
+    }
+    if (rc >= 0)
+        rc = dfs_users (dfs, preview_user, &name, &err);
+    mirror_records_clear (&records);
+    dfs_close (&dfs);
+    return rc < 0 && rc != DFS_EPERM ? tool_fail (name, &err) : 0;
 }
 
 /* --- joining as a remote user --- */

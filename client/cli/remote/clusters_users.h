@@ -12,6 +12,9 @@
 int clusters_users_admit (const char *name);
 /* Revokes the access of all users of the cluster NAME. */
 int clusters_users_revoke (const char *name);
+/* Lists the users and the mirrors that depend on the cluster NAME. Returns the exit
+ * status. */
+int clusters_users_preview (const char *name);
 /* Joins another cluster as a remote user, and stores that cluster under NAME. CARD is
  * its invitation for all users of this cluster. */
 int clusters_users_join (const Dfs__Invitation *card, const char *name);

@@ -9,12 +9,14 @@
 #include <string.h>
 
 #include "client/cli/remote/clusters.h"
+#include "client/cli/remote/copy_remote.h"
 #include "client/cli/remote/mirror_check.h"
 #include "client/cli/remote/spread.h"
 #include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/compare.h"
+#include "client/link/content_compare.h"
 #include "client/link/mirror_record.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/settings.h"
@@ -77,9 +79,11 @@ static bool is_empty (dfs_t *dfs, const char *path)
            (rc == 0 && usage.files + usage.directories + usage.others == 0);
 }
 
-/* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. */
+/* Fails if mirroring SOURCE would delete or overwrite existing data at PATH. Sets
+ * *INODE to the value for the record. */
 static int check_destination (dfs_t *dfs, const char *name, const char *source,
-                              const char *path, dfs_error_t *err)
+                              const char *path, bool dry_run, uint64_t *inode,
+                              dfs_error_t *err)
 {
     const link_tree_t to = {dfs, path};
     link_tree_t from = {clusters_open (name), source};
@@ -90,13 +94,22 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
     int rc = dfs_stat (from.dfs, source, false, &st, err);
     if (rc == 0 && st.type != DFS_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "%s:%s is not a directory", name, source);
-    if (rc == 0 && !is_empty (dfs, path)) /* an empty PATH needs no slow comparison */
-        rc = link_compare (&from, &to, &plan, err);
     dfs_stat_clear (&st);
+    *inode = MIRROR_NO_INODE;
+    if (rc == 0 && !is_empty (dfs, path)) { /* an empty PATH needs no slow comparison */
+        if (dfs_stat (dfs, path, false, &st, NULL) == 0)
+            *inode = st.inode;
+        dfs_stat_clear (&st);
+        rc = link_compare (&from, &to, &plan, err);
+    }
+    if (rc == 0)
+        rc = link_compare_content (&from, &to, &plan, err);
+    if (rc == 0 && dry_run)
+        copy_remote_preview (&plan, path, true, false);
     if (rc == DFS_ENOENT)
         rc = fail (err, rc, "%s:%s: %s", name, source, dfs_error_text (rc));
     for (size_t i = 0; rc == 0 && i < plan.n_changes; i++)
-        lost += plan.changes[i].exists && !plan.changes[i].maybe_same;
+        lost += plan.changes[i].exists;
     if (rc == 0 && plan.removed + lost > 0)
         rc = fail (err, DFS_ENOTEMPTY,
                    "%" PRIu64
@@ -127,15 +140,19 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
 
     if (args->hours && bandwidth == 0)
         tool_usage ("--hours requires a bandwidth limit; set one with --bandwidth");
-    if (rc == DFS_ENOENT || late || (rc == 0 && tree.is_primary && !other)) {
-        rc = takeover_rejoin (dfs, name, source, path, late, err);
+    if (rc == 0 && !other)
+        rc = clusters_check_id (name, tree.id, err);
+    if (rc == DFS_ENOENT || (rc == 0 && (late || (tree.is_primary && !other)))) {
+        tree.inode = 0;
+        rc = takeover_rejoin (dfs, name, source, path, late, args->dry_run, err);
         if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
                        "%s is the primary; run 'admin tree follow' on the other "
                        "cluster instead",
                        path);
         else if (rc == 0)
-            rc = check_destination (dfs, name, source, path, err);
+            rc = check_destination (dfs, name, source, path, args->dry_run, &tree.inode,
+                                    err);
         tree.is_primary = tree.must_fence = tree.fenced = false;
         tree.version = tree.time_ns = tree.omitted = 0;
     } else if (other)
@@ -144,11 +161,11 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
                    tree.is_primary ? "is already the primary of"
                                    : "is already a mirror of",
                    tree.cluster, tree.source);
-    if (rc >= 0)
+    if (rc >= 0 && !args->dry_run)
         rc = mirror_admin_ensure_user (dfs, err);
     if (rc == 0)
         rc = clusters_id (name, id, err);
-    if (rc == 0) {
+    if (rc == 0 && !args->dry_run) {
         mirror_record_set_text (&tree.path, path);
         mirror_record_set_text (&tree.cluster, name);
         mirror_record_set_text (&tree.source, source);
@@ -261,23 +278,65 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *p
 
 static int allow_removal (mirror_record_t *tree, void *arg, dfs_error_t *err)
 {
-    (void)arg;
     (void)err;
-    tree->remove_max = UINT64_MAX >> 1;
+    tree->remove_max = *(const uint64_t *)arg;
     return 0;
 }
 
+/* Compares the mirror TREE with its primary, and sets *COUNT to the entries to delete.
+ */
+static int count_deletions (dfs_t *dfs, const mirror_record_t *tree, bool show,
+                            uint64_t *count, dfs_error_t *err)
+{
+    link_plan_t plan = {0};
+
+    if (clusters_check_id (tree->cluster, tree->id, err) < 0)
+        return err->code;
+    link_tree_t from = {clusters_open (tree->cluster), tree->source};
+    int rc = link_compare (&from, &(link_tree_t){dfs, tree->path}, &plan, err);
+    if (rc == 0 && show)
+        copy_remote_preview (
+            &(link_plan_t){.removals = plan.removals, .n_removals = plan.n_removals},
+            tree->path, true, false);
+    *count = plan.removed;
+    link_plan_clear (&plan);
+    dfs_close (&from.dfs);
+    return rc;
+}
+
+/* Allows the number of deletions that dfs-link has reported, or else the current one.
+ */
 static int confirm_deletion (dfs_t *dfs, const mirror_admin_options_t *args,
                              const char *path, dfs_error_t *err)
 {
-    (void)args;
-    return mirror_record_update (dfs, path, allow_removal, NULL, err);
+    mirror_record_t tree;
+    uint64_t count = 0;
+    int rc = mirror_record_load (dfs, path, &tree, err);
+
+    if (rc < 0)
+        return rc;
+    if (tree.is_primary)
+        rc = fail (err, DFS_EINVAL,
+                   "this directory is the primary; run the command on the cluster that "
+                   "has the mirror");
+    else if (!args->dry_run && tree.error && strstr (tree.error, MIRROR_DELETIONS_TEXT))
+        count = strtoull (tree.error, NULL, 10);
+    else
+        rc = count_deletions (dfs, &tree, args->dry_run, &count, err);
+    if (rc == 0 && !args->dry_run)
+        rc = mirror_record_update (dfs, path, allow_removal, &count, err);
+    if (rc == 0)
+        tool_say ("%s the deletion of %" PRIu64 " entr%s\n",
+                  args->dry_run ? "would confirm" : "confirmed", count,
+                  count == 1 ? "y" : "ies");
+    mirror_record_clear (&tree);
+    return rc;
 }
 
 static int take_over (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
                       dfs_error_t *err)
 {
-    return takeover_run (dfs, path, args->lost, err);
+    return takeover_run (dfs, path, args->lost, args->dry_run, err);
 }
 
 static int check (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,

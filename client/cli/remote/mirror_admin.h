@@ -13,7 +13,7 @@
 /* The option values as typed. NULL means that the option was not given. */
 typedef struct mirror_admin_parse_option {
     const char *bandwidth, *hours;
-    bool lost;
+    bool lost, dry_run;
 } mirror_admin_options_t;
 
 /* These are the option keys. mirror_admin_parse_option records one option, and exits

@@ -189,7 +189,7 @@ static int demote_old_primary (dfs_t *dfs, dfs_t *remote, const mirror_record_t 
         mirror_record_set_text (&remote_record.source, tree->path);
         remote_record.is_primary = remote_record.must_fence = remote_record.fenced =
             false;
-        remote_record.seen_ns = remote_record.omitted = 0;
+        remote_record.seen_ns = remote_record.omitted = remote_record.inode = 0;
         mirror_record_set_text (&remote_record.error, NULL);
         remote_record.version = now.version;
         remote_record.time_ns = clock_wall ();
@@ -254,7 +254,8 @@ static void report_old_primary (const mirror_record_t *tree)
     dfs_close (&remote);
 }
 
-int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
+int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
+                  dfs_error_t *err)
 {
     mirror_record_t tree;
     char when[64];
@@ -263,7 +264,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (tree.is_primary) { /* an earlier takeover may have been interrupted */
-        rc = remote_path_set_primary (dfs, path, "", err);
+        rc = dry_run ? 0 : remote_path_set_primary (dfs, path, "", err);
         if (rc == 0)
             rc = fail (err, DFS_EEXIST, "%s is already the primary", path);
     } else if (tree.fenced)
@@ -276,6 +277,15 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err)
         rc = fail (err, DFS_EUNAVAIL,
                    "the mirror %s has not completed its initial sync", path);
     else if (!lost)
+        rc = clusters_check_id (tree.cluster, tree.id, err);
+    if (rc == 0 && dry_run) {
+        tool_say ("%s would replace %s:%s as the primary, %s the changes since %s\n",
+                  path, tree.cluster, tree.source, lost ? "without" : "after copying",
+                  out_time (tree.time_ns, when, sizeof when));
+        mirror_record_clear (&tree);
+        return 0;
+    }
+    if (rc == 0 && !lost)
         rc = hand_over (dfs, &tree, err);
     if (rc == 0)
         rc = promote (dfs, &tree, lost, err);
@@ -332,7 +342,7 @@ static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
  * there. */
 static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
                          const mirror_record_t *remote_record, const char *path,
-                         dfs_error_t *err)
+                         bool dry_run, dfs_error_t *err)
 {
     dfs_t *then = tool_open_now ();
     const link_tree_t base = {then, path}, mine = {dfs, path};
@@ -353,11 +363,13 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     dfs_read_at (planned, now.version);
     if (rc == 0)
         rc = plan_merge (&base, &mine, &known, &plan, err);
-    if (rc == 0)
+    if (rc == 0 && dry_run)
+        copy_remote_preview (&plan, theirs.path, true, false);
+    else if (rc == 0)
         rc = link_apply (&mine, &theirs, &plan, &options, &done, err);
     for (size_t i = 0; i < plan.n_changes; i++)
         conflicts += plan.changes[i].dest_path != NULL;
-    if (rc == 0)
+    if (rc == 0 && !dry_run)
         tool_say ("sent %" PRIu64
                   " locally changed file%s to the new primary, with %zu "
                   "conflict%s (marked with '(from …)' in the file name)\n",
@@ -371,23 +383,41 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     return rc;
 }
 
+/* The record of a primary outlives its takeover. Once PATH has been its mirror or was
+ * forgotten, a merge would send the deletion of that old copy to the primary. */
+static bool awaits_merge (dfs_t *dfs, const char *path, const mirror_record_t *primary)
+{
+    mirror_record_t own = {0};
+    const bool awaits =
+        primary->must_fence ||
+        (mirror_record_load (dfs, path, &own, &(dfs_error_t){0}) == 0 && own.fenced);
+
+    mirror_record_clear (&own);
+    return awaits;
+}
+
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, dfs_error_t *err)
+                     bool late, bool dry_run, dfs_error_t *err)
 {
     dfs_t *remote = clusters_open (name), *planned = NULL;
     mirror_record_t remote_record = {0};
     char id[33], *primary = NULL;
     dfs_error_t why = {0};
     int rc = clusters_id (NULL, id, err);
-    bool ours =
-        rc == 0 && mirror_record_load (remote, source, &remote_record, &why) == 0 &&
-        remote_record.is_primary && remote_record.id &&
-        strcmp (remote_record.id, id) == 0 && strcmp (remote_record.source, path) == 0;
+    bool ours = rc == 0 &&
+                mirror_record_load (remote, source, &remote_record, &why) == 0 &&
+                remote_record.is_primary && remote_record.id &&
+                strcmp (remote_record.id, id) == 0 &&
+                strcmp (remote_record.source, path) == 0 &&
+                awaits_merge (dfs, path, &remote_record);
 
-    if (ours) {
+    if (ours)
+        planned = clusters_open (name);
+    if (ours && dry_run)
+        rc = send_changes (dfs, remote, planned, &remote_record, path, true, err);
+    else if (ours) {
         if (asprintf (&primary, "%s:%s", name, source) < 0)
             abort ();
-        planned = clusters_open (name);
         progress_begin ("follow", tool_common.quiet);
         /* block local changes during the merge */
         rc = remote_path_set_primary (dfs, path, primary, err);
@@ -396,7 +426,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
                 &(link_tree_t){dfs, path}, &(link_tree_t){remote, remote_record.path},
                 err);
         for (int i = 1; rc == 0; i++) {
-            rc = send_changes (dfs, remote, planned, &remote_record, path, err);
+            rc = send_changes (dfs, remote, planned, &remote_record, path, false, err);
             if (rc != DFS_ECONFLICT || i == TRIES)
                 break;
             rc = 0; /* a user changed the new primary in the meantime */

@@ -11,13 +11,14 @@
 
 /* Makes the mirror PATH the primary. If LOST is set, the old primary is not
  * contacted. */
-int takeover_run (dfs_t *dfs, const char *path, bool lost, dfs_error_t *err);
+int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
+                  dfs_error_t *err);
 
 /* If SOURCE in the cluster NAME has taken over from PATH, sends it the changes that
  * were made here since the takeover, and returns 1. Returns 0 if there was no such
  * takeover, or a negative code. If LATE is set, PATH stays read-only even after a
- * failure. */
+ * failure. A DRY_RUN only lists the changes. */
 int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const char *path,
-                     bool late, dfs_error_t *err);
+                     bool late, bool dry_run, dfs_error_t *err);
 
 #endif

@@ -130,7 +130,7 @@ static uint32_t ownerless_bits (const Dfs__Attr *attr)
 {
     if (attr->type != DFS__FILE_TYPE__FILE_REGULAR)
         return 0;
-    return !attr->has_uid ? MODE_SET_ID : !attr->has_gid ? S_ISGID : 0;
+    return (attr->has_uid ? 0 : S_ISUID) | (attr->has_gid ? 0 : S_ISGID);
 }
 
 list_extra_t attr_to_extra (const Dfs__Attr *attr)
