@@ -355,6 +355,9 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
                              .if_version = self->item->if_version};
     if (self->key.generation)
         version_add_origin (source);
+    /* Setting the owner clears the set-ID bits, unless the mode is set with it. */
+    source->set.has_mode = (item->mode & MODE_SET_ID) != 0;
+    source->set.mode = item->mode;
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;
     return (put_request_t){.source = build_source (self),
