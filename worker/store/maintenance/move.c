@@ -92,6 +92,20 @@ void moves_plan (moves_t *self, const copykey_t *key, uint64_t bytes, disk_t *fr
     pthread_mutex_unlock (&self->lock);
 }
 
+int moves_siblings (const moves_t *self, const copykey_t *key, const disk_t *disk)
+{
+    copykey_t sibling = *key;
+    int change = 0;
+
+    for (const move_t *move = self->list; move < self->list + self->n; move++) {
+        sibling.part = move->key.part;
+        if (sibling.part > 0 && sibling.part != key->part &&
+            copykey_cmp (&move->key, &sibling) == 0)
+            change += (move->to == disk) - (move->from == disk);
+    }
+    return change;
+}
+
 static void end_move (moves_t *self, move_t *move)
 {
     pthread_mutex_lock (&self->lock);

@@ -27,6 +27,8 @@ bool moves_full (const moves_t *self);
  * not yet copied. If TO already has the chunk, the move uses that copy. */
 void moves_plan (moves_t *self, const copykey_t *key, uint64_t bytes, disk_t *from,
                  disk_t *to);
+/* Returns how the batch changes the number of other shards of KEY's chunk on DISK. */
+int moves_siblings (const moves_t *self, const copykey_t *key, const disk_t *disk);
 /* Performs step 1. Moves that were cancelled or have failed leave the batch. Returns
  * DFS_OK or the last failure, which may have left a chunk on two disks. */
 int moves_copy (moves_t *self, dfs_error_t *err);

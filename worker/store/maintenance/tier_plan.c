@@ -18,6 +18,7 @@
 
 #include "common/units.h"
 #include "worker/store/maintenance/move.h"
+#include "worker/store/write/append.h"
 
 #define FILL_LOW    75
 #define FILL_HIGH   80
@@ -103,28 +104,48 @@ static bool is_filled (space_t space, uint64_t more, unsigned percent)
     return space.capacity > 0 && space.live + more >= space.capacity / 100 * percent;
 }
 
-/* Returns the emptiest disk of DISK_CLASS that may receive BYTES, or NULL. */
-static disk_t *choose_target (tier_plan_t *self, int disk_class, uint64_t bytes)
+/* Counts the other shards of KEY's chunk that DISK has, receives or is to receive. */
+static int siblings_on (tier_plan_t *self, disk_t *disk, const copykey_t *key)
+{
+    if (!key || key->part == 0)
+        return 0;
+    int n = shards_on_disk (self->store, disk, key);
+
+    return n < 0 ? 0 : n + moves_siblings (self->moves, key, disk);
+}
+
+/* Returns a disk of DISK_CLASS that may receive BYTES, or NULL. It prefers the fewest
+ * siblings of KEY, which may be NULL, and then the most free space. */
+static disk_t *choose_target (tier_plan_t *self, int disk_class, const copykey_t *key,
+                              uint64_t bytes)
 {
     disk_t *best = NULL;
-    double best_free = 0;
+    double best_score = 0;
 
     for (size_t i = 0; i < self->store->n; i++) {
         disk_t *disk = self->store->disks[i];
         if (disk->disk_class != disk_class)
             continue;
         space_t space = measure (self, disk);
-        if (space.free < extent_length (bytes) ||
+        if (space.free == 0 || space.free < extent_length (bytes) ||
             (disk_class == DISK_SSD &&
              (is_filled (space, 0, FILL_HIGH) || is_filled (space, bytes, FILL_LIMIT))))
             continue;
-        double share = (double)space.free / (double)space.capacity;
-        if (share > best_free) {
+        double score =
+            (double)space.free / (double)space.capacity - siblings_on (self, disk, key);
+        if (!best || score > best_score) {
             best = disk;
-            best_free = share;
+            best_score = score;
         }
     }
     return best;
+}
+
+/* Returns whether the move leaves a stripe at least as safe from the loss of a disk. */
+static bool keeps_apart (tier_plan_t *self, const copykey_t *key, disk_t *from,
+                         disk_t *to)
+{
+    return to && siblings_on (self, to, key) <= siblings_on (self, from, key);
 }
 
 /* Returns a disk of DISK_CLASS that has KEY, and fills *ENTRY. */
@@ -140,7 +161,7 @@ static disk_t *find_holder (tier_plan_t *self, int disk_class, const copykey_t *
     return NULL;
 }
 
-/* Plans a move to the other class. Returns false if no disk there has space. */
+/* Plans a move to the other class. Returns false if no disk there is suitable. */
 static bool plan_move (tier_plan_t *self, disk_t *from, const copykey_t *key,
                        uint64_t bytes)
 {
@@ -150,8 +171,8 @@ static bool plan_move (tier_plan_t *self, disk_t *from, const copykey_t *key,
     disk_t *to = find_holder (self, other, key, &entry);
 
     if (!to) {
-        to = choose_target (self, other, bytes);
-        if (!to)
+        to = choose_target (self, other, key, bytes);
+        if (!keeps_apart (self, key, from, to))
             return false;
         self->planned[to->number] += size;
     }
@@ -275,6 +296,11 @@ static void visit_cold (tier_plan_t *self, disk_t *ssd, const copykey_t *key,
 {
     if (!may_move_down (self, ssd, key, entry))
         return;
+    /* Shards that must stay would otherwise displace all other candidates. */
+    if (key->part > 0 &&
+        !keeps_apart (self, key, ssd,
+                      choose_target (self, DISK_HDD, key, entry->stored_len)))
+        return;
     if (self->n_candidates == 2 * CANDIDATES)
         keep_coldest (self);
     self->candidates[self->n_candidates++] =
@@ -294,7 +320,7 @@ static void begin_cold_scan (tier_plan_t *self)
         if (disk->disk_class != DISK_SSD ||
             clock_mono () < self->cold_at[disk->number] ||
             !is_filled (measure (self, disk), 0, FILL_HIGH) ||
-            !choose_target (self, DISK_HDD, 0))
+            !choose_target (self, DISK_HDD, NULL, 0))
             continue;
         self->cold = (cursor_t){.disk = disk};
         self->cold_sorted = self->cold_moved = false;
@@ -369,7 +395,7 @@ static int plan_up (tier_plan_t *self, dfs_error_t *err)
         disk_t *disk = self->store->disks[self->hot_turn++ % self->store->n];
 
         if (disk->disk_class == DISK_HDD && atomic_load (&disk->has_hot) &&
-            measure (self, disk).capacity && choose_target (self, DISK_SSD, 0)) {
+            measure (self, disk).capacity && choose_target (self, DISK_SSD, NULL, 0)) {
             atomic_store (&disk->has_hot, false);
             self->hot = (cursor_t){.disk = disk};
         }

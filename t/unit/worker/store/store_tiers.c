@@ -112,6 +112,38 @@ static void the_coldest_chunks_move_down (void **state)
     storetest_end (&t);
 }
 
+/* The third shard has no HDD of its own, so it stays on the SSD. */
+static void moves_keep_the_shards_of_a_stripe_apart (void **state)
+{
+    static const uint8_t classes[] = {DISK_HDD, DISK_SSD, DISK_HDD};
+    uint64_t sizes[] = {RESERVE + 1, 4 * MIB, RESERVE + 1};
+    copykey_t shards[3];
+    storetest_t t;
+    int disks = 0;
+
+    (void)state;
+    storetest_init (&t, 3);
+    t.config.classes = classes;
+    t.config.capacity = sizes;
+    t.config.reserve = RESERVE;
+    t.config.no_mover = true;
+    storetest_open (&t);
+    for (unsigned i = 0; i < 3; i++) {
+        shards[i] = put_shard_at (&t, 1, LARGE, i);
+        assert_int_equal (holders_of (&t, &shards[i]), ON_SSD);
+    }
+    storetest_close (&t);
+    sizes[0] = 512 * MIB;
+    sizes[1] = RESERVE + LARGE;
+    sizes[2] = MIB;
+    storetest_open (&t);
+    assert_int_equal (settle (&t), 0);
+    for (unsigned i = 0; i < 3; i++)
+        disks += holders_of (&t, &shards[i]);
+    assert_int_equal (disks, 1 + 2 + 4);
+    storetest_end (&t);
+}
+
 static void hot_replicas_move_up_and_stay (void **state)
 {
     store_disk_t disks[2];
@@ -302,6 +334,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (replicas_prefer_ssds_and_shards_hdds),
+        cmocka_unit_test (moves_keep_the_shards_of_a_stripe_apart),
         cmocka_unit_test (one_class_spreads_and_never_moves),
         cmocka_unit_test (the_coldest_chunks_move_down),
         cmocka_unit_test (hot_replicas_move_up_and_stay),

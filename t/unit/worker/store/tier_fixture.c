@@ -75,12 +75,17 @@ void put_range (storetest_t *t, uint64_t first, uint64_t last, size_t len)
 
 copykey_t put_shard (storetest_t *t, uint64_t seed, size_t len)
 {
+    return put_shard_at (t, seed, len, 0);
+}
+
+copykey_t put_shard_at (storetest_t *t, uint64_t seed, size_t len, unsigned index)
+{
     store_new_t what = {.true_len = len, .stored_len = len, .birth = seed};
     uint32_t *crcs;
     void *data = storetest_chunk (seed, len, &what.key, &crcs);
     int64_t cookie = storetest_cookie (t);
 
-    what.key.part = 1024;
+    what.key.part = (uint16_t)(1024 + index);
     assert_int_equal (store_put (t->store, &what, data, crcs, (uint64_t)cookie, NULL),
                       0);
     assert_int_equal (storetest_wait (t, cookie), 0);
@@ -103,10 +108,10 @@ void read_daily (storetest_t *t, copykey_t key, int days)
 
 void acknowledge (storetest_t *t)
 {
-    store_disk_t disks[2];
+    store_disk_t disks[3];
 
-    store_disks (t->store, disks, 2);
-    for (uint32_t i = 0; i < 2; i++)
+    store_disks (t->store, disks, 3);
+    for (uint32_t i = 0; i < t->store->n; i++)
         store_acknowledge (t->store, i, disks[i].last_seq);
 }
 

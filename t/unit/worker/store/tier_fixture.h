@@ -38,6 +38,7 @@ store_info_t info_of (storetest_t *t, uint64_t seed, size_t len);
 /* Stores the chunks FIRST to LAST. The birth of each chunk is its seed. */
 void put_range (storetest_t *t, uint64_t first, uint64_t last, size_t len);
 copykey_t put_shard (storetest_t *t, uint64_t seed, size_t len);
+copykey_t put_shard_at (storetest_t *t, uint64_t seed, size_t len, unsigned index);
 /* Reads a chunk once on each of the next DAYS days. */
 void read_daily (storetest_t *t, copykey_t key, int days);
 void acknowledge (storetest_t *t);
