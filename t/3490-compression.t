@@ -29,7 +29,7 @@ test_expect_success 'random data is stored as it is' '
 '
 
 test_expect_success 'sizes around the borders of blocks, cells, frames and chunks, from files and pipes' '
-    mkdir sizes && for n in 4097 65537 262143 262144 262145 1048577 2097152 4194304 4194305; do
+    mkdir sizes && for n in 4097 65537 262143 262144 262145 1048577 4194305 ${DFS_LONG:+2097152 4194304}; do
         text_file f $n $n && mv f sizes/$n && text_file f $n 1$n && cat f | dfs-client put - /piped &&
             dfs-client cat /piped | cmp - f || return 1
     done &&

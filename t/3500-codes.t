@@ -63,7 +63,7 @@ test_expect_success OLD 'clients of earlier releases read coded files' '
 '
 
 # The long run covers all pairs.
-pairs="w1,w2 w3,w4 w5,w6"
+pairs=w3,w4
 test -z "${DFS_LONG-}" || pairs=$(for a in $workers; do for b in $workers; do expr $a \< $b >/dev/null && echo $a,$b; done; done)
 for pair in $pairs; do
     test_expect_success "the files are readable without $pair" '
@@ -96,12 +96,13 @@ test_expect_success 'a backup from before the conversion finds the shards, and i
     dfs-client admin reclaim resume && wait_until 120 all_replicated && reads_back && all_verified /cold
 '
 
+# The files are read once during each change, and continuously in the long run.
 test_expect_success 'a change of the code and the way back to replicas keep the files readable' '
-    { read_until back & } && reader=$! &&
-    dfs-client admin policy set default --code 2+1 --code-after 0 && wait_until 60 all_coded 3 &&
-    dfs-client admin policy set default --code 2+2 && wait_until 60 all_coded 4 &&
-    dfs-client admin policy set default --code 5+1 && wait_until 120 all_coded 6 &&
-    dfs-client admin policy set default --code off && wait_until 60 all_replicated &&
+    { test -n "${DFS_LONG-}" || : >back; } && { read_until back & } && reader=$! &&
+    dfs-client admin policy set default --code 2+1 --code-after 0 && reads_back && wait_until 60 all_coded 3 &&
+    dfs-client admin policy set default --code 2+2 && reads_back && wait_until 60 all_coded 4 &&
+    dfs-client admin policy set default --code 5+1 && reads_back && wait_until 120 all_coded 6 &&
+    dfs-client admin policy set default --code off && reads_back && wait_until 60 all_replicated &&
     : >back && wait $reader && all_verified /cold
 '
 

@@ -5,7 +5,7 @@ test_description="Conversions survive kills, and repair, scrub, drain and rebala
 . "$srcdir/t/lib/stripes.sh"
 
 seed=${SEED:-1}
-rounds=2
+rounds=1
 test -z "${DFS_LONG-}" || rounds=12
 
 reads_back () {
@@ -29,7 +29,7 @@ begun () {
 crash () {
     for node; do dfs-cluster kill c "$node" KILL || return 1; done && dfs-cluster start c "$@"
 }
-# crash_someone ROUND: a worker in odd rounds, and the leader in even ones.
+# crash_someone N: a worker if N is odd, and else the leader.
 crash_someone () {
     pick 3 && if test $(($1 % 2)) -eq 1; then crash "w$((picked + 1))"; else crash "$(who_leads)"; fi
 }
@@ -47,7 +47,7 @@ for round in $(seq $rounds); do
     test_expect_success "a kill interrupts the conversion to replicas, and another the one to shards (round $round)" '
         dfs-client admin policy set default --code off && wait_until 60 begun 0 && crash_someone $round && reads_back &&
         wait_until 120 is_replicated /f 2 &&
-        dfs-client admin policy set default --code 4+2 --code-after 0 && wait_until 60 begun "10.." && crash_someone $round && reads_back &&
+        dfs-client admin policy set default --code 4+2 --code-after 0 && wait_until 60 begun "10.." && crash_someone $((round + 1)) && reads_back &&
         wait_until 120 at_most 2 && reads_back
     '
 done

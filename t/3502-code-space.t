@@ -5,7 +5,7 @@ test_description="Coded and compressed files take the promised space, and worker
 . "$srcdir/t/lib/stripes.sh"
 
 # The allowance for reserves and indexes is 2 MiB for each worker in the short run.
-mib=128 limit=$((128 * 155 / 100 + 12))
+mib=64 limit=$((64 * 155 / 100 + 12))
 test -z "${DFS_LONG-}" || mib=1024 limit=$((1024 * 155 / 100))
 
 # used CLUSTER: the MiB that the file system has allocated to the workers' directories.
@@ -54,7 +54,7 @@ tree_takes () {
         du -sc --block-size=1K "$1"/data/w*/volumes | awk 'END { print $1 }'
 }
 test_expect_success 'a source tree takes less than half of the space with compression' '
-    mkdir tree && (cd "$srcdir" && find broker worker client msgs common -name "*.[ch]" | tar -cf - -T -) | tar -C tree -xf - &&
+    mkdir tree && (cd "$srcdir" && find worker ${DFS_LONG:+broker client msgs common} -name "*.[ch]" | tar -cf - -T -) | tar -C tree -xf - &&
     plain=$(tree_takes plain off) && compressed=$(tree_takes compressed on) && echo "$compressed KiB instead of $plain KiB" &&
     test $((compressed * 2)) -lt $plain
 '

@@ -92,7 +92,7 @@ test_expect_success 'without the leader the old copies stay, and a kill then lea
 
 test_expect_success 'kills in the middle of moves lose nothing' '
     dfs-cluster stop "$PWD/c" w1 &&
-    for step in "80MiB move_released" "56MiB move_copied" "40MiB move_copied"; do
+    for step in "80MiB move_released" ${DFS_LONG:+"56MiB move_copied"} "40MiB move_copied"; do
         set -- $step && ssd_size $1 && before=$(logged $2) && start_w1 &&
         wait_until 30 logged_more $2 "$before" && kill_w1 || return 1
     done &&
