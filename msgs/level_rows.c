@@ -281,6 +281,12 @@ const level_field_t level_fields[] = {
     {&dfs__open__descriptor, "cipher", LEVEL_FIRST},
     {&dfs__open_result__descriptor, "sender", LEVEL_FIRST},
 
+    /* Partial changes of a policy. An older broker stores the complete request. */
+    {&dfs__admin__descriptor, "policy_changes", LEVEL_FIRST},
+    {&dfs__op_policy_set__descriptor, "changes", 4},
+
+    {&dfs__op_snapshot__descriptor, "release", 4},
+
     /* Buckets. */
     {&dfs__member__descriptor, "bucket", 3},
     {&dfs__hello__descriptor, "bucket", 3},
@@ -292,6 +298,8 @@ const level_field_t level_fields[] = {
     {&dfs__send_piece__descriptor, "gathered", 3},
     {&dfs__heartbeat__descriptor, "hot", 3},
     {&dfs__drop_item__descriptor, "keep_parts", 3},
+    {&dfs__policy_storage__descriptor, "accepted_replicas", 4},
+    {&dfs__located_chunk__descriptor, "accepted", LEVEL_FIRST},
     {&dfs__replica__descriptor, "part", LEVEL_FIRST},
     {&dfs__replica__descriptor, "stripe", LEVEL_FIRST},
     {&dfs__replica__descriptor, "stored_length", LEVEL_FIRST},

@@ -49,6 +49,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/frames/cells.c msgs/frames/cells.h \
 	msgs/frames/frame.c msgs/frames/frame.h \
 	msgs/frames/redundancy.c msgs/frames/redundancy.h \
+	msgs/frames/tolerance.c msgs/frames/tolerance.h msgs/policy_change.c msgs/policy_change.h \
 	msgs/frames/stripe.c msgs/frames/stripe.h \
 	msgs/frames/frame_send.c msgs/frames/frame_send.h \
 	msgs/crypto/chunk_crypto.c msgs/crypto/chunk_crypto.h \

@@ -72,7 +72,7 @@ test_expect_success 'df counts plain and compressed replicas' '
 '
 
 test_expect_success 'df and status count shards, their savings and the finished conversions' '
-    dfs-client admin policy create coded --replicas 2 --code 3+2 --code-after 0 && dfs-client mkdir /coded &&
+    dfs-client admin policy create coded --replicas 2 --code 3+2 --code-after 0 --lower-tolerance accept && dfs-client mkdir /coded &&
     dfs-client admin policy assign coded /coded && random_file f $((6 * MiB)) 3 && dfs-client put f /coded/f &&
     stored=$((10 * MiB + 2 * (plain + small + packed))) &&
     for command in df status; do

@@ -21,8 +21,8 @@ test_expect_success 'an upload of the content of a stripe sends nothing' '
     put_sends "0 B" random /cold/again && is_coded /cold/again 3
 '
 
-test_expect_success 'a stripe also replaces the replicas of a policy that has more of them than it has parity' '
-    policy_dir triple --replicas 3 --code 2+1 --code-after 0 &&
+test_expect_success 'a stripe also replaces the replicas of a policy that has more of them than it has parity, if that is accepted' '
+    policy_dir triple --replicas 3 --code 2+1 --code-after 0 --lower-tolerance accept &&
     put_sends "0 B" random /triple/random && test_must_fail grep fewer put.log && is_coded /triple/random 3 &&
     dfs-client rm /triple/random
 '

@@ -27,7 +27,7 @@ test_expect_success 'erasing the history of a deleted file frees all its shards'
 
 # The file has one chunk that is large enough for a code, after 4100 extents that all name one small chunk.
 test_expect_success 'a file with thousands of extents changes its policy, and so does its restored version' '
-    policy_dir first --replicas 2 --history 1h && policy_dir archive --replicas 3 --code 2+1 --code-after 0 --history 1h &&
+    policy_dir first --replicas 2 --history 1h && policy_dir archive --replicas 3 --code 2+1 --code-after 0 --lower-tolerance accept --history 1h &&
     yes 123456789012345 | head -c $((4100 * 65536)) | dfs-client put --chunk-size 64KiB - /first/large &&
     random_file last $((2 * MiB)) 6 && dfs-client append last /first/large && before=$(version_of /first/large) &&
     dfs-client append old /first/large && dfs-client admin policy assign -r archive /first &&

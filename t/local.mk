@@ -55,6 +55,8 @@ SHELL_TESTS += \
 	t/3150-quiet-scrub.t \
 	t/3490-compression.t \
 	t/3495-code-policy.t \
+	t/3496-admin-safety.t \
+	t/3503-code-tolerance.t \
 	t/3502-code-space.t \
 	t/3160-offline.t \
 	t/3170-slow.t \

@@ -187,7 +187,8 @@ static void on_policy (core_t *core, const event_t *event)
 
     policies_set (core, policy);
     bool reformed = code.k != policy->code.k || code.m != policy->code.m ||
-                    code.bucket != policy->code.bucket;
+                    code.bucket != policy->code.bucket ||
+                    (code.k > 0 && code.match_replicas != policy->code.match_replicas);
     core->any_lost |= old && reformed;
     if (reformed || code.after_ns != policy->code.after_ns ||
         code.bucket_after_ns != policy->code.bucket_after_ns)

@@ -143,9 +143,11 @@ typedef struct core_status {
     uint64_t coding_done;
     uint64_t coding_bytes;      /* the true length of the chunks that are done */
     uint64_t coding_no_domains; /* blocked because there are too few failure domains */
+    uint64_t coding_too_weak;   /* of those, because stripes would be weaker */
     uint64_t coding_no_room;    /* blocked because the workers are nearly full */
     uint64_t stripes_degraded;
     uint64_t stripes_exposed; /* complete, but one failure domain has over m shards */
+    uint64_t stripes_weak;    /* others that are weaker than replicas; from a sweep */
     /* Moves to a bucket, counted in the same way. */
     uint64_t bucket_queued, bucket_running, bucket_done, bucket_bytes;
     uint64_t bucket_blocked; /* no bucket accepts chunks */

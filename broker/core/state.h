@@ -74,6 +74,7 @@ struct core {
     struct internal_event *notes;
     size_t n_notes, cap_notes;
     bool any_lost;         /* any chunk may have lost copies */
+    bool domains_changed;  /* a worker was added, moved or removed */
     size_t uploading;      /* sessions that upload: copying leaves them room */
     core_status_t figures; /* those that are counted as things happen */
 

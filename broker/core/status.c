@@ -81,7 +81,7 @@ void core_status (const core_t *core, core_status_t *out)
         if (ails (core, all[i]))
             out->health = HEALTH_DEGRADED;
     }
-    if (out->under_replicated > 0 || out->stripes_exposed > 0 ||
+    if (out->under_replicated > 0 || out->stripes_exposed + out->stripes_weak > 0 ||
         (policy && n > 0 && usable < policy->replicas) ||
         (core->leader && members_in_state (core, WORKER_DEAD) > 0 &&
          !sweep_idle (core)))

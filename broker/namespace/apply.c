@@ -116,7 +116,7 @@ int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     case DFS__OP__OP_SEED:
         return op_seed (op, what->seed, err);
     case DFS__OP__OP_POLICY_SET:
-        return op_policy_set (op, what->policy_set->policy, err);
+        return op_policy_set (op, what->policy_set, err);
     case DFS__OP__OP_POLICY_REMOVE:
         return op_policy_remove (op, what->policy_remove, err);
     case DFS__OP__OP_MEMBER_SET:

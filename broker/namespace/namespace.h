@@ -136,6 +136,8 @@ int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *ask, arena_t *
                          Dfs__SnapshotsReply *out, dfs_error_t *err);
 /* There is one whose time is over at log time NOW: its NAME. */
 bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256]);
+/* Counts the temporary snapshots of readers. */
+uint64_t namespace_reader_holds (namespace_t *self);
 /* A moment that a rule wants kept and nobody has kept yet. */
 typedef struct namespace_boundary {
     char name[256];
@@ -318,6 +320,7 @@ typedef struct namespace_totals {
     uint64_t
         history_bytes; /* of replaced and removed contents, as files have them... */
     uint64_t snapshot_bytes; /* ...and those that only snapshots keep */
+    uint64_t reader_holds;   /* from namespace_reader_holds */
     uint64_t jobs;           /* open ones */
     uint64_t sessions;
     uint64_t condemned; /* chunks */

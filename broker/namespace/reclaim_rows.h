@@ -17,6 +17,10 @@
 typedef struct chunk_code {
     uint32_t k; /* data shards; 0: the chunk may not be erasure-coded */
     uint32_t m; /* parity shards */
+    /* A stripe must tolerate the same failures as so many replicas. Policies for which
+     * an administrator has accepted less do not count. */
+    uint32_t match_replicas;
+    bool accepted; /* that is less than the chunk's replica count; only for reports */
     uint64_t after_ns;
     bool compress;
     bool bucket; /* the chunk may move to a bucket */

@@ -322,6 +322,7 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
         return NULL;
     message_tell (c, data_shards, facts.code.k);
     message_tell (c, parity_shards, facts.code.m);
+    message_tell (c, accepted, facts.code.accepted);
     for (int i = 0; i < n; i++) {
         size_t k = 0;
         while (k < c->n_replicas && (c->replicas[k]->worker != found[i].worker ||

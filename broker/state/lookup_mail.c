@@ -82,6 +82,7 @@ void lookup_totals (tables_t *tables, mail_totals_t *mail)
 {
     namespace_totals (tables->ns, &mail->totals);
     mail->totals.free = namespace_free_chunks (tables->ns);
+    mail->totals.reader_holds = namespace_reader_holds (tables->ns);
     namespace_reclaim_hold (tables->ns, &mail->hold);
     mail->applied = namespace_applied (tables->ns);
     mail->disks = locations_held (tables->locations, &mail->n_disks);

@@ -35,6 +35,7 @@ static const tool_verb_t snapshot_commands[] = {
     {.name = "remove",
      .args = "NAME…",
      .help = "delete snapshots",
+     .options = snapshot_remove_options,
      .description = "Delete each snapshot NAME. Data that only this snapshot refers to "
                     "is reclaimed later. A locked snapshot cannot be deleted. Only "
                     "administrators can delete snapshots.",

@@ -101,6 +101,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_shred.c client/cli/admin/admin_shred.h \
 	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
 	client/cli/admin/policy_storage.c client/cli/admin/policy_storage.h \
+	client/cli/admin/preview.c client/cli/admin/preview.h \
+	client/cli/util/code_tolerance.c client/cli/util/code_tolerance.h \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/commands_access.c \
 	client/cli/commands_encryption.c \

@@ -6,6 +6,7 @@
 #include "client/tool/tool.h"
 
 extern const tool_info_t client_info;
+extern const tool_option_t snapshot_remove_options[];
 extern const tool_option_t put_options[], update_options[], get_options[], ls_options[],
     stat_options[], rm_options[], move_options[], cp_options[], mkdir_options[],
     history_options[], restore_options[], snapshot_create_options[], analyze_options[],

@@ -204,7 +204,9 @@ typedef struct dfs_stored {
     bool bucket;
     uint32_t shard; /* the index of a shard; those below data_shards hold data */
     uint64_t bytes; /* 0: unknown, as for a damaged one */
-    uint64_t reserved[4];
+    /* 1: an administrator has accepted that the shards tolerate fewer failures. */
+    uint64_t accepted;
+    uint64_t reserved[3];
 } dfs_stored_t;
 typedef struct dfs_layout {
     dfs_chunk_info_t chunk;     /* REPLICAS has a row for each replica and each shard */
@@ -253,6 +255,31 @@ int dfs_policy_storage (dfs_t *dfs, uint32_t policy, dfs_policy_storage_t *stora
  * policy. Otherwise the call returns DFS_EVERSION below format level 3. */
 int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
                             const dfs_policy_storage_t *storage, dfs_error_t *err);
+
+/* The settings that dfs_policy_update changes. */
+enum {
+    DFS_POLICY_REPLICAS = 1,
+    DFS_POLICY_MIN_REPLICAS = 2,
+    DFS_POLICY_CHUNK_SIZE = 4,
+    DFS_POLICY_COMPRESS = 8,
+    DFS_POLICY_CODE = 16,
+    DFS_POLICY_CODE_AFTER = 32,
+    DFS_POLICY_BUCKET = 64,
+    /* Lets the code replace the replicas even if it tolerates fewer failures, or
+     * withdraws that. Both need STORAGE and format level 4. */
+    DFS_POLICY_ACCEPT_LOWER_TOLERANCE = 128,
+    DFS_POLICY_REFUSE_LOWER_TOLERANCE = 256
+};
+/* Works like dfs_policy_set_storage, but an existing policy keeps the settings that are
+ * not in CHANGES, even if they have changed since the caller read them. The caller must
+ * still fill in all settings, because brokers before dfs 0.4.0 store them all. */
+int dfs_policy_update (dfs_t *dfs, const dfs_policy_t *policy,
+                       const dfs_policy_storage_t *storage, unsigned changes,
+                       dfs_error_t *err);
+/* Reads the highest replica count for which a lower fault tolerance of POLICY's code
+ * is accepted, or 0. */
+int dfs_policy_accepted (dfs_t *dfs, uint32_t policy, uint32_t *replicas,
+                         dfs_error_t *err);
 
 /* Finds or creates the variant of POLICY with that many REPLICAS. A variant shares the
  * history, the snapshots and the lock of POLICY. Returns DFS_EVERSION below format

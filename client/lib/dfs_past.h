@@ -129,7 +129,10 @@ int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err);
  * deduplication. */
 typedef struct dfs_past_space {
     uint64_t files, history, snapshots;
-    uint64_t reserved[8];
+    /* The number of versions that are held for long reads. SNAPSHOTS has their bytes.
+     */
+    uint64_t reader_holds;
+    uint64_t reserved[7];
 } dfs_past_space_t;
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err);
 

@@ -58,6 +58,10 @@ const char *client_user (const dfs_t *dfs);
 /* Limits the uploads and downloads of DFS to an average of RATE bytes per second. Call
  * this function before the first request. A RATE of 0 means no limit. */
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
+/* Works like dfs_policy_assign for the INODE that was found at PATH, even if the path
+ * now leads elsewhere. Format level 1 can only use the path. */
+int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
+                          dfs_error_t *err);
 
 /* --- copying files between clusters --- */
 

@@ -146,13 +146,16 @@ uint32_t balance_shard_target (core_t *core, const core_chunk_t *found, uint16_t
     *bytes = view_shard_length (&view, index);
     layout.holders[index] = NULL;
     closeness = placement_closeness (from, layout.holders);
+    bool crowded =
+        layout.weak && placement_crowds (core, &found->code, from, layout.holders);
     best_fill = planned (from, -(int64_t)*bytes) + 1;
     for (size_t i = 0; i < n; i++) {
         uint64_t then = planned (all[i], (int64_t)*bytes);
 
         if (!takes_part (all[i]) || then >= best_fill ||
             health_has_shard (core, found, all[i]->member.id, part) ||
-            placement_closeness (all[i], layout.holders) > closeness)
+            placement_closeness (all[i], layout.holders) > closeness ||
+            (!crowded && placement_crowds (core, &found->code, all[i], layout.holders)))
             continue;
         best = all[i]->member.id;
         best_fill = then;

@@ -28,6 +28,7 @@ typedef struct convert_tally {
     uint64_t queued;
     uint64_t eager_bytes; /* of the queued chunks that are to be coded at commit */
     uint64_t no_domains, no_room;
+    uint64_t too_weak; /* the part of NO_DOMAINS that an acceptance would unblock */
     uint64_t bucket_queued, no_bucket;
     uint64_t audits;
 } convert_tally_t;
@@ -63,7 +64,7 @@ typedef struct convert {
     /* The last trial placement, which holds for its code during one step. */
     chunk_code_t tried;
     uint64_t tried_at;
-    bool placeable, full;
+    bool placeable, full, weak;
 } convert_t;
 
 const core_part_t convert_part = {.size = sizeof (convert_t)};
@@ -115,12 +116,16 @@ static bool is_placeable (core_t *core, const core_chunk_t *found)
     convert_t *self = core->convert;
 
     if (self->tried_at != core->now || self->tried.k != found->code.k ||
-        self->tried.m != found->code.m) {
+        self->tried.m != found->code.m ||
+        self->tried.match_replicas != found->code.match_replicas) {
         const core_chunk_t empty = {.code = found->code};
         shard_placement_t placement = {.found = &empty,
                                        .length = STRIPE_BYTES_MAX / found->code.k};
         bool fits = health_code_fits (core, &found->code);
 
+        self->weak = fits && !members_keep_tolerance (core, &found->code) &&
+                     !PLANTED (BUG_DOMAIN_CROWDED);
+        fits &= !self->weak;
         self->tried = found->code;
         self->tried_at = core->now;
         self->placeable = fits && placement_choose_stripe (core, &placement);
@@ -255,6 +260,7 @@ static bool count_chunk (core_t *core, const reclaim_row_t *row,
         ++*(can_start (core, found, kind) ? &tally->bucket_queued : &tally->no_bucket);
     } else if (!is_placeable (core, found)) {
         ++*(self->full ? &tally->no_room : &tally->no_domains);
+        tally->too_weak += self->weak;
     } else {
         tally->queued++;
         tally->eager_bytes += found->code.after_ns == 0 ? found->length : 0;
@@ -475,5 +481,6 @@ void convert_status (const core_t *core, core_status_t *out)
     }
     out->bucket_blocked = self->tally.no_bucket;
     out->coding_no_domains = self->tally.no_domains;
+    out->coding_too_weak = self->tally.too_weak;
     out->coding_no_room = self->tally.no_room;
 }

@@ -98,7 +98,10 @@ typedef struct stripe_layout {
     uint32_t missing; /* a bit for each index without a holder */
     uint32_t load;    /* the most shards in one failure domain */
     uint32_t crowded; /* the index of a shard in that domain */
-    bool safe;        /* no shard is missing, and LOAD is at most m */
+    bool weak;        /* the stripe tolerates fewer failures than it has to */
+    /* No shard is missing, and LOAD is at most m. If the stripe is weak, the chunk has
+     * no replica or object that it would replace. */
+    bool safe;
 } stripe_layout_t;
 
 typedef struct layout_request {
@@ -111,14 +114,27 @@ typedef struct layout_request {
 stripe_layout_t health_layout (const core_t *core, const core_chunk_t *found,
                                const layout_request_t *request);
 
+/* Returns whether a trim keeps SHARD. A weak stripe also keeps its surplus parity. */
 static inline bool layout_has (const stripe_layout_t *layout, const core_shard_t *shard)
 {
-    return shard_index (shard) < layout->n &&
-           layout->shards[shard_index (shard)] == shard;
+    return shard_index (shard) < layout->n
+               ? layout->shards[shard_index (shard)] == shard
+               : layout->weak;
 }
 
+/* The move of one shard that would spread a stripe better. */
+typedef struct stripe_move {
+    uint32_t index;
+    uint32_t most; /* shards in the target's failure domain afterwards */
+    bool strict;   /* the target must not crowd the stripe on any level */
+} stripe_move_t;
+
+/* Chooses that move for a LAYOUT without missing shards. */
+stripe_move_t health_next_move (const core_t *core, const core_chunk_t *found,
+                                const stripe_layout_t *layout);
+
 /* Returns whether FOUND has a complete and safely placed stripe that may replace all
- * replicas of a policy with CODE, however many that policy has. */
+ * replicas of a policy with CODE. */
 bool health_meets_code (const core_t *core, const core_chunk_t *found,
                         const chunk_code_t *code, enum purpose purpose);
 
@@ -159,6 +175,7 @@ typedef struct health {
     bool urgent;      /* an upload depends on the repair */
     bool coded;       /* a stripe is the form in which the chunk is to be kept */
     bool exposed;     /* one failure domain has more than m shards of that stripe */
+    bool weak;        /* the chunk relies on a stripe with too low a fault tolerance */
     bool archived;    /* a bucket has the chunk, and is to keep it */
     bool lost_object; /* the step is NEXT_LOST, and an object is damaged or missing */
     bool trim_shards; /* NEXT_TRIM drops all shards instead of a replica */

@@ -5,7 +5,12 @@
  * runs on the storage thread. */
 #include "broker/core/chunks/health.h"
 
+#include <string.h>
+
 #include "broker/core/cluster/placement.h"
+
+#define COST_CROWDED (1U << 30) /* outweighs any closeness */
+#define SPARE_PART   5 /* weak stripes are decoded while each worker has 1/5 free */
 
 /* --- counting shards --- */
 
@@ -144,6 +149,9 @@ static uint32_t choose_holder (const core_t *core, const core_chunk_t *found,
         candidates++;
         cost = 2 * placement_closeness (holder, out->holders) +
                (shard->worker == request->leaving);
+        if (found->n_shards > request->view->n &&
+            placement_crowds (core, &found->code, holder, out->holders))
+            cost += COST_CROWDED;
         if (best && cost >= best_cost)
             continue;
         best = shard;
@@ -180,9 +188,40 @@ stripe_layout_t health_layout (const core_t *core, const core_chunk_t *found,
             out.crowded = i;
         }
     }
-    out.safe =
-        out.missing == 0 && (out.load <= found->code.m || PLANTED (BUG_DOMAIN_CROWDED));
+    const tolerance_stripe_t stripe = members_stripe (core, &found->code, out.holders);
+
+    out.weak = tolerance_is_lower (&stripe, NULL) && !PLANTED (BUG_DOMAIN_CROWDED);
+    out.safe = out.missing == 0 &&
+               (out.load <= found->code.m || PLANTED (BUG_DOMAIN_CROWDED)) &&
+               !(out.weak && health_copies (core, found, FOR_HAVE, NULL) > 0);
     return out;
+}
+
+stripe_move_t health_next_move (const core_t *core, const core_chunk_t *found,
+                                const stripe_layout_t *layout)
+{
+    const chunk_code_t *code = &found->code;
+    bool exposed = layout->load > code->m;
+    bool curable = layout->weak && !exposed && members_keep_tolerance (core, code);
+    stripe_move_t move = {layout->crowded, exposed ? code->m : layout->load - 1, true};
+    worker_t *others[STRIPE_SHARDS_MAX];
+    uint32_t worst = 0;
+
+    for (uint32_t i = 0; layout->weak && i < layout->n; i++) {
+        memcpy (others, layout->holders, sizeof others);
+        others[i] = NULL;
+        if (!placement_crowds (core, code, layout->holders[i], others))
+            continue;
+        uint32_t closeness = placement_closeness (layout->holders[i], others);
+
+        if (curable && closeness >= worst) {
+            move = (stripe_move_t){i, code->m, true};
+            worst = closeness;
+        } else if (!curable && i == move.index) {
+            move.strict = false; /* any emptier domain is an improvement */
+        }
+    }
+    return move;
 }
 
 bool health_meets_code (const core_t *core, const core_chunk_t *found,
@@ -193,7 +232,8 @@ bool health_meets_code (const core_t *core, const core_chunk_t *found,
     const stripe_view_t view = health_stripe (core, found, purpose);
     const layout_request_t request = {.view = &view, .purpose = purpose};
 
-    return view.k == found->code.k && health_layout (core, found, &request).safe;
+    return view.k == found->code.k && view.worth >= code->match_replicas &&
+           health_layout (core, found, &request).safe;
 }
 
 bool health_code_fits (core_t *core, const chunk_code_t *code)
@@ -218,25 +258,54 @@ static bool has_other_shards (const core_t *core, const core_chunk_t *found,
     return false;
 }
 
-/* Returns whether shards share a domain although more domains accept chunks than the
- * stripe uses. */
-static bool can_spread (const core_t *core, const stripe_layout_t *layout)
+/* Returns whether an eligible worker could take a shard to spread the stripe better. */
+static bool can_spread (const core_t *core, const core_chunk_t *found,
+                        stripe_layout_t layout)
 {
-    worker_t *seen[STRIPE_SHARDS_MAX] = {0};
-    uint32_t used = 0;
+    const stripe_move_t move = health_next_move (core, found, &layout);
+    size_t n;
+    worker_t *const *workers = members_eligible (core, &n);
+    uint32_t most = layout.weak ? move.most : 1; /* else only an unused domain */
 
-    for (uint32_t i = 0; layout->load > 1 && i < layout->n; i++)
-        if (placement_domain_load (layout->holders[i], seen) == 0)
-            seen[used++] = layout->holders[i];
-    for (uint32_t level = 0; used > 0 && level < DOMAIN_DEPTH; level++)
-        if (members_eligible_domains (core, level) > used)
+    layout.holders[move.index] = NULL;
+    for (size_t i = 0; move.most > 0 && i < n; i++)
+        if (placement_domain_load (workers[i], layout.holders) < most &&
+            !(move.strict &&
+              placement_crowds (core, &found->code, workers[i], layout.holders)))
             return true;
     return false;
 }
 
+/* Returns whether stripes may return to replicas although no administrator has asked
+ * for that. The work must leave space for writes, and must not compete with repair. */
+static bool has_spare_space (const core_t *core)
+{
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++)
+        if (!all[i]->member.draining && !all[i]->member.bucket &&
+            (!all[i]->eligible ||
+             worker_free_space (all[i]) < all[i]->beat.capacity / SPARE_PART))
+            return false;
+    return true;
+}
+
+/* Returns whether only replicas can give FOUND its fault tolerance, and are to do so.
+ */
+static bool needs_replicas (const core_t *core, const core_chunk_t *found,
+                            const stripe_layout_t *layout)
+{
+    bool begun = health_copies (core, found, FOR_HAVE, NULL) > 0;
+
+    if (members_keep_tolerance (core, &found->code) || PLANTED (BUG_DOMAIN_CROWDED))
+        return layout->weak && begun;
+    return (layout->weak || layout->missing != 0) && (begun || has_spare_space (core));
+}
+
 /* Classifies a chunk whose stripe VIEW is restorable and has the policy's k. Returns
  * false if the stripe is to be abandoned, because it is unsafe while the chunk is
- * REPLICATED in full. */
+ * REPLICATED in full, or because it tolerates too few failures. */
 static bool classify_coded (core_t *core, const core_chunk_t *found,
                             const stripe_view_t *view, bool replicated,
                             chunk_health_t *health)
@@ -246,7 +315,11 @@ static bool classify_coded (core_t *core, const core_chunk_t *found,
 
     if (replicated && !layout.safe)
         return false;
+    health->weak = layout.weak && layout.load <= found->code.m;
+    if (needs_replicas (core, found, &layout))
+        return false;
     *health = (chunk_health_t){.want = health->want,
+                               .weak = health->weak,
                                .live = health_redundancy (core, found, FOR_HAVE),
                                .coded = true};
     if (layout.missing != 0 && !(PLANTED (BUG_SHARD_TWICE) && view->n >= layout.n)) {
@@ -257,7 +330,8 @@ static bool classify_coded (core_t *core, const core_chunk_t *found,
     } else if (layout.safe && (health_replicas (core, found, FOR_TRIM, NULL) > 0 ||
                                has_other_shards (core, found, &layout))) {
         health->next = NEXT_CHECK;
-    } else if (layout.missing == 0 && (!layout.safe || can_spread (core, &layout))) {
+    } else if (layout.missing == 0 &&
+               (!layout.safe || can_spread (core, found, layout))) {
         health->next = NEXT_SPREAD;
         health->exposed = !layout.safe;
         health->missing = 1;

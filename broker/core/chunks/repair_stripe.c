@@ -323,7 +323,11 @@ static enum started start_rebuild (core_t *core, repair_job_t *job,
         return send_gather (core, job, found, view, &recode, placement.length);
     placement.most = found->code.m;
     for (uint32_t i = 0; i < stay.n; i++) {
-        if (!(leaving >> i & 1) || !placement_choose_shard (core, &placement, i))
+        if (!(leaving >> i & 1))
+            continue;
+        /* A drain can wait for a safe place, but a failing disk cannot. */
+        placement.strict = !live.weak && live.holders[i]->member.draining;
+        if (!placement_choose_shard (core, &placement, i))
             continue;
         if (job->failures % 2 == 0)
             return send_shard (core, job, view, i, live.holders[i],
@@ -345,15 +349,19 @@ static enum started start_spread (core_t *core, repair_job_t *job,
     const stripe_layout_t layout = health_layout (
         core, found, &(layout_request_t){.view = view, .purpose = FOR_TRIM});
     shard_placement_t placement = placement_next_to (job, found, view, &layout);
-    uint32_t index = job->target > 0 ? job->move_part % 256U : layout.crowded;
+    stripe_move_t move = {job->move_part % 256U, found->code.m, true};
 
+    if (layout.missing == 0 && job->target == 0)
+        move = health_next_move (core, found, &layout);
+    const uint32_t index = move.index;
     if (layout.missing != 0 || index >= layout.n || job->failures >= FAILURES_MAX)
         return abandon (core, job);
     placement.holders[index] = NULL;
     placement.only = job->target;
     placement.optional = layout.safe;
-    if (job->target == 0 && placement.most >= layout.load)
-        placement.most = layout.load - 1;
+    placement.most = move.most;
+    placement.strict =
+        move.strict && job->target == 0; /* rebalancing has checked its target */
     /* The job of an exposed stripe stays, so that status reports the stripe. */
     if (!placement_choose_shard (core, &placement, index))
         return job->health.exposed ? block (core, job, placement.full)

@@ -18,12 +18,13 @@
 /* The delay after which a full sweep refreshes outdated counts, unless one runs earlier
  * for another reason. */
 #define RECOUNT_AFTER  (3 * SEC)
+#define WEAK_AFTER     (10 * SEC) /* weak stripes wait for space without a job */
 #define RESCAN_AFTER   (60 * SEC)
 #define RECOUNT_FACTOR 20 /* the delay grows by so many durations of a sweep */
 
 /* The counts that a full sweep collects. */
 typedef struct pass_tally {
-    uint64_t surplus;
+    uint64_t surplus, weak;
     uint64_t crowded[DOMAIN_DEPTH];
 } pass_tally_t;
 
@@ -74,6 +75,7 @@ static void check_chunk (core_t *core, const core_chunk_t *found)
 
     if (self->sweeping_all) {
         self->tally.surplus += health.next == NEXT_TRIM;
+        self->tally.weak += health.weak;
         for (uint32_t level = 0; level < DOMAIN_DEPTH; level++)
             self->tally.crowded[level] += health.crowded >> level & 1;
     }
@@ -154,6 +156,7 @@ static void end_sweep (core_t *core, bool complete)
         self->pass_at = core->now + core->config.pass_ns;
         if (complete) {
             core->figures.surplus = self->tally.surplus;
+            core->figures.stripes_weak = self->tally.weak;
             memcpy (core->figures.crowded, self->tally.crowded,
                     sizeof core->figures.crowded);
         }
@@ -420,10 +423,15 @@ void sweep_flush (core_t *core)
         self->all_wanted = true;
     }
     core->any_lost = false;
+    /* Stripes on any worker may have become too weak for the new failure domains. */
+    self->all_wanted |= core->domains_changed && policies_have_code (core);
+    core->domains_changed = false;
     if (counts_are_stale (core))
         recount (core, RECOUNT_AFTER);
     if (repair_totals (core).forgotten != self->totals_before.forgotten)
         recount (core, RESCAN_AFTER);
+    if (core->figures.stripes_weak > 0 && !self->sweeping_all)
+        recount (core, WEAK_AFTER);
     if (self->recount_at > 0 && core->now >= self->recount_at && self->known) {
         self->recount_at = 0;
         self->all_wanted = true;

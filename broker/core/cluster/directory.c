@@ -2,6 +2,8 @@
 /* Publishes the membership: the directory of worker addresses, and the announcements
  * that list dead workers. This file also counts failure domains. It is part of the
  * members module and runs on the storage thread. */
+#include <stdlib.h>
+
 #include "broker/core/cluster/members_private.h"
 
 #define STEADY_AFTER (10 * SEC)
@@ -36,17 +38,58 @@ void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
     map_destroy (&seen, NULL);
 }
 
+static void count_members (members_t *self)
+{
+    if (!self->stale && self->verdicts)
+        return;
+    domains_clear (&self->member_domains);
+    map_destroy (&self->verdicts, NULL);
+    self->verdicts = map_new (0);
+    free (self->sites.sites);
+    self->sites = (tolerance_cluster_t){
+        .sites = memory_zalloc ((self->n_all + 1) * sizeof (tolerance_site_t))};
+    for (size_t i = 0; i < self->n_all; i++) {
+        if (self->all[i]->member.draining || self->all[i]->member.bucket)
+            continue;
+        domains_count (&self->member_domains, &self->all[i]->path, 1);
+        self->sites.sites[self->sites.n++] = self->all[i]->site;
+    }
+    tolerance_count (&self->sites);
+    self->stale = false;
+}
+
 uint32_t members_domains (core_t *core, uint32_t level)
 {
-    members_t *self = core->members;
+    count_members (core->members);
+    return core->members->member_domains.levels[level];
+}
 
-    if (self->stale)
-        domains_clear (&self->member_domains);
-    for (size_t i = 0; self->stale && i < self->n_all; i++)
-        if (!self->all[i]->member.draining && !self->all[i]->member.bucket)
-            domains_count (&self->member_domains, &self->all[i]->path, 1);
-    self->stale = false;
-    return self->member_domains.levels[level];
+tolerance_stripe_t members_stripe (const core_t *core, const chunk_code_t *code,
+                                   worker_t *const *holders)
+{
+    tolerance_stripe_t stripe = {.cluster = &core->members->sites,
+                                 .k = code->k,
+                                 .m = code->m,
+                                 .replicas = code->match_replicas};
+
+    count_members (core->members);
+    for (size_t i = 0; holders && i < STRIPE_SHARDS_MAX; i++)
+        stripe.shards[i] = holders[i] ? &holders[i]->site : NULL;
+    return stripe;
+}
+
+bool members_keep_tolerance (const core_t *core, const chunk_code_t *code)
+{
+    enum { UNKNOWN, LOWERS, KEEPS };
+    const tolerance_stripe_t stripe = members_stripe (core, code, NULL);
+    uint64_t key = (uint64_t)code->match_replicas << 16 | code->k << 8 | code->m;
+    uintptr_t verdict = (uintptr_t)map_get (core->members->verdicts, key);
+
+    if (verdict == UNKNOWN) {
+        verdict = tolerance_is_possible (stripe, NULL) ? KEEPS : LOWERS;
+        map_put (core->members->verdicts, key, (void *)verdict);
+    }
+    return verdict == KEEPS;
 }
 
 uint32_t members_eligible_domains (const core_t *core, uint32_t level)

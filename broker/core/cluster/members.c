@@ -36,6 +36,8 @@ static void end_members (core_t *core)
     members_free_removed (self);
     domains_clear (&self->eligible_domains);
     domains_clear (&self->member_domains);
+    map_destroy (&self->verdicts, NULL);
+    free (self->sites.sites);
     map_destroy (&self->by_id, free);
     free (self->all);
     free (self->eligible);
@@ -304,12 +306,16 @@ bool members_update_eligible (core_t *core, worker_t *worker)
 
 void members_set_location (core_t *core, worker_t *worker)
 {
+    const tolerance_site_t site =
+        tolerance_site (worker->member.location, worker->member.id);
     bool was_eligible = worker->eligible;
 
     core->members->stale = true;
+    core->domains_changed |= memcmp (&site, &worker->site, sizeof site) != 0;
     if (was_eligible)
         eligible_remove (core, worker);
     worker->path = domains_path (worker->member.location);
+    worker->site = site;
     if (was_eligible)
         eligible_add (core, worker);
 }
@@ -370,7 +376,7 @@ static void remove_worker (core_t *core, worker_t *worker)
     members_t *self = core->members;
     uint32_t id = worker->member.id;
 
-    self->stale = true;
+    self->stale = core->domains_changed = true;
 
     if (worker->conn != 0) {
         members_close (core, id, worker->conn);

@@ -9,6 +9,7 @@
 
 #include "broker/core/cluster/domains.h"
 #include "broker/core/state.h"
+#include "msgs/frames/tolerance.h"
 
 #define WORKER_GATHERS 16 /* gathers that one worker runs at a time */
 
@@ -34,6 +35,7 @@ typedef struct store_state {
 typedef struct worker {
     core_member_t member; /* host, port and location are from the last hello */
     domain_path_t path;
+    tolerance_site_t site;
     int state; /* enum worker_state; draining counts as up */
     int condition;
     uint64_t condition_since;
@@ -190,6 +192,12 @@ size_t members_draining (const core_t *core);
 /* Returns the number of domains on LEVEL (0 is the first component) that have a member
  * which is not draining, whether that member is live or not. */
 uint32_t members_domains (core_t *core, uint32_t level);
+/* Returns the stripe with CODE on HOLDERS, which may be NULL, for a comparison with
+ * replicas on those members. It is valid until the members change. */
+tolerance_stripe_t members_stripe (const core_t *core, const chunk_code_t *code,
+                                   worker_t *const *holders);
+/* Returns whether those members can hold CODE without a loss of fault tolerance. */
+bool members_keep_tolerance (const core_t *core, const chunk_code_t *code);
 /* Returns the number of domains on LEVEL that have an eligible worker. */
 uint32_t members_eligible_domains (const core_t *core, uint32_t level);
 /* Counts the failure domains that have lost all their workers since SINCE in *GONE, and

@@ -26,7 +26,9 @@ typedef struct members {
     bool announce;
     domains_t eligible_domains; /* the domains of the eligible workers */
     domains_t member_domains;   /* the domains of the members that are not draining */
-    bool stale;                 /* MEMBER_DOMAINS must be counted again */
+    tolerance_cluster_t sites;  /* of the same members */
+    map_t *verdicts;            /* caches members_keep_tolerance */
+    bool stale;                 /* these three must be computed again */
     uint64_t round_at;          /* the time of the next check of the live workers */
     uint64_t announcement;
     uint64_t changed_at; /* the last change of the role or of a worker's state */

@@ -44,12 +44,18 @@ uint32_t placement_domain_load (const worker_t *worker,
                                 worker_t *const holders[STRIPE_SHARDS_MAX]);
 uint32_t placement_closeness (const worker_t *worker,
                               worker_t *const holders[STRIPE_SHARDS_MAX]);
+/* Returns whether one more shard on WORKER may make the stripe tolerate fewer failures
+ * than CODE has to. */
+bool placement_crowds (const core_t *core, const chunk_code_t *code,
+                       const worker_t *worker,
+                       worker_t *const holders[STRIPE_SHARDS_MAX]);
 
 typedef struct shard_placement {
     const core_chunk_t *found; /* its code applies */
     uint64_t length;           /* of a shard */
     uint32_t most;             /* shards in one failure domain */
     bool optional;             /* do not use nearly full workers */
+    bool strict;               /* choose no worker that lowers the fault tolerance */
     uint32_t only;             /* > 0: choose this worker or none */
     const uint32_t *avoid;     /* choose these only if there is no alternative */
     size_t n_avoid;

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Chooses the workers for the shards of a stripe. Unlike replicas, shards may share a
  * worker, but one failure domain holds at most m of them. The failure domain of a
- * worker is its complete location. This file runs on the storage thread. */
+ * worker is its complete location. msgs/frames/tolerance.h adds limits for the other
+ * levels. This file runs on the storage thread. */
 #include "broker/core/cluster/placement.h"
 
-/* Sharing a domain outweighs sharing a worker, which outweighs sharing a rack. */
+/* A loss of tolerance outweighs sharing a domain, which outweighs sharing a worker,
+ * which outweighs sharing a rack. */
 #define COST_WORKER (DOMAIN_DEPTH * STRIPE_SHARDS_MAX)
 #define COST_DOMAIN (2 * COST_WORKER * STRIPE_SHARDS_MAX)
-#define COST_AVOID  (2 * COST_DOMAIN * STRIPE_SHARDS_MAX)
+#define COST_FIT    (2 * COST_DOMAIN * STRIPE_SHARDS_MAX)
+#define COST_AVOID  (COST_FIT * (TOLERANCE_CROWDED + 1))
 #define SPARE_PART  20 /* a worker with less than 1/20 free is nearly full */
 
 static bool same_domain (const worker_t *a, const worker_t *b)
@@ -39,6 +42,16 @@ uint32_t placement_closeness (const worker_t *worker,
         cost += same_domain (worker, holders[i]) ? COST_DOMAIN : 0;
     }
     return cost;
+}
+
+bool placement_crowds (const core_t *core, const chunk_code_t *code,
+                       const worker_t *worker,
+                       worker_t *const holders[STRIPE_SHARDS_MAX])
+{
+    const tolerance_stripe_t stripe = members_stripe (core, code, holders);
+
+    return tolerance_fit (&stripe, &worker->site) == TOLERANCE_CROWDED &&
+           !PLANTED (BUG_DOMAIN_CROWDED);
 }
 
 /* A new shard would replace an intact one with the same key, even of another stripe. */
@@ -75,6 +88,8 @@ worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
 {
     size_t n;
     worker_t *const *workers = members_eligible (core, &n), *best = NULL;
+    const tolerance_stripe_t stripe =
+        members_stripe (core, &request->found->code, request->holders);
     uint64_t weights = 0;
     uint32_t best_cost = 0;
 
@@ -88,11 +103,15 @@ worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
             (placement_domain_load (worker, request->holders) >= request->most &&
              !PLANTED (BUG_DOMAIN_CROWDED)))
             continue;
+        enum tolerance_fit fit = tolerance_fit (&stripe, &worker->site);
+        if (request->strict && fit == TOLERANCE_CROWDED &&
+            !PLANTED (BUG_DOMAIN_CROWDED))
+            continue;
         if (!has_space (core, request, worker)) {
             request->full = true;
             continue;
         }
-        cost = placement_closeness (worker, request->holders);
+        cost = fit * COST_FIT + placement_closeness (worker, request->holders);
         if (is_among (worker->member.id, request->avoid, request->n_avoid))
             cost += COST_AVOID;
         if (best && cost > best_cost)
@@ -111,7 +130,7 @@ bool placement_choose_stripe (core_t *core, shard_placement_t *request)
     const chunk_code_t *code = &request->found->code;
 
     request->most = code->m;
-    request->optional = true;
+    request->optional = request->strict = true;
     for (uint32_t i = 0; i < code->k + code->m; i++)
         if (!placement_choose_shard (core, request, i))
             return false;

@@ -36,6 +36,17 @@ const core_policy_t *policies_find (const core_t *core, uint32_t id)
     return map_get (core->policies, id);
 }
 
+bool policies_have_code (const core_t *core)
+{
+    const core_policy_t *policy;
+    size_t cursor = 0;
+
+    while ((policy = map_next (core->policies, &cursor)))
+        if (policy->code.k > 0)
+            return true;
+    return false;
+}
+
 bool policy_enough (const core_t *core, const core_policy_t *policy, uint32_t copies)
 {
     return copies >= policy->replicas ||

@@ -13,6 +13,8 @@ void policies_set (core_t *core, const core_policy_t *policy);
 /* Returns the policy ID as a borrowed pointer, or NULL. ID 0 means the default
  * policy. */
 const core_policy_t *policies_find (const core_t *core, uint32_t id);
+/* Returns whether any policy has an erasure code. */
+bool policies_have_code (const core_t *core);
 /* Returns whether COPIES replicas suffice for now. Fewer than the policy requires
  * suffice if they reach its minimum and at least as many workers are dead as replicas
  * are missing. */

@@ -14,6 +14,8 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
+#include "msgs/policy_change.h"
 
 #define NAME_MAX_LEN   63
 #define DEFAULT_POLICY 1
@@ -50,6 +52,7 @@ int frontend_policy_set (links_t *self, job_t *job)
     Dfs__OpPolicySet set = DFS__OP_POLICY_SET__INIT;
     const mail_directory_t *directory = self->registry->directory;
     Dfs__Policy policy;
+    Dfs__PolicyStorage storage;
     const Dfs__Policy *old = NULL;
 
     if (!request->policy || !request->policy->name ||
@@ -69,6 +72,12 @@ int frontend_policy_set (links_t *self, job_t *job)
     }
     if (policy.id > 0 && !old)
         return fail (&job->err, DFS_ENOENT, "no such policy");
+    /* The namespace merges again, because another change may be in the log already. */
+    if (old && request->has_policy_changes) {
+        policy_change_merge (&policy, &storage, old, request->policy_changes);
+        if (self->level >= FEATURE_POLICY_CHANGES)
+            message_set (&set, changes, request->policy_changes);
+    }
     /* A new policy gets its ID when the entry is applied, so that all brokers agree on
      * it. */
     set.policy = &policy;

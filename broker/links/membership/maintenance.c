@@ -233,12 +233,14 @@ static void report_directory (links_t *links)
                                       .compress = storage && storage->compress}};
 
         if (storage)
-            event.u.policy.code =
-                (chunk_code_t){.k = storage->data_shards,
-                               .m = storage->parity_shards,
-                               .after_ns = storage->code_after_ns,
-                               .bucket = storage->has_bucket_after_ns,
-                               .bucket_after_ns = storage->bucket_after_ns};
+            event.u.policy.code = (chunk_code_t){
+                .k = storage->data_shards,
+                .m = storage->parity_shards,
+                .match_replicas =
+                    p->replicas > storage->accepted_replicas ? p->replicas : 0,
+                .after_ns = storage->code_after_ns,
+                .bucket = storage->has_bucket_after_ns,
+                .bucket_after_ns = storage->bucket_after_ns};
         links_step (links, &event);
     }
     for (size_t i = 0; i < d->n_members; i++) {

@@ -44,7 +44,7 @@ static void note_worker (links_t *self, const mail_totals_t *mail,
             core->lost > 0 ? "some chunks have no reachable replica"
             : core->under_replicated > 0
                 ? "its chunks are under-replicated until repair has copied them"
-            : core->stripes_exposed > 0
+            : core->stripes_exposed + core->stripes_weak > 0
                 ? "its shards have been rebuilt, but on too few workers"
             : core->health == HEALTH_OK
                 ? "all its chunks have replicas on other workers"
@@ -94,12 +94,27 @@ static void note_waiting (links_t *self, const core_status_t *core,
                      " erasure-coded chunk%s would not survive the loss of another "
                      "worker (add a worker, or set the policy to --code off)",
                      core->stripes_exposed, plural (core->stripes_exposed));
-    if (core->coding_no_domains > 0)
+    if (core->stripes_weak > 0)
+        status_note (self, out,
+                     "placement rule not met: %" PRIu64
+                     " erasure-coded chunk%s would survive fewer failures than "
+                     "replicas; repair needs all workers up and 20%% free (or set the "
+                     "policy to --lower-tolerance accept)",
+                     core->stripes_weak, plural (core->stripes_weak));
+    if (core->coding_too_weak > 0)
+        status_note (
+            self, out,
+            "cannot erasure-code %" PRIu64
+            " chunk%s: the shards would survive fewer failures, so the replicas are "
+            "kept (choose another code, or set the policy to --lower-tolerance accept)",
+            core->coding_too_weak, plural (core->coding_too_weak));
+    uint64_t no_domains = core->coding_no_domains - core->coding_too_weak;
+    if (no_domains > 0)
         status_note (self, out,
                      "cannot erasure-code %" PRIu64
                      " chunk%s: too few failure domains accept "
                      "shards, so the replicas are kept",
-                     core->coding_no_domains, plural (core->coding_no_domains));
+                     no_domains, plural (no_domains));
     if (core->coding_no_room > 0)
         status_note (self, out,
                      "cannot erasure-code %" PRIu64

@@ -223,9 +223,17 @@ static void describe (const op_t *op, const Dfs__Op *what, char *out)
                               : "");
         break;
     case DFS__OP__OP_POLICY_SET:
-        append (out, "policy %s: %u copies",
-                what->policy_set->policy->name ? what->policy_set->policy->name : "?",
-                what->policy_set->policy->replicas);
+        if (what->policy_set->policy->storage &&
+            what->policy_set->policy->storage->accepted_replicas > 0)
+            append (out, "policy %s: lower fault tolerance accepted for %u replicas",
+                    what->policy_set->policy->name ? what->policy_set->policy->name
+                                                   : "?",
+                    what->policy_set->policy->storage->accepted_replicas);
+        else
+            append (out, "policy %s: %u copies",
+                    what->policy_set->policy->name ? what->policy_set->policy->name
+                                                   : "?",
+                    what->policy_set->policy->replicas);
         break;
     case DFS__OP__OP_POLICY_REMOVE:
         append (out, "policy %u: step %d of its removal", what->policy_remove->id,

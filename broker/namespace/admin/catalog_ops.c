@@ -9,6 +9,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/retention/retention.h"
 #include "msgs/frames/stripe.h"
+#include "msgs/policy_change.h"
 #include "msgs/transport/envelope.h"
 
 /* A request that names no storage settings, as from an older client, matches any. */
@@ -23,6 +24,7 @@ static bool same_storage (const Dfs__PolicyStorage *stored,
            (!stored->compress == !requested->compress &&
             stored->data_shards == requested->data_shards &&
             stored->parity_shards == requested->parity_shards &&
+            stored->accepted_replicas == requested->accepted_replicas &&
             stored->code_after_ns == requested->code_after_ns &&
             !stored->has_bucket_after_ns == !requested->has_bucket_after_ns &&
             stored->bucket_after_ns == requested->bucket_after_ns);
@@ -101,9 +103,31 @@ static int inherit_storage (const catalog_t *catalog, Dfs__Policy *fresh,
     return check_code (fresh->storage, err);
 }
 
-int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
+/* An accepted loss of fault tolerance belongs to one policy and one code. FRESH may
+ * point to STORAGE afterwards. Below FEATURE_TOLERANCE, no policy has the field. */
+static void inherit_acceptance (const Dfs__Policy *old, Dfs__Policy *fresh,
+                                Dfs__PolicyStorage *storage)
 {
+    const Dfs__PolicyStorage *before = old ? old->storage : NULL;
+
+    *storage = *fresh->storage;
+    fresh->storage = storage;
+    bool same = before && before->data_shards == storage->data_shards &&
+                before->parity_shards == storage->parity_shards;
+    storage->accepted_replicas = same ? before->accepted_replicas : 0;
+    storage->has_accepted_replicas = storage->accepted_replicas > 0;
+}
+
+int op_policy_set (op_t *op, const Dfs__OpPolicySet *request, dfs_error_t *err)
+{
+    const Dfs__Policy *asked = request->policy;
+    const Dfs__Policy *old =
+        asked->id ? catalog_policy (&op->ns->catalog, asked->id) : NULL;
+    Dfs__PolicyStorage storage;
     Dfs__Policy fresh = *asked;
+
+    if (old && request->has_changes)
+        policy_change_merge (&fresh, &storage, old, request->changes);
     const Dfs__Policy *policy = &fresh;
     fresh.has_removing = 0; /* a change cancels a pending removal */
     fresh.removing = 0;
@@ -128,6 +152,8 @@ int op_policy_set (op_t *op, const Dfs__Policy *asked, dfs_error_t *err)
         rc = inherit_storage (&op->ns->catalog, &fresh, err);
     if (rc < 0)
         return rc;
+    if (fresh.storage && !(asked->storage && asked->storage->has_accepted_replicas))
+        inherit_acceptance (old, &fresh, &storage);
     rc = catalog_write (op, T_POLICY, policy->id, &policy->base, err);
     return rc < 0 ? rc : catalog_reload (op, err);
 }

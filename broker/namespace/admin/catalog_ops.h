@@ -9,7 +9,7 @@
 /* Initializes a new cluster from its configuration (seed.c). */
 int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err);
 /* Creates or replaces POLICY. A policy with ID 0 gets the next unused ID. */
-int op_policy_set (op_t *op, const Dfs__Policy *policy, dfs_error_t *err);
+int op_policy_set (op_t *op, const Dfs__OpPolicySet *request, dfs_error_t *err);
 /* Creates or replaces MEMBER. The name and role of a member cannot change, and a
  * removed member cannot return. */
 int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err);

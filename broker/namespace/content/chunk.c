@@ -27,12 +27,16 @@ static chunk_code_t combine_codes (const catalog_t *catalog, const Dfs__RecChunk
     bool coded = true;
 
     for (size_t i = 0; i < rec->n_policy; i++) {
+        const Dfs__Policy *policy = catalog_policy (catalog, rec->policy[i]);
         const Dfs__Policy *base =
             catalog_policy (catalog, catalog_base (catalog, rec->policy[i]));
         const Dfs__PolicyStorage *storage = base ? base->storage : NULL;
 
-        if (!storage)
+        if (!policy || !storage)
             return (chunk_code_t){0};
+        if (policy->replicas > storage->accepted_replicas &&
+            policy->replicas > code.match_replicas)
+            code.match_replicas = policy->replicas;
         coded &= storage->data_shards > 0;
         if (storage->parity_shards > code.m ||
             (storage->parity_shards == code.m && storage->data_shards < code.k)) {
@@ -64,6 +68,8 @@ void chunk_describe (const view_t *view, const Dfs__RecChunk *rec, chunk_facts_t
         if (policy && policy->replicas > facts->replicas)
             facts->replicas = policy->replicas;
     }
+    facts->code.accepted =
+        facts->code.k > 0 && facts->code.match_replicas < facts->replicas;
 }
 
 /* Adds or takes one reference under POLICY in REC; room for one more is in the arrays.

@@ -17,6 +17,7 @@
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 /* In the job record, `sources` is the stack of directories, and `after` is the path of
@@ -222,7 +223,10 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
         return broken (e->op->view, err, DFS_EDAMAGED,
                        "a directory entry in the history is damaged", end);
     rc = inode_read (e->op->view, e->op->scratch, dentry->inode, &now, err);
-    bool deleted = rc == 0;
+    /* The history of a moved inode belongs to its later name, which may be elsewhere.
+     */
+    bool moved = dentry->has_to_name && e->op->view->level >= FEATURE_ERASE_MOVED;
+    bool deleted = rc == 0 && !moved;
     if (deleted) { /* an inode that still exists keeps its history */
         rc = drop_versions (e, dentry->inode, err);
         if (rc <= 0)

@@ -46,14 +46,14 @@ int snapshot_check_name (const char *name, dfs_error_t *err)
 /* Counts the reader snapshots into *N if READERS is set, or else the named snapshots.
  * If the whole table has fewer than MAX rows, the scan is skipped and *N is 0. Returns
  * 0 or a negative code. */
-static int count_snapshots (op_t *op, bool readers, size_t max, size_t *n,
+static int count_snapshots (view_t *view, bool readers, size_t max, size_t *n,
                             dfs_error_t *err)
 {
     MDB_val k, v;
     *n = 0;
-    if (table_size (op->view, T_SNAPSHOT) < max)
+    if (table_size (view, T_SNAPSHOT) < max)
         return 0;
-    MDB_cursor *cursor = table_cursor (op->view, T_SNAPSHOT, err);
+    MDB_cursor *cursor = table_cursor (view, T_SNAPSHOT, err);
     if (!cursor)
         return err->code;
     while (mdb_cursor_get (cursor, &k, &v, MDB_NEXT) == 0)
@@ -81,6 +81,45 @@ static int check_complete (op_t *op, uint64_t at, const Dfs__OpSnapshot *request
     return rc;
 }
 
+/* Deletes a snapshot, and starts a job for the records that it retains. */
+static int remove_row (op_t *op, uint64_t at, const char *name, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+
+    past_alter (op);
+    int rc = table_del (op, T_SNAPSHOT, key, snapshot_key (key, at, name), err);
+    if (rc == 0)
+        rc = table_seek (op->view, T_KEPT, key, key_id (key, at), &k, &v, err);
+    if (rc <= 0 || get_be64 (k.mv_data) != at ||
+        PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
+        return rc < 0 ? rc : 0;
+    Dfs__RecJob job = DFS__REC_JOB__INIT;
+    job.kind = DFS__JOB_KIND__JOB_SNAPSHOT;
+    set_field (&job, at, at);
+    set_field (&job, after, ((ProtobufCBinaryData){8, key}));
+    return job_add (op, &job, err);
+}
+
+static void reader_name (const op_t *op, uint64_t at, char name[64])
+{
+    snprintf (name, 64, "%c%016" PRIx64 "-%" PRIu64, READER_PREFIX, op->session, at);
+}
+
+/* Deletes the session's own temporary snapshot of log index AT, if it has one. */
+static int release_for_reader (op_t *op, uint64_t at, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    char name[64];
+    const void *value;
+    size_t len;
+
+    reader_name (op, at, name);
+    int rc = table_fetch (op->view, T_SNAPSHOT, key, snapshot_key (key, at, name),
+                          &value, &len, err);
+    return rc <= 0 ? rc : remove_row (op, at, name, err);
+}
+
 /* Creates a temporary snapshot for a session that reads the state after log index AT.
  * The snapshot includes the policies whose history is still complete at that index. A
  * repeated request extends its lifetime. */
@@ -94,13 +133,12 @@ static int create_for_reader (op_t *op, uint64_t at, dfs_error_t *err)
     Dfs__RecSnapshot rec = DFS__REC_SNAPSHOT__INIT;
     view_t then;
 
-    snprintf (name, sizeof name, "%c%016" PRIx64 "-%" PRIu64, READER_PREFIX,
-              op->session, at);
+    reader_name (op, at, name);
     int rc = history_view (op->view, at, op->index, &then, err);
     if (rc == 0)
         rc = table_fetch (op->view, T_SNAPSHOT, key, snapshot_key (key, at, name),
                           &value, &len, err);
-    if (rc == 0 && (rc = count_snapshots (op, true, READERS_MAX, &n, err)) == 0 &&
+    if (rc == 0 && (rc = count_snapshots (op->view, true, READERS_MAX, &n, err)) == 0 &&
         n >= READERS_MAX)
         return fail (err, DFS_ETOOBIG, "%d moments are kept for readers", READERS_MAX);
     if (rc < 0)
@@ -132,14 +170,15 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
     size_t n = 0;
     at = PLANTED_HISTORY (HISTORY_BUG_SHORT_INDEX) ? (uint32_t)at : at;
     if (request->reader)
-        return create_for_reader (op, at, err);
+        return request->release ? release_for_reader (op, at, err)
+                                : create_for_reader (op, at, err);
     int rc = snapshot_check_name (request->name, err);
     if (rc == 0)
         rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     if (rc > 0)
         return fail (err, DFS_EEXIST, "a snapshot with this name is there");
     if (rc == 0)
-        rc = count_snapshots (op, false, SNAPSHOTS_MAX, &n, err);
+        rc = count_snapshots (op->view, false, SNAPSHOTS_MAX, &n, err);
     if (rc == 0 && n >= SNAPSHOTS_MAX)
         rc = fail (err, DFS_ETOOBIG, "there are %d snapshots, and no more are kept",
                    SNAPSHOTS_MAX);
@@ -175,9 +214,7 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
 int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
                         dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     snapshot_row_t row;
-    MDB_val k, v;
     char until[32];
     int rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     uint64_t running = op->ns->counters[C_RUNNING];
@@ -187,20 +224,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
         return fail (
             err, DFS_EPERM, "it is locked for another %s",
             units_format_duration (until, sizeof until, row.rec->locked - running));
-    past_alter (op);
-    if (rc > 0)
-        rc = table_del (op, T_SNAPSHOT, key, snapshot_key (key, row.index, row.name),
-                        err);
-    if (rc == 0)
-        rc = table_seek (op->view, T_KEPT, key, key_id (key, row.index), &k, &v, err);
-    if (rc <= 0 || get_be64 (k.mv_data) != row.index ||
-        PLANTED_HISTORY (HISTORY_BUG_RETAINS_TOO_MANY))
-        return rc < 0 ? rc : 0;
-    Dfs__RecJob job = DFS__REC_JOB__INIT;
-    job.kind = DFS__JOB_KIND__JOB_SNAPSHOT;
-    set_field (&job, at, row.index);
-    set_field (&job, after, ((ProtobufCBinaryData){8, key}));
-    return job_add (op, &job, err);
+    return rc < 0 ? rc : remove_row (op, row.index, row.name, err);
 }
 
 /* --- queries --- */
@@ -246,6 +270,16 @@ int namespace_snapshots (namespace_t *self, const Dfs__Snapshots *request,
     }
     set_field (out, more, rc == 0);
     return rc;
+}
+
+uint64_t namespace_reader_holds (namespace_t *self)
+{
+    dfs_error_t err;
+    size_t n = 0;
+
+    if (state_begin (self, NULL) == 0)
+        count_snapshots (&self->view, true, 1, &n, &err);
+    return n;
 }
 
 bool namespace_snapshot_ended (namespace_t *self, uint64_t now, char name[256])

@@ -14,14 +14,15 @@
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/admin/admin_reclaim.h"
 #include "client/cli/admin/policy_storage.h"
+#include "client/cli/admin/preview.h"
 #include "client/cli/history/retention.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_admin.h"
+#include "client/cli/util/code_tolerance.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
-#include "client/tool/table.h"
 #include "common/units.h"
 #include "msgs/auth/grant.h"
 
@@ -78,6 +79,8 @@ static int do_remove (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     dfs_error_t err = {0};
 
     (void)n;
+    if (wish->dry_run)
+        return preview_end (preview_worker_remove (dfs, operands[0], wish->force));
     if ((wish->force ? dfs_worker_abandon (dfs, operands[0], &err)
                      : dfs_worker_remove (dfs, operands[0], &err)) < 0)
         return tool_fail (operands[0], &err);
@@ -129,10 +132,10 @@ static int do_reclaim_status (dfs_t *dfs, const wish_t *wish, char **operands, i
 
 static int do_reclaim_resume (dfs_t *dfs, const wish_t *wish, char **operands, int n)
 {
-    (void)wish;
     (void)operands;
     (void)n;
-    return admin_reclaim_resume (dfs);
+    return wish->dry_run ? preview_end (preview_reclaim_resume (dfs))
+                         : admin_reclaim_resume (dfs);
 }
 
 static int do_reclaim_undo (dfs_t *dfs, const wish_t *wish, char **operands, int n)
@@ -163,19 +166,21 @@ static dfs_policy_t *all_policies (dfs_t *dfs, size_t *n)
     return policies;
 }
 
-/* By name, or by number; false: there is none. */
+/* Finds the policy with that NAME, or else with that number. NULL means the default. */
 static bool find_policy (dfs_t *dfs, const char *name, dfs_policy_t *out)
 {
     size_t n;
     dfs_policy_t *policies = all_policies (dfs, &n);
-    bool found = false;
+    bool found = false, named = false;
     char number[16];
 
-    for (size_t i = 0; i < n && !found; i++) {
+    for (size_t i = 0; i < n && !named; i++) {
         snprintf (number, sizeof number, "%u", policies[i].id);
-        found = strcmp (name, policies[i].name) == 0 || strcmp (name, number) == 0;
-        if (found)
+        named = name && strcmp (name, policies[i].name) == 0;
+        if (named || strcmp (name ? name : "1", number) == 0) {
             *out = policies[i];
+            found = true;
+        }
     }
     free (policies);
     return found;
@@ -189,40 +194,7 @@ static int do_list (dfs_t *dfs, const wish_t *wish, char **operands, int n_opera
     (void)wish;
     (void)operands;
     (void)n_operands;
-    if (tool_common.json) {
-        json_t *array = json_array ();
-        for (size_t i = 0; i < n; i++) {
-            json_t *o = json_object ();
-            json_object_set_new (o, "id", out_number (policies[i].id));
-            json_object_set_new (o, "name", out_text (policies[i].name));
-            json_object_set_new (o, "replicas", out_number (policies[i].replicas));
-            json_object_set_new (o, "min_replicas",
-                                 out_number (policies[i].min_replicas));
-            json_object_set_new (o, "chunk_size", out_number (policies[i].chunk_size));
-            json_object_set_new (o, "removing", json_boolean (policies[i].removing));
-            retention_add_json (dfs, &policies[i], o);
-            storage_add_json (dfs, &policies[i], o);
-            json_array_append_new (array, o);
-        }
-        out_json (array);
-    } else {
-        table_t *table = table_new ("rlrrrlrrrl", stdout);
-        table_row (table, "ID", "NAME", "REPLICAS", "MIN REPLICAS", "CHUNK SIZE",
-                   "STORAGE", "HISTORY", "MAX HISTORY", "LOCK", "SNAPSHOTS", NULL);
-        for (size_t i = 0; i < n; i++) {
-            char size[32];
-            table_add (table, "%u", policies[i].id);
-            table_add (table, "%s%s", policies[i].name,
-                       policies[i].removing ? " (being removed)" : "");
-            table_add (table, "%u", policies[i].replicas);
-            table_add (table, "%u", policies[i].min_replicas);
-            table_add (table, "%s",
-                       units_format_size (size, sizeof size, policies[i].chunk_size));
-            storage_add_column (dfs, &policies[i], table);
-            retention_add_columns (dfs, &policies[i], table);
-        }
-        table_destroy (&table);
-    }
+    policies_print (dfs, policies, n);
     free (policies);
     return 0;
 }
@@ -258,7 +230,7 @@ static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
         tool_usage ("missing option --replicas");
     if (strlen (operands[0]) >= sizeof policy.name)
         tool_usage ("a policy name must not be longer than 63 bytes");
-    if (!find_policy (dfs, "1", &policy)) {
+    if (!find_policy (dfs, NULL, &policy)) {
         tool_error (NULL, "the cluster has no default policy");
         return TOOL_EXIT_FAILED;
     }
@@ -267,7 +239,7 @@ static int do_create (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     policy.min_replicas = wish->replicas < 2 ? wish->replicas : 2;
     apply_wish (&policy, wish);
     retention_init_policy (&policy, &wish->past);
-    if (storage_set_policy (dfs, &policy, &wish->storage, &err) < 0)
+    if (storage_set_policy (dfs, &policy, 0, &wish->storage, false, &err) < 0)
         return tool_fail (operands[0], &err);
     status_warn_few_workers (dfs, &policy);
     if (retention_is_given (&wish->past) && !find_policy (dfs, operands[0], &policy))
@@ -283,10 +255,19 @@ static int do_set (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     (void)n;
     if (!find_policy (dfs, operands[0], &policy))
         return no_policy (operands[0]);
+    const dfs_policy_t old = policy;
+    const dfs_policy_past_t past = retention_parse (&wish->past);
+    unsigned changes = (wish->replicas ? DFS_POLICY_REPLICAS : 0) |
+                       (wish->min_replicas ? DFS_POLICY_MIN_REPLICAS : 0) |
+                       (wish->chunk_size ? DFS_POLICY_CHUNK_SIZE : 0);
+
     apply_wish (&policy, wish);
-    if (storage_set_policy (dfs, &policy, &wish->storage, &err) < 0)
+    if (storage_set_policy (dfs, &policy, changes, &wish->storage, wish->dry_run,
+                            &err) < 0)
         return tool_fail (operands[0], &err);
     status_warn_few_workers (dfs, &policy);
+    if (wish->dry_run)
+        return preview_end (preview_policy_set (dfs, &old, policy.replicas, &past));
     return retention_set (dfs, &policy, &wish->past);
 }
 
@@ -295,10 +276,17 @@ static int do_policy_remove (dfs_t *dfs, const wish_t *wish, char **operands, in
     dfs_policy_t policy;
     dfs_error_t err = {0};
 
-    (void)wish;
     (void)n;
     if (!find_policy (dfs, operands[0], &policy))
         return no_policy (operands[0]);
+    if (wish->dry_run && policy.id == 1)
+        tool_usage ("the default policy cannot be removed");
+    if (wish->dry_run) {
+        preview_add ("would remove policy %s (ID %u) and its scheduled snapshots, "
+                     "unless any file or old version uses it",
+                     policy.name, policy.id);
+        return preview_end (0);
+    }
     int rc = dfs_policy_remove (dfs, policy.id, &err);
     if (rc < 0 && rc != DFS_ENOENT) /* that: it went when it was asked for before */
         return tool_fail (operands[0], &err);
@@ -320,13 +308,15 @@ static int do_assign (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     for (int i = 1; i < n; i++) {
         char *path = path_remote (operands[i]);
         dfs_error_t err = {0};
-        tool_worst (&status,
-                    path_check (dfs, operands[i], path, true, &err) < 0
-                        ? tool_fail (path, &err)
-                        : admin_assign (dfs, path, policy.id, wish->recursive));
+        tool_worst (
+            &status,
+            path_check (dfs, operands[i], path, true, &err) < 0 ? tool_fail (path, &err)
+            : wish->dry_run ? preview_assign (dfs, path, &policy, wish->recursive)
+                            : admin_assign (dfs, path, policy.id, wish->recursive));
         free (path);
     }
-    return status;
+    code_tolerance_warn (dfs, &policy);
+    return wish->dry_run ? preview_end (status) : status;
 }
 
 static int do_upgrade (dfs_t *dfs, const wish_t *wish, char **operands, int n)

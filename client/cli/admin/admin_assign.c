@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "admin policy assign" for a file or a directory tree, on the main thread.
  * A recursive assignment lists the tree first and then changes one entry at a time, so
- * it is not atomic. */
+ * it is not atomic. Entries are changed by inode, so that a directory which is
+ * replaced by a symlink meanwhile cannot lead out of the tree. */
 #include <assert.h>
 #include <stdlib.h>
 
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
 #include "client/tool/paths.h"
 
 typedef struct tree {
-    char **paths;
+    struct {
+        char *path;
+        uint64_t inode;
+    } * entries;
     size_t n, cap;
     const char *top;
 } tree_t;
@@ -24,10 +29,11 @@ static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
         return 0;
     if (tree->n == tree->cap) {
         tree->cap = tree->cap ? 2 * tree->cap : 256;
-        tree->paths = realloc (tree->paths, tree->cap * sizeof *tree->paths);
-        assert (tree->paths);
+        tree->entries = realloc (tree->entries, tree->cap * sizeof *tree->entries);
+        assert (tree->entries);
     }
-    tree->paths[tree->n++] = path_join (tree->top, rel);
+    tree->entries[tree->n].inode = st->inode;
+    tree->entries[tree->n++].path = path_join (tree->top, rel);
     return 0;
 }
 
@@ -54,24 +60,24 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
     dfs_stat_t st = {0};
     int status = 0;
 
-    if (dfs_policy_assign (dfs, path, policy, &err) < 0)
-        return tool_fail (path, &err);
-    warn_of_bucket (dfs, path, policy);
-    if (!recursive)
-        return 0;
+    dfs_confine (dfs); /* the inodes of another cluster mean nothing here */
     if (dfs_stat (dfs, path, true, &st, &err) < 0)
         return tool_fail (path, &err);
     dfs_stat_clear (&st);
-    if (st.type == DFS_DIRECTORY &&
+    if (client_policy_assign (dfs, path, st.inode, policy, &err) < 0)
+        return tool_fail (path, &err);
+    warn_of_bucket (dfs, path, policy);
+    if (recursive && st.type == DFS_DIRECTORY &&
         dfs_list (dfs, path, &options, add_path, &tree, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < tree.n; i++) {
         /* An entry that was deleted since the listing needs no policy. */
-        int rc = dfs_policy_assign (dfs, tree.paths[i], policy, &err);
-        if (rc < 0 && rc != DFS_ENOENT)
-            tool_worst (&status, tool_fail (tree.paths[i], &err));
-        free (tree.paths[i]);
+        int rc = client_policy_assign (dfs, tree.entries[i].path, tree.entries[i].inode,
+                                       policy, &err);
+        if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ESTALE)
+            tool_worst (&status, tool_fail (tree.entries[i].path, &err));
+        free (tree.entries[i].path);
     }
-    free (tree.paths);
+    free (tree.entries);
     return status;
 }

@@ -9,9 +9,15 @@
 /* --- workers and brokers --- */
 
 static const tool_option_t remove_options[] = {
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {ADMIN_FORCE, "force", NULL,
      "remove a dead worker even if it has the only replica of some chunks; those "
      "chunks are lost"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t preview_options[] = {
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {0, NULL, NULL, NULL},
 };
 
@@ -110,12 +116,14 @@ static const tool_option_t create_options[] = {
      "--replicas 1)"},
     {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
      "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {STORAGE_COMPRESS, "compress", "on|off",
-     "compress new chunks with zstd (default: as in the default policy)"},
+    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
     {STORAGE_CODE, "code", "K+M|off",
      "store cold chunks as K data and M parity shards, such as 4+2"},
     {STORAGE_CODE_AFTER, "code-after", "TIME",
-     "code chunks that were unused for TIME (default: 30d; 0: at once)"},
+     "code chunks that were unused for TIME (0: at once)"},
+    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
+     "decide whether the code may replace replicas that would survive more failures "
+     "(default: refuse)"},
     {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
      "move chunks that were unused for TIME to an S3 bucket"},
     {RETENTION_HISTORY, "history", "TIME",
@@ -133,6 +141,7 @@ static const tool_option_t create_options[] = {
 };
 
 static const tool_option_t set_options[] = {
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {ADMIN_REPLICAS, "replicas", "N", "keep N replicas of each chunk (1 to 8)"},
     {ADMIN_MIN_REPLICAS, "min-replicas", "N",
      "fail a write that cannot store at least N replicas"},
@@ -143,6 +152,8 @@ static const tool_option_t set_options[] = {
      "store cold chunks as K data and M parity shards, such as 4+2"},
     {STORAGE_CODE_AFTER, "code-after", "TIME",
      "code chunks that were unused for TIME (0: at once)"},
+    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
+     "decide whether the code may replace replicas that would survive more failures"},
     {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
      "move chunks that were unused for TIME to an S3 bucket"},
     {RETENTION_HISTORY, "history", "TIME",
@@ -160,6 +171,7 @@ static const tool_option_t set_options[] = {
 };
 
 static const tool_option_t assign_options[] = {
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
     {'r', "recursive", NULL,
      "also assign the policy to the existing contents of directories"},
     {0, NULL, NULL, NULL},
@@ -184,8 +196,11 @@ static const tool_verb_t policy_commands[] = {
      .args = "NAME",
      .help = "create a policy",
      .options = create_options,
-     .description = "Create the policy NAME. It applies to no files until you assign "
-                    "it with 'dfs-client admin policy assign'.",
+     .description =
+         "Create the policy NAME. It applies to no files until you assign "
+         "it with 'dfs-client admin policy assign'.\n\n"
+         "Unless you give them, --chunk-size, --compress, --code, --code-after, "
+         "--bucket-after and --history are copied from the default policy.",
      .examples = "dfs-client admin policy create gold --replicas 3 --history 30d\n"},
     {.name = "policy set",
      .args = "NAME",
@@ -211,6 +226,7 @@ static const tool_verb_t policy_commands[] = {
     {.name = "policy remove",
      .args = "NAME",
      .help = "delete an unused policy",
+     .options = preview_options,
      .description =
          "Delete the policy NAME. The command fails if any file, directory, chunk or "
          "old version still uses the policy. The default policy cannot be deleted.",
@@ -270,6 +286,7 @@ static const tool_verb_t space_commands[] = {
     {.name = "reclaim resume",
      .args = "",
      .help = "resume reclaim after it was paused",
+     .options = preview_options,
      .description = "Resume reclaim. Chunks that are on the workers but not in the "
                     "metadata will then be deleted. Read the reason for the pause in "
                     "'dfs-client admin reclaim status' first.",

@@ -17,20 +17,29 @@ typedef struct storage_options {
     uint64_t code_after_ns;
     bool has_bucket, bucket;
     uint64_t bucket_after_ns;
+    unsigned tolerance; /* DFS_POLICY_ACCEPT_LOWER_TOLERANCE, its opposite, or 0 */
 } storage_options_t;
 
 /* These are the option keys. storage_parse_option records one option, and exits with a
  * usage error if VALUE is invalid. */
-enum { STORAGE_COMPRESS = 360, STORAGE_CODE, STORAGE_CODE_AFTER, STORAGE_BUCKET_AFTER };
+enum {
+    STORAGE_COMPRESS = 360,
+    STORAGE_CODE,
+    STORAGE_CODE_AFTER,
+    STORAGE_TOLERANCE,
+    STORAGE_BUCKET_AFTER
+};
 void storage_parse_option (storage_options_t *options, int key, const char *value);
 
 /* Creates or changes POLICY. The storage settings that OPTIONS do not name stay as they
- * are, and a new policy takes them from the default policy. */
-int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy,
-                        const storage_options_t *options, dfs_error_t *err);
+ * are, and a new policy takes them from the default policy. CHANGES names the other
+ * settings, as for dfs_policy_update. A DRY_RUN prints the same warnings, and adds the
+ * effects to the preview. */
+int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy, unsigned changes,
+                        const storage_options_t *options, bool dry_run,
+                        dfs_error_t *err);
 
-/* Add the storage settings of POLICY to TABLE, in one column, or to OBJECT. */
-void storage_add_column (dfs_t *dfs, const dfs_policy_t *policy, table_t *table);
-void storage_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
+/* Prints N POLICIES with all their settings, as a table or as JSON. */
+void policies_print (dfs_t *dfs, const dfs_policy_t *policies, size_t n);
 
 #endif

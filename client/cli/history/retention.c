@@ -9,10 +9,12 @@
 
 #include "client/cli/history/history_lock.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
 static uint64_t duration (const char *option, const char *text)
 {
@@ -54,7 +56,7 @@ static void parse_keep (const char *text, dfs_policy_past_t *retention)
     retention->yearly = yearly;
 }
 
-static dfs_policy_past_t parse_all (const retention_options_t *args)
+dfs_policy_past_t retention_parse (const retention_options_t *args)
 {
     dfs_policy_past_t retention = {.history_ns = duration ("--history", args->history),
                                    .history_max_ns =
@@ -77,12 +79,12 @@ void retention_parse_option (retention_options_t *args, int key, const char *val
         args->older = value;
     else
         args->lock = value;
-    parse_all (args);
+    retention_parse (args);
 }
 
 void retention_init_policy (dfs_policy_t *policy, const retention_options_t *args)
 {
-    const dfs_policy_past_t retention = parse_all (args);
+    const dfs_policy_past_t retention = retention_parse (args);
 
     if (args->history)
         policy->history_ns = retention.history_ns;
@@ -99,7 +101,7 @@ bool retention_is_given (const retention_options_t *args)
 int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
                    const retention_options_t *args)
 {
-    dfs_policy_past_t retention = parse_all (args);
+    dfs_policy_past_t retention = retention_parse (args);
     dfs_error_t err = {0};
     if (!retention_is_given (args))
         return 0;
@@ -166,16 +168,88 @@ void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
 
 typedef struct removed_sum {
     uint64_t names, bytes, up_to;
+    const char *dir;  /* that is being listed */
+    const char *only; /* the one name in DIR that counts; NULL: all */
+    bool found;
+    dfs_t *past; /* lists deleted directories; NULL until the first one */
 } removed_sum_t;
+
+static int add_content (const char *rel, const dfs_stat_t *st, void *arg)
+{
+    removed_sum_t *sum = arg;
+
+    (void)rel;
+    sum->names++;
+    sum->bytes += st->size;
+    return 0;
+}
 
 static int add_removed (const dfs_removed_t *removed, void *arg)
 {
     removed_sum_t *sum = arg;
+    dfs_error_t err;
+
+    if (sum->only && strcmp (removed->path, sum->only) != 0)
+        return 0;
+    sum->found = true;
     if (sum->up_to && removed->version > sum->up_to)
         return 0;
-    sum->names++;
-    sum->bytes += removed->st.size;
+    add_content (NULL, &removed->st, sum);
+    if (removed->st.type != DFS_DIRECTORY)
+        return 0;
+    char *path = path_join (sum->dir, removed->path);
+
+    if (!sum->past)
+        sum->past = tool_open_now ();
+    dfs_read_at (sum->past, removed->version - 1);
+    if (dfs_list (sum->past, path, &(dfs_list_options_t){.recursive = true},
+                  add_content, sum, &err) < 0)
+        tool_error (
+            path,
+            "warning: the contents would be erased too, but cannot be counted: %s",
+            err.text);
+    free (path);
     return 0;
+}
+
+/* Adds up the deleted paths at and below PATH, which may itself be deleted. Like an
+ * erasure, it does not follow a symlink at PATH. */
+static int sum_removed (dfs_t *dfs, const char *path, removed_sum_t *sum,
+                        dfs_error_t *err)
+{
+    char *parent = path_above (path);
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, err);
+
+    if (rc == 0 && st.type == DFS_DIRECTORY) {
+        sum->dir = path;
+        rc = dfs_removed (dfs, path, true, add_removed, sum, err);
+    } else if (rc == DFS_ENOENT) {
+        sum->dir = parent;
+        sum->only = strrchr (path, '/') + 1;
+        rc = dfs_removed (dfs, parent, false, add_removed, sum, err);
+        if (rc == 0 && !sum->found)
+            rc = fail (err, DFS_ENOENT, "%s", dfs_error_text (DFS_ENOENT));
+    }
+    dfs_stat_clear (&st);
+    dfs_close (&sum->past);
+    free (parent);
+    return rc;
+}
+
+static void warn_of_moved (dfs_t *dfs, const char *path)
+{
+    node_versions_t versions;
+    dfs_error_t err;
+
+    if (node_versions_query (dfs, &versions, &err) < 0)
+        return;
+    if (versions.level.now < FEATURE_ERASE_MOVED)
+        tool_error (path,
+                    "warning: below format level %d, a prune also erases deleted files "
+                    "that were moved away from this path",
+                    FEATURE_ERASE_MOVED);
+    node_versions_clear (&versions);
 }
 
 static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
@@ -193,8 +267,9 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
         return 0;
     }
     if (history_lock_check (dfs, path, &err) < 0 ||
-        dfs_removed (dfs, path, true, add_removed, &sum, &err) < 0)
+        sum_removed (dfs, path, &sum, &err) < 0)
         return tool_fail (path, &err);
+    warn_of_moved (dfs, path);
     if (tool_common.json) {
         out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (path), "names",
                              out_number (sum.names), "bytes", out_number (sum.bytes)));

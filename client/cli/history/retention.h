@@ -8,6 +8,7 @@
 #include <jansson.h>
 
 #include "client/lib/dfs.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/table.h"
 
 /* The option values as typed. NULL means that the option was not given. */
@@ -40,5 +41,7 @@ int retention_prune (const char *operand, const retention_options_t *args,
 /* Sets the retention period of a new POLICY. Exits with a usage error if the history
  * lock is longer than that period. */
 void retention_init_policy (dfs_policy_t *policy, const retention_options_t *args);
+/* Returns the settings in ARGS. A duration that was not given is UINT64_MAX. */
+dfs_policy_past_t retention_parse (const retention_options_t *args);
 
 #endif

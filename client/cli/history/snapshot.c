@@ -14,7 +14,7 @@
 #include "client/tool/table.h"
 #include "common/units.h"
 
-enum { KEY_FOR = 256, KEY_LOCK, KEY_TREE };
+enum { KEY_FOR = 256, KEY_LOCK, KEY_TREE, KEY_DRY_RUN };
 
 const tool_option_t snapshot_create_options[] = {
     {TOOL_AT, "at", "WHEN",
@@ -28,6 +28,12 @@ const tool_option_t snapshot_create_options[] = {
     {KEY_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from deleting the snapshot for "
      "TIME"},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t snapshot_remove_options[] = {
+    {KEY_DRY_RUN, "dry-run", NULL,
+     "show the contents of each snapshot, and delete nothing"},
     {0, NULL, NULL, NULL},
 };
 
@@ -142,13 +148,44 @@ static int list (void)
     return status;
 }
 
-static int remove_all (char **names, int n)
+static int find_named (const dfs_snapshot_t *snapshot, void *arg)
+{
+    dfs_snapshot_t *wanted = arg;
+
+    if (strcmp (snapshot->name, wanted->name) == 0) {
+        wanted->time_ns = snapshot->time_ns;
+        wanted->locked_ns = snapshot->locked_ns;
+    }
+    return 0;
+}
+
+static int preview_remove (dfs_t *dfs, const char *name)
+{
+    dfs_snapshot_t snapshot = {.name = name};
+    dfs_error_t err = {0};
+    char time[64];
+    int rc = dfs_snapshots (dfs, find_named, &snapshot, &err);
+
+    if (rc == 0 && snapshot.locked_ns)
+        rc = fail (&err, DFS_EPERM, "the snapshot is locked for another %s",
+                   units_format_duration (time, sizeof time, snapshot.locked_ns));
+    if (rc < 0)
+        return tool_fail (name, &err);
+    if (snapshot.time_ns)
+        tool_say ("would delete snapshot %s of %s, which has:\n", name,
+                  out_time (snapshot.time_ns, time, sizeof time));
+    return snapshot_show (name);
+}
+
+static int remove_all (char **names, int n, bool dry_run)
 {
     dfs_t *dfs = tool_open ();
     int status = 0;
     for (int i = 0; i < n; i++) {
         dfs_error_t err = {0};
-        if (dfs_snapshot_remove (dfs, names[i], &err) < 0)
+        if (dry_run)
+            tool_worst (&status, preview_remove (dfs, names[i]));
+        else if (dfs_snapshot_remove (dfs, names[i], &err) < 0)
             tool_worst (&status, tool_fail (names[i], &err));
     }
     dfs_close (&dfs);
@@ -159,10 +196,13 @@ int verb_snapshot (int argc, char **argv)
 {
     dfs_snapshot_options_t options = {0};
     const char *value, *tree = NULL;
+    bool dry_run = false;
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1) {
         if (key == KEY_TREE)
             tree = value;
+        else if (key == KEY_DRY_RUN)
+            dry_run = true;
         else if (key == KEY_FOR)
             options.for_ns = duration ("--for", value);
         else
@@ -175,6 +215,7 @@ int verb_snapshot (int argc, char **argv)
         return create (argv[optind + 1], &options, tree);
     if (strcmp (subcommand, "show") == 0)
         return snapshot_show (argv[optind + 1]);
-    return strcmp (subcommand, "list") == 0 ? list ()
-                                            : remove_all (argv + optind + 1, n);
+    return strcmp (subcommand, "list") == 0
+               ? list ()
+               : remove_all (argv + optind + 1, n, dry_run);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/status/layout.h"
+#include "client/cli/util/code_tolerance.h"
 #include "client/cli/verbs.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -25,6 +26,9 @@ typedef struct explainer {
     uint64_t crowded[LEVELS];  /* those that do not meet the rule of a level */
     /* Erasure-coded chunks count here instead of in CHUNKS. */
     uint64_t stripes, stripes_short, stripes_crowded;
+    uint64_t stripes_weak, stripes_accepted; /* weaker than replicas; of those */
+    char gap[TOLERANCE_TEXT];                /* of the first weak stripe */
+    tolerance_cluster_t cluster;
     char code[LAYOUT_TEXT]; /* of the stripes */
     uint64_t in_bucket;     /* chunks */
     uint32_t weakest;       /* the least redundancy_t.workers of all chunks */
@@ -33,7 +37,7 @@ typedef struct explainer {
 /* The evaluation of a chunk that is not inline. */
 typedef struct verdict {
     redundancy_t redundancy;
-    bool coded;
+    bool coded, weak;
     const char *rule; /* "met", "short" or "crowded" */
     size_t level;     /* at which replicas share a failure domain; 0: none */
 } verdict_t;
@@ -122,6 +126,7 @@ static void count_domains (explainer_t *e, const dfs_status_t *s)
         for (size_t i = 0; i < n; i++)
             e->domains[level - 1] += i == 0 || !same_domain (all[i - 1], all[i], level);
     free (all);
+    e->cluster = code_tolerance_cluster (s);
 }
 
 /* The first level (1: the outermost) of which the N copies are in fewer domains than
@@ -151,6 +156,28 @@ static size_t fullest_domain (const char *const *locations, size_t n)
     return most;
 }
 
+/* Compares a stripe with the replicas of the file's policy. */
+static void judge_tolerance (explainer_t *e, const dfs_layout_t *layout, verdict_t *v)
+{
+    tolerance_site_t sites[STRIPE_SHARDS_MAX];
+    tolerance_stripe_t stripe = layout_stripe (layout, is_usable, sites);
+    tolerance_gap_t gap;
+    bool accepted = false;
+
+    stripe.cluster = &e->cluster;
+    stripe.replicas = e->file.replicas;
+    v->weak =
+        v->redundancy.replicas < e->file.replicas && tolerance_is_lower (&stripe, &gap);
+    if (!v->weak)
+        return;
+    if (e->stripes_weak++ == 0)
+        code_tolerance_text (&stripe, &gap, layout->chunk.replicas[0].location, e->gap);
+    for (size_t i = 0; i < layout->chunk.n_replicas; i++)
+        accepted |= layout->stored[i].accepted != 0;
+    e->stripes_accepted += accepted;
+    v->level = accepted ? 0 : gap.level + 1;
+}
+
 /* Evaluates a chunk, and adds it to the totals of E. */
 static verdict_t judge (explainer_t *e, const dfs_layout_t *layout)
 {
@@ -167,6 +194,7 @@ static verdict_t judge (explainer_t *e, const dfs_layout_t *layout)
         e->stripes++;
         e->stripes_short += is_short;
         e->stripes_crowded += crowded;
+        judge_tolerance (e, layout, &v);
         layout_code_text (layout, e->code);
     } else {
         bool bucket = v.redundancy.replicas > n;
@@ -182,7 +210,7 @@ static verdict_t judge (explainer_t *e, const dfs_layout_t *layout)
     free (locations);
     if (v.redundancy.workers < e->weakest)
         e->weakest = v.redundancy.workers;
-    v.rule = is_short ? "short" : crowded ? "crowded" : "met";
+    v.rule = is_short ? "short" : crowded || v.level ? "crowded" : "met";
     return v;
 }
 
@@ -215,7 +243,11 @@ static void explain_stripes (const explainer_t *e)
 {
     printf ("code %s requires all shards of each stripe, spread over failure domains: "
             "%s\n",
-            e->code, e->stripes_short + e->stripes_crowded ? "not met" : "met");
+            e->code,
+            e->stripes_short + e->stripes_crowded + e->stripes_weak >
+                    e->stripes_accepted
+                ? "not met"
+                : "met");
     if (e->stripes_short)
         printf ("  %" PRIu64 " of %" PRIu64 " stripes lack a shard\n", e->stripes_short,
                 e->stripes);
@@ -223,6 +255,10 @@ static void explain_stripes (const explainer_t *e)
         printf ("  %" PRIu64 " of %" PRIu64
                 " stripes would not survive the loss of one failure domain\n",
                 e->stripes_crowded, e->stripes);
+    if (e->stripes_weak)
+        printf ("  %" PRIu64 " of %" PRIu64 " stripes %s%s\n", e->stripes_weak,
+                e->stripes, e->gap,
+                e->stripes_accepted == e->stripes_weak ? " (accepted)" : "");
 }
 
 static void explain_why (const explainer_t *e)
@@ -302,6 +338,7 @@ static void explain_json (explainer_t *e, const dfs_layout_t *layout,
                          layout->data_shards
                              ? out_text (layout_code_text (layout, code))
                              : json_null ());
+    json_object_set_new (o, "lower_tolerance", json_boolean (v && v->weak));
     json_object_set_new (o, "shards", shards);
     json_object_set_new (o, "survives",
                          workers ? out_number (workers - 1) : json_null ());
@@ -447,6 +484,7 @@ int verb_explain (int argc, char **argv)
     if (rc == 0 && !tool_common.json)
         explain_why (&e);
     dfs_stat_clear (&e.file);
+    free (e.cluster.sites);
     dfs_status_clear (&cluster);
     if (rc < 0)
         status = tool_fail (path, &err);

@@ -115,6 +115,7 @@ static bool df_share (const dfs_status_t *s)
  * past share what copies take by what each has, as equal contents are stored once. */
 typedef struct df_parts {
     uint64_t files, history, snapshots, back, left;
+    uint64_t reader_holds;
 } df_parts_t;
 
 static df_parts_t df_split (dfs_t *dfs, uint64_t used, uint64_t held, uint64_t left)
@@ -125,6 +126,7 @@ static df_parts_t df_split (dfs_t *dfs, uint64_t used, uint64_t held, uint64_t l
     uint64_t live = used > held ? used - held : 0;
 
     dfs_past_space (dfs, &space, &err);
+    parts.reader_holds = space.reader_holds;
     double all = (double)(space.files + space.history + space.snapshots);
     if (all > 0) {
         parts.history = (uint64_t)((double)live * ((double)space.history / all));
@@ -173,6 +175,11 @@ static void df_print_parts (dfs_t *dfs, const df_parts_t *parts)
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
         printf ("%-12s %9s  %s\n", rows[i].name,
                 units_format_size (size, sizeof size, rows[i].bytes), rows[i].what);
+    if (parts->reader_holds > 0)
+        printf ("the snapshots include %" PRIu64
+                " temporary hold%s for long reads; a hold ends within an hour of the "
+                "read\n",
+                parts->reader_holds, parts->reader_holds == 1 ? "" : "s");
 }
 
 static void df_json (const dfs_status_t *s, const df_parts_t *parts, uint64_t used,
@@ -190,6 +197,7 @@ static void df_json (const dfs_status_t *s, const df_parts_t *parts, uint64_t us
     json_object_set_new (o, "bytes_files", out_number (parts->files));
     json_object_set_new (o, "bytes_history", out_number (parts->history));
     json_object_set_new (o, "bytes_snapshots", out_number (parts->snapshots));
+    json_object_set_new (o, "reader_holds", out_number (parts->reader_holds));
     json_object_set_new (o, "bytes_coming_back", out_number (parts->back));
     for (size_t i = 0; i < s->n_workers; i++) {
         const dfs_worker_info_t *w = &s->workers[i];

@@ -22,6 +22,25 @@ redundancy_t layout_redundancy (const dfs_layout_t *layout, layout_filter_f *cou
     return redundancy_of (n > 0 ? copies : NULL, n);
 }
 
+tolerance_stripe_t layout_stripe (const dfs_layout_t *layout, layout_filter_f *counts,
+                                  tolerance_site_t sites[STRIPE_SHARDS_MAX])
+{
+    tolerance_stripe_t stripe = {.k = layout->data_shards, .m = layout->parity_shards};
+
+    for (size_t i = 0; i < layout->chunk.n_replicas; i++) {
+        const dfs_replica_t *row = &layout->chunk.replicas[i];
+        uint32_t index = layout->stored[i].shard;
+
+        if (!layout_is_shard (layout, i) || !counts (row) ||
+            index >= STRIPE_SHARDS_MAX || stripe.shards[index])
+            continue;
+        sites[index] = tolerance_site (row->location, row->worker);
+        stripe.shards[index] = &sites[index];
+        stripe.m += index >= layout_width (layout); /* parity of an earlier code */
+    }
+    return stripe;
+}
+
 bool layout_is_coded (const dfs_layout_t *layout, const redundancy_t *redundancy)
 {
     return layout->data_shards > 0 &&

@@ -6,6 +6,7 @@
 
 #include "client/lib/dfs.h"
 #include "msgs/frames/redundancy.h"
+#include "msgs/frames/tolerance.h"
 
 #define LAYOUT_TEXT 64
 
@@ -31,5 +32,8 @@ bool layout_is_coded (const dfs_layout_t *layout, const redundancy_t *redundancy
 const char *layout_code_text (const dfs_layout_t *layout, char text[LAYOUT_TEXT]);
 const char *layout_shard_text (const dfs_layout_t *layout, uint32_t index,
                                char text[LAYOUT_TEXT]);
+/* Returns the code of LAYOUT and the shards that count, which point into SITES. */
+tolerance_stripe_t layout_stripe (const dfs_layout_t *layout, layout_filter_f *counts,
+                                  tolerance_site_t sites[STRIPE_SHARDS_MAX]);
 
 #endif

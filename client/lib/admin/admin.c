@@ -6,8 +6,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
+#include "msgs/policy_change.h"
 
 #define ERRAND_POLL (200 * MS)
 #define ERRAND_EACH 5 /* polls */
@@ -120,8 +122,18 @@ int dfs_policy_set (dfs_t *dfs, const dfs_policy_t *policy, dfs_error_t *err)
     return dfs_policy_set_storage (dfs, policy, NULL, err);
 }
 
-int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
-                            const dfs_policy_storage_t *storage, dfs_error_t *err)
+#define SAME_BIT(name) ((int)DFS_POLICY_##name == (int)POLICY_CHANGE_##name)
+_Static_assert(SAME_BIT (REPLICAS) && SAME_BIT (MIN_REPLICAS) &&
+                   SAME_BIT (CHUNK_SIZE) && SAME_BIT (COMPRESS) && SAME_BIT (CODE) &&
+                   SAME_BIT (CODE_AFTER) && SAME_BIT (BUCKET),
+               "the public flags are sent as they are");
+#define TOLERANCE_FLAGS                                                                \
+    (DFS_POLICY_ACCEPT_LOWER_TOLERANCE | DFS_POLICY_REFUSE_LOWER_TOLERANCE)
+
+/* Sets the settings in *CHANGES, or all of them if CHANGES is NULL. */
+static int send_policy (dfs_t *dfs, const dfs_policy_t *policy,
+                        const dfs_policy_storage_t *storage, const unsigned *changes,
+                        dfs_error_t *err)
 {
     Dfs__PolicyStorage wire = DFS__POLICY_STORAGE__INIT;
     Dfs__Admin body = DFS__ADMIN__INIT;
@@ -147,9 +159,35 @@ int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
         wire.bucket_after_ns = storage->bucket ? storage->bucket_after_ns : 0;
         p.storage = &wire;
     }
+    if (changes) {
+        body.has_policy_changes = true;
+        body.policy_changes = *changes & ~(unsigned)TOLERANCE_FLAGS;
+        wire.has_accepted_replicas = (*changes & TOLERANCE_FLAGS) != 0;
+        if (*changes & DFS_POLICY_ACCEPT_LOWER_TOLERANCE)
+            wire.accepted_replicas = policy->replicas;
+    }
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_SET;
     body.policy = &p;
     return ask (dfs, &body, NULL, err);
+}
+
+int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
+                            const dfs_policy_storage_t *storage, dfs_error_t *err)
+{
+    return send_policy (dfs, policy, storage, NULL, err);
+}
+
+int dfs_policy_update (dfs_t *dfs, const dfs_policy_t *policy,
+                       const dfs_policy_storage_t *storage, unsigned changes,
+                       dfs_error_t *err)
+{
+    if (changes >= 2 * DFS_POLICY_REFUSE_LOWER_TOLERANCE ||
+        (changes & TOLERANCE_FLAGS) == TOLERANCE_FLAGS ||
+        (changes >= DFS_POLICY_COMPRESS && !storage))
+        return fail (err, DFS_EINVAL,
+                     "the changes are unknown, contradict each other, or lack the "
+                     "storage settings");
+    return send_policy (dfs, policy, storage, &changes, err);
 }
 
 int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
@@ -161,6 +199,42 @@ int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICY_REMOVE;
     body.policy = &p;
     return ask (dfs, &body, NULL, err);
+}
+
+static int assign (dfs_t *dfs, uint64_t base, const char *path, uint32_t policy,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    body.path =
+        (ProtobufCBinaryData){path ? strlen (path) : 0, (uint8_t *)(uintptr_t)path};
+    body.has_path_base = base != 0;
+    body.path_base = base;
+    body.has_policy = true;
+    body.policy = policy;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = &body;
+    rc = call_change (&call, &op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}
+
+int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err)
+{
+    return assign (dfs, 0, path, policy, err);
+}
+
+int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
+                          dfs_error_t *err)
+{
+    int rc = assign (dfs, inode, "", policy, err);
+
+    return rc == DFS_EVERSION ? assign (dfs, 0, path, policy, err) : rc;
 }
 
 /* --- brokers --- */

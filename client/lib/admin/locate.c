@@ -156,6 +156,7 @@ static void take_chunk (locate_t *self, const Dfs__LocatedChunk *from)
             continue;
         dfs_replica_t *out = &to->replicas[at];
         take_form (&to->stored[at], replica, from->length);
+        to->stored[at].accepted = from->accepted != 0;
         snprintf (out->location, sizeof out->location, "%s",
                   replica->location ? replica->location : "");
         snprintf (out->state, sizeof out->state, "%s",

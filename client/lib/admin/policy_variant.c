@@ -113,8 +113,8 @@ static dfs_policy_storage_t storage_of (const Dfs__Policy *policy)
                                   .bucket_after_ns = wire->bucket_after_ns};
 }
 
-int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
-                        dfs_error_t *err)
+static int read_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
+                         uint32_t *accepted, dfs_error_t *err)
 {
     Dfs__Admin body = DFS__ADMIN__INIT;
     Dfs__Envelope *reply = NULL;
@@ -125,6 +125,7 @@ int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
         rc == 0 ? policy_list_find (reply->admin_reply, id) : NULL;
     if (policy && policy->variant_of)
         policy = policy_list_find (reply->admin_reply, policy->variant_of);
+    *accepted = policy && policy->storage ? policy->storage->accepted_replicas : 0;
     if (policy)
         *storage = storage_of (policy);
     else if (rc == 0)
@@ -132,4 +133,19 @@ int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;
+}
+
+int dfs_policy_storage (dfs_t *dfs, uint32_t id, dfs_policy_storage_t *storage,
+                        dfs_error_t *err)
+{
+    uint32_t accepted;
+
+    return read_storage (dfs, id, storage, &accepted, err);
+}
+
+int dfs_policy_accepted (dfs_t *dfs, uint32_t id, uint32_t *replicas, dfs_error_t *err)
+{
+    dfs_policy_storage_t storage;
+
+    return read_storage (dfs, id, &storage, replicas, err);
 }

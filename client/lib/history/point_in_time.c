@@ -54,7 +54,8 @@ int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
         *space = (dfs_past_space_t){
             .files = reply->cluster_status_reply->bytes_logical,
             .history = reply->cluster_status_reply->history_bytes,
-            .snapshots = reply->cluster_status_reply->snapshot_bytes};
+            .snapshots = reply->cluster_status_reply->snapshot_bytes,
+            .reader_holds = reply->cluster_status_reply->reader_holds};
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;

@@ -474,22 +474,3 @@ int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *e
             return fail (err, changes[i].err.code, "%s", changes[i].err.text);
     return n == 0 && rc < 0 ? fail (err, rc, "%s", first.text) : 0;
 }
-
-int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err)
-{
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
-
-    if (rc < 0)
-        return rc;
-    body.path = bytes_of (path);
-    body.has_policy = true;
-    body.policy = policy;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = &body;
-    rc = call_change (&call, &op, NULL, NULL, err);
-    call_end (&call);
-    return rc;
-}

@@ -363,14 +363,18 @@ static void *io_thread_main (void *arg)
         dfs->loop->monitor_empty = false;
         /* Check STOP after the mailbox, because draining it may have consumed the
          * wakeup for STOP. */
-        if (atomic_load (&dfs->loop->stop))
+        bool stopping = atomic_load (&dfs->loop->stop);
+        if (stopping)
+            requests_end_hold (dfs->requests);
+        if (stopping && dfs->loop->releases == 0)
             break;
         turn (dfs, check_cancel);
         if (!TAILQ_EMPTY (&dfs->loop->ops) || atomic_load (&dfs->loop->holds)) {
             step (dfs);
             continue;
         }
-        sleep_while_idle (dfs);
+        if (!stopping)
+            sleep_while_idle (dfs);
     }
     /* Close the sockets in the thread that used them. */
     streams_destroy (&dfs->streams);

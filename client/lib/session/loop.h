@@ -20,6 +20,7 @@ struct loop {
     struct op_list ops;
     size_t transfers[TRANSFER_KINDS];
     size_t cpus;
+    size_t releases; /* of history holds; the thread finishes them before it stops */
     uint64_t workers_due; /* the next check of the uplinks for timeouts */
     bool monitor_empty;   /* the broker connection had no event at this wake-up */
     bool skip_wait;

@@ -192,6 +192,11 @@ static void keep_moment (dfs_t *dfs, uint64_t now)
     history_hold_tick (&dfs->requests->hold, now);
 }
 
+void requests_end_hold (requests_t *self)
+{
+    history_hold_end (&self->hold);
+}
+
 uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
                         uint64_t retry_ns, request_done_f *done, void *arg)
 {

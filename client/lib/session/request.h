@@ -34,6 +34,8 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
 /* ENV was received: true when it answers a question (whose done () was called, or which
  * will be asked again). */
 bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now);
+/* Releases the hold on the version that the handle reads. */
+void requests_end_hold (requests_t *self);
 /* Connected again. */
 void requests_resend (requests_t *self);
 /* Repeats what is due. Returns when it wants to be called again. */

@@ -272,3 +272,166 @@ void test_periodic_check (void **state)
         site_destroy (&site);
     }
 }
+
+/* --- fault tolerance --- */
+
+/* Returns the fewest racks, or else workers, whose loss makes chunk 0 unreadable. It
+ * tries every combination. */
+static uint32_t fatal_losses (const site_t *site, bool racks)
+{
+    const site_copies_t *disks = &site->chunks[0].disks;
+    uint32_t fewest = UINT32_MAX;
+
+    for (uint32_t lost = 0; lost < 2U << site->config.workers; lost++) {
+        uint32_t indexes = 0, n = (uint32_t)__builtin_popcount (lost);
+
+        for (const site_copy_t *copy = disks->of; copy < disks->of + disks->n; copy++)
+            if (!(lost >> (racks ? site->config.racks[copy->worker] : copy->worker) &
+                  1))
+                indexes |= copy->part ? 1U << copy->part % 256 : UINT32_MAX;
+        if ((uint32_t)__builtin_popcount (indexes) < site->config.code.k && n < fewest)
+            fewest = n;
+    }
+    return fewest;
+}
+
+/* RACKS has a digit for each worker. */
+static void set_racks (site_config_t *config, const char *racks)
+{
+    for (config->workers = 0; *racks; racks++)
+        config->racks[++config->workers] = (uint8_t)(*racks - '0');
+}
+
+static void move_to_racks (site_t *site, const char *racks)
+{
+    set_racks (&site->config, racks);
+    for (uint32_t w = 1; w <= site->config.workers; w++)
+        site_announce_member (site, w);
+    site_run (site, 100 * SEC);
+}
+
+/* Requires that the chunks have that form, and that nothing moves any more. */
+static void require_stable (site_t *site, bool coded)
+{
+    site_settle (site, coded);
+    site_run (site, 60 * SEC);
+    uint64_t checks = site->checks, splits = site->splits;
+
+    site_new_leader (site, true);
+    site_run (site, 60 * SEC);
+    REQUIRE (site, site_is_settled (site, coded) && site->checks == checks &&
+                       site->splits == splits);
+}
+
+void test_tolerance (void **state)
+{
+    static const struct {
+        const char *racks;
+        uint32_t replicas, k, m;
+        bool coded;
+    } cases[] = {{"000111", 3, 4, 2, false}, {"000111", 3, 3, 3, true},
+                 {"000000", 5, 4, 2, false}, {"000000", 3, 5, 1, false},
+                 {"000000", 3, 4, 3, true},  {"000012", 2, 4, 2, true},
+                 {"001122", 3, 4, 2, false}, {"000012", 3, 2, 4, true},
+                 {"000", 3, 4, 2, false},    {"00001", 2, 2, 2, true}};
+
+    EACH_SEED (10)
+    {
+        site_config_t config = six_workers (seed);
+        size_t i = seed % 10;
+
+        set_racks (&config, cases[i].racks);
+        config.chunks = 1;
+        config.replicas = cases[i].replicas;
+        config.code = NO_CODE;
+        site_t *site = new_settled (config);
+
+        site_set_policy (site, config.replicas, CODE (cases[i].k, cases[i].m));
+        uint32_t racks = fatal_losses (site, true),
+                 workers = fatal_losses (site, false);
+
+        require_stable (site, cases[i].coded);
+        REQUIRE (site, fatal_losses (site, true) >= racks &&
+                           fatal_losses (site, false) >= workers);
+        REQUIRE (site, site_status (site).coding_too_weak == (cases[i].coded ? 0 : 1));
+        site->config.accepted = true;
+        site_set_policy (site, config.replicas, site->config.code);
+        require_stable (site, true);
+        REQUIRE (site, site_status (site).health == HEALTH_OK);
+        site_destroy (&site);
+    }
+}
+
+void test_new_racks (void **state)
+{
+    EACH_SEED (3)
+    {
+        site_t *site = new_settled (six_workers (seed));
+
+        set_racks (&site->config, "000012"); /* moving shards is enough */
+        site_new_leader (site, true);
+        require_stable (site, true);
+        REQUIRE (site, fatal_losses (site, true) == 2 && site->gathers == 0);
+        move_to_racks (site, "000111");
+        require_stable (site, false);
+        REQUIRE (site, fatal_losses (site, true) == 2);
+        move_to_racks (site, "001122");
+        require_stable (site, true);
+        REQUIRE (site, fatal_losses (site, true) == 2);
+        site_destroy (&site);
+    }
+}
+
+/* A weak stripe that must stay is reported, keeps all its parity, and is repaired. */
+void test_weak_without_space (void **state)
+{
+    EACH_SEED (2)
+    {
+        site_config_t config = six_workers (seed);
+
+        config.replicas = 3;
+        site_t *site = new_settled (config);
+
+        site->workers[3].ballast = 85 * GIB;
+        site_run (site, 5 * SEC);
+        site_set_policy (site, 3, CODE (4, 1));
+        site_run (site, 100 * SEC);
+        REQUIRE (site, site->gathers == 0 && fatal_losses (site, false) == 3);
+        site_set_policy (site, 3, CODE (4, 2));
+        move_to_racks (site, "000111");
+        site_damage (site, 0, 0);
+        require_stable (site, true);
+        REQUIRE (site, site_status (site).stripes_weak == 4 &&
+                           site_status (site).health == HEALTH_DEGRADED);
+        site->workers[3].ballast = 0;
+        site_settle (site, false);
+        site_run (site, 60 * SEC);
+        REQUIRE (site, site_status (site).health == HEALTH_OK);
+        site_destroy (&site);
+    }
+}
+
+/* Five workers cannot hold 4+2 so that any two may fail. */
+void test_safe_drain (void **state)
+{
+    EACH_SEED (2)
+    {
+        site_config_t config = six_workers (seed);
+
+        config.replicas = 3;
+        site_t *site = new_settled (config);
+
+        site->workers[3].ballast = 85 * GIB;
+        site_run (site, 5 * SEC);
+        site->workers[1].draining = true;
+        site_announce_member (site, 1);
+        site_run (site, 100 * SEC);
+        REQUIRE (site, site->chunks[0].disks.n == 6 &&
+                           core_may_remove (site->core, 1) == DFS_EINUSE);
+        site->workers[3].ballast = 0;
+        site_settle (site, false);
+        site_run (site, 60 * SEC);
+        REQUIRE (site, core_may_remove (site->core, 1) == DFS_OK);
+        site_destroy (&site);
+    }
+}

@@ -228,13 +228,14 @@ void site_announce_member (site_t *self, uint32_t worker)
                                   .removed = self->workers[worker].removed}};
 
     snprintf (event.u.member.name, sizeof event.u.member.name, "w%u", worker);
-    snprintf (event.u.member.location, sizeof event.u.member.location, "site/host%u",
-              site_domain (self, worker));
+    snprintf (event.u.member.location, sizeof event.u.member.location, "rack%u/host%u",
+              self->config.racks[worker], site_domain (self, worker));
     site_feed (self, event);
 }
 
 void site_set_policy (site_t *self, uint32_t replicas, chunk_code_t code)
 {
+    code.match_replicas = self->config.accepted ? 0 : replicas;
     self->config.replicas = replicas;
     self->config.code = code;
     site_append_entry (self);

@@ -27,6 +27,8 @@ typedef struct site_config {
     uint64_t seed;
     uint32_t workers;
     uint32_t domains; /* worker W is in domain W modulo this; 0: each has its own */
+    uint8_t racks[SITE_WORKERS]; /* of each worker */
+    bool accepted;    /* stripes may tolerate fewer failures than the replicas */
     uint32_t bucket;  /* the worker that has a bucket instead of a disk; 0: none */
     uint32_t chunks;
     uint32_t replicas;

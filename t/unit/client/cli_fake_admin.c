@@ -134,11 +134,23 @@ int dfs_policy_storage (dfs_t *dfs, uint32_t policy, dfs_policy_storage_t *stora
     return 0;
 }
 
-int dfs_policy_set_storage (dfs_t *dfs, const dfs_policy_t *policy,
-                            const dfs_policy_storage_t *storage, dfs_error_t *err)
+int dfs_policy_update (dfs_t *dfs, const dfs_policy_t *policy,
+                       const dfs_policy_storage_t *storage, unsigned changes,
+                       dfs_error_t *err)
 {
-    fake_trace ("compress %d", storage->compress);
+    if (changes & DFS_POLICY_COMPRESS)
+        fake_trace ("compress %d", storage->compress);
     return dfs_policy_set (dfs, policy, err);
+}
+
+int dfs_policy_accepted (dfs_t *dfs, uint32_t policy, uint32_t *replicas,
+                         dfs_error_t *err)
+{
+    (void)dfs;
+    (void)policy;
+    (void)err;
+    *replicas = 0;
+    return 0;
 }
 
 int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
@@ -156,6 +168,13 @@ int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_
     (void)err;
     fake_trace ("assign %s %u", path, policy);
     return 0;
+}
+
+int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
+                          dfs_error_t *err)
+{
+    (void)inode;
+    return dfs_policy_assign (dfs, path, policy, err);
 }
 
 int dfs_scrub (dfs_t *dfs, const char *worker, unsigned *workers, dfs_error_t *err)

@@ -494,6 +494,7 @@ static void an_operator_is_understood (void **state)
     assert_traced ("policy 0 thin 1 1");
     assert_int_equal (client ("admin policy set copies-3 --replicas 1"), 0);
     assert_traced ("policy 2 copies-3 1 1");
+    shell ("mkdir cluster/some");
     assert_int_equal (client ("admin policy assign default /some"), 0);
     assert_traced ("assign /some 1");
     assert_int_equal (client ("admin policy assign silver /some"), 3);

@@ -2,6 +2,7 @@
 /* Tests erasure codes and buckets in the namespace: the settings of policies and
  * chunks, and the conditions under which an entry drops replicas or shards. */
 #include "msgs/frames/stripe.h"
+#include "msgs/policy_change.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 #define TRIM    DFS__DROP_WHY__DROP_TRIM
@@ -124,6 +125,33 @@ static void codes_are_checked_and_combined (void **state)
     assert_int_equal (facts_of (fx).code.k, 8);
     assert_int_equal (facts_of (fx).code.m, 4);
     assert_int_equal (facts_of (fx).code.after_ns, SECOND * 3600 * 24 * 30);
+}
+
+/* The request was built before the policy got its second replica and its code. */
+static void a_partial_change_keeps_newer_settings (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__PolicyStorage storage = DFS__POLICY_STORAGE__INIT;
+    Dfs__Policy policy = DFS__POLICY__INIT;
+    Dfs__OpPolicySet set = DFS__OP_POLICY_SET__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    assert_ok (set_code (fx, 1, 0, (chunk_code_t){.k = 4, .m = 2}));
+    put_under (fx, "/file", 1);
+    storage.has_compress = storage.compress = storage.has_accepted_replicas = true;
+    storage.accepted_replicas = 2;
+    policy.id = policy.replicas = policy.min_replicas = 1;
+    policy.storage = &storage;
+    set.policy = &policy;
+    set.has_changes = true;
+    set.changes = POLICY_CHANGE_COMPRESS;
+    op.op_case = DFS__OP__OP_POLICY_SET;
+    op.policy_set = &set;
+    assert_ok (ns_code (ns_apply (fx, &op)));
+    assert_true (facts_of (fx).code.compress);
+    assert_int_equal (facts_of (fx).replicas, 2);
+    assert_int_equal (facts_of (fx).code.k, 4);
+    assert_int_equal (facts_of (fx).code.match_replicas, 2);
 }
 
 static void a_trim_needs_a_complete_stripe (void **state)
@@ -260,6 +288,7 @@ int main (void)
 #define CASE(fn) cmocka_unit_test_setup_teardown (fn, ns_setup, ns_teardown)
     const struct CMUnitTest tests[] = {
         CASE (codes_are_checked_and_combined),
+        CASE (a_partial_change_keeps_newer_settings),
         CASE (a_trim_needs_a_complete_stripe),
         CASE (a_trim_counts_an_object_only_if_all_policies_allow_it),
         CASE (an_object_counts_as_two_replicas_until_it_is_dropped),
