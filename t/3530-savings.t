@@ -143,7 +143,7 @@ test_expect_success 'the gateway reports the same figures' '
 test_expect_success OLD 'clients of earlier releases see a healthy stripe as intact' '
     for n in $releases; do
         old_client $n explain --json /coded/f >out.json && has out.json 0.lost=false 0.rule=met &&
-        old_client $n verify --json >out.json && has out.json replicas=16 missing=0 corrupt=0 &&
+        old_client $n verify --json >out.json && has out.json replicas=$((n < 3 ? 16 : 6)) missing=0 corrupt=0 &&
         old_client $n analyze --json >out.json && has out.json chunks_lost=0 &&
         old_client $n status --json >out.json && has out.json health=ok &&
         old_client $n explain /coded/f >out && test_must_fail grep LOST out &&
