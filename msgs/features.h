@@ -15,7 +15,8 @@ enum {
     FEATURE_KEY_ROOTS = 4, /* a key lists its directories, and shred checks them */
     FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a re-encryption */
     FEATURE_UNINVITE = 4,        /* unused invitations can be revoked */
-    FEATURE_TOLERANCE = 4,  /* an administrator can accept a lower fault tolerance */
+
+    FEATURE_TOLERANCE = 4,      /* a lower fault tolerance can be accepted */
     FEATURE_POLICY_CHANGES = 4, /* a log entry changes single settings of a policy */
     FEATURE_HOLD_RELEASE = 4,   /* a reader ends its hold on the history */
     FEATURE_ERASE_MOVED = 4,    /* an erasure spares files that were moved away */
