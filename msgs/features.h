@@ -13,7 +13,7 @@ enum {
     FEATURE_FOLDER_SETTINGS = 4, /* deleting the key `a/` keeps such a directory too */
     FEATURE_PRIVATE_PARTS = 4,   /* multipart uploads do not inherit permissions */
     FEATURE_KEY_ROOTS = 4, /* a key lists its directories, and shred checks them */
-    FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a re-encryption */
+    FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a merge or re-encryption */
     FEATURE_UNINVITE = 4,        /* unused invitations can be revoked */
 
     FEATURE_TOLERANCE = 4,      /* a lower fault tolerance can be accepted */

@@ -25,14 +25,12 @@ int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err)
 bool restore_same_content (const restore_t *r, const pair_t *pair)
 {
     const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
-    /* A merge keeps the version, but may use a key generation that the user lacks. */
-    const bool reencrypted = r->report->rewrites && have->key_id &&
-                             have->merged_generation != 1 &&
-                             inode_layout (want) != inode_layout (have);
+    /* A merge keeps the version, but the brokers cannot verify that it keeps the
+     * content, and it may use a key generation that the user lacks. */
+    const bool merged = r->report->rewrites && inode_layout (want) != inode_layout (have);
 
     return (have->restored && have->restored == r->state->index) ||
-           (pair->want.id == pair->have.id && want->version == have->version &&
-            !reencrypted) ||
+           (pair->want.id == pair->have.id && want->version == have->version && !merged) ||
            (want->root == have->root && want->size == have->size);
 }
 

@@ -96,6 +96,30 @@ static void a_run_of_deletions_is_undone (void **state)
     assert_null (ns_stat (fx, "/t/junk"));
 }
 
+static void a_merge_that_changed_the_content_is_undone (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__WriteRange range = DFS__WRITE_RANGE__INIT, *ranges[] = {&range};
+    Dfs__OpWrite write = DFS__OP_WRITE__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    assert_ok (ns_put (fx, "cp", "/t/f", "AB"));
+    const uint64_t before = now (fx);
+    range.n_extents = ns_extents (fx, "C", 0, &range.extents, &range.length);
+    ns_text (&write.path, "/t/f");
+    set (&write, merge, true);
+    set (&write, expected_version, ns_stat (fx, "/t/f")->version);
+    write.ranges = ranges;
+    write.n_ranges = 1;
+    op.op_case = DFS__OP__OP_WRITE;
+    op.write = &write;
+    assert_ok (ns_code (ns_apply (fx, &op)));
+    assert_ok (restore (fx, .path = "/t", .at = before));
+    const Dfs__Attr *attr = ns_stat (fx, "/t/f");
+    assert_true (attr->version > before);
+    assert_string_equal (ns_content_of (fx, attr->inode, attr->version), "AB");
+}
+
 static void a_write_ends_the_run (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -409,6 +433,7 @@ int main (void)
 #define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
     const struct CMUnitTest tests[] = {
         TEST (a_run_of_deletions_is_undone),
+        TEST (a_merge_that_changed_the_content_is_undone),
         TEST (a_write_ends_the_run),
         TEST (nobody_sees_half_a_restore),
         TEST (a_lost_client_leaves_all_or_nothing),
