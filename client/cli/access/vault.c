@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/util/token_input.h"
 #include "client/cli/verbs.h"
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
@@ -17,7 +18,7 @@
 #include "msgs/auth/text_token.h"
 #include "msgs/config/cluster.h"
 
-enum { INPUT_MAX = 1024 * 1024, KEY_DRY_RUN = 256 };
+enum { KEY_DRY_RUN = 256 };
 
 const tool_option_t vault_forget_options[] = {
     {'f', "force", NULL, "delete the keys, even if the vault still exists"},
@@ -140,21 +141,6 @@ static int export_token (dfs_t *dfs, const char *path, dfs_error_t *err)
     return 0;
 }
 
-/* Reads standard input. Dropping NUL bytes also decodes the tokens in UTF-16, in which
- * Windows tools save text. */
-static int read_input (char text[INPUT_MAX], dfs_error_t *err)
-{
-    size_t n = 0, total = 0;
-
-    for (int c; (c = getchar ()) != EOF;)
-        if (++total == INPUT_MAX)
-            return fail (err, DFS_EINVAL,
-                         "the input is too large for a list of tokens");
-        else if (c != 0)
-            text[n++] = (char)c;
-    return ferror (stdin) ? fail_errno (err, "standard input") : 0;
-}
-
 static void report (const char *action, const char *path)
 {
     char *shown = tool_shown (path);
@@ -219,22 +205,19 @@ static int import_text (dfs_t *dfs, char *text, const char *path)
 
 static int import_operand (char *operand, const char *path_operand)
 {
-    char *text = memory_zalloc (INPUT_MAX),
-         *path = path_operand ? path_remote (path_operand) : NULL;
+    char *path = path_operand ? path_remote (path_operand) : NULL, *text;
     dfs_error_t err = {0};
-    int rc = 0;
 
     if (strcmp (operand, "-") == 0)
-        rc = read_input (text, &err);
+        text = token_input_read (operand, &err);
     else {
-        snprintf (text, INPUT_MAX, "%s", operand);
+        text = memory_strdup (operand);
         memset (operand, 'x', strlen (operand)); /* for the process list */
     }
     dfs_t *dfs = tool_open ();
-    int status = rc < 0 ? tool_fail (NULL, &err) : import_text (dfs, text, path);
+    int status = text ? import_text (dfs, text, path) : tool_fail (NULL, &err);
     dfs_close (&dfs);
-    explicit_bzero (text, INPUT_MAX);
-    free (text);
+    token_input_free (text);
     free (path);
     return status;
 }
