@@ -33,7 +33,7 @@ test_expect_success FUSE 'a mount shows the quota, and says EDQUOT' '
 '
 
 test_expect_success 'S3 and the page have their own words for it' '
-    s3_key all && s3_curl -T big "$s3/photos/big" >out; cat out; grep QuotaExceeded out &&
+    s3_key all && ! s3_curl -T big "$s3/photos/big" >out && cat out && grep QuotaExceeded out &&
     web=http://127.0.0.1:$(gateway_port c g1 web) && login && api GET "list?path=/" >list && cat list && grep "\"below\":300000" list
 '
 

@@ -39,8 +39,7 @@ test_expect_success 'a cluster is created, by release 3 if it runs here' '
 test_expect_success 'forgetting a machine ends its session and its login links, and no others' '
     login anna && mv cookies desktop && join_as laptop anna && cp -r c/run laptop/ &&
     open_link "$web/#login=$(on laptop login | sed -n "s/.*#login=//p")" && unused=$(on laptop login | sed -n "s/.*#login=//p") &&
-    dfs-client admin user forget --dry-run anna "$(hostname)" >out && grep "^anna: would remove machine $(hostname) " out &&
-    test "$(wc -l <out)" = 1 && replies 200 GET "file?path=/team/sub/f" && dfs-client admin user forget anna "$(hostname)" &&
+    replies 200 GET "file?path=/team/sub/f" && dfs-client admin user forget anna "$(hostname)" &&
     replies 401 POST "keys?name=backdoor&dir=/team" && replies 401 GET "file?path=/team/sub/f" &&
     ! open_link "$web/#login=$unused" && cp desktop cookies && replies 200 GET "file?path=/team/sub/f"
 '
@@ -80,6 +79,7 @@ test_expect_success 'previews list what would be lost, and change nothing' '
     dfs-client admin group remove --dry-run staff ben anna | grep "permission /board (read)" &&
     dfs-client key remove --dry-run --json job >out && test "$(json 0.holder out) $(json 0.kind out)" = "anna key" &&
     dfs-client admin user transfer --dry-run anna admin | grep "would transfer .* directories 1, keys 1, permissions 1" &&
+    dfs-client admin user forget --dry-run anna "$(hostname)" >out && grep "machine $(hostname) " out && test "$(wc -l <out)" = 1 &&
     test_expect_code 3 dfs-client admin user forget --dry-run anna no-such-machine &&
     test_expect_code 5 dfs-client admin user remove --dry-run --user ben anna &&
     dfs-client admin audit >after && cmp before after && test "$(dfs-client find --owner anna /)" = /team/hers

@@ -71,7 +71,7 @@ await dialog.getByLabel("Name").fill("monday");
 await press("Create", dialog);
 await page.getByRole("link", {name: "monday"}).waitFor();
 await fits("snapshots");
-run("echo changed | dfs-client put - '/docs/<b>.txt' && dfs-client mv /docs/other /moved");
+run("echo changed | dfs-client put - '/docs/<b>.txt' && dfs-client mv --allow-plaintext /docs/other /moved");
 await follow("monday");
 await follow("docs");
 await page.getByRole("link", {name: "other"}).waitFor();
