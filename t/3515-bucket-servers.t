@@ -63,8 +63,12 @@ test_expect_success MINIO 'MinIO serves as the bucket, over TLS with a private c
     store_cases "$s3/cold" DFS_TEST_CA="$PWD/certs/public.crt" ${DFS_LONG:+DFS_TEST_OBJECTS=1010}
 '
 
-test_expect_success MINIO 'a policy moves chunks to MinIO' '
-    ca=$PWD/certs/public.crt && policy_cases "$s3/cold" --bucket-ca "$ca"
+test_expect_success MINIO 'a policy moves chunks to MinIO, and reclaim leaves no version of them' '
+    ca=$PWD/certs/public.crt &&
+    s3_curl --noproxy "*" --cacert "$ca" -X PUT -H "x-amz-bucket-object-lock-enabled: true" "$s3/versioned" &&
+    policy_cases "$s3/versioned" --bucket-ca "$ca" &&
+    s3_curl --noproxy "*" --cacert "$ca" "$s3/versioned?versions=" >listing &&
+    grep "<VersionId>[0-9a-f]" listing && ! grep "[.]v1</Key>" listing
 '
 
 test_expect_success MINIO 'a certificate of an unknown authority is refused' '

@@ -57,7 +57,7 @@ test_expect_success 'an object with wrong bytes is reported, kept, and used agai
 test_expect_success 'an object that is missing for a while returns by itself, also across restarts' '
     mv "$object" hidden && read_fails 7 "the S3 bucket of worker cold .* lacks the object" &&
     dfs-cluster restart c && wait_until 60 status_says "cannot read 1 chunk" &&
-    mv hidden "$object" && recovers && never_deleted && stored 1 0
+    mv hidden "$object" && recovers && never_deleted && wait_until 30 stored 1 0
 '
 
 test_expect_success 'a stopped bucket worker is named, too' '

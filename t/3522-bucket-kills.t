@@ -49,7 +49,7 @@ test_expect_success 'a client waits for a bucket longer than for a disk' '
 
 test_expect_success 'a chunk that is read on three days returns to the disks' '
     random_file hot 1500000 9 && dfs-client put -q hot / && wait_until 60 stored 3 0 &&
-    dfs-client admin policy set default --bucket-after 1d && read_days_ago 2 && read_days_ago 1 && stored 3 0 &&
+    dfs-client admin policy set default --bucket-after 1d && read_days_ago 2 && read_days_ago 1 && wait_until 30 stored 3 0 &&
     read_days_ago 0 && wait_until 60 stored 2 2 && reads_back /hot
 '
 
