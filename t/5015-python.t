@@ -27,17 +27,17 @@ test_expect_success 'a wheel is built from a copy and installed' '
 
 test_expect_success 'outside the checkout it passes its tests' '
     cp -r "$srcdir/client/python/tests" . &&
-    ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$asan venv/bin/python -m pytest -q -p no:cacheprovider tests >log 2>&1 ||
-        { cat log; false; }
+    ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$asan venv/bin/python -m pytest -q -p no:cacheprovider tests
 '
 
 current=$srcdir/build-tools/python
 test -f "$current/installed" && test_set_prereq CURRENT
 test_expect_success CURRENT 'it passes the tests of a current fsspec, and works with DuckDB' '
     "$current/bin/python" -m pip install --quiet --no-deps --no-index --target site dfs-*.whl &&
-    PYTHONPATH=$PWD/site ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD="$asan${asan:+ libstdc++.so.6}" \
-        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_safety.py tests/test_spec.py >log 2>&1 &&
-    test "$(grep -c "test_abstract.*PASSED" log)" -ge 136 && grep "test_duckdb PASSED" log || { cat log; false; }
+    { PYTHONPATH=$PWD/site ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD="$asan${asan:+ libstdc++.so.6}" \
+        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_safety.py tests/test_spec.py >log 2>&1 ||
+        ! cat log; } &&
+    test "$(grep -c "test_abstract.*PASSED" log)" -ge 136 && grep "test_duckdb PASSED" log
 '
 
 test_expect_success 'without the library it says what to install' '
