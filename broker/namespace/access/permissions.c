@@ -490,13 +490,3 @@ int permissions_check (view_t *view, arena_t *arena, uint32_t user,
 {
     return permissions_check_at (view, arena, user, where, flags, use, UINT64_MAX, err);
 }
-
-int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
-                               dfs_error_t *err)
-{
-    int right = READ;
-    int rc =
-        view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
-
-    return rc < 0 ? rc : right >= READ ? 0 : refuse (err, DFS_EPERM);
-}

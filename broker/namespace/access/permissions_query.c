@@ -139,3 +139,13 @@ int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr
     message_tell (attr, quota_files, row.n[D_QUOTA_FILES]);
     return rc < 0 ? rc : 0;
 }
+
+int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
+                               dfs_error_t *err)
+{
+    int right = DFS__RIGHT__RIGHT_READ;
+    int rc =
+        view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
+
+    return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ ? 0 : refuse (err, DFS_EPERM);
+}
