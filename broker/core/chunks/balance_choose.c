@@ -143,6 +143,8 @@ uint32_t balance_shard_target (core_t *core, const core_chunk_t *found, uint16_t
         index >= layout.n || layout.holders[index] != from ||
         layout.shards[index]->part != part)
         return 0;
+    if (layout.weak && view.n > layout.n) /* LAYOUT omits parity that is still needed */
+        return 0;
     *bytes = view_shard_length (&view, index);
     layout.holders[index] = NULL;
     closeness = placement_closeness (from, layout.holders);

@@ -267,6 +267,8 @@ static bool can_spread (const core_t *core, const core_chunk_t *found,
     worker_t *const *workers = members_eligible (core, &n);
     uint32_t most = layout.weak ? move.most : 1; /* else only an unused domain */
 
+    if (!move.strict && found->n_shards > layout.n)
+        return false; /* the shard could join parity that LAYOUT omits */
     layout.holders[move.index] = NULL;
     for (size_t i = 0; move.most > 0 && i < n; i++)
         if (placement_domain_load (workers[i], layout.holders) < most &&

@@ -385,7 +385,7 @@ void test_new_racks (void **state)
 /* A weak stripe that must stay is reported, keeps all its parity, and is repaired. */
 void test_weak_without_space (void **state)
 {
-    EACH_SEED (2)
+    EACH_SEED (4)
     {
         site_config_t config = six_workers (seed);
 
