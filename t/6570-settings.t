@@ -28,7 +28,7 @@ test_expect_success FUSE,python3,curl 'one cluster has users, mounts and a gatew
     mkdir mnt locks mnt-home && cluster_up home --workers 1 --replicas 1 --master-key && mount_at mnt-home cache=0s &&
     cluster_up away --workers 3 --replicas 1 --gateways 1 --master-key --base-port $away_port && mount_at mnt cache=0s && mount_at locks && policies &&
     for user in anna bob carl; do dfs-client admin user add $user --here || return 1; done && dfs-client admin user add owner --here --write / &&
-    s3_key all --owner admin && login && export S3=$s3 WEB=http://127.0.0.1:$(gateway_port away g1 web) &&
+    s3_key all --owner admin && login admin && export S3=$s3 WEB=http://127.0.0.1:$(gateway_port away g1 web) &&
     dfs-client admin cluster card --admin >card && dfs-client --config home/cluster.cfg admin cluster add card &&
     dfs-client --config home/cluster.cfg admin cluster card --admin >/dev/null && link_up && operations=$(table --list)
 '
