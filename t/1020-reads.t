@@ -57,7 +57,7 @@ round () {
     { "$builddir/t/lib/flood" "$DFS_CONFIG" /small 2 0 0 600 >flood.out & flood=$!; } &&
     wait_until 30 streams && kill -CONT $(cluster_pid s w2) && wait_at_most 10 stolen
     done=$?
-    kill -CONT $(cluster_pid s w2); kill $flood; wait $flood 2>/dev/null
+    kill -CONT $(cluster_pid s w2); end_job $flood
     return $done
 }
 test_expect_success 'what waits at a busy worker is taken over by an idle one' '

@@ -28,10 +28,13 @@ cluster_kill_all () {
     for cluster_ready in "$SHARNESS_TRASH_DIRECTORY"/*/run/*.ready; do
         test -f "$cluster_ready" || continue
         cluster_pid=$(sed -n 's/^pid //p' "$cluster_ready")
-        case $(cat "/proc/$cluster_pid/comm" 2>/dev/null) in
-        dfs-*) kill -KILL "$cluster_pid" ;;
-        esac
+        # The ID of a node that was killed may belong to a node of another test by now.
+        ! grep -qszxF "SHARNESS_TEST_DIRECTORY=$SHARNESS_TEST_DIRECTORY" "/proc/$cluster_pid/environ" || kill -KILL "$cluster_pid"
     done
+}
+# signal_job PID SIGNAL: signals a child of this shell, but not another process that has reused its ID.
+signal_job () {
+    ! grep -qs "^PPid:.$$\$" "/proc/$1/status" || kill -"$2" "$1" 2>/dev/null
 }
 cluster_cleanup () {
     cluster_status=$?
@@ -39,7 +42,7 @@ cluster_cleanup () {
     # A load that a failed case has left. In dash a subshell knows no jobs.
     jobs -p >"$SHARNESS_TEST_DIRECTORY/jobs"
     while read -r cluster_pid; do
-        kill "$cluster_pid" 2>/dev/null
+        signal_job "$cluster_pid" TERM
     done <"$SHARNESS_TEST_DIRECTORY/jobs"
     cd / && rm -rf "$SHARNESS_TEST_DIRECTORY"
     return $cluster_status
@@ -186,7 +189,7 @@ random_file () {
 
 # end_job PID [SIGNAL]: ends a background job unless it has ended already, and ignores its exit status.
 end_job () {
-    kill -"${2:-TERM}" "$1" 2>/dev/null
+    signal_job "$1" "${2:-TERM}"
     wait "$1" 2>/dev/null || :
 }
 # wait_job PID FILE…: waits for a background job, prints its output files, and returns its exit status.
