@@ -56,8 +56,8 @@ test_expect_success 'an error names the request as its header does' '
 '
 
 test_expect_success BOTO3 'all that boto3 can ask' '
-    $python "$srcdir/t/s3/cases.py" "$s3" >cases; code=$?; cat cases
-    test $code = 0 && test $(grep -c "^ok" cases) -ge 15 && dfs-client ls / >left && cat left &&
+    { $python "$srcdir/t/s3/cases.py" "$s3" >cases || ! cat cases; } &&
+    test $(grep -c "^ok" cases) -ge 15 && dfs-client ls / >left && cat left &&
     test_must_fail grep case- left
 '
 

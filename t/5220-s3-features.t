@@ -26,8 +26,8 @@ test_expect_success BOTO3 'each operation and option of botocore is implemented,
 '
 
 test_expect_success BOTO3 'conditions, checksums, tags, CORS, forms, version 2 and public ACLs work' '
-    "$python" -B "$srcdir/t/s3/features.py" "$s3" >cases; code=$?; cat cases
-    test $code = 0 && test $(grep -c "^ok" cases) -ge 14
+    { "$python" -B "$srcdir/t/s3/features.py" "$s3" >cases || ! cat cases; } &&
+    test $(grep -c "^ok" cases) -ge 14
 '
 
 # sign [cors]: presigns an upload by URL and one by form, with the defaults of boto3.
