@@ -62,6 +62,18 @@ test_expect_success 'a download link stays dead when the permission returns' '
     dfs-client admin group remove staff anna && dfs-client admin group add staff anna && link_is_dead
 '
 
+# Each change of a user makes the leader look for links that have ended.
+test_expect_success 'a link outlasts a deletion that is undone' '
+    dfs-client put -p f /team/undone/ && new_link anna /team/undone/f && dfs-client rm -r /team/undone &&
+    dfs-client admin user add dora --here --admin && dfs-client restore /team/undone &&
+    dfs-client key list >out && grep "$key" out && wait_until 60 link_works && dfs-client key remove "$key"
+'
+
+test_expect_success 'the link of a disabled administrator returns with the user' '
+    new_link dora /board/f && dfs-client admin user disable dora && dfs-client admin user enable dora &&
+    dfs-client key list >out && grep "$key" out && wait_until 60 link_works && dfs-client key remove "$key"
+'
+
 test_expect_success 'a transfer does not revive the links of a disabled user' '
     new_link carl /team/sub/f && dfs-client admin user disable carl && dfs-client admin user transfer carl ben >out &&
     link_is_dead && grep "links that stay .*: 1" out && test_expect_code 5 dfs-client key set --owner ben "$key" && link_is_dead

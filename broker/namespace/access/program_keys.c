@@ -263,12 +263,18 @@ bool namespace_download_link_ended (namespace_t *self, const Dfs__User *key)
 
     if (!is_download_link (key))
         return false;
+    /* A disabled administrator and a deleted directory can both return. */
+    const Dfs__User *owner = catalog_user (&self->catalog, key->owner);
+    if ((owner && owner->admin) || state_begin (self, NULL) < 0)
+        return false;
+    view_t latest = self->view;
+    latest.at = INT64_MAX; /* includes deleted directories, as the history does */
     arena_reset (self->scratch);
-    return state_begin (self, NULL) == 0 &&
-           dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
-           permissions_at (&self->view, self->scratch, key->owner, dir, &right, NULL) ==
-               0 &&
-           right == 0;
+    const bool known =
+        dir_settings_resolve (&self->view, &dir, NULL) == 0 &&
+        permissions_at (&latest, self->scratch, key->owner, dir, &right, NULL) == 0;
+    self->view.broken |= latest.broken;
+    return known && right == 0;
 }
 
 /* --- requests of gateways --- */
