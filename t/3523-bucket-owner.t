@@ -66,6 +66,7 @@ test_expect_success 'a takeover has a preview, and the previous owner notices it
 '
 
 test_expect_success 'remove-worker names the objects that remain' '
+    dfs-cluster remove-worker --dry-run c cold >out && grep "would give up" out && ! grep "delete them" out &&
     dfs-client admin drain cold && wait_until 60 sh -c "dfs-cluster remove-worker c cold >out" &&
     folder=$(sed -n "s|^the objects below http://[^/]*/\([^ ]*\) were not deleted.*|\1|p" out | tr / +) &&
     test -f "s3/objects/${folder}dfs-label" && reads_back /new && cluster_down c

@@ -329,7 +329,7 @@ int verb_remove_worker (int argc, char **argv)
         status = end_process (nodes, plan.name, force);
     if (status == 0 && !dry_run)
         status = forget (cluster, &plan);
-    if (status == 0)
+    if (status == 0 && !dry_run)
         report_objects (cluster, plan.name, force);
     nodes_destroy (&nodes);
     if (status || dry_run)
