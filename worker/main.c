@@ -164,13 +164,15 @@ static bool run_offline (const cluster_t *cluster, const cluster_node_t *node,
         *rc = fail (err, DFS_EUSAGE, "--dry-run requires --format or --take-over");
         return true;
     }
-    if (options->take_over &&
-        (options->format || options->restore || options->quarantine || options->dump)) {
-        *rc = fail (err, DFS_EUSAGE, "--take-over excludes the other actions");
+    const int actions = !!options->format + !!options->restore + options->quarantine +
+                        options->dump + (options->take_over || options->rebuild_index);
+    if (actions > 1) {
+        *rc = fail (err, DFS_EUSAGE,
+                    "each of --format, --rebuild-index, --restore, "
+                    "--quarantine, --dump and --take-over excludes the other actions");
         return true;
     }
-    if (!options->format && !options->rebuild_index && !options->restore &&
-        !options->quarantine && !options->dump && !options->take_over)
+    if (actions == 0)
         return false;
     daemon_is_none ();
     daemon_as_owner (options->format ? options->format : node->data[0]);

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -43,6 +44,7 @@ struct metadata_backup {
     int fd; /* -1 if no file is open */
     backup_t *backup;
     bool complete;         /* the open file is PATH rather than PART */
+    bool unreadable;       /* PATH exists, but its index is unknown */
     uint64_t replaced;     /* the index of PATH while PART is written, or 0 */
     uint64_t retry;        /* the last delay after a failure; 0 after a success */
     uint64_t initial_size; /* file size when the backup was completed or resumed */
@@ -84,6 +86,7 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
         self->fd = io_open (self->path, O_RDWR, 0, err);
         self->backup = self->fd < 0 ? NULL : backup_resume (self->fd, err);
         self->complete = self->backup != NULL;
+        self->unreadable = !self->complete && self->fd != DFS_ENOENT;
         if (self->complete) {
             self->initial_size = backup_written (self->backup);
             return DFS_OK;
@@ -112,6 +115,25 @@ static int set_aside (metadata_backup_t *self, dfs_error_t *err)
     return DFS_OK;
 }
 
+/* A file that cannot be resumed may be newer than the metadata of the brokers. Its
+ * inode number gives it a name that no earlier file has. */
+static int set_aside_unreadable (metadata_backup_t *self, dfs_error_t *err)
+{
+    char aside[PATH_MAX + 40];
+    struct stat st;
+
+    if (lstat (self->path, &st) < 0)
+        return errno == ENOENT ? DFS_OK : fail_errno (err, "%s", self->path);
+    snprintf (aside, sizeof aside, "%s.unreadable.%llu", self->path,
+              (unsigned long long)st.st_ino);
+    int rc = io_rename (self->path, aside, err);
+    if (rc == DFS_OK)
+        log_warn ("names_unreadable",
+                  "path=\"%s\" err=\"this backup is damaged or cannot be opened\"",
+                  aside);
+    return rc;
+}
+
 /* Syncs the backup. A new backup then replaces the previous file. */
 static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 {
@@ -119,13 +141,16 @@ static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 
     if (rc < 0 || self->complete)
         return rc;
-    if (self->replaced &&
-        !backup_supersedes (backup_index (self->backup), self->replaced))
+    if (self->unreadable)
+        rc = set_aside_unreadable (self, err);
+    else if (self->replaced &&
+             !backup_supersedes (backup_index (self->backup), self->replaced))
         rc = set_aside (self, err);
     if (rc == DFS_OK)
         rc = io_rename (self->part, self->path, err);
     if (rc == DFS_OK) {
         self->complete = true;
+        self->unreadable = false;
         self->initial_size = backup_written (self->backup);
         log_info ("names_kept", "index=%llu bytes=%llu",
                   (unsigned long long)backup_index (self->backup),
