@@ -9,6 +9,12 @@ setting () { # POLICY.KEY
 holds_are () {
     dfs-client df --json >df.json && test "$(json reader_holds df.json)" = "$1"
 }
+past_bytes () {
+    dfs-client df --json >df.json && echo $(($(json bytes_history df.json) + $(json bytes_snapshots df.json)))
+}
+past_is () {
+    test "$(past_bytes)" = "$1"
+}
 would_lose () { # PATH
     dfs-client admin remove --force --dry-run w1 >out && grep "may lose $1" out
 }
@@ -73,6 +79,33 @@ test_expect_success 'df shows the hold of a long read, which ends with the read'
     { dfs-client cat --user anna --timeout 600 /work/large >pipe & } && reader=$! && exec 7<pipe &&
     wait_until 120 holds_are 1 && dfs-client df >out && grep "1 temporary hold" out &&
     cmp - large <&7 && exec 7<&- && wait $reader && wait_until 60 holds_are 0
+'
+
+test_expect_success 'rm --now erases all of a tree that the brokers delete in several steps' '
+    mkdir wide && (cd wide && seq 3000 | xargs touch) && cp small wide/z && dfs-client put -r wide / && dfs-client snapshot create wide &&
+    before=$(past_bytes) && dfs-client rm -r --now /wide && wait_until 60 past_is "$before"
+'
+
+test_expect_success 'rm --now spares the history of a directory that takes the name meanwhile' '
+    dfs-client put -r wide / && { dfs-client rm -r --now /wide & } && eraser=$! &&
+    wait_until 60 dfs-client mkdir /wide && dfs-client put small /wide/new && dfs-client rm /wide/new &&
+    { wait $eraser || test $? = 4; } &&
+    dfs-client restore /wide/new && dfs-client cat /wide/new | cmp - small
+'
+
+test_expect_success 'a worker keeps a metadata backup that it cannot read' '
+    wait_until 120 test -s c/data/w1/names && dfs-cluster stop c w1 &&
+    printf damage | dd of=c/data/w1/names bs=1 seek=200 conv=notrunc && cp c/data/w1/names damaged && dfs-cluster start c w1 &&
+    wait_until 120 grep names_unreadable c/logs/w1.log && cmp damaged c/data/w1/names.unreadable.* && wait_until 60 test -s c/data/w1/names
+'
+
+test_expect_success 'stale files with the ID of another process or thread cause no signal' '
+    cp c/run/w1.ready stale && old=$(cat c/run/w1.pid) && broker=$(cat c/run/b1.pid) && dfs-cluster stop c w1 &&
+    for id in $broker $(ls /proc/$broker/task | grep -vx $broker | head -n 1); do
+        sed "s/\b$old\b/$id/" stale >c/run/w1.ready && echo $id >c/run/w1.pid && test_must_fail dfs-cluster kill c w1 &&
+        dfs-cluster stop c w1 | grep "was not running" && kill -0 $broker || return 1
+    done &&
+    test_expect_code 2 dfs-worker --node w1 --rebuild-index --restore all && echo $broker >c/run/w1.pid && dfs-cluster start c w1
 '
 
 test_expect_success 'the preview of a forced removal names the files at stake' '

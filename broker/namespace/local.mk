@@ -83,6 +83,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/key_roots.c broker/namespace/records/key_roots.h \
 	broker/namespace/access/dirkey_access.c broker/namespace/access/dirkey_access.h \
 	broker/namespace/query/key_lookup.c \
+	broker/namespace/query/erase_check.c broker/namespace/query/erase_check.h \
 	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \
 	broker/namespace/restore/restore_keys.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \

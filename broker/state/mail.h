@@ -245,6 +245,7 @@ typedef struct mail_change {
     core_commit_t commit;  /* with a code from the start: it is refused with that */
     Dfs__OpResult *result; /* what it was decided to; NULL: it was not */
     struct shred_check *shred; /* of a shred, which the reader checks; else NULL */
+    struct erase_check *erase; /* the same for an erasure */
 } mail_change_t;
 
 typedef struct mail_probe {

@@ -257,11 +257,13 @@ static void do_job (storage_t *self, job_t *job)
 
 static void do_change (storage_t *self, mail_change_t *mail)
 {
-    if (mail->shred)
+    const bool for_reader = mail->shred || mail->erase;
+
+    if (for_reader)
         commit (self); /* the reader sees only committed records */
     else
         lookup_change (&self->tables, mail);
-    mailbox_push (mail->shred ? self->reader_in : self->config.out, mail);
+    mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
 }
 
 static void do_totals (storage_t *self, mail_totals_t *mail)

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "broker/namespace/query/erase_check.h"
 #include "broker/namespace/query/shred_check.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
@@ -103,9 +104,11 @@ static void read_policy (storage_t *self, mail_totals_t *mail)
     mailbox_push (mail->code > 0 ? self->reader_in : self->config.out, mail);
 }
 
-static void read_shred (storage_t *self, mail_change_t *mail)
+static void check_change (storage_t *self, mail_change_t *mail)
 {
-    mail->commit.code = shred_check_step (self->reader, mail->shred, POLICY_RECORDS);
+    mail->commit.code =
+        mail->erase ? erase_check_step (self->reader, mail->erase, POLICY_RECORDS)
+                    : shred_check_step (self->reader, mail->shred, POLICY_RECORDS);
     mailbox_push (mail->commit.code > 0 ? self->reader_in : self->config.out, mail);
 }
 
@@ -124,7 +127,7 @@ static void *reader_main (void *arg)
         if (mail->kind == MAIL_TOTALS)
             read_policy (self, (mail_totals_t *)mail);
         else if (mail->kind == MAIL_CHANGE)
-            read_shred (self, (mail_change_t *)mail);
+            check_change (self, (mail_change_t *)mail);
         else
             read_job (self, (job_t *)mail);
     }

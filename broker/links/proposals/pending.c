@@ -2,6 +2,7 @@
 /* Creates changes, packs them into log entries, and completes them when the entries are
  * applied. */
 #include "broker/links/proposals/pending_private.h"
+#include "msgs/features.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -286,6 +287,8 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     } else if (op->op_case == DFS__OP__OP_DIR_KEY &&
                op->dir_key->step == DFS__DIR_KEY_STEP__DIR_KEY_SHRED)
         change_check_shred (links, change);
+    else if (op->op_case == DFS__OP__OP_ERASE && links->level < FEATURE_ERASE_MOVED)
+        change_check_erase (links, change);
     else
         change_propose (links, change);
 }

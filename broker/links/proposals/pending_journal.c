@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "broker/namespace/query/erase_check.h"
 #include "broker/namespace/query/shred_check.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending_private.h"
@@ -166,12 +167,29 @@ void change_check_shred (links_t *links, const pending_change_t *change)
     storage_push (links->storage, &mail->head);
 }
 
+void change_check_erase (links_t *links, const pending_change_t *change)
+{
+    const Dfs__OpErase *request = change->op->erase;
+    mail_change_t *mail = mail_change_new ();
+    erase_check_t *check = arena_zalloc (mail->arena, sizeof *check);
+    const char *path = arena_dup (mail->arena, request->path.data, request->path.len);
+
+    assert (check && path);
+    check->where = (where_t){request->path_base, path, request->path.len};
+    check->user = change->program ? change->program : change->user;
+    check->up_to = request->up_to ? request->up_to : UINT64_MAX;
+    mail->cookie = change->cookie;
+    mail->erase = check;
+    storage_push (links->storage, &mail->head);
+}
+
 void pending_checked (links_t *links, const mail_change_t *mail)
 {
     pending_change_t *change = map_get (links->pending->by_cookie, mail->cookie);
     const core_commit_t *commit = &mail->commit;
-    const char *text =
-        mail->shred ? mail->shred->err.text : dfs_error_text (commit->code);
+    const char *text = mail->shred   ? mail->shred->err.text
+                       : mail->erase ? mail->erase->err.text
+                                     : dfs_error_text (commit->code);
 
     if (!change || !change->op)
         return;

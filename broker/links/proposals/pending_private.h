@@ -56,6 +56,8 @@ void change_request_check (links_t *links, const pending_change_t *change,
                            uint32_t policy, int code);
 /* Asks the reader thread whether the shred in CHANGE may be proposed. */
 void change_check_shred (links_t *links, const pending_change_t *change);
+/* Does the same for an erasure. */
+void change_check_erase (links_t *links, const pending_change_t *change);
 /* Packs CHANGE into the current batch. Its chunks must have passed the core's check.
  * The change may still be refused for its size, for its format level, or for lack of
  * space. */

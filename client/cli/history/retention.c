@@ -237,7 +237,7 @@ static int sum_removed (dfs_t *dfs, const char *path, removed_sum_t *sum,
     return rc;
 }
 
-static void warn_of_moved (dfs_t *dfs, const char *path)
+void retention_warn_of_moved (dfs_t *dfs, const char *path)
 {
     node_versions_t versions;
     dfs_error_t err;
@@ -245,10 +245,12 @@ static void warn_of_moved (dfs_t *dfs, const char *path)
     if (node_versions_query (dfs, &versions, &err) < 0)
         return;
     if (versions.level.now < FEATURE_ERASE_MOVED)
-        tool_error (path,
-                    "warning: below format level %d, a prune also erases deleted files "
-                    "that were moved away from this path",
-                    FEATURE_ERASE_MOVED);
+        tool_error (
+            path,
+            "warning: below format level %d, the erasure is refused if a file was "
+            "moved away from this path and then deleted; brokers before dfs 0.4 erase "
+            "that file too",
+            FEATURE_ERASE_MOVED);
     node_versions_clear (&versions);
 }
 
@@ -269,7 +271,7 @@ static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
     if (history_lock_check (dfs, path, &err) < 0 ||
         sum_removed (dfs, path, &sum, &err) < 0)
         return tool_fail (path, &err);
-    warn_of_moved (dfs, path);
+    retention_warn_of_moved (dfs, path);
     if (tool_common.json) {
         out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (path), "names",
                              out_number (sum.names), "bytes", out_number (sum.bytes)));

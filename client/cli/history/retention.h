@@ -35,6 +35,8 @@ int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
  * OBJECT. */
 void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *table);
 void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object);
+/* Warns in a preview if the cluster cannot spare the files that have left PATH. */
+void retention_warn_of_moved (dfs_t *dfs, const char *path);
 /* Runs "history prune OPERAND". Returns the exit status. */
 int retention_prune (const char *operand, const retention_options_t *args,
                      bool dry_run);

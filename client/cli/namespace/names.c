@@ -2,6 +2,7 @@
 /* rm, mv, mkdir and rmdir. */
 #include <assert.h>
 #include <getopt.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,16 +10,19 @@
 
 #include "client/cli/access/encryption.h"
 #include "client/cli/history/history_lock.h"
+#include "client/cli/history/retention.h"
 #include "client/cli/namespace/move_across.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_past.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
 
 #define RM_BATCH 512
+#define POLL_MS  100
 
 enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
 
@@ -120,18 +124,109 @@ static int rm_one (rm_t *rm, const char *operand, const char *path, bool recursi
                        : dfs_unlink (rm->dfs, path, recursive, err);
 }
 
-/* What is not there may have been. */
+/* The events that took a file away from a path. */
+typedef struct removals {
+    uint64_t after, newest;
+    size_t n; /* later than version AFTER */
+} removals_t;
+
+static int count_removal (const dfs_event_t *event, void *arg)
+{
+    removals_t *self = arg;
+
+    if (event->what == DFS_WHAT_REMOVED || event->what == DFS_WHAT_MOVED_TO) {
+        self->newest = self->newest ? self->newest : event->version;
+        self->n += event->version > self->after;
+    }
+    return 0;
+}
+
+/* Finds the inode that PATH has, or had last. *INODE stays 0 if none is on record. */
+static int last_inode (dfs_t *dfs, const char *path, uint64_t *inode, dfs_error_t *err)
+{
+    removals_t removals = {0};
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, false, &st, err);
+
+    if (rc == DFS_ENOENT)
+        rc = dfs_history (dfs, path, true, 1, count_removal, &removals, err);
+    if (rc == 0 && removals.newest) {
+        dfs_read_at (dfs, removals.newest - 1);
+        rc = dfs_stat (dfs, path, false, &st, err);
+        dfs_read_at (dfs, 0);
+    }
+    *inode = st.inode;
+    dfs_stat_clear (&st);
+    return rc == DFS_ENOENT || rc == DFS_EPRUNED ? 0 : rc;
+}
+
+static int try_listing (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
+{
+    const dfs_dir_options_t options = {.page = 1, .basic = true};
+    const dfs_entry_t *entry;
+    dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){inode, ""}, &options, err);
+    int rc = dir ? dfs_dir_read (dir, &entry, err) : err->code;
+
+    dfs_dir_close (&dir);
+    return rc;
+}
+
+/* The files of a large tree enter the history in later versions than its name. Only the
+ * stored text of the refusal shows that the brokers are still working on the tree. */
+static int await_removal (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
+{
+    int rc;
+
+    while ((rc = try_listing (dfs, inode, err)) == DFS_ESTALE &&
+           strstr (err->text, "directory was removed"))
+        poll (NULL, 0, POLL_MS);
+    return rc == DFS_ESTALE || rc == DFS_ENOTDIR ? 0 : rc;
+}
+
+/* Erases PATH up to the current version, unless another file has had the name since
+ * version BEGAN. The command itself has made OWN removals. */
+static int erase_removed (dfs_t *dfs, const char *path, uint64_t began, size_t own,
+                          dfs_error_t *err)
+{
+    removals_t removals = {.after = began};
+    dfs_moment_t now;
+    dfs_attr_t attr;
+    int rc = dfs_moment (dfs, "0s", &now, err);
+
+    if (rc == 0)
+        rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err);
+    const bool exists = rc == 0;
+    if (rc == DFS_ENOENT)
+        rc = dfs_history (dfs, path, true, 0, count_removal, &removals, err);
+    if (exists || removals.n > own)
+        return fail (err, DFS_ECONFLICT,
+                     "another file has taken the name meanwhile; 'dfs-client admin "
+                     "history prune' erases the old versions of both");
+    return rc < 0 && rc != DFS_ENOENT ? rc : dfs_erase (dfs, path, now.version, err);
+}
+
+/* PATH may already be deleted. */
 static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursive,
                    dfs_error_t *err)
 {
-    int removed = rm_one (rm, operand, path, recursive, err);
+    dfs_moment_t began;
+    uint64_t inode = 0;
+    int rc = dfs_moment (rm->dfs, "0s", &began, err);
 
+    if (rc < 0 || (rc = last_inode (rm->dfs, path, &inode, err)) < 0)
+        return rc;
+    int removed = rm_one (rm, operand, path, recursive, err);
     if (removed != 0 && removed != DFS_ENOENT)
         return removed;
-    if (rm->dry_run && history_lock_check (rm->dfs, path, err) < 0)
-        return err->code;
-    int rc = rm->dry_run ? preview_erase (rm->dfs, path, err)
-                         : dfs_erase (rm->dfs, path, 0, err);
+    if (rm->dry_run) {
+        rc = history_lock_check (rm->dfs, path, err);
+        retention_warn_of_moved (rm->dfs, path);
+    } else if (inode && (recursive || removed < 0))
+        rc = await_removal (rm->dfs, inode, err);
+    if (rc >= 0)
+        rc = rm->dry_run
+                 ? preview_erase (rm->dfs, path, err)
+                 : erase_removed (rm->dfs, path, began.version, removed == 0, err);
     if (rc < 0 && removed == 0 && !rm->dry_run) {
         const dfs_error_t why = *err;
         snprintf (err->text, sizeof err->text,

@@ -79,7 +79,23 @@ int vault_files_change (dfs_t *dfs, const char *path, uint64_t id,
     return no_keys (err);
 }
 
-/* Only rekey calls the remaining functions. */
+/* Only rekey and "rm --now" call the remaining functions. */
+
+dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *options,
+                         dfs_error_t *err)
+{
+    no_keys (err);
+    return NULL;
+}
+
+int dfs_dir_read (dfs_dir_t *dir, const dfs_entry_t **entry, dfs_error_t *err)
+{
+    return no_keys (err);
+}
+
+void dfs_dir_close (dfs_dir_t **dir_p)
+{
+}
 
 int dfs_at_stat (dfs_t *dfs, dfs_at_t at, bool follow, dfs_attr_t *attr,
                  dfs_error_t *err)
