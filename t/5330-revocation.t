@@ -74,6 +74,21 @@ test_expect_success 'the link of a disabled administrator returns with the user'
     dfs-client key list >out && grep "$key" out && wait_until 60 link_works && dfs-client key remove "$key"
 '
 
+test_expect_success 'a link survives when its directory becomes private to its owner' '
+    dfs-client put -p f /team/own/ && new_link ben /team/own/f && other=$url && new_link anna /team/own/f &&
+    dfs-client share --private /team/own anna && link_works && (url=$other && link_is_dead)
+'
+
+test_expect_success 'the preview of unshare names exactly the links that would end' '
+    dfs-client unshare --dry-run /team/own anna >out && grep "anna: would remove key $key" out && grep "permission /team/own (read)" out &&
+    dfs-client unshare --dry-run --private /team/own anna >out && grep privacy out && ! grep "$key" out &&
+    dfs-client unshare --dry-run /team anna >out && ! grep "$key" out && dfs-client share /team/own staff &&
+    dfs-client unshare --dry-run /team/own anna >out && ! grep "$key" out &&
+    dfs-client unshare --dry-run --json /team/own anna staff >out && test "$(json 2.name out)" = "$key" &&
+    test_expect_code 3 dfs-client unshare --dry-run /team/own nobody && link_works &&
+    dfs-client unshare /team/own anna staff && link_is_dead && dfs-client rm -r /team/own
+'
+
 test_expect_success 'a transfer does not revive the links of a disabled user' '
     new_link carl /team/sub/f && dfs-client admin user disable carl && dfs-client admin user transfer carl ben >out &&
     link_is_dead && grep "links that stay .*: 1" out && test_expect_code 5 dfs-client key set --owner ben "$key" && link_is_dead
@@ -102,6 +117,15 @@ test_expect_success 'a later user of the same name does not own the files of the
     dfs-client admin user transfer --json anna ben >out && test "$(json entries out)" = 0 &&
     dfs-client stat --json /team/hers >out && dfs-client admin user transfer "$(json owner out)" anna &&
     test "$(dfs-client find --owner anna /)" = /team/hers
+'
+
+test_expect_success OLD 'at level 3, an erasure that would reach a file that was moved away is refused' '
+    dfs-client put -p f /tmp/d/e/ && dfs-client put f /tmp/g && dfs-client mv /tmp/g /tmp/d/ && dfs-client rm /tmp/d/g &&
+    dfs-client admin history prune /tmp && dfs-client put -p f /in/d/e/ && dfs-client mv /in/d/e/f /moved &&
+    dfs-client snapshot create kept && dfs-client rm /moved &&
+    test_expect_code 4 dfs-client admin history prune /in 2>err && grep "also erase /moved," err &&
+    test_expect_code 4 dfs-client rm -r --now /in && dfs-client cat --at kept /moved | cmp - f &&
+    dfs-client admin history prune /moved && wait_until 60 dfs-client rm --now /in
 '
 
 test_expect_success 'from level 4 on, unused invitations can be revoked' '

@@ -66,6 +66,7 @@ const tool_verb_t access_verbs[] = {
      .args = "PATH WHO…",
      .help = "revoke permissions on a directory",
      .options = unshare_options,
+     .json = true,
      .run = verb_unshare,
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "

@@ -9,7 +9,9 @@
 #include "client/cli/util/settings_scan.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 #include "msgs/auth/names.h"
 
 typedef struct subject {
@@ -198,6 +200,110 @@ int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err)
         show (*key->owner ? key->owner : "-", "key", name, key->dir);
     else if (rc == 0)
         rc = fail (err, DFS_ENOENT, "no such key");
+    access_keys_clear (&keys);
+    return rc;
+}
+
+/* --- unshare --- */
+
+typedef struct revocation {
+    const char *path;
+    uint64_t inode;
+    char **names;
+    bool inherit;
+    bool at_path;      /* the permissions that are being read are those of PATH */
+    bool loses, keeps; /* the owner of a link loses a permission; keeps one */
+} revocation_t;
+
+static bool is_revoked (const revocation_t *self, const dfs_grant_t *grant)
+{
+    for (char **name = self->names; self->at_path && *name; name++)
+        if (strcmp (*name, grant->who) == 0)
+            return true;
+    return false;
+}
+
+static int show_revoked (const dfs_grant_t *grant, void *arg)
+{
+    const revocation_t *self = arg;
+
+    if (is_revoked (self, grant))
+        show (grant->who, "permission", self->path, permission_names[grant->right]);
+    return 0;
+}
+
+static int weigh_grant (const dfs_grant_t *grant, void *arg)
+{
+    revocation_t *self = arg;
+
+    self->loses |= grant->counts && is_revoked (self, grant);
+    self->keeps |= grant->counts && !is_revoked (self, grant);
+    return 0;
+}
+
+static int inode_of (dfs_t *dfs, const char *path, uint64_t *inode, dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    int rc = dfs_stat (dfs, path, true, &st, err);
+
+    *inode = st.inode;
+    dfs_stat_clear (&st);
+    return rc;
+}
+
+/* Shows LINK if its owner would lose the last permission on its directory. */
+static int show_ending_link (dfs_t *dfs, revocation_t self, const access_key_t *link,
+                             dfs_error_t *err)
+{
+    char *dir = memory_strdup (link->dir);
+    int rc = 0;
+
+    for (bool last = false; rc == 0 && !last && !self.keeps;) {
+        dfs_rights_t rights = {0};
+        uint64_t inode;
+        rc = inode_of (dfs, dir, &inode, err);
+        self.at_path = inode == self.inode;
+        if (rc == 0)
+            rc = dfs_rights (dfs, dir, link->owner, &rights, weigh_grant, &self, err);
+        self.keeps |= rights.admin;
+        last = strcmp (dir, "/") == 0 ||
+               (rights.is_private && !(self.at_path && self.inherit));
+        char *parent = path_above (dir);
+        free (dir);
+        dir = parent;
+    }
+    free (dir);
+    if (rc < 0 && rc != DFS_ENOENT && rc != DFS_EPERM)
+        return rc;
+    if (self.loses && !self.keeps)
+        show (link->owner, "key", link->name, link->dir);
+    return 0;
+}
+
+int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
+                       dfs_error_t *err)
+{
+    revocation_t self = {
+        .path = path, .names = names, .inherit = inherit, .at_path = true};
+    access_keys_t keys = {0};
+    dfs_rights_t own = {0};
+    int rc = inode_of (dfs, path, &self.inode, err);
+
+    for (char **name = names; rc == 0 && *name; name++) /* finds a mistyped name */
+        rc = dfs_rights (dfs, path, *name, &(dfs_rights_t){0}, NULL, NULL, err);
+    if (rc == 0)
+        rc = dfs_rights (dfs, path, NULL, &own, show_revoked, &self, err);
+    if (rc == 0 && inherit && own.is_private)
+        show ("-", "privacy", path, "");
+    if (rc == 0)
+        rc = access_keys_list (dfs, &keys, err);
+    for (size_t i = 0; rc == 0 && i < keys.n; i++)
+        if (names_is_download_link (keys.all[i].name) && *keys.all[i].dir == '/')
+            rc = show_ending_link (dfs, self, &keys.all[i], err);
+    if (rc == 0 && !own.admin && *names)
+        tool_error (path,
+                    "warning: users who lose access also lose their download links, "
+                    "which only an administrator can list");
     access_keys_clear (&keys);
     return rc;
 }

@@ -14,6 +14,9 @@ int losses_of_group (dfs_t *dfs, const char *name, char **members, size_t n,
                      dfs_error_t *err);
 /* Previews "key remove". */
 int losses_of_key (dfs_t *dfs, const char *name, dfs_error_t *err);
+/* Previews "unshare" for NAMES, which ends with NULL. INHERIT stands for --private. */
+int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
+                       dfs_error_t *err);
 /* Completes the output of all previews. */
 void losses_end (void);
 

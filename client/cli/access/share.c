@@ -7,12 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/access/losses.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "common/memory.h"
 
 enum { KEY_ADD = 256, KEY_WRITE, KEY_MANAGE, KEY_PRIVATE, KEY_WHY, KEY_ALL, KEY_REACH };
 
@@ -35,6 +38,7 @@ const tool_option_t share_options[] = {
 const tool_option_t unshare_options[] = {
     {KEY_PRIVATE, "private", NULL,
      "make PATH inherit permissions from its parents again"},
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
@@ -238,6 +242,44 @@ static int run_overview (const char *operand, const char *who)
 
 /* --- commands --- */
 
+typedef struct grantee {
+    const char *name;
+    bool listed; /* has a permission on the directory itself */
+} grantee_t;
+
+static int mark_listed (const dfs_grant_t *grant, void *arg)
+{
+    for (grantee_t *who = arg; who->name; who++)
+        who->listed |= strcmp (who->name, grant->who) == 0;
+    return 0;
+}
+
+/* New permissions come first, because even a short loss of access ends download links.
+ * Existing ones change last, because the caller may be giving up the manage permission.
+ * A mistyped name does not leave the directory open. */
+static int share_privately (dfs_t *dfs, const char *path, char **names, int n,
+                            enum dfs_right right, dfs_error_t *err)
+{
+    grantee_t *all = memory_zalloc (((size_t)n + 1) * sizeof *all);
+    dfs_error_t why = {0};
+
+    for (int i = 0; i < n; i++)
+        all[i].name = names[i];
+    int rc =
+        n ? dfs_rights (dfs, path, NULL, &(dfs_rights_t){0}, mark_listed, all, err) : 0;
+    for (int i = 0; rc == 0 && i < n; i++) /* the last loop reports a failure */
+        if (!all[i].listed && strcmp (path, "/") != 0 &&
+            dfs_share (dfs, path, names[i], right, &why) == 0)
+            all[i].name = NULL;
+    if (rc == 0)
+        rc = dfs_share_private (dfs, path, true, err);
+    for (int i = 0; rc == 0 && i < n; i++)
+        if (all[i].name)
+            rc = dfs_share (dfs, path, names[i], right, err);
+    free (all);
+    return rc;
+}
+
 int verb_share (int argc, char **argv)
 {
     enum dfs_right right = DFS_RIGHT_READ;
@@ -275,10 +317,10 @@ int verb_share (int argc, char **argv)
     char *path = path_remote (argv[optind]);
     dfs_t *dfs = tool_open ();
     if (make_private)
-        rc = dfs_share_private (dfs, path, true, &err);
+        rc = share_privately (dfs, path, argv + optind + 1, n, right, &err);
     else if (n == 0)
         rc = explain (dfs, path, why, &err);
-    for (int i = 0; rc == 0 && i < n; i++)
+    for (int i = 0; rc == 0 && !make_private && i < n; i++)
         rc = dfs_share (dfs, path, argv[optind + 1 + i], right, &err);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
@@ -300,23 +342,36 @@ static void warn_remaining (dfs_t *dfs, const char *path, const char *who)
     free (quoted);
 }
 
+static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
+                       dfs_error_t *err)
+{
+    int rc = inherit ? dfs_share_private (dfs, path, false, err) : 0;
+
+    for (char **name = names; rc == 0 && *name; name++)
+        rc = dfs_share (dfs, path, *name, DFS_RIGHT_NONE, err);
+    for (char **name = names; rc == 0 && *name; name++)
+        warn_remaining (dfs, path, *name);
+    return rc;
+}
+
 int verb_unshare (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    bool make_inherit = false;
-    int rc = 0;
+    bool inherit = false, dry_run = false;
+    int key;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        make_inherit = true;
-    tool_operands (argc, make_inherit ? 1 : 2, INT32_MAX);
-    char *path = path_remote (argv[optind]);
+    while ((key = tool_next (argc, argv, NULL)) != -1)
+        if (key == PREVIEW_KEY)
+            dry_run = true;
+        else
+            inherit = true;
+    tool_operands (argc, inherit ? 1 : 2, INT32_MAX);
+    char *path = path_remote (argv[optind]), **names = argv + optind + 1;
     dfs_t *dfs = tool_open ();
-    if (make_inherit)
-        rc = dfs_share_private (dfs, path, false, &err);
-    for (int i = optind + 1; rc == 0 && i < argc; i++)
-        rc = dfs_share (dfs, path, argv[i], DFS_RIGHT_NONE, &err);
-    for (int i = optind + 1; rc == 0 && i < argc; i++)
-        warn_remaining (dfs, path, argv[i]);
+    int rc = dry_run ? losses_of_unshare (dfs, path, names, inherit, &err)
+                     : revoke_all (dfs, path, names, inherit, &err);
+    if (dry_run)
+        losses_end ();
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);
