@@ -101,12 +101,13 @@ test_expect_success 'cluster remove has a preview, and revokes the users that an
     wait_until 60 dfs-client admin tree check /mirror && link_down && dfs-client ls /.dfs/trees >before && dfs-client admin cluster add --users away &&
     dfs-client admin cluster remove --dry-run away >out && grep "^revoke  *bert@away" out && grep "^disconnect  /mirror" out &&
     dfs-client rm "/.dfs/trees/$(dfs-client ls /.dfs/trees | grep -vxFf before)" &&
-    dfs-client admin cluster remove away && dfs-client admin user list >out && ! grep bert@away out
+    dfs-client admin tree mount away:/bin /far && dfs-client admin cluster remove away && dfs-client admin user list >out && ! grep bert@away out
 '
 
-test_expect_success 'a new cluster with the name of the primary does not empty the mirror' '
+test_expect_success 'a new cluster with the name of the primary gets no remote links, and does not empty the mirror' '
     away cluster_down away && mv away lost && (cluster_up away --workers 1 --replicas 1) && away dfs-client mkdir /bin &&
-    away dfs-client admin cluster card --admin >card && dfs-client admin cluster add card && link_up &&
+    away dfs-client admin cluster card --admin >card && test_expect_code 4 dfs-client admin cluster add card 2>err &&
+    grep "remote link /far" err && dfs-client rm /far && dfs-client admin cluster add card && link_up &&
     wait_until 60 trees_say "different cluster" && test_expect_code 4 dfs-client admin tree follow away:/bin /mirror &&
     test_expect_code 4 dfs-client admin tree take /mirror && has /mirror/owned
 '

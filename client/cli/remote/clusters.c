@@ -14,6 +14,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/util/token_input.h"
 #include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
@@ -211,6 +212,78 @@ static int card (const users_options_t *args, const char *name)
     return status;
 }
 
+/* Returns the owned path of the file with the ID that NAME had at its removal. */
+static char *former_id_path (const char *config, const char *name)
+{
+    char *dir = cluster_known (config, NULL);
+    char *path = memory_printf ("%s/.%s.removed", dir, name);
+
+    free (dir);
+    return path;
+}
+
+static int save_former_id (const char *config, const char *name, dfs_error_t *err)
+{
+    char *known = cluster_known (config, name), *path = former_id_path (config, name);
+    cluster_t *cluster = cluster_load_client (known, NULL);
+    int rc =
+        cluster ? io_replace (path, cluster->id, sizeof cluster->id, 0644, err) : 0;
+
+    cluster_destroy (&cluster);
+    free (known);
+    free (path);
+    return rc;
+}
+
+typedef struct link_search {
+    const char *cluster;
+    char *found; /* owned */
+} link_search_t;
+
+static int match_link (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                       void *arg)
+{
+    link_search_t *search = arg;
+    const size_t len = strlen (search->cluster);
+
+    if (!search->found && extra->remote_link && st->target &&
+        strncmp (st->target, search->cluster, len) == 0 && st->target[len] == ':')
+        search->found = tool_shown (rel);
+    return search->found != NULL;
+}
+
+/* A remote link stores only a name, so the name must not pass to the cluster ID while a
+ * link to an earlier cluster remains. Only such a change of clusters lists the tree. */
+static int check_former_links (const char *config, const char *name,
+                               const uint8_t id[16], dfs_error_t *err)
+{
+    char *path = former_id_path (config, name);
+    link_search_t search = {.cluster = name};
+    void *former = NULL;
+    size_t len = 0;
+    int rc = io_slurp (path, 64, &former, &len, err);
+
+    if (rc == DFS_ENOENT)
+        rc = 0;
+    else if (rc == 0 && (len != 16 || memcmp (former, id, len) != 0)) {
+        dfs_t *dfs = tool_open ();
+        dfs_confine (dfs);
+        rc = list_with_extra (dfs, "/", &(dfs_list_options_t){.recursive = true},
+                              match_link, &search, err);
+        dfs_close (&dfs);
+    }
+    if (search.found)
+        rc = fail (
+            err, DFS_EEXIST,
+            "the remote link /%.200s was made for a different cluster named '%s': "
+            "delete the link, or choose another name",
+            search.found, name);
+    free (search.found);
+    free (former);
+    free (path);
+    return rc;
+}
+
 /* Checks that NAME is valid, that no different cluster has that name, and that this
  * cluster did not issue the invitation. */
 static int check_name (const char *config, const char *name,
@@ -236,6 +309,8 @@ static int check_name (const char *config, const char *name,
                    "a different cluster is already named '%s' here; choose another "
                    "name, as in 'admin cluster add CARD %s2'",
                    name, name);
+    if (rc == 0 && !existing)
+        rc = check_former_links (config, name, invitation->cluster_id.data, err);
     cluster_destroy (&own);
     cluster_destroy (&existing);
     free (path);
@@ -360,7 +435,8 @@ static int remove_cluster (const char *name, bool dry_run)
         free (dir);
         status = clusters_users_preview (name);
     } else if ((status = clusters_users_revoke (name)) == 0 &&
-               remove_files (path, &err) < 0)
+               (save_former_id (config, name, &err) < 0 ||
+                remove_files (path, &err) < 0))
         status = tool_fail (NULL, &err);
     else if (status == 0) {
         tool_say (

@@ -98,7 +98,8 @@ static int mkdir_remote (dfs_t *dfs, const char *name, const char *path, uint32_
         rc = dfs_mkdir (remote, path, mode, false, &why);
     if (rc == 0) {
         rc = remote_path_link (dfs, path, target, err);
-        if (rc < 0)
+        /* After a lost reply, the link may exist. */
+        if (rc < 0 && rc != DFS_ETIMEOUT && rc != DFS_EUNAVAIL)
             dfs_rmdir (remote, path, NULL);
     } else if (remote)
         fail (err, rc, "%s: %.300s", target, why.text);
