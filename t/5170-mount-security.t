@@ -43,7 +43,7 @@ mount_with () {
 }
 
 test_expect_success FUSE 'an office shares a directory' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 && chmod 755 . && mkdir m long own f && office &&
+    cluster_up c --encrypt --workers 1 --replicas 1 --gateways 1 >recovery && chmod 755 . && mkdir m long own f && office &&
     cp /usr/bin/id program && chmod 6755 program && anna put program /work/uploaded && anna chmod 6755 /work/uploaded
 '
 
@@ -128,6 +128,12 @@ test_expect_success FUSE 'chmod and chown do not wait for the commit of buffered
     perl -e "open F, q(>own/given); syswrite F, q(x); exit (chown (1234, 1234, *F) || !\$!{EACCES})"
 '
 
+test_expect_success FUSE 'a chown during buffered writes fails if the key may not change the stored owner' '
+    echo text >m/owned && perl -e "open F, q(>>own/owned); syswrite F, q(x); exit (chown (1234, 1234, *F) || !\$!{EACCES})" &&
+    perl -e "open F, q(>>m/owned); syswrite F, q(y); chown 7, 8, *F or die; close F or die" &&
+    test "$(stat -c %u:%g:%s m/owned)" = 7:8:7
+'
+
 test_expect_success FUSE,python3 'a file handle never opens another file' '
     mkdir m/handles && remount="setarch -R dfs-mount -u office /work/handles \"\$PWD/f\"" && sh -c "$remount" &&
     test_when_finished "umount f" && python3 -B "$srcdir/t/mount/handles.py" f "umount f && $remount"
@@ -155,6 +161,13 @@ test_expect_success FUSE 'the quota and the current permissions of its last dire
     )
 '
 
+test_expect_success FUSE 'mv does not copy a vault inside a tree under a managed key' '
+    dfs-client mkdir --encrypt managed /work/managed &&
+    dfs-client share --manage /work anna && mkdir -p own/tree/a own/harmless/a &&
+    anna mkdir --encrypt end-to-end /work/tree/a/v && anna put program /work/tree/a/v/ && dfs-client mv /work/tree /work/renamed &&
+    denied mv own/renamed own/managed/ && mv own/harmless own/managed/ && test "$(ls own/managed)" = harmless
+'
+
 test_expect_success FUSE 'the metadata is consistent' '
     umount m long own && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck
 '
@@ -165,6 +178,13 @@ test_expect_success FUSE,OLD 'at format level 3, the mount and the brokers hide 
     roots_program tool && echo more >>own/tool && mode_is tool 755 &&
     ! dfs-mount -u office -o dfs-suid /work "$PWD/f" 2>err && grep "admin upgrade" err &&
     dfs-mount -u office -o suid /work "$PWD/f" 2>err && flags_are nodev && grep "admin upgrade" err
+'
+
+test_expect_success FUSE,OLD 'at format level 3, the cp and chown of an administrator do not reveal them' '
+    touch m/target && dfs-client cp /work/tool /work/target && mode_is target 755 &&
+    mkdir m/dir && touch m/dir/tool && dfs-client cp /work/tool /work/target /work/dir && mode_is dir/tool 755 &&
+    dfs-client chown 7:7 /work/tool && mode_is tool 755 &&
+    roots_program tool && echo more >>own/tool && dfs-client chown anna /work/tool && mode_is tool 755
 '
 
 test_expect_success FUSE,OLD 'at format level 3, chmod protects the history, and an unlinked file stays readable' '

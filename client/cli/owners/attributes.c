@@ -18,6 +18,7 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "msgs/auth/names.h"
+#include "msgs/features.h"
 
 enum { KEY_FROM = 256 };
 
@@ -43,6 +44,7 @@ typedef struct selection {
     attribute_change_t *change;
     uint32_t umask;
     spool_t entries; /* with the new mode or UINT32_MAX, and the inode in VERSION */
+    bool hidden_bits; /* the brokers may hide mode bits, which a chown would reveal */
     bool unavailable;
 } selection_t;
 
@@ -68,6 +70,9 @@ static int select_entry (const char *rel, const dfs_stat_t *st,
         entry.mode = UINT32_MAX;
     bool differs = entry.mode != UINT32_MAX || change->fields ||
                    (change->owner && strcmp (st->owner, change->owner) != 0);
+    if (self->hidden_bits && entry.mode == UINT32_MAX &&
+        (st->type == DFS_FILE || st->type == DFS_SPECIAL))
+        entry.mode = st->mode & 07777;
     if (differs && !extra->denied &&
         (!change->from || strcmp (st->owner, change->from) == 0))
         spool_add (&self->entries, &entry);
@@ -82,12 +87,9 @@ static int run_step (dfs_t *dfs, void *arg, dfs_error_t *err)
     dfs_attr_t attr = change->ids;
 
     attr.mode = step->mode;
-    return change->owner
-               ? dfs_at_chown (dfs, at, change->owner, err)
-               : dfs_at_setattr (dfs, at, &attr,
-                                 change->fields |
-                                     (step->mode == UINT32_MAX ? 0 : DFS_ATTR_MODE),
-                                 NULL, err);
+    const int fields = change->fields | (step->mode == UINT32_MAX ? 0 : DFS_ATTR_MODE);
+    int rc = fields ? dfs_at_setattr (dfs, at, &attr, fields, NULL, err) : 0;
+    return rc == 0 && change->owner ? dfs_at_chown (dfs, at, change->owner, err) : rc;
 }
 
 static void end_step (void *arg, int code, const dfs_error_t *err)
@@ -110,8 +112,13 @@ static int select_tree (dfs_t *dfs, selection_t *self, const char *path,
                         dfs_error_t *err)
 {
     dfs_stat_t st = {0};
+    dfs_level_t level = {0};
     int rc = dfs_stat (dfs, path, true, &st, err);
 
+    if (rc == 0 && !self->change->mode) {
+        rc = dfs_programs (dfs, &level, NULL, NULL, err);
+        self->hidden_bits = level.now < FEATURE_SETID_RULES;
+    }
     if (rc == 0)
         select_entry ("", &st, &(list_extra_t){0}, self);
     if (rc == 0 && st.type == DFS_DIRECTORY && self->change->recursive)

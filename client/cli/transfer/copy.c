@@ -41,6 +41,8 @@ const tool_option_t cp_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+enum { CHECK_BATCH = 256 };
+
 /* A directory that was made. */
 typedef struct later {
     char *path;
@@ -63,12 +65,48 @@ typedef struct copy {
     bool told;             /* why it ended early */
     claims_t claims;
     change_batch_t clones;
+    char *cloned[CHECK_BATCH]; /* their modes are not checked yet */
+    size_t n_cloned;
     copy_across_t across;
     key_scope_t *scopes; /* the innermost is the last */
     size_t n_scopes, scopes_cap;
     int status;
     later_t *later;
 } copy_t;
+
+/* Clears the set-ID bits that the sources of the clones did not show. Below
+ * FEATURE_SETID_RULES, the brokers hide the bits of a program that a user has changed.
+ */
+static void check_clones (copy_t *copy)
+{
+    if (copy->n_cloned == 0)
+        return;
+    dfs_stat_t *st = memory_zalloc (copy->n_cloned * sizeof *st);
+    int codes[CHECK_BATCH] = {0};
+    dfs_error_t err = {0};
+    int rc = dfs_stat_many (copy->dfs, (const char *const *)copy->cloned,
+                            copy->n_cloned, false, st, codes, &err);
+
+    if (rc < 0 && rc != DFS_ENOENT)
+        tool_worst (&copy->status, tool_fail (NULL, &err));
+    for (size_t i = 0; i < copy->n_cloned; i++) {
+        if (st[i].type == DFS_FILE && st[i].mode & MODE_SET_ID &&
+            dfs_setattr (copy->dfs, copy->cloned[i], st[i].mode & ~MODE_SET_ID,
+                         UINT64_MAX, &err) < 0)
+            tool_worst (&copy->status, tool_fail (copy->cloned[i], &err));
+        dfs_stat_clear (&st[i]);
+        free (copy->cloned[i]);
+    }
+    copy->n_cloned = 0;
+    free (st);
+}
+
+static void note_clone (copy_t *copy, const char *to)
+{
+    copy->cloned[copy->n_cloned++] = memory_strdup (to);
+    if (copy->n_cloned == CHECK_BATCH)
+        check_clones (copy);
+}
 
 static void clone_done (const dfs_change_t *change, void *arg)
 {
@@ -82,6 +120,8 @@ static void clone_done (const dfs_change_t *change, void *arg)
         tool_worst (&copy->status,
                     tool_fail (target.code == DFS_EQUOTA ? change->other : change->path,
                                &change->err));
+    if (change->err.code == 0)
+        note_clone (copy, change->other);
 }
 
 static void clone_file (copy_t *copy, const char *from, const char *to)
@@ -113,8 +153,8 @@ static void copy_leaf (copy_t *copy, const char *from, const char *to,
         copy_across_add (&copy->across, from, to);
     else if (copy->claims.many)
         clone_file (copy, from, to);
-    else
-        rc = dfs_clone (copy->source, from, to, copy->no_replace, &err);
+    else if ((rc = dfs_clone (copy->source, from, to, copy->no_replace, &err)) == 0)
+        note_clone (copy, to);
     if (rc == DFS_EXDEV)
         copy_across_add (&copy->across, from, to);
     else if (rc < 0)
@@ -137,6 +177,7 @@ static void keep_time (copy_t *copy, const char *to, const dfs_stat_t *st)
 static void finish (copy_t *copy)
 {
     change_batch_flush (&copy->clones);
+    check_clones (copy);
     copy_across_flush (&copy->across);
     tool_finish (copy->source);
     if (copy->dfs != copy->source)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
@@ -354,6 +355,31 @@ static bool defer_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields)
     return defer;
 }
 
+/* A commit skips an owner that the key may not store, so a new owner does not wait for
+ * it. A file without a stored owner already belongs to the local user. */
+static int chown_before_commit (dfs_file_t *self, dfs_attr_t to, int fields,
+                                dfs_error_t *err)
+{
+    dfs_attr_t old;
+    int rc = dfs_file_stat (self, &old, err);
+
+    if (rc < 0)
+        return rc;
+    if (!(fields & DFS_ATTR_UID &&
+          to.uid != (old.uid == UINT32_MAX ? getuid () : old.uid)) &&
+        !(fields & DFS_ATTR_GID &&
+          to.gid != (old.gid == UINT32_MAX ? getgid () : old.gid)))
+        return 0;
+    pthread_mutex_lock (&self->lock);
+    const bool dirty = self->committing || !overlay_is_empty (&self->dirty);
+    pthread_mutex_unlock (&self->lock);
+    to.mode &= old.mode & ~(uint32_t)(S_ISUID | S_ISGID);
+    fields &= DFS_ATTR_UID | DFS_ATTR_GID | DFS_ATTR_MODE;
+    return dirty ? dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, &to, fields,
+                                   NULL, err)
+                 : 0;
+}
+
 int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
                       dfs_error_t *err)
 {
@@ -364,10 +390,11 @@ int dfs_file_setattr (dfs_file_t *self, const dfs_attr_t *attr, int fields,
             return rc;
     }
     fields &= ~DFS_ATTR_SIZE;
-    if (fields == 0 || defer_setattr (self, attr, fields))
-        return 0;
-    int rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields,
-                             &after, err);
+    int rc = chown_before_commit (self, *attr, fields, err);
+    if (rc < 0 || fields == 0 || defer_setattr (self, attr, fields))
+        return rc;
+    rc = dfs_at_setattr (self->dfs, (dfs_at_t){self->inode, ""}, attr, fields, &after,
+                         err);
     pthread_mutex_lock (&self->lock);
     if (rc == 0 && after.layout == self->attr.layout)
         self->attr = after;

@@ -145,9 +145,8 @@ static int add_setid_change (request_t *request, open_file_t *open, dfs_at_t at,
     return set | DFS_ATTR_MODE;
 }
 
-/* Applies the changes that must not wait for the commit of OPEN, which may come late or
- * never. A mode that takes access away applies at once. So does the first owner of a
- * file, because a commit skips an owner that the key may not store. */
+/* A mode that takes access away must not wait for the commit of OPEN, which may come
+ * late or never. */
 static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t to,
                          int set)
 {
@@ -156,13 +155,9 @@ static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t
 
     if (rc < 0 || !(open->dirty_since || open->rewriting))
         return rc;
-    set &= DFS_ATTR_MODE | DFS_ATTR_UID | DFS_ATTR_GID;
+    set &= DFS_ATTR_MODE;
     if (!(old.mode & ~to.mode & (S_ISUID | S_ISGID | S_IRWXG | S_IRWXO)))
         set &= ~DFS_ATTR_MODE;
-    if (old.uid != UINT32_MAX || to.uid == getuid ())
-        set &= ~DFS_ATTR_UID;
-    if (old.gid != UINT32_MAX || to.gid == getgid ())
-        set &= ~DFS_ATTR_GID;
     to.mode &= old.mode & ~(uint32_t)(S_ISUID | S_ISGID);
     return set ? dfs_at_setattr (request->mount->dfs, at_name (request->node, ""), &to,
                                  set, NULL, &request->err)

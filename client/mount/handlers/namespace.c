@@ -147,7 +147,7 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     name_cache_invalidate_name (request.mount->name_cache, from);
     name_cache_invalidate_name (request.mount->name_cache, to);
     if (rc == DFS_EXDEV)
-        rc = vaults_refuse_rename (&request, from.inode, to.inode);
+        rc = vaults_refuse_rename (&request, from, to.inode);
     if (rc == 0 && node_table_may_be_directory (request.mount->nodes, from))
         vaults_follow_rename (&request, name, to_dir, new_name);
     if (rc == 0)

@@ -4,8 +4,10 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/map.h"
@@ -90,22 +92,77 @@ void vaults_follow_rename (request_t *request, const char *name, node_t *new_par
     free (to);
 }
 
-int vaults_refuse_rename (request_t *request, uint64_t from, uint64_t to)
+typedef struct vault_search {
+    map_t *ids; /* of the vault keys on this machine */
+    bool found;
+} vault_search_t;
+
+static int add_vault (const char *path, uint64_t id, uint32_t generation, void *arg)
+{
+    vault_search_t *search = arg;
+
+    (void)path;
+    (void)generation;
+    if (!map_get (search->ids, id))
+        map_put (search->ids, id, search);
+    return 0;
+}
+
+static int match_vault (const char *path, const dfs_stat_t *st,
+                        const list_extra_t *extra, void *arg)
+{
+    vault_search_t *search = arg;
+
+    (void)path;
+    (void)st;
+    search->found |= extra->key_id && map_get (search->ids, extra->key_id);
+    return search->found;
+}
+
+/* Returns 1 if the tree FROM contains a vault that this machine can read, 0 or a
+ * negative code. It compares key IDs, because another machine may have renamed the
+ * vault. */
+static int contains_vault (request_t *request, dfs_at_t from)
+{
+    dfs_t *dfs = request->mount->dfs;
+    dfs_attr_t attr;
+    int rc = dfs_at_stat (dfs, from, false, &attr, &request->err);
+
+    if (rc < 0 || !S_ISDIR (attr.mode))
+        return rc;
+    vault_search_t search = {.ids = map_new (0)};
+    char *path = path_of (request->mount, request->node, from.path);
+    rc = dfs_vaults (dfs, add_vault, &search, &request->err);
+    if (rc == 0 && map_count (search.ids) > 0)
+        rc = path
+                 ? list_with_extra (dfs, path, &(dfs_list_options_t){.recursive = true},
+                                    match_vault, &search, &request->err)
+                 : DFS_ESTALE;
+    map_destroy (&search.ids, NULL);
+    free (path);
+    return search.found ? 1 : rc;
+}
+
+int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to)
 {
     dfs_t *dfs = request->mount->dfs;
     dfs_key_info_t source, dest;
-    int rc = dfs_key_info (dfs, (dfs_at_t){from, ""}, &source, &request->err);
+    int rc = dfs_key_info (dfs, (dfs_at_t){from.inode, ""}, &source, &request->err);
 
     if (rc < 0 ||
         (rc = dfs_key_info (dfs, (dfs_at_t){to, ""}, &dest, &request->err)) < 0)
         return rc;
-    if (source.kind == DFS_KEY_NONE || source.kind == dest.kind ||
-        dest.kind == DFS_KEY_END_TO_END)
+    if (dest.kind == DFS_KEY_END_TO_END)
         return DFS_EXDEV;
+    const bool weaker = source.kind != DFS_KEY_NONE && source.kind != dest.kind;
+    if (!weaker && (rc = contains_vault (request, from)) <= 0)
+        return rc < 0 ? rc : DFS_EXDEV;
     char *path = path_of (request->mount, request->node, NULL);
-    rc = fail (&request->err, DFS_EPERM,
-               "the destination has weaker encryption: copy the files, or run "
-               "'dfs-client mv --allow-plaintext'");
+    rc = fail (
+        &request->err, DFS_EPERM, "%s",
+        !weaker ? "the tree contains a vault: run 'dfs-client mv', which keeps its key"
+                : "the destination has weaker encryption: copy the files, or run "
+                  "'dfs-client mv --allow-plaintext'");
     log_failure (request->mount, "move_would_decrypt", path, &request->err);
     free (path);
     return rc;

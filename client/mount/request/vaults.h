@@ -14,9 +14,9 @@ int vaults_check_file (request_t *request, const char *name, dfs_file_t *file);
  * NEW_NAME in NEW_PARENT. */
 void vaults_follow_rename (request_t *request, const char *name, node_t *new_parent,
                            const char *new_name);
-/* Returns the error for a rename across keys, from the directory FROM into TO. mv(1)
+/* Returns the error for a rename of FROM across keys, into the directory TO. mv(1)
  * copies the data after DFS_EXDEV, so a move to weaker encryption gets DFS_EPERM. */
-int vaults_refuse_rename (request_t *request, uint64_t from, uint64_t to);
+int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to);
 /* Logs the request's DFS_ENOKEY, because an errno cannot carry the remedy. */
 void vaults_log_key_error (const request_t *request);
 
