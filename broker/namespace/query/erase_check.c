@@ -16,17 +16,17 @@
 #include "common/units.h"
 #include "msgs/features.h"
 
-typedef struct search {
+typedef struct erase_walk {
     view_t *view;
     arena_t *arena;   /* holds the visited dentry */
     arena_t *scratch; /* holds one inode at a time */
     erase_check_t *check;
     dfs_error_t *err;
-} search_t;
+} erase_walk_t;
 
 /* Leaves the depth at 0 if there is nothing to check. No file can leave the root, and
  * the operation itself refuses other users. */
-static int begin (const search_t *s)
+static int begin (const erase_walk_t *s)
 {
     erase_check_t *check = s->check;
     place_t at;
@@ -56,7 +56,7 @@ static void descend (erase_check_t *check, const Dfs__RecDentry *dentry)
 }
 
 /* Returns 1 if the last location of DIR is in the erased tree, 0 or a negative code. */
-static int is_inside (const search_t *s, uint64_t dir)
+static int is_inside (const erase_walk_t *s, uint64_t dir)
 {
     for (int i = 0; s->check->depth > 1 && dir && dir != ROOT_INODE && i < DEPTH_MAX;
          i++) {
@@ -74,7 +74,7 @@ static int is_inside (const search_t *s, uint64_t dir)
 }
 
 /* Fails if the deleted inode of MOVED has left the tree, and has history to lose. */
-static int check_move (const search_t *s, const Dfs__RecDentry *moved)
+static int check_move (const erase_walk_t *s, const Dfs__RecDentry *moved)
 {
     const bool is_dir = moved->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     ProtobufCBinaryData path = {0};
@@ -101,7 +101,7 @@ static int check_move (const search_t *s, const Dfs__RecDentry *moved)
 }
 
 /* Visits the next older dentry of the name at LEVEL, and finally the current one. */
-static int visit (const search_t *s, erase_level_t *level)
+static int visit (const erase_walk_t *s, erase_level_t *level)
 {
     const char *name = s->check->names + level->offset;
     uint8_t key[KEY_MAX];
@@ -135,7 +135,7 @@ static int visit (const search_t *s, erase_level_t *level)
     return rc;
 }
 
-static int next_name (const search_t *s, erase_level_t *level)
+static int next_name (const erase_walk_t *s, erase_level_t *level)
 {
     char *name = s->check->names + level->offset;
     history_names_t names;
@@ -158,8 +158,8 @@ int erase_check_step (namespace_reader_t *reader, erase_check_t *check, size_t m
 
     if (rc < 0)
         return rc;
-    search_t s = {&snapshot.view, reader_scratch (reader), arena_new (MIB), check,
-                  &check->err};
+    erase_walk_t s = {&snapshot.view, reader_scratch (reader), arena_new (MIB), check,
+                      &check->err};
     rc = check->depth == 0 ? begin (&s) : 0;
     for (; rc >= 0 && check->depth > 0 && max > 0; max--) {
         erase_level_t *level = &check->levels[check->depth - 1];

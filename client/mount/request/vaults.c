@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include "client/lib/dfs_encryption.h"
-#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/map.h"
@@ -92,31 +91,30 @@ void vaults_follow_rename (request_t *request, const char *name, node_t *new_par
     free (to);
 }
 
-typedef struct vault_search {
-    map_t *ids; /* of the vault keys on this machine */
-    bool found;
-} vault_search_t;
-
-static int add_vault (const char *path, uint64_t id, uint32_t generation, void *arg)
+static int add_vault (const char *path, uint64_t id, uint32_t generation, void *ids)
 {
-    vault_search_t *search = arg;
-
     (void)path;
     (void)generation;
-    if (!map_get (search->ids, id))
-        map_put (search->ids, id, search);
+    if (!map_get (ids, id))
+        map_put (ids, id, ids);
     return 0;
 }
 
-static int match_vault (const char *path, const dfs_stat_t *st,
-                        const list_extra_t *extra, void *arg)
+/* Returns 1 if an entry below TOP has one of the key IDS, 0 or a negative code. */
+static int find_key (dfs_t *dfs, dfs_at_t top, map_t *ids, dfs_error_t *err)
 {
-    vault_search_t *search = arg;
+    dfs_dir_t *dir =
+        dfs_dir_open (dfs, top, &(dfs_dir_options_t){.recursive = true}, err);
+    const dfs_entry_t *entry;
+    int rc;
 
-    (void)path;
-    (void)st;
-    search->found |= extra->key_id && map_get (search->ids, extra->key_id);
-    return search->found;
+    if (!dir)
+        return err->code;
+    while ((rc = dfs_dir_read (dir, &entry, err)) > 0)
+        if (entry->attr.key_id && map_get (ids, entry->attr.key_id))
+            break;
+    dfs_dir_close (&dir);
+    return rc;
 }
 
 /* Returns 1 if the tree FROM contains a vault that this machine can read, 0 or a
@@ -130,17 +128,12 @@ static int contains_vault (request_t *request, dfs_at_t from)
 
     if (rc < 0 || !S_ISDIR (attr.mode))
         return rc;
-    vault_search_t search = {.ids = map_new (0)};
-    char *path = path_of (request->mount, request->node, from.path);
-    rc = dfs_vaults (dfs, add_vault, &search, &request->err);
-    if (rc == 0 && map_count (search.ids) > 0)
-        rc = path
-                 ? list_with_extra (dfs, path, &(dfs_list_options_t){.recursive = true},
-                                    match_vault, &search, &request->err)
-                 : DFS_ESTALE;
-    map_destroy (&search.ids, NULL);
-    free (path);
-    return search.found ? 1 : rc;
+    map_t *ids = map_new (0);
+    rc = dfs_vaults (dfs, add_vault, ids, &request->err);
+    if (rc == 0 && map_count (ids) > 0)
+        rc = find_key (dfs, from, ids, &request->err);
+    map_destroy (&ids, NULL);
+    return rc;
 }
 
 int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to)
