@@ -107,9 +107,14 @@ test_expect_success ACL 'a replaced local file keeps its owner and ACL, and gets
     done
 '
 
-test_expect_success ACL 'a file is not taken from its owner, nor given to a stranger in a public directory' '
-    test_must_fail setpriv --bounding-set=-chown dfs-client --user anna get /u/o/acl o/plain 2>err && grep "owner 1001:2000" err &&
-    grep plain o/plain && mkdir -m 1777 public && touch public/f && chown 1001 public/f && anna get /u/o/acl public/f &&
+test_expect_success ACL 'a user who cannot keep the owner still replaces the file, and no other group gains access' '
+    chmod 640 o/plain && setpriv --bounding-set=-chown --groups 2000 dfs-client --user anna get /u/o/acl o/plain &&
+    grep acl o/plain && test "$(stat -c %u:%g:%a o/plain)" = 0:2000:640 &&
+    setpriv --bounding-set=-chown dfs-client --user anna get /u/o/plain o/plain && test "$(stat -c %u:%g:%a o/plain)" = 0:0:600
+'
+
+test_expect_success ACL 'a download is not given to a stranger in a public directory' '
+    mkdir -m 1777 public && touch public/f && chown 1001 public/f && anna get /u/o/acl public/f &&
     test "$(stat -c %u public/f)" = 0
 '
 

@@ -257,12 +257,12 @@ static int keep_access (const target_t *self, const struct stat *st, uint32_t *m
         return errno == ENOENT ? 0 : fail_errno (err, "%s", self->path);
     if (!S_ISREG (old.st_mode) || is_untrusted (self->path, &old))
         return 0;
+    /* Only root can keep another user's ownership, and only a member the group. A
+     * different group gets no more access than all other users had. */
     if ((old.st_uid != st->st_uid || old.st_gid != st->st_gid) &&
-        fchown (self->fd, old.st_uid, old.st_gid) != 0)
-        return fail_errno (err,
-                           "%s: delete the file first, or download as its owner; "
-                           "cannot keep the owner %u:%u",
-                           self->path, old.st_uid, old.st_gid);
+        fchown (self->fd, old.st_uid, old.st_gid) != 0 && old.st_gid != st->st_gid &&
+        fchown (self->fd, (uid_t)-1, old.st_gid) != 0)
+        old.st_mode &= 0707 | (old.st_mode & 0007) << 3;
     int has_acl = keep_acl (self, err);
     if (*mode == UINT32_MAX)
         *mode = old.st_mode;
