@@ -5,21 +5,20 @@
 #define MSGS_FEATURES_H
 
 enum {
-    FEATURE_ENCRYPTION = 3, /* directory keys and master keys */
-    FEATURE_SETID_RULES =
-        4, /* changes clear set-ID bits that the owner did not choose */
-    FEATURE_ORPHAN_PARENT = 4, /* an unlinked open file keeps its permissions */
+    FEATURE_ENCRYPTION = 3,        /* directory keys and master keys */
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
-    FEATURE_FOLDER_SETTINGS = 4, /* deleting the key `a/` keeps such a directory too */
-    FEATURE_PRIVATE_PARTS = 4,   /* multipart uploads do not inherit permissions */
-    FEATURE_KEY_ROOTS = 4, /* a key lists its directories, and shred checks them */
-    FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a merge or re-encryption */
-    FEATURE_UNINVITE = 4,        /* unused invitations can be revoked */
 
-    FEATURE_TOLERANCE = 4,      /* a lower fault tolerance can be accepted */
-    FEATURE_POLICY_CHANGES = 4, /* a log entry changes single settings of a policy */
-    FEATURE_HOLD_RELEASE = 4,   /* a reader ends its hold on the history */
-    FEATURE_ERASE_MOVED = 4,    /* an erasure spares files that were moved away */
+    FEATURE_SETID_RULES = 4,      /* a change by another user clears set-ID bits */
+    FEATURE_ORPHAN_PARENT = 4,    /* an unlinked open file keeps its permissions */
+    FEATURE_FOLDER_SETTINGS = 4,  /* deleting the S3 key `a/` keeps its settings */
+    FEATURE_PRIVATE_PARTS = 4,    /* multipart uploads do not inherit permissions */
+    FEATURE_KEY_ROOTS = 4,        /* a key lists its directories, for shred */
+    FEATURE_RESTORE_REWRITES = 4, /* a restore undoes a merge or re-encryption */
+    FEATURE_UNINVITE = 4,         /* unused invitations can be revoked */
+    FEATURE_TOLERANCE = 4,        /* a lower fault tolerance can be accepted */
+    FEATURE_POLICY_CHANGES = 4,   /* a log entry changes single settings of a policy */
+    FEATURE_HOLD_RELEASE = 4,     /* a reader ends its hold on the history */
+    FEATURE_ERASE_MOVED = 4,      /* an erasure spares files that were moved away */
 };
 
 #endif

@@ -85,6 +85,12 @@ test_expect_success 'a private subdirectory denies a key only that directory' '
     done && dfs-client rm -r /bkt/closed /bkt/x
 '
 
+test_expect_success 'a writer of / cannot move the uploads out of their protection' '
+    dfs-client admin user add mover --here --write / && dfs-client --user mover mkdir /movable && dfs-client --user mover mv /movable /moved &&
+    test_expect_code 5 dfs-client --user mover mv /.dfs /exposed && test_expect_code 5 dfs-client --user mover mv /.dfs/uploads /exposed &&
+    test_expect_code 5 dfs-client --user mover rm -r /.dfs && dfs-client --user mover rmdir /moved
+'
+
 test_expect_success 'a failed copy keeps the earlier part' '
     random_file big 200000 1 && s3_curl -T big "$s3/bkt/big" && upload_part /bkt/parts && dfs-client quota --owner s3-user 300000 &&
     ! s3_curl -X PUT -H "x-amz-copy-source: bkt/big" -H "X-Amz-Copy-Source-Range: bytes=0-199999" \

@@ -78,10 +78,13 @@ def nothing_is_stored_in_plaintext() -> None:
     """This case must run before any other one stores the contents in the plain bucket."""
     digests = [hashlib.new(kind, data).digest() for kind in ("md5", "sha256") for data in (SMALL, LARGE)]
     forms = [form for d in digests for form in (d, d.hex().encode(), base64.b64encode(d)[:20])]
-    files = [f for part in ("data", "logs") for f in Path(CLUSTER, part).rglob("*") if f.is_file()]
 
     def found() -> set[bytes]:
-        return {text for data in map(Path.read_bytes, files) for text in [MARKER, *forms] if text in data}
+        files = [f for part in ("data", "logs") for f in Path(CLUSTER, part).rglob("*") if f.is_file()]
+        try:
+            return {text for data in map(Path.read_bytes, files) for text in [MARKER, *forms] if text in data}
+        except FileNotFoundError:  # A node renamed or deleted the file, so this search is incomplete.
+            return found()
 
     assert not found(), found()
     s3.put_object(Bucket="plain", Key="control", Body=SMALL)

@@ -80,6 +80,20 @@ int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
     return rc < 0 ? rc : 0;
 }
 
+int multipart_pins (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    uint64_t top = 0;
+
+    if (view->level < FEATURE_PRIVATE_PARTS)
+        return 0;
+    int rc = find_root (view, arena, &top, err);
+    if (rc <= 0 || dir == top)
+        return rc;
+    rc = inode_read (view, arena, top, &rec, err);
+    return rc <= 0 ? rc : dir == rec->parent;
+}
+
 int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
                           const place_t *at, uint64_t now, dfs_error_t *err)
 {

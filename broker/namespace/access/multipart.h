@@ -20,6 +20,9 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
  */
 int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
                                unsigned depth, int *right, dfs_error_t *err);
+/* Returns 1 if DIR is PATH_PARTS or its parent, else 0 or a negative code. Moving or
+ * replacing these directories would take the uploads out of that protection. */
+int multipart_pins (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
 /* Returns 1 if AT is a multipart upload that USER may remove, else 0 or a negative
  * code. A user may remove their own uploads, and any upload that has not changed for a
  * week. */

@@ -419,6 +419,9 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
     int rc = governing_permission (view, arena, user, at, itself, &right, err);
     if (rc < 0)
         return rc;
+    if (directory && (use == USE_REMOVE || use == USE_REMOVE_TREE) &&
+        (rc = multipart_pins (view, arena, at->inode, err)) != 0)
+        return rc < 0 ? rc : permissions_everywhere (view, arena, user, WRITE);
     if (right < need && at->inode && !at->parent && !directory && !view->at)
         rc = permission_by_links (view, arena, user, at->inode, &right, err);
     if (right >= need && tree)
