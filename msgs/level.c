@@ -16,7 +16,8 @@ static const struct level {
         {"0.3.0",
          "compression, restores that preserve permissions and quotas, open files that "
          "stay usable after being replaced, and sparse files in du"},
-    [4] = {"0.4.0", "stronger protection of keys, sessions and open files"},
+    [4] = {"0.4.0", "stronger protection of encryption keys, set-ID programs, open "
+                    "files and history"},
 };
 
 const char *level_version (uint32_t level)
