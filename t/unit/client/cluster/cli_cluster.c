@@ -303,7 +303,8 @@ static void add_worker_keeps_the_text (void **state)
     shell ("diff before c/cluster.cfg | grep -c '^<' | grep -qx 0");
     shell ("diff before c/cluster.cfg | sed -n 's/^> //p' >added && "
            "printf '    w2\\n        host = 127.0.0.1\\n        port = 9011\\n"
-           "        data = data/w2\\n        location = local/w2\\n' | cmp - added");
+           "        data = data/w2\\n        bind = 127.0.0.1\\n"
+           "        location = local/w2\\n' | cmp - added");
     shell ("test -e c/data/w2/dfs-mark && test -e c/keys/worker-w2_secret");
     assert_int_equal (cluster ("add-worker c w2"), 4);
     assert_int_equal (cluster ("add-worker c b1"), 4);
