@@ -48,7 +48,7 @@ test_expect_success 'quotas, groups and disabling are as with any user' '
 test_expect_success 'who comes and goes there does so here, and a new one of an old name may nothing' '
     link_up && away dfs-client admin user disable ben && wait_until 60 is_shut desk && away dfs-client admin user enable ben && wait_until 60 comes_in desk &&
     away dfs-client admin user remove anna && joins new anna && is_in () { on new sh -c "$(cat line)"; } && wait_until 60 is_in && is_shut new && is_shut laptop &&
-    dfs-client stat --json /team/big >out && test "$(json owner out)" = anna@away && dfs-client admin user list >out && cat out && grep "^anna " out &&
+    dfs-client stat --json /team/big >out && json owner out | grep -x "anna@away~[0-9]*" && dfs-client admin user list >out && cat out && grep "^anna " out &&
     joins tablet carl && is_there () { dfs-client admin user list >out && grep "^carl@away" out; } && wait_until 60 is_there && away dfs-client admin user remove carl &&
     is_gone () { dfs-client admin user list >out && ! grep "^carl@away" out; } && wait_until 60 is_gone
 '
