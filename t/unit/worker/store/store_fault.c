@@ -18,6 +18,7 @@
 #include "common/rng.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"
+#include "t/lib/skip.h"
 #include "t/lib/storetest.h"
 
 #define KIB 1024
@@ -431,6 +432,8 @@ static void what_a_restart_shows_is_durable (void **state)
 static void each_sync_is_needed (void **state)
 {
     (void)state;
+    if (!is_long ())
+        skip_because ("these run only in make check-long");
     uint64_t n = count_operations (run_load, 0);
     uint64_t n_short = count_operations (run_short_load, 0);
     /* Let recovery's own syncs be met, too. */
@@ -443,8 +446,8 @@ static void each_sync_is_needed (void **state)
     uint64_t sites[64];
     size_t count = iofault_sites (sites, 64);
     assert_true (count >= 6);
-    uint64_t first = is_long () ? 2 * n : 60; /* of the long load */
-    uint64_t tries = first + 3000;            /* some need a rare order */
+    uint64_t first = 2 * n;        /* of the long load */
+    uint64_t tries = first + 3000; /* some need a rare order */
     size_t unnoticed = 0;
     for (size_t i = 0; i < count; i++) {
         bool noticed = false;
