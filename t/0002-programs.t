@@ -91,14 +91,16 @@ undocumented () { # COMMAND PAGE…
                 item = ($0 " ") ~ (" Ic " command " ")
                 found += item
             }
-            item
-            END { if (command != "" && command != "every" && !found) print "no item for " command >"/dev/stderr" }
-        ' "$@" >told || return
-    while read -r short long; do
-        grep -qE -- "Fl (Fl |-)$long([^a-z-]|\$)" told || echo "$1 $command --$long"
-        test "$short" = - || grep -qF -- "Fl \\&$short" told ||
-            grep -qE -- "Fl [[:alnum:]]*[$short]" told || echo "$1 $command -$short"
-    done <options
+            item { told = told $0 "\n" }
+            END {
+                if (command != "" && command != "every" && !found) print "no item for " command >"/dev/stderr"
+                while ((getline <"options") > 0) {
+                    if (told !~ ("Fl (Fl |-)" $2 "[^a-z-]")) print ARGV[1], command, "--" $2
+                    if ($1 != "-" && !index (told, "Fl \\&" $1) && told !~ ("Fl [A-Za-z0-9]*[" $1 "]"))
+                        print ARGV[1], command, "-" $1
+                }
+            }
+        ' "$@"
 }
 
 test_expect_success 'the man pages have every command, subcommand and option that --help has' '

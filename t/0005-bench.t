@@ -3,6 +3,8 @@
 test_description="The benchmark that people run first: on ports of its own, and no figures of steps that failed"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
+test -z "${DFS_LONG-}" || test_set_prereq LONG
+
 test_expect_success 'it runs beside whatever runs here already' '
     TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/run" "$builddir" 1 3 1 >out 2>err && cat out err && test ! -s err &&
     test "$(grep -c "^dfs .* curve " out)" -eq 10 && test "$(grep -c "^dfs .* none " out)" -eq 8
@@ -15,12 +17,12 @@ test_expect_success 'a step that fails ends it, and is named with its reason' '
     grep -x "no room" err && grep "^run: failed: dfs-client put " err && test "$(grep -c "^dfs" out)" -eq 0
 '
 
-test_expect_success 'the benchmark of rate limits prints all of its ratios' '
+test_expect_success LONG 'the benchmark of rate limits prints all of its ratios' '
     TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/limits" "$builddir" 0.3 2 >out 2>err && cat out err && test ! -s err &&
     test "$(grep -c " ratio [0-9.]*  goal " out)" -eq 15
 '
 
-test_expect_success 'the benchmark of encryption prints all of its ratios' '
+test_expect_success LONG 'the benchmark of encryption prints all of its ratios' '
     TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/encryption" "$builddir" 2 1 >out 2>err && cat out err && test ! -s err &&
     test "$(grep -cE " [0-9]+[.][0-9]{2}  .* (MB/s|us)$" out)" -eq 9
 '

@@ -81,18 +81,20 @@ test_expect_success 'closed standard descriptors are nobody else'"'"'s' '
     test_must_fail dfs-client cat /over >&- && dfs-client get /over again >&- 2>&- </dev/null && cmp tree/f1 again
 '
 
-test_expect_success 'ten thousand small files' '
+directories=2
+test -z "${DFS_LONG-}" || directories=10
+test_expect_success 'thousands of small files' '
     mkdir many && perl -e "
-        for my \$d (0..9) { mkdir qq(many/\$d);
+        for my \$d (0..$directories - 1) { mkdir qq(many/\$d);
             for my \$i (0..999) { open my \$f, q(>), qq(many/\$d/\$i) or die;
                 print \$f qq(\$d \$i ), \"x\" x (\$i * 3); } }" &&
     dfs-client put -r many /many && dfs-client get -r /many many.back &&
     diff -r many many.back &&
-    test "$(dfs-client find --json "*" /many | perl -ne "\$n++ while /\"type\": *\"file\"/g; END { print \$n }")" -eq 10000
+    test "$(dfs-client find --json "*" /many | perl -ne "\$n++ while /\"type\": *\"file\"/g; END { print \$n }")" -eq $((directories * 1000))
 '
 
 test_expect_success 'find and du' '
-    dfs-client find "99?" /many >out && test "$(wc -l <out)" -eq 100 &&
+    dfs-client find "99?" /many >out && test "$(wc -l <out)" -eq $((directories * 10)) &&
     dfs-client du --json /many >du.json && want=$(find many -type f -printf "%s\n" | awk "{n+=\$1} END {print n}") &&
     grep -q "$want" du.json
 '

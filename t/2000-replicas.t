@@ -3,9 +3,12 @@
 test_description="Two copies of everything: any one worker may die, at any moment"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
+big=25000000 chunks=24 step=5
+test -z "${DFS_LONG-}" || big=100000000 chunks=96 step=1
+
 test_expect_success 'a cluster of three workers, two copies' '
     cluster_up c --workers 3 --replicas 2 --chunk-size 1MiB &&
-    random_file big 100000000 1 && mkdir tree && for i in $(seq 200); do random_file tree/$i $((i * 500)) $i || return 1; done
+    random_file big $big 1 && mkdir tree && for i in $(seq 1 $step 200); do random_file tree/$i $((i * 500)) $i || return 1; done
 '
 
 test_expect_success 'every chunk is on two workers, all three are used' '
@@ -13,7 +16,7 @@ test_expect_success 'every chunk is on two workers, all three are used' '
     dfs-client explain --json /big >e.json &&
     perl -MJSON::PP -e "
         local \$/; my \$c = JSON::PP->new->decode(<STDIN>); my %w;
-        die q(chunks) unless @\$c == 96;
+        die q(chunks) unless @\$c == $chunks;
         for (@\$c) { my %d = map { \$_->{worker} => 1 } @{\$_->{replicas}};
             die q(copies) unless keys %d >= 2; \$w{\$_}++ for keys %d }
         die q(spread) unless keys %w == 3" <e.json

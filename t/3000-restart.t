@@ -3,12 +3,15 @@
 test_description="What was acknowledged survives kill -9 of broker, workers and clients"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
+big=15000000 step=6
+test -z "${DFS_LONG-}" || big=150000000 step=1
+
 test_expect_success 'a cluster of three workers' '
-    cluster_up c --workers 3 --replicas 2 --chunk-size 1MiB && random_file big 150000000 1
+    cluster_up c --workers 3 --replicas 2 --chunk-size 1MiB && random_file big $big 1
 '
 
 test_expect_success 'everything killed at once, started again: all is there' '
-    mkdir tree && for i in $(seq 300); do random_file tree/$i $((i * 300)) $i || return 1; done &&
+    mkdir tree && for i in $(seq 1 $step 300); do random_file tree/$i $((i * 300)) $i || return 1; done &&
     dfs-client put -r tree /tree && dfs-client put big /big &&
     for n in b1 w1 w2 w3; do dfs-cluster kill "$PWD/c" $n KILL || return 1; done &&
     dfs-cluster start "$PWD/c" && ! grep locations_renewed c/logs/b1.log &&
@@ -62,7 +65,7 @@ test_expect_success 'run again, it sends only what is missing, and is whole' '
     wait_until 60 flow_is $((before + 300000000)) && test "$(cat flow.now)" -lt $((before + 500000000))
 '
 
-rounds=10
+rounds=4
 test -n "${DFS_LONG-}" && rounds=200
 test_expect_success 'rounds of kill -9 of each node in turn, under load, lose nothing' '
     { while test ! -e stop; do

@@ -3,7 +3,7 @@
 test_description="A worker killed again and again under mixed load: what was acknowledged is there, what was removed is not"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-rounds=10
+rounds=4
 test -n "${DFS_LONG-}" && rounds=200
 seed=${KILLS_SEED:-$$}
 

@@ -19,8 +19,8 @@ test_expect_success MOUNTS 'a cluster on a disk of 224 MiB' '
 '
 
 all_there () {
-    for i in $(cat there); do
-        rm -rf back && dfs-client get /f$i back && cmp f$i back || return 1
+    rm -rf back && mkdir back && dfs-client get $(sed "s|^|/f|" there) back && for i in $(cat there); do
+        cmp f$i back/f$i || return 1
     done
 }
 free_kib () {

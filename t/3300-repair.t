@@ -32,7 +32,7 @@ copies () {
 exec 5>&1
 
 # A quarter of it, twice, is what each worker holds.
-big=134217728
+big=67108864
 test -n "${DFS_LONG-}" && big=536870912
 
 test_expect_success 'four workers, two copies, 3000 small chunks' '

@@ -3,6 +3,9 @@
 test_description="A worker is emptied in full service, taken back, and removed"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
+big=12000000
+test -z "${DFS_LONG-}" || big=40000000
+
 # drained NODE: it may be removed.
 drained () {
     dfs-client status --json >status.json && test "$(json "workers.$1.drained" status.json)" = true
@@ -21,7 +24,7 @@ elsewhere () {
 }
 test_expect_success 'four workers, two copies' '
     cluster_up c --workers 4 --replicas 2 --chunk-size 256KiB --inline-max 0 &&
-    random_file big 40000000 1 && dfs-client put big /big
+    random_file big $big 1 && dfs-client put big /big
 '
 
 test_expect_success 'one that is in use is not removed; what is no worker is not found' '

@@ -7,6 +7,9 @@ test_description="Six workers store files as 4+2 stripes, and any two of them ma
 
 workers="w1 w2 w3 w4 w5 w6"
 files="random text"
+# Compression halves the text, which has two chunks in the short run and four in the long run.
+text_bytes=7800000
+test -z "${DFS_LONG-}" || text_bytes=15600000
 
 reads_back () {
     for name in $files; do
@@ -44,7 +47,7 @@ backup_has () { # INDEX: a worker has a metadata backup that reaches this log in
 # The last chunk of each file is large enough to be coded too. Two replicas would not survive these kills.
 test_expect_success 'existing files convert in place while they are read, although a snapshot has them' '
     cluster_make c --workers 6 --replicas 2 && patient && short_grace && dfs-cluster start c && dfs-client mkdir /cold &&
-    random_file random 14000000 1 && text_file text 15600000 2 && dfs-client put random text /cold && all_replicated &&
+    random_file random 14000000 1 && text_file text $text_bytes 2 && dfs-client put random text /cold && all_replicated &&
     dfs-client admin backup before && dfs-client snapshot create first &&
     { read_until coded & } && reader=$! &&
     dfs-client admin policy create archive --replicas 2 --compress on --code 4+2 --code-after 0 &&
@@ -55,11 +58,11 @@ test_expect_success 'existing files convert in place while they are read, althou
 test_expect_success 'each worker has one shard of each chunk, and they take 1.5 times the stored size' '
     is_coded /cold/random && test "$(cut -d " " -f 1,2 copies | sort -u | wc -l)" -eq 24 &&
     bytes=$(awk "{ n += \$4 } END { print n }" copies) && test $bytes -ge 21000000 && test $bytes -le 21300000 &&
-    is_coded /cold/text && test "$(awk "{ n += \$4 } END { print n }" copies)" -le 13000000
+    is_coded /cold/text && test "$(awk "{ n += \$4 } END { print n }" copies)" -le $((text_bytes * 5 / 6))
 '
 
 test_expect_success OLD 'clients of earlier releases read coded files' '
-    old_clients_read /cold/random random && old_clients_read /cold/text text
+    old_clients_read /cold/random random && { test -z "${DFS_LONG-}" || old_clients_read /cold/text text; }
 '
 
 # The long run covers all pairs.
@@ -100,7 +103,9 @@ test_expect_success 'a backup from before the conversion finds the shards, and i
 test_expect_success 'a change of the code and the way back to replicas keep the files readable' '
     { test -n "${DFS_LONG-}" || : >back; } && { read_until back & } && reader=$! &&
     dfs-client admin policy set default --code 2+1 --code-after 0 && reads_back && wait_until 60 all_coded 3 &&
-    dfs-client admin policy set default --code 2+2 && reads_back && wait_until 60 all_coded 4 &&
+    if test -n "${DFS_LONG-}"; then
+        dfs-client admin policy set default --code 2+2 && reads_back && wait_until 60 all_coded 4
+    fi &&
     dfs-client admin policy set default --code 5+1 && reads_back && wait_until 120 all_coded 6 &&
     dfs-client admin policy set default --code off && reads_back && wait_until 60 all_replicated &&
     : >back && wait $reader && all_verified /cold

@@ -76,6 +76,9 @@ test_expect_success 'the parts get the replica count of the object that they rep
     has_content /plain/three three
 '
 
+# From here on, the short run uses one file for each code, of which one is compressed.
+test -n "${DFS_LONG-}" || files="cold/text raw/wide"
+
 test_expect_success 'reads continue while the files return to replicas' '
     dfs-client admin policy set cold --code off && dfs-client admin policy set raw --code off &&
     wait_until 120 reads_until is_replicated && test ! -e misread
@@ -83,7 +86,7 @@ test_expect_success 'reads continue while the files return to replicas' '
 
 test_expect_success 'reads continue while the files are coded again' '
     dfs-client admin policy set cold --code 2+1 && dfs-client admin policy set raw --code 4+2 &&
-    wait_until 120 reads_until is_coded && test ! -e misread
+    wait_until 120 reads_until is_coded && test ! -e misread && coded /cold/random
 '
 
 # The leader waits for a worker that has stopped cleanly, so these stripes stay incomplete.

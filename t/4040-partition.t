@@ -14,10 +14,7 @@ state () {
     on 4 dfs-client status --timeout 5 --json >state.json 2>/dev/null
 }
 leads () {
-    state && perl -MJSON::PP -e '
-        local $/; my $s = JSON::PP->new->utf8->decode(<STDIN>);
-        my @l = grep { $_->{role} eq "leader" } @{$s->{brokers}};
-        print substr($l[0]{name}, 1), "\n"; exit(@l != 1);' <state.json
+    state && json brokers state.json role name >roles && test "$(grep -c "^leader " roles)" = 1 && sed -n "s/^leader b//p" roles
 }
 # One leads that is not broker $1 (as far as the client can see; there may be elections on
 # a busy machine): its number is in the file leader.
