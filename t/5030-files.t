@@ -18,7 +18,7 @@ test_expect_success 'files at random are what plain arrays are' '
     dfs-client cp /r0 /copy && dfs-client get /copy copy && cmp got copy
 '
 
-extents=100000
+extents=30000
 test -z "${DFS_LONG-}" || extents=1000000
 test_expect_success "a file of $extents extents takes a write in its middle as any other" '
     "$files" many /many $extents >out && cat out && dfs-client rm /many

@@ -15,9 +15,11 @@ test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has five mou
     mount_at behind close=behind && mount_at merging merge=1s && ulimit -n 2048
 '
 
+# Each case starts Python, so skip any wrapper script and the site packages.
+test_have_prereq python3 && python=$(python3 -c "import sys; print(sys.executable)")
 # sharing DESCRIPTION FILE CASE [ARGUMENT]
 sharing () {
-    test_expect_success FUSE,python3,curl "$1" "python3 -B \"\$srcdir/t/mount/$2.py\" $3 ${4-}"
+    test_expect_success FUSE,python3,curl "$1" "\"\$python\" -BS \"\$srcdir/t/mount/$2.py\" $3 ${4-}"
 }
 sharing 'a flock, fcntl or OFD lock hands over the data that it protects' locks lock_hands_over
 sharing 'a downgrade hands it over too, also to a mapping' locks downgrade_hands_over

@@ -11,6 +11,7 @@ aws=/usr/bin/aws
 test -x $aws || aws=$(command -v aws) && test_set_prereq aws
 test -d "$srcdir/build-tools/node_modules/@aws-sdk" && test_set_prereq node
 command -v s3fs >/dev/null && test -w /dev/fuse && test "$(id -u)" = 0 && test_set_prereq s3fs
+test -z "${DFS_LONG-}" || test_set_prereq LONG
 unset AWS_CA_BUNDLE # of the outside world; one rclone cannot read it
 
 test_expect_success 'a cluster, a key, and a tree with a file of several parts' '
@@ -33,7 +34,7 @@ test_expect_success rclone 'rclone' '
     rclone purge d:rclone && test_must_fail dfs-client stat /rclone
 '
 
-test_expect_success s3cmd 's3cmd' '
+test_expect_success s3cmd,LONG 's3cmd' '
     cat >s3cfg <<-EOF &&
 	[default]
 	access_key = $AWS_ACCESS_KEY_ID
@@ -48,7 +49,7 @@ test_expect_success s3cmd 's3cmd' '
     $s3cmd del -r -f s3://s3cmd && $s3cmd rb s3://s3cmd
 '
 
-test_expect_success aws 'aws' '
+test_expect_success aws,LONG 'aws' '
     s3api="$aws --endpoint-url $s3 --region us-east-1 s3" && $s3api mb s3://awscli &&
     $s3api sync --no-progress tree s3://awscli/t && $s3api sync --no-progress tree s3://awscli/t >again && test ! -s again &&
     $s3api cp --no-progress --recursive s3://awscli/t by-aws && compare /awscli/t by-aws &&

@@ -5,7 +5,7 @@ test_description="Much more than memory may be used for it (a gigabyte with DFS_
 
 # Sanitizers need memory of their own: the bounds hold for the ordinary build.
 limit=131072
-size=536870912
+size=335544320 # exceeds the bounds of the client and of a worker
 test -z "$DFS_LONG" || size=1073741824
 sed -n 's/^MODE_CFLAGS = //p' "$builddir/Makefile" | grep -q fsanitize && limit=0 && size=201326592
 

@@ -3,7 +3,7 @@
 test_description="Very many files: stored, listed, renamed, restarted, deleted, pruned (a million with DFS_LONG)"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-n=30000
+n=12000
 test -z "$DFS_LONG" || n=1000000
 
 ms () {

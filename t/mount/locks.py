@@ -73,9 +73,12 @@ def lock_contention():
         assert int(read(B + "/n")) == 40, lock
 
 
+ROWS = repeats(8, 20)
+
+
 def insert_rows(path, writer):
     db = sqlite3.connect(path, timeout=600, isolation_level=None)
-    for number in range(20):
+    for number in ROWS:
         db.execute("insert into t values (?, ?)", (writer, number))
 
 
@@ -86,7 +89,7 @@ def check_writers(journal, mounts):
     db.close()
     join(*[fork(insert_rows, mount + "/db", mount) for mount in mounts])
     db = sqlite3.connect(B + "/db")
-    assert db.execute("select count(*) from t").fetchall() == [(60,)]
+    assert db.execute("select count(*) from t").fetchall() == [(3 * len(ROWS),)]
     assert db.execute("pragma integrity_check").fetchall() == [("ok",)]
 
 

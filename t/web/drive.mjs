@@ -230,7 +230,7 @@ await step("who goes on before a folder is there sees where they went", async ()
 await step("a folder with a thousand names can be used at once", async () => {
     const last = "z\\last"; /* with a backslash that is a part of the name */
     /* A search by role takes about a second on a page of this size. */
-    const entry = (name) => page.locator("tbody a").and(page.getByText(name, {exact: true}));
+    const entry = (name) => page.locator(`xpath=//tbody//a[normalize-space()="${name}"]`);
     mkdirSync("many");
     for (const name of [...Array(process.env.DFS_LONG ? 2000 : 1000).keys(), last])
         writeFileSync(path.join("many", String(name)), "");

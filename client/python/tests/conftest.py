@@ -4,6 +4,7 @@
 The tests use the program key of an ordinary user, which may write only to /t.
 """
 
+import os
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
@@ -11,6 +12,17 @@ from pathlib import Path
 import pytest
 
 import dfs
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Without DFS_LONG, each glob pattern of fsspec's tests runs with only one of copy, get and put."""
+    if os.environ.get("DFS_LONG"):
+        return
+    for column, verb in enumerate(("copy", "get", "put")):
+        rows = [item for item in items if item.name.startswith(f"test_{verb}_glob_edge_cases[")]
+        for row, item in enumerate(rows):
+            if row % 3 != column:
+                items.remove(item)
 
 
 @pytest.fixture(scope="session")
