@@ -22,6 +22,7 @@ dies_in_mid_round () { # CLUSTER NODE
     return 1
 }
 files=0
+test -z "$DFS_LONG" || test_set_prereq LONG
 
 test_expect_success 'two clusters of three brokers and two workers, one follows' '
     cluster_up away --brokers 3 --workers 2 --replicas 2 --base-port $away_port && cluster_up home --brokers 3 --workers 2 --replicas 2 &&
@@ -30,10 +31,10 @@ test_expect_success 'two clusters of three brokers and two workers, one follows'
     wait_until 60 dfs-client stat /docs
 '
 
-test_expect_success 'the leader of the home' 'dies_in_mid_round away "$(leads away)"'
+test_expect_success LONG 'the leader of the home' 'dies_in_mid_round away "$(leads away)"'
 test_expect_success 'a worker of the home' 'dies_in_mid_round away w1'
 test_expect_success 'the leader of the follower' 'dies_in_mid_round home "$(leads home)"'
-test_expect_success 'a worker of the follower' 'dies_in_mid_round home w1'
+test_expect_success LONG 'a worker of the follower' 'dies_in_mid_round home w1'
 test_expect_success 'dfs-link' 'dies_in_mid_round home l1'
 
 test_expect_success 'every byte is as at the home, and every copy of it' '

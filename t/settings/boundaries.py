@@ -202,12 +202,24 @@ def check(operation: str, column: str) -> str:
         pair.release()
 
 
+def sample(operation: str, cells: dict[str, str]) -> dict[str, str]:
+    """Returns one cell for each outcome, in columns that vary by row, and every cell that denies weaker encryption."""
+    row = list(EXPECTED).index(operation)
+    chosen = {}
+    for outcome in dict.fromkeys(cells.values()):
+        columns = [column for column in cells if cells[column] == outcome]
+        chosen.update(dict.fromkeys(columns if outcome == "denied" else [columns[row % len(columns)]], outcome))
+    return chosen
+
+
 def main(operation: str) -> None:
     assert list(EXPECTED) == list(OPERATIONS), "the table lacks a row"
     if operation == "--list":
         print(*EXPECTED)
         return
     wanted = {column: outcome for column, outcome in EXPECTED[operation].items() if outcome != "-"}
+    if not os.environ.get("DFS_LONG"):
+        wanted = sample(operation, wanted)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         seen = dict(zip(wanted, pool.map(lambda column: check(operation, column), wanted), strict=True))
     sys.exit("\n".join(f"{operation} {column}: {seen[column]}, not {outcome}"

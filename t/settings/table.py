@@ -38,14 +38,22 @@ key             kept     kept      kept      kept        kept    new   none     
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
+VARIANTS = ("small", "keyed", "large")
+# Without DFS_LONG, an operation with several interfaces uses one for each variant. That still checks every cell of the table.
+SAMPLE = {
+    "undelete": ("web", "mount", "client"),
+    "recreate": ("client", "s3", "mount"),
+    "rename": ("mount", "web", "client"),
+    "overwrite": ("s3", "s3-copy", "mount"),
+    "rename-over": ("python", "mount", "client"),
+    "delete": ("mount", "client", "s3"),
+}
 
 
-def check(operation, interface, first, variant):
+def check(operation, interface, variant):
     """Returns the cells of this column that are wrong."""
     cell = Cell(operation, interface, variant)
-    # A mirror sees the same changes from every interface, and takes seconds.
-    rows = {name: kind(cell) for name, kind in ATTACHMENTS.items()
-            if variant in kind.variants and (name != "mirror" or first or os.environ.get("DFS_LONG"))}
+    rows = {name: kind(cell) for name, kind in ATTACHMENTS.items() if variant in kind.variants}
     try:
         for row in rows.values():
             row.set_old()
@@ -66,13 +74,11 @@ def main(operation):
     if operation == "--list":
         print(*HEADER)
         return
-    interfaces = list(OPERATIONS[operation])
-    # Large cells are slow, and only the interfaces that store data differ for them.
-    with_large = interfaces if operation in ("overwrite", "rename-over") or os.environ.get("DFS_LONG") else interfaces[:1]
+    runs = [(interface, variant) for interface in OPERATIONS[operation] for variant in VARIANTS]
+    if operation in SAMPLE and not os.environ.get("DFS_LONG"):
+        runs = list(zip(SAMPLE[operation], VARIANTS, strict=True))
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        results = [pool.submit(check, operation, interface, interface == interfaces[0], variant)
-                   for interface in interfaces for variant in ("small", "keyed", "large")
-                   if variant != "large" or interface in with_large]
+        results = [pool.submit(check, operation, interface, variant) for interface, variant in runs]
         wrong = [line for result in results for line in result.result()]
     sys.exit("\n".join(wrong) or 0)
 

@@ -8,6 +8,10 @@ if ! test_have_prereq OLD; then
     skip_all="the programs of release $old_release do not run here"
     test_done
 fi
+if test -z "$DFS_LONG" && test "$old_release" != "${releases##* }"; then
+    skip_all="rolling upgrades from releases before the latest run only in make check-long"
+    test_done
+fi
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG
 seed=${UPGRADE_SEED:-$$}
