@@ -31,13 +31,7 @@ test_expect_success 'a cluster of release 1 at work, for clients of both version
 
 cases_mixed_cluster
 cases_downgrade
-
-test_expect_success 'dfs-cluster upgrade stops at the first failure and reports the remaining nodes' '
-    for i in 1 2 3; do test w$i = $w || bad=w$i; done && mv c/data/$bad/dfs-mark mark &&
-    test_must_fail dfs-cluster upgrade --wait 60 "$PWD/c" 2>err && cat err && grep -q "$bad.*has no disk label" err && grep -q "nodes have not been upgraded" err &&
-    mv mark c/data/$bad/dfs-mark && load_goes_on && dfs-cluster start "$PWD/c" $bad && wait_until 60 health_is ok
-'
-
+cases_failed_restart
 cases_replace_programs
 
 test_expect_success 'until the level is raised, the keys directory says who comes in' '

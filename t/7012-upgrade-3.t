@@ -59,6 +59,7 @@ test_expect_success 'they also work while an old broker leads a new one' '
 
 # t/7002-release-3.t has a shorter test of a downgrade.
 test -z "$DFS_LONG" || cases_downgrade
+cases_failed_restart
 cases_replace_programs
 cases_raise_level
 
