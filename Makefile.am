@@ -36,3 +36,7 @@ include t/local.mk
 include doc/local.mk
 include etc/local.mk
 include etc/systemd/local.mk
+
+# Automake generates BUILT_SOURCES first only for `make all`, not for a single program.
+all_objects = $(sort $(foreach name,$(filter am_%_OBJECTS,$(.VARIABLES)),$($(name))))
+$(all_objects): | $(BUILT_SOURCES)
