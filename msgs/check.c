@@ -3,6 +3,7 @@
 
 #include "msgs/check.h"
 #include "msgs/chunk_cipher.h"
+#include "msgs/operation.h"
 #include "msgs/path.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
@@ -14,6 +15,13 @@
 #define XATTRS_COUNT 1024
 #define RELEASE_MAX  1024 /* inodes */
 #define INLINE_BYTES (64 * 1024)
+
+/* The checks that several rows of the table of operations share. */
+#define check_nothing(body, err)  DFS_OK
+#define check_one_path(body, err) check_path (&(body)->path, (body)->path_base, err)
+#define check_from_to(body, err)                                                       \
+    check_two_paths (&(body)->from, (body)->from_base, &(body)->to, (body)->to_base,   \
+                     err)
 
 int check_bytes (const ProtobufCBinaryData *data, size_t want, const char *field,
                  dfs_error_t *err)
@@ -258,15 +266,46 @@ static int check_unlink (const Dfs__OpUnlink *u, dfs_error_t *err)
     return rc < 0 ? rc : check_path (&u->path, u->path_base, err);
 }
 
-static int check_path_and_set (const ProtobufCBinaryData *path, uint64_t base,
-                               const Dfs__OpSetattr *set, dfs_error_t *err)
+static int check_setattr (const Dfs__OpSetattr *set, dfs_error_t *err)
 {
     int rc = check_set (set, err);
-    return rc < 0 ? rc : check_path (path, base, err);
+    return rc < 0 ? rc : check_one_path (set, err);
 }
 
-static int check_lock (const Dfs__Lock *lock, dfs_error_t *err)
+static int check_make (const Dfs__OpMake *make, dfs_error_t *err)
 {
+    int rc = check_set (make->set, err);
+    return rc < 0 ? rc : check_one_path (make, err);
+}
+
+static int check_mkdir (const Dfs__OpMkdir *mkdir, dfs_error_t *err)
+{
+    if (mkdir->has_mode && mkdir->mode > 07777)
+        return fail (err, DFS_EPROTO, "mkdir: directory mode is greater than 07777");
+    return check_one_path (mkdir, err);
+}
+
+static int check_release (const Dfs__OpRelease *release, dfs_error_t *err)
+{
+    return release->n_inodes <= RELEASE_MAX
+               ? DFS_OK
+               : fail (err, DFS_EPROTO, "release: too many inodes (%zu)",
+                       release->n_inodes);
+}
+
+static int check_restore (const Dfs__OpRestore *r, dfs_error_t *err)
+{
+    return check_two_paths (&r->path, r->path_base, &r->to, r->to_base, err);
+}
+
+static int check_key_edit (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
+{
+    return edit->remove || edit->update ? DFS_OK : check_one_path (edit, err);
+}
+
+static int check_lock (const Dfs__OpLock *request, dfs_error_t *err)
+{
+    const Dfs__Lock *lock = request->lock;
     if (lock->type < DFS__LOCK_TYPE__LOCK_READ ||
         lock->type > DFS__LOCK_TYPE__LOCK_NONE)
         return fail (err, DFS_EPROTO, "lock: unknown type %d", (int)lock->type);
@@ -287,83 +326,14 @@ int check_op (const Dfs__Op *op, bool leader, dfs_error_t *err)
 {
     if (!op)
         return fail (err, DFS_EPROTO, "the request contains no operation");
+    const operation_t *row = operation_of (op);
+    if (row && row->sender == BY_LEADER && !leader)
+        return fail (err, DFS_EPERM, "only the leader may submit this operation");
+#define CHECK(NAME, field, level, sender, check, ...)                                  \
+    case DFS__OP__OP_##NAME:                                                           \
+        return check (op->field, err);
     switch (op->op_case) {
-    case DFS__OP__OP_COMMIT:
-        return check_commit (op->commit, err);
-    case DFS__OP__OP_STAGE:
-        return check_stage (op->stage, err);
-    case DFS__OP__OP_UPLOAD_DROP:
-        return DFS_OK;
-    case DFS__OP__OP_MKDIR:
-        if (op->mkdir->has_mode && op->mkdir->mode > 07777)
-            return fail (err, DFS_EPROTO,
-                         "mkdir: directory mode is greater than 07777");
-        return check_path (&op->mkdir->path, op->mkdir->path_base, err);
-    case DFS__OP__OP_RMDIR:
-        return check_path (&op->rmdir->path, op->rmdir->path_base, err);
-    case DFS__OP__OP_UNLINK:
-        return check_unlink (op->unlink, err);
-    case DFS__OP__OP_RENAME:
-        return check_rename (op->rename, err);
-    case DFS__OP__OP_CLONE:
-        return check_two_paths (&op->clone->from, op->clone->from_base, &op->clone->to,
-                                op->clone->to_base, err);
-    case DFS__OP__OP_SYMLINK:
-        return check_symlink (op->symlink, err);
-    case DFS__OP__OP_LINK:
-        return check_two_paths (&op->link->from, op->link->from_base, &op->link->to,
-                                op->link->to_base, err);
-    case DFS__OP__OP_SETATTR:
-        return check_path_and_set (&op->setattr->path, op->setattr->path_base,
-                                   op->setattr, err);
-    case DFS__OP__OP_WRITE:
-        return check_write (op->write, err);
-    case DFS__OP__OP_MAKE:
-        return check_path_and_set (&op->make->path, op->make->path_base, op->make->set,
-                                   err);
-    case DFS__OP__OP_RELEASE:
-        return op->release->n_inodes <= RELEASE_MAX
-                   ? DFS_OK
-                   : fail (err, DFS_EPROTO, "release: too many inodes (%zu)",
-                           op->release->n_inodes);
-    case DFS__OP__OP_LOCK:
-        return check_lock (op->lock->lock, err);
-    case DFS__OP__OP_RESTORE:
-        return check_two_paths (&op->restore->path, op->restore->path_base,
-                                &op->restore->to, op->restore->to_base, err);
-    case DFS__OP__OP_ERASE:
-        return check_path (&op->erase->path, op->erase->path_base, err);
-    case DFS__OP__OP_DIR_KEY:
-        return check_dir_key (op->dir_key, err);
-    case DFS__OP__OP_QUOTA_SET:
-        return check_path (&op->quota_set->path, op->quota_set->path_base, err);
-    case DFS__OP__OP_SNAPSHOT:
-    case DFS__OP__OP_SNAPSHOT_REMOVE:
-    case DFS__OP__OP_POLICY_PAST:
-    case DFS__OP__OP_USER_EDIT:
-    case DFS__OP__OP_JOIN:
-    case DFS__OP__OP_GROUP_EDIT:
-    case DFS__OP__OP_LIMIT_SET:
-    case DFS__OP__OP_LOGOUT:
-        return DFS_OK;
-    case DFS__OP__OP_KEY_EDIT:
-        return op->key_edit->remove || op->key_edit->update
-                   ? DFS_OK
-                   : check_path (&op->key_edit->path, op->key_edit->path_base, err);
-    case DFS__OP__OP_SHARE:
-        return check_path (&op->share->path, op->share->path_base, err);
-    case DFS__OP__OP_SEED:
-    case DFS__OP__OP_CLUSTER_KEYS:
-    case DFS__OP__OP_POLICY_SET:
-    case DFS__OP__OP_POLICY_REMOVE:
-    case DFS__OP__OP_MEMBER_SET:
-    case DFS__OP__OP_USER_SET:
-    case DFS__OP__OP_SESSION_EXPIRE:
-    case DFS__OP__OP_JOB_STEP:
-    case DFS__OP__OP_PRUNE:
-        return leader
-                   ? DFS_OK
-                   : fail (err, DFS_EPERM, "only the leader may submit this operation");
+        OPERATION_TABLE (CHECK)
     default:
         return fail (err, DFS_EPROTO, "unknown operation type %d", (int)op->op_case);
     }

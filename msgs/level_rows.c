@@ -6,11 +6,15 @@
 #include "msgs/level.h"
 
 #include "msgs/control.pb-c.h"
+#include "msgs/operation_table.h"
 #include "msgs/record.pb-c.h"
 
+#define OPERATION_ROW(NAME, field, level, ...) {&dfs__op__descriptor, #field, level},
+
 const level_field_t level_fields[] = {
-    /* The operation that raises the level. All of its readers support the new level. */
-    {&dfs__op__descriptor, "level", LEVEL_FIRST},
+    /* The levels of operations are a column of their table. */
+    OPERATION_TABLE (OPERATION_ROW)
+
     /* These fields are informational, or are read only by programs that know them. */
     {&dfs__hello__descriptor, "level", LEVEL_FIRST},
     {&dfs__welcome__descriptor, "level", LEVEL_FIRST},
@@ -83,11 +87,6 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "users_reply", LEVEL_FIRST},
     {&dfs__envelope__descriptor, "access", 2},
     {&dfs__entry__descriptor, "program", 2},
-    {&dfs__op__descriptor, "user_edit", 2},
-    {&dfs__op__descriptor, "join", 2},
-    {&dfs__op__descriptor, "group_edit", 2},
-    {&dfs__op__descriptor, "share", 2},
-    {&dfs__op__descriptor, "key_edit", 2},
     {&dfs__user__descriptor, "owner", 2},
     {&dfs__user__descriptor, "dir", 2},
     {&dfs__user__descriptor, "most", 2},
@@ -110,10 +109,6 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "removed", 2},
 
     /* Writes to ranges of files, and paths relative to an inode. */
-    {&dfs__op__descriptor, "write", 2},
-    {&dfs__op__descriptor, "make", 2},
-    {&dfs__op__descriptor, "release", 2},
-    {&dfs__op__descriptor, "lock", 2},
     {&dfs__op_result__descriptor, "lock", 2},
     {&dfs__op_result__descriptor, "kept", 2},
     {&dfs__op_session_expire__descriptor, "locks", 2},
@@ -156,17 +151,9 @@ const level_field_t level_fields[] = {
     {&dfs__rec_seed__descriptor, "leads", 2},
     {&dfs__rec_inode__descriptor, "elsewhere", 2},
 
-    /* Quotas of directories. */
-    {&dfs__op__descriptor, "quota_set", 2},
-
     /* History. */
     {&dfs__op_clone__descriptor, "at", 2},
-    {&dfs__op__descriptor, "restore", 2},
-    {&dfs__op__descriptor, "snapshot", 2},
     {&dfs__op_snapshot__descriptor, "reader", 2},
-    {&dfs__op__descriptor, "snapshot_remove", 2},
-    {&dfs__op__descriptor, "policy_past", 2},
-    {&dfs__op__descriptor, "erase", 2},
     {&dfs__rec_inode__descriptor, "pruned", 2},
     {&dfs__rec_inode__descriptor, "linked", 2},
     {&dfs__policy__descriptor, "keep", 2},
@@ -257,13 +244,11 @@ const level_field_t level_fields[] = {
     {&dfs__verify_result__descriptor, "read_days", LEVEL_FIRST},
 
     /* Web sessions. */
-    {&dfs__op__descriptor, "logout", 3},
     {&dfs__user__descriptor, "logouts", 3},
     {&dfs__user__descriptor, "logged_out_until", 3},
 
     /* Rate limits. An older client repeats a held request, and an older worker serves
      * all sessions equally. */
-    {&dfs__op__descriptor, "limit_set", 3},
     {&dfs__user__descriptor, "limit", 3},
     {&dfs__status__descriptor, "held", LEVEL_FIRST},
     {&dfs__send_order__descriptor, "user", LEVEL_FIRST},
@@ -328,7 +313,6 @@ const level_field_t level_fields[] = {
     {&dfs__census_reply__descriptor, "*", LEVEL_FIRST},
 
     /* Encryption. Below level 3 there are no keys, so the hints have no effect. */
-    {&dfs__op__descriptor, "dir_key", 3},
     {&dfs__extent__descriptor, "encryption", 3},
     {&dfs__rec_extent__descriptor, "encryption", 3},
     {&dfs__rec_inode__descriptor, "key_id", 3},
@@ -353,7 +337,6 @@ const level_field_t level_fields[] = {
     {&dfs__vault_token__descriptor, "older", LEVEL_FIRST},
 
     /* Master keys. An older client gets no encrypted backup. */
-    {&dfs__op__descriptor, "cluster_keys", 3},
     {&dfs__op_seed__descriptor, "keys", 3},
     {&dfs__op_seed__descriptor, "root_key", 3},
     {&dfs__rec_seed__descriptor, "keys", 3},

@@ -24,6 +24,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/listing_entry.c msgs/listing_entry.h \
 	msgs/mark.c msgs/mark.h \
 	msgs/node.c msgs/node.h \
+	msgs/operation.c msgs/operation.h msgs/operation_table.h \
 	msgs/usage.h \
 	msgs/rate_limit.h \
 	msgs/path.c msgs/path.h \

@@ -11,7 +11,6 @@
 #include "broker/namespace/admin/cluster_keys.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
-#include "broker/namespace/apply.h"
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
@@ -33,116 +32,22 @@
 #include "broker/namespace/retention/retention.h"
 #include "broker/namespace/retention/snapshot.h"
 #include "msgs/level.h"
+#include "msgs/operation.h"
 
-int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+static int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
+    const operation_t *row = operation_of (what);
+
     if (!op->ns->seeded && what->op_case != DFS__OP__OP_SEED)
         return fail (err, DFS_EUNAVAIL, "the cluster is not seeded yet");
-    op->ns->directory_asked =
-        what->op_case == DFS__OP__OP_POLICY_PAST ||
-        what->op_case == DFS__OP__OP_USER_EDIT || what->op_case == DFS__OP__OP_JOIN ||
-        what->op_case == DFS__OP__OP_GROUP_EDIT ||
-        what->op_case == DFS__OP__OP_LIMIT_SET ||
-        what->op_case == DFS__OP__OP_KEY_EDIT || what->op_case == DFS__OP__OP_LOGOUT ||
-        what->op_case == DFS__OP__OP_SHARE;
-    op->ns->directory =
-        op->ns->directory_asked || what->op_case == DFS__OP__OP_SEED ||
-        what->op_case == DFS__OP__OP_POLICY_SET ||
-        what->op_case == DFS__OP__OP_POLICY_REMOVE ||
-        what->op_case == DFS__OP__OP_MEMBER_SET ||
-        what->op_case == DFS__OP__OP_USER_SET || what->op_case == DFS__OP__OP_LEVEL;
+    op->ns->directory = row && row->catalog == CATALOG_CHANGES;
+    op->ns->directory_asked = op->ns->directory && row->sender == BY_CLIENT;
+#define APPLY(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
+              catalog, apply, audit)                                                   \
+    case DFS__OP__OP_##NAME:                                                           \
+        return apply (op, what->field, err);
     switch (what->op_case) {
-    case DFS__OP__OP_COMMIT:
-        return op_commit (op, what->commit, err);
-    case DFS__OP__OP_STAGE:
-        return op_stage (op, what->stage, err);
-    case DFS__OP__OP_UPLOAD_DROP:
-        return op_upload_drop (op, what->upload_drop, err);
-    case DFS__OP__OP_MKDIR:
-        return op_mkdir (op, what->mkdir, err);
-    case DFS__OP__OP_RMDIR:
-        return op_rmdir (op, what->rmdir, err);
-    case DFS__OP__OP_UNLINK:
-        return op_unlink (op, what->unlink, err);
-    case DFS__OP__OP_RENAME:
-        return op_rename (op, what->rename, err);
-    case DFS__OP__OP_CLONE:
-        return op_clone (op, what->clone, err);
-    case DFS__OP__OP_SYMLINK:
-        return op_symlink (op, what->symlink, err);
-    case DFS__OP__OP_LINK:
-        return op_link (op, what->link, err);
-    case DFS__OP__OP_SETATTR:
-        return op_setattr (op, what->setattr, err);
-    case DFS__OP__OP_WRITE:
-        return op_write (op, what->write, err);
-    case DFS__OP__OP_MAKE:
-        return op_make (op, what->make, err);
-    case DFS__OP__OP_DIR_KEY:
-        return op_dir_key (op, what->dir_key, err);
-    case DFS__OP__OP_CLUSTER_KEYS:
-        return op_cluster_keys (op, what->cluster_keys, err);
-    case DFS__OP__OP_RELEASE:
-        return op_release (op, what->release, err);
-    case DFS__OP__OP_LOCK:
-        return op_lock (op, what->lock, err);
-    case DFS__OP__OP_RESTORE:
-        return op_restore (op, what->restore, err);
-    case DFS__OP__OP_SNAPSHOT:
-        return op_snapshot (op, what->snapshot, err);
-    case DFS__OP__OP_SNAPSHOT_REMOVE:
-        return op_snapshot_remove (op, what->snapshot_remove, err);
-    case DFS__OP__OP_ERASE:
-        return restore_gate_history (op, err) < 0 ? DFS_EAGAIN
-                                                  : op_erase (op, what->erase, err);
-    case DFS__OP__OP_POLICY_PAST:
-        return op_policy_past (op, what->policy_past, err);
-    case DFS__OP__OP_QUOTA_SET:
-        return op_quota_set (op, what->quota_set, err);
-    case DFS__OP__OP_USER_EDIT:
-        return op_user_edit (op, what->user_edit, err);
-    case DFS__OP__OP_JOIN:
-        return op_join (op, what->join, err);
-    case DFS__OP__OP_LOGOUT:
-        return op_logout (op, what->logout, err);
-    case DFS__OP__OP_KEY_EDIT:
-        return op_key_edit (op, what->key_edit, err);
-    case DFS__OP__OP_GROUP_EDIT:
-        return op_group_edit (op, what->group_edit, err);
-    case DFS__OP__OP_LIMIT_SET:
-        return op_limit_set (op, what->limit_set, err);
-    case DFS__OP__OP_SHARE:
-        return op_share (op, what->share, err);
-    case DFS__OP__OP_SEED:
-        return op_seed (op, what->seed, err);
-    case DFS__OP__OP_POLICY_SET:
-        return op_policy_set (op, what->policy_set, err);
-    case DFS__OP__OP_POLICY_REMOVE:
-        return op_policy_remove (op, what->policy_remove, err);
-    case DFS__OP__OP_MEMBER_SET:
-        return op_member_set (op, what->member_set->member, err);
-    case DFS__OP__OP_USER_SET:
-        return op_user_set (op, what->user_set->user, err);
-    case DFS__OP__OP_SESSION_EXPIRE:
-        return op_session_expire (op, what->session_expire, err);
-    case DFS__OP__OP_JOB_STEP:
-        return op_job_step (op, what->job_step, err);
-    case DFS__OP__OP_PRUNE:
-        return op_prune (op, what->prune, err);
-    case DFS__OP__OP_CONDEMN:
-        return op_condemn (op, what->condemn, err);
-    case DFS__OP__OP_DROP:
-        return op_drop (op, what->drop, err);
-    case DFS__OP__OP_DROPPED:
-        return op_dropped (op, what->dropped, err);
-    case DFS__OP__OP_FORGET:
-        return op_forget (op, what->forget, err);
-    case DFS__OP__OP_RECLAIM_HOLD:
-        return op_reclaim_hold (op, what->reclaim_hold, err);
-    case DFS__OP__OP_UNCONDEMN:
-        return op_uncondemn (op, what->uncondemn, err);
-    case DFS__OP__OP_LEVEL:
-        return op_level (op, what->level, err);
+        OPERATION_TABLE (APPLY)
     default:
         return broken (op->view, err, DFS_EVERSION,
                        "a log entry has an operation from a later release of dfs",
@@ -293,6 +198,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     dfs__op_result__init (op.result);
     *result = op.result;
     ns->n_effects = 0;
+    ns->lock_effects = LOCKS_UNAFFECTED;
     ns->directory = ns->directory_asked = false;
     ns->touched.session = 0;
     ns->touched.n = 0;

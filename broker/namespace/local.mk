@@ -122,7 +122,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/fsck/fsck_reach.c \
 	broker/namespace/fsck/fsck_tally.c \
 	broker/namespace/fsck/tally.c broker/namespace/fsck/tally.h \
-	broker/namespace/apply.c broker/namespace/apply.h \
+	broker/namespace/apply.c \
 	broker/namespace/job_step.c broker/namespace/job_step.h \
 	broker/namespace/namespace.c broker/namespace/namespace.h \
 	broker/namespace/reclaim_rows.h \
@@ -130,6 +130,10 @@ broker_libnamespace_a_SOURCES = \
 namespace_libs = broker/libnamespace.a msgs/libmsgs.la
 
 ns_fixture = t/unit/broker/namespace/ns_fixture.c t/unit/broker/namespace/ns_fixture.h
+# The files that contain the bugs of history/planted.h.
+ns_plantable = \
+	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
+	broker/namespace/retention/snapshot_retain.c
 ns_libs = $(namespace_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_names
@@ -223,12 +227,6 @@ UNIT_TESTS += t/unit/broker/namespace/db/ns_reword
 t_unit_broker_namespace_db_ns_reword_SOURCES = t/unit/broker/namespace/db/ns_reword.c
 t_unit_broker_namespace_db_ns_reword_LDADD = $(ns_libs)
 
-UNIT_TESTS += t/sim/namespace/level_sim
-t_sim_namespace_level_sim_SOURCES = t/sim/namespace/level_sim.c \
-	t/unit/broker/namespace/ns_level_rows.c t/unit/broker/namespace/ns_random_ops.c \
-	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
-t_sim_namespace_level_sim_LDADD = $(ns_libs)
-
 UNIT_TESTS += t/unit/broker/namespace/query/ns_changed_names
 t_unit_broker_namespace_query_ns_changed_names_SOURCES = \
 	t/unit/broker/namespace/query/ns_changed_names.c t/unit/broker/namespace/ns_random_ops.c \
@@ -258,20 +256,9 @@ UNIT_TESTS += t/unit/broker/namespace/history/ns_point_in_time
 t_unit_broker_namespace_history_ns_point_in_time_SOURCES = \
 	t/unit/broker/namespace/history/ns_point_in_time.c t/unit/broker/namespace/ns_random_ops.c \
 	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture) \
-	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
-	broker/namespace/retention/snapshot_retain.c
+	$(ns_plantable)
 t_unit_broker_namespace_history_ns_point_in_time_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_unit_broker_namespace_history_ns_point_in_time_LDADD = $(ns_libs)
-
-# The same, under chunks that come and go.
-UNIT_TESTS += t/sim/namespace/history_sim
-t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c \
-	t/sim/namespace/history_model.c t/sim/namespace/history_model.h t/sim/core/reclaim_sim.h \
-	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(ns_fixture) \
-	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
-	broker/namespace/retention/snapshot_retain.c
-t_sim_namespace_history_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
-t_sim_namespace_history_sim_LDADD = broker/libcore.a $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_path_history
 t_unit_broker_namespace_query_ns_path_history_SOURCES = \
@@ -288,13 +275,6 @@ t_unit_broker_namespace_ops_ns_inherit_SOURCES = t/unit/broker/namespace/ops/ns_
 	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
 	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_ops_ns_inherit_LDADD = $(ns_libs)
-
-UNIT_TESTS += t/sim/namespace/restore_sim
-t_sim_namespace_restore_sim_SOURCES = t/sim/namespace/restore_sim.c \
-	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
-	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
-	$(ns_fixture)
-t_sim_namespace_restore_sim_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_list
 t_unit_broker_namespace_query_ns_list_SOURCES = t/unit/broker/namespace/query/ns_list.c \
@@ -319,3 +299,5 @@ t_unit_broker_namespace_replicas_ns_locations_LDADD = $(ns_libs)
 check_PROGRAMS += t/bench/namespace
 t_bench_namespace_SOURCES = t/bench/namespace.c
 t_bench_namespace_LDADD = $(namespace_libs)
+
+include t/sim/namespace/local.mk

@@ -50,8 +50,8 @@ frontend_totals_f frontend_reclaim_undo_round, frontend_worker_remove_checked,
  * CHECKED says that the client has looked up the key of the destination. */
 int frontend_keys_check_data (const links_t *self, const job_t *job, bool checked,
                               bool encrypted, dfs_error_t *err);
-/* Applies that check to the content of OP, and completes a request for a managed key.
- */
-int frontend_keys_prepare_op (links_t *self, job_t *job, Dfs__Op *op, dfs_error_t *err);
+/* Completes a request for a managed key with a new generation. */
+int frontend_keys_prepare (links_t *self, job_t *job, Dfs__OpDirKey *request,
+                           dfs_error_t *err);
 
 #endif

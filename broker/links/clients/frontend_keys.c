@@ -29,12 +29,6 @@ int frontend_keys_check_data (const links_t *self, const job_t *job, bool checke
                        "destination first");
 }
 
-static int check_content (const links_t *self, const job_t *job, const Dfs__KeyUse *key,
-                          dfs_error_t *err)
-{
-    return frontend_keys_check_data (self, job, key != NULL, key && key->id, err);
-}
-
 static int check_secure (const links_t *self, dfs_error_t *err)
 {
     return self->config.cluster->secure
@@ -45,8 +39,8 @@ static int check_secure (const links_t *self, dfs_error_t *err)
 }
 
 /* Only the leader may supply the generation of a managed key. */
-static int prepare_dir_key (links_t *self, job_t *job, Dfs__OpDirKey *request,
-                            dfs_error_t *err)
+int frontend_keys_prepare (links_t *self, job_t *job, Dfs__OpDirKey *request,
+                           dfs_error_t *err)
 {
     Dfs__DirKey *key = request->key;
     uint8_t secret[SECRET_LEN];
@@ -61,25 +55,6 @@ static int prepare_dir_key (links_t *self, job_t *job, Dfs__OpDirKey *request,
                                    job->out, key->generations, err);
     explicit_bzero (secret, sizeof secret);
     return rc;
-}
-
-int frontend_keys_prepare_op (links_t *self, job_t *job, Dfs__Op *op, dfs_error_t *err)
-{
-    switch (op->op_case) {
-    case DFS__OP__OP_COMMIT:
-        return check_content (self, job, op->commit->key, err);
-    case DFS__OP__OP_STAGE:
-        return check_content (self, job, op->stage->key, err);
-    case DFS__OP__OP_WRITE: /* the client knows the key of a file that it has opened */
-        return op->write->n_inline_ > 0
-                   ? frontend_keys_check_data (self, job, true, op->write->key != NULL,
-                                               err)
-                   : DFS_OK;
-    case DFS__OP__OP_DIR_KEY:
-        return prepare_dir_key (self, job, op->dir_key, err);
-    default:
-        return DFS_OK;
-    }
 }
 
 /* --- the master key --- */

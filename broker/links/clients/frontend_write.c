@@ -12,19 +12,44 @@
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
+#include "msgs/operation.h"
 
 #define REQUESTS_MAX 256
 #define CHUNK_MAX    (64 * MIB)
 
+/* --- the column `admit` of the table of operations --- */
+
+typedef struct admission {
+    links_t *links;
+    const session_t *session;
+    job_t *job;
+} admission_t;
+
+#define admit_all(self, body, err) DFS_OK
+#define admit_dir_key(self, body, err)                                                 \
+    frontend_keys_prepare ((self)->links, (self)->job, body, err)
+
+static int check_secure (const admission_t *self, dfs_error_t *err)
+{
+    return self->links->config.cluster->secure
+               ? DFS_OK
+               : fail (err, DFS_EINVAL,
+                       "cannot manage users or keys: the cluster has 'security = "
+                       "none', so it does not authenticate clients");
+}
+
 /* A new owner would revive the download link of a disabled user. */
-static int check_key_edit (const links_t *self, const Dfs__OpKeyEdit *edit,
+static int admit_key_edit (const admission_t *self, const Dfs__OpKeyEdit *edit,
                            dfs_error_t *err)
 {
+    const registry_t *registry = self->links->registry;
+
+    if (edit->has_key && check_secure (self, err) < 0)
+        return err->code;
     if (!edit->update || !edit->owner || !names_is_download_link (edit->name))
         return DFS_OK;
-    const Dfs__User *key = registry_user (self->registry, edit->name);
-    const Dfs__User *owner =
-        key ? registry_user_by_id (self->registry, key->owner) : NULL;
+    const Dfs__User *key = registry_user (registry, edit->name);
+    const Dfs__User *owner = key ? registry_user_by_id (registry, key->owner) : NULL;
     if (owner && owner->disabled)
         return fail (err, DFS_EPERM,
                      "cannot transfer a download link of a disabled user: remove it "
@@ -33,11 +58,14 @@ static int check_key_edit (const links_t *self, const Dfs__OpKeyEdit *edit,
     return DFS_OK;
 }
 
-static int check_user_edit (const links_t *self, const Dfs__OpUserEdit *edit,
+static int admit_user_edit (const admission_t *self, const Dfs__OpUserEdit *edit,
                             dfs_error_t *err)
 {
-    if (self->level < FEATURE_UNINVITE && edit->step == DFS__USER_STEP__USER_FORGET &&
-        edit->label && strcmp (edit->label, NAMES_INVITATIONS) == 0)
+    if (check_secure (self, err) < 0)
+        return err->code;
+    if (self->links->level < FEATURE_UNINVITE &&
+        edit->step == DFS__USER_STEP__USER_FORGET && edit->label &&
+        strcmp (edit->label, NAMES_INVITATIONS) == 0)
         return fail (err, DFS_EVERSION,
                      "revoking an invitation needs format level %d: run 'dfs-client "
                      "admin upgrade', or disable the user until the invitation expires",
@@ -45,30 +73,38 @@ static int check_user_edit (const links_t *self, const Dfs__OpUserEdit *edit,
     return DFS_OK;
 }
 
+static int admit_join (const admission_t *self, const Dfs__OpJoin *join,
+                       dfs_error_t *err)
+{
+    return self->session->invited && join->invitation.len == 32 &&
+                   memcmp (join->invitation.data, self->session->key, 32) == 0
+               ? DFS_OK
+               : fail (err, DFS_EPERM, "joining requires a valid invitation token");
+}
+
 /* Performs the checks that depend on the session or the configuration. Permissions are
  * checked when the entry is applied. */
-static int check_session (links_t *self, const session_t *session, const Dfs__Op *op,
-                          dfs_error_t *err)
+static int admit_op (const admission_t *self, Dfs__Op *op, dfs_error_t *err)
 {
-    bool joins = op->op_case == DFS__OP__OP_JOIN;
+    const operation_content_t data = operation_content (op);
 
-    if (session->invited && !joins)
+    if (self->session->invited && op->op_case != DFS__OP__OP_JOIN)
         return fail (err, DFS_EPERM, ONLY_JOIN_TEXT);
-    if (joins && (!session->invited || op->join->invitation.len != 32 ||
-                  memcmp (op->join->invitation.data, session->key, 32) != 0))
-        return fail (err, DFS_EPERM, "joining requires a valid invitation token");
-    bool keys = op->op_case == DFS__OP__OP_USER_EDIT ||
-                (op->op_case == DFS__OP__OP_KEY_EDIT && op->key_edit->has_key);
-    if (keys && !self->config.cluster->secure)
-        return fail (err, DFS_EINVAL,
-                     "cannot manage users or keys: the cluster has 'security = none', "
-                     "so it does not authenticate clients");
-    if (op->op_case == DFS__OP__OP_KEY_EDIT)
-        return check_key_edit (self, op->key_edit, err);
-    if (op->op_case == DFS__OP__OP_USER_EDIT)
-        return check_user_edit (self, op->user_edit, err);
-    return DFS_OK;
+    if (data.needs_key &&
+        frontend_keys_check_data (self->links, self->job, data.key_checked,
+                                  data.encrypted, err) < 0)
+        return err->code;
+#define ADMIT(NAME, field, level, sender, check, admit, ...)                           \
+    case DFS__OP__OP_##NAME:                                                           \
+        return admit (self, op->field, err);
+    switch (op->op_case) {
+        OPERATION_TABLE (ADMIT)
+    default:
+        return DFS_EPROTO; /* check_op has refused it */
+    }
 }
+
+/* --- requests --- */
 
 int frontend_change (links_t *self, conn_t *conn, job_t *job)
 {
@@ -90,9 +126,7 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
         if (rc < 0)
             links_log_dropped (self, "front", &job->from, err.text);
         else
-            rc = check_session (self, conn->session, request->op, &err);
-        if (rc == DFS_OK)
-            rc = frontend_keys_prepare_op (self, job, request->op, &err);
+            rc = admit_op (&(admission_t){self, conn->session, job}, request->op, &err);
         if (rc == DFS_OK)
             pending_request (self, conn->session, job, request, done_below);
         else

@@ -6,6 +6,7 @@
 
 #include "common/dfs_error.h"
 #include "common/units.h"
+#include "msgs/operation.h"
 #include "msgs/transport/envelope.h"
 
 #define CHUNK_MAX (64 * MIB)
@@ -48,32 +49,10 @@ static uint64_t inline_bytes (Dfs__InlineData *const *list, size_t n)
     return bytes;
 }
 
-/* Operations that release a resource are free, and so is the change of a limit. */
 static void add_op (rate_cost_t *cost, const Dfs__Op *op)
 {
-    switch (op->op_case) {
-    case DFS__OP__OP_COMMIT:
-        cost->of[RATE_WRITE] +=
-            inline_bytes (op->commit->inline_, op->commit->n_inline_);
-        break;
-    case DFS__OP__OP_STAGE:
-        cost->of[RATE_WRITE] += inline_bytes (op->stage->inline_, op->stage->n_inline_);
-        break;
-    case DFS__OP__OP_WRITE:
-        cost->of[RATE_WRITE] += inline_bytes (op->write->inline_, op->write->n_inline_);
-        break;
-    case DFS__OP__OP_LOCK:
-        if (op->lock->lock->type == DFS__LOCK_TYPE__LOCK_NONE)
-            return;
-        break;
-    case DFS__OP__OP_RELEASE:
-    case DFS__OP__OP_UPLOAD_DROP:
-    case DFS__OP__OP_LIMIT_SET:
-        return;
-    default:
-        break;
-    }
-    cost->of[RATE_OPS]++;
+    cost->of[RATE_WRITE] += operation_content (op).inline_bytes;
+    cost->of[RATE_OPS] += operation_cost (op).requests;
 }
 
 static void add_item (rate_cost_t *cost, const Dfs__Envelope *env, size_t i)

@@ -5,13 +5,7 @@
 
 #include "broker/links/proposals/pending_private.h"
 #include "common/memory.h"
-
-/* Allocates space for N chunk keys and their lengths. */
-static void alloc_keys (pending_change_t *change, size_t n)
-{
-    change->keys = memory_zalloc (n * sizeof *change->keys);
-    change->lengths = memory_zalloc (n * sizeof *change->lengths);
-}
+#include "msgs/operation.h"
 
 static void collect_keys (pending_change_t *change, Dfs__Extent *const *extents,
                           size_t n)
@@ -28,45 +22,22 @@ static void collect_keys (pending_change_t *change, Dfs__Extent *const *extents,
     }
 }
 
-static void collect_write_keys (pending_change_t *change, const Dfs__OpWrite *write)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < write->n_ranges; i++)
-        n += write->ranges[i]->n_extents;
-    alloc_keys (change, n);
-    for (size_t i = 0; i < write->n_ranges; i++)
-        collect_keys (change, write->ranges[i]->extents, write->ranges[i]->n_extents);
-}
-
 void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
                             uint32_t *policy)
 {
-    const Dfs__OpCommit *commit = op->commit;
+    const operation_content_t content = operation_content (op);
+    size_t n = content.n_extents;
 
-    switch (op->op_case) {
-    case DFS__OP__OP_COMMIT:
-        *policy = commit->placed_policy ? commit->placed_policy : commit->policy;
-        change->upload = commit->upload;
-        alloc_keys (change, commit->n_extents);
-        collect_keys (change, commit->extents, commit->n_extents);
+    *policy = content.policy;
+    change->upload = content.upload;
+    change->policy = content.reassigns;
+    for (size_t i = 0; i < content.n_ranges; i++)
+        n += content.ranges[i]->n_extents;
+    if (n == 0)
         return;
-    case DFS__OP__OP_STAGE:
-        *policy = op->stage->policy;
-        alloc_keys (change, op->stage->n_extents);
-        collect_keys (change, op->stage->extents, op->stage->n_extents);
-        return;
-    case DFS__OP__OP_WRITE:
-        *policy = op->write->placed_policy;
-        collect_write_keys (change, op->write);
-        return;
-    case DFS__OP__OP_SETATTR:
-        change->policy = op->setattr->has_policy;
-        return;
-    case DFS__OP__OP_UPLOAD_DROP:
-        change->upload = op->upload_drop->upload;
-        return;
-    default:
-        return;
-    }
+    change->keys = memory_zalloc (n * sizeof *change->keys);
+    change->lengths = memory_zalloc (n * sizeof *change->lengths);
+    collect_keys (change, content.extents, content.n_extents);
+    for (size_t i = 0; i < content.n_ranges; i++)
+        collect_keys (change, content.ranges[i]->extents, content.ranges[i]->n_extents);
 }

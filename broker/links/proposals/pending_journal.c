@@ -6,33 +6,18 @@
 #include <stdlib.h>
 
 #include "broker/namespace/query/erase_check.h"
+#include "msgs/operation.h"
 #include "broker/namespace/query/shred_check.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending_private.h"
 
 #define BATCH_BYTES_MAX (16 * 1024 * 1024) /* for one journal_propose call */
 
-/* Removals free space, so they are still accepted when the disk is nearly full. */
-static bool is_removal (const Dfs__Op *op)
-{
-    switch (op->op_case) {
-    case DFS__OP__OP_UNLINK:
-    case DFS__OP__OP_RMDIR:
-    case DFS__OP__OP_UPLOAD_DROP:
-    case DFS__OP__OP_RELEASE:
-        return true;
-    case DFS__OP__OP_LOCK:
-        return op->lock->lock->type == DFS__LOCK_TYPE__LOCK_NONE;
-    default:
-        return false;
-    }
-}
-
 int change_check_space (const links_t *links, const Dfs__Op *op)
 {
     enum storage_room room = storage_room (links->storage);
 
-    if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && is_removal (op)))
+    if (room == STORAGE_ROOM || (room == STORAGE_TIGHT && operation_cost (op).frees))
         return DFS_OK;
     return links_other_voter_healthy (links) ? DFS_EAGAIN : DFS_ENOSPC;
 }

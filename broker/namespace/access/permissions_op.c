@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks the permission that each operation needs, on the storage thread, before the
- * operation is applied. An operation needs an administrator unless need_of says
- * otherwise. */
+ * operation is applied. The functions and macros named need_ are the values of that
+ * column in msgs/operation_table.h. */
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
@@ -11,6 +11,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/history_view.h"
+#include "msgs/operation_table.h"
 
 /* The one or two paths of an operation, and the use of each. */
 typedef struct need {
@@ -51,148 +52,132 @@ static enum use use_for_create (bool is_object)
     return is_object ? USE_ADD : USE_ENSURE;
 }
 
+#define need_admin(body)   ((need_t){.use = USE_ADMIN})
+#define need_nothing(body) ((need_t){.use = USE_NOTHING})
+#define need_ensure(body)  AT (body, USE_ENSURE)
+#define need_remove(body)  AT (body, USE_REMOVE)
+#define need_write(body)   with_flags (AT (body, USE_CHANGE), WALK_FOLLOW)
+#define need_share(body)   with_flags (AT (body, USE_MANAGE), WALK_FOLLOW)
+/* The new name would allow changes to the file. */
+#define need_link(body) FROM_TO (body, USE_CHANGE, USE_ENSURE)
+
+static need_t with_flags (need_t need, unsigned flags)
+{
+    need.flags = flags;
+    return need;
+}
+
+static need_t need_commit (const Dfs__OpCommit *commit)
+{
+    const enum use use =
+        commit->replace || commit->append ? USE_PUT : use_for_create (commit->object);
+
+    return with_flags (AT (commit, use), object_flags (commit->object));
+}
+
+static need_t need_mkdir (const Dfs__OpMkdir *mkdir)
+{
+    const enum use use = multipart_is_root (&mkdir->path, mkdir->path_base)
+                             ? USE_NOTHING
+                             : use_for_create (mkdir->object);
+
+    return with_flags (AT (mkdir, use), (mkdir->parents ? WALK_FOLLOW : 0) |
+                                            object_flags (mkdir->object));
+}
+
+static need_t need_symlink (const Dfs__OpSymlink *symlink)
+{
+    return AT (symlink, symlink->replace ? USE_PUT : USE_ENSURE);
+}
+
 /* The owner is a setting of this cluster, like a quota. A mirror does not copy it, so
  * an administrator may change it there, provided that REQUEST changes nothing else. */
-static enum use use_for_setattr (const Dfs__OpSetattr *request)
+static need_t need_setattr (const Dfs__OpSetattr *request)
 {
     const bool changes_more = request->has_mode || request->has_uid ||
                               request->has_gid || request->has_mtime_ns ||
                               request->has_atime_ns || request->has_policy ||
                               request->n_xattrs;
 
-    return request->owner && !changes_more ? USE_ADMIN : USE_CHANGE;
+    return AT (request, request->owner && !changes_more ? USE_ADMIN : USE_CHANGE);
 }
 
-static need_t need_of_dir_key (const Dfs__OpDirKey *request)
+static need_t need_unlink (const Dfs__OpUnlink *unlink)
 {
-    need_t need = AT (request, USE_ADMIN);
+    return with_flags (AT (unlink, unlink->recursive ? USE_REMOVE_TREE : USE_REMOVE),
+                       object_flags (unlink->object));
+}
 
-    if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_CREATE)
-        need.use = USE_PUT;
-    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REUSE)
-        need.use = USE_ADD;
-    else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REKEY) {
-        need.use = USE_MANAGE;
-        need.flags = WALK_FOLLOW;
-    }
+static need_t need_rename (const Dfs__OpRename *rename)
+{
+    return FROM_TO (rename, USE_REMOVE, rename->no_replace ? USE_ENSURE : USE_PUT);
+}
+
+static need_t need_clone (const Dfs__OpClone *clone)
+{
+    need_t need = FROM_TO (
+        clone, USE_READ, clone->no_replace ? use_for_create (clone->object) : USE_PUT);
+
+    need.to_flags = object_flags (clone->object);
+    need.at = clone->at;
+    return with_flags (need, WALK_FOLLOW);
+}
+
+static need_t need_restore (const Dfs__OpRestore *restore)
+{
+    need_t need = AT (restore, USE_RESTORE_FROM);
+
+    need.other = USE_RESTORE_TO;
+    need.to = *WHERE_TO (restore);
     return need;
 }
 
-/* The build fails if an operation has no case in this switch. */
-#pragma GCC diagnostic push
-#pragma GCC diagnostic error "-Wswitch"
+static need_t need_lock (const Dfs__OpLock *request)
+{
+    const Dfs__LockType type = request->lock->type;
+
+    return (need_t){.use = type == DFS__LOCK_TYPE__LOCK_WRITE  ? USE_CHANGE
+                           : type == DFS__LOCK_TYPE__LOCK_READ ? USE_READ
+                                                               : USE_NOTHING,
+                    .where = {request->inode, "", 0}};
+}
+
+static need_t need_dir_key (const Dfs__OpDirKey *request)
+{
+    switch (request->step) {
+    case DFS__DIR_KEY_STEP__DIR_KEY_CREATE:
+        return AT (request, USE_PUT);
+    case DFS__DIR_KEY_STEP__DIR_KEY_REUSE:
+        return AT (request, USE_ADD);
+    case DFS__DIR_KEY_STEP__DIR_KEY_REKEY:
+        return with_flags (AT (request, USE_MANAGE), WALK_FOLLOW);
+    default:
+        return AT (request, USE_ADMIN);
+    }
+}
+
+static need_t need_quota_set (const Dfs__OpQuotaSet *request)
+{
+    return request->who ? need_admin (request)
+                        : with_flags (AT (request, USE_SET_QUOTA), WALK_FOLLOW);
+}
+
+static need_t need_snapshot (const Dfs__OpSnapshot *request)
+{
+    return request->reader ? need_nothing (request) : need_admin (request);
+}
+
 static need_t need_of (const Dfs__Op *op)
 {
-    need_t need = {.use = USE_ADMIN};
-
+#define NEED(NAME, field, level, sender, check, admit, content, cost, need, ...)       \
+    case DFS__OP__OP_##NAME:                                                           \
+        return need (op->field);
     switch (op->op_case) {
-    case DFS__OP__OP_COMMIT:
-        need = AT (op->commit, op->commit->replace || op->commit->append
-                                   ? USE_PUT
-                                   : use_for_create (op->commit->object));
-        need.flags = object_flags (op->commit->object);
-        return need;
-    case DFS__OP__OP_MKDIR:
-        need = AT (op->mkdir, multipart_is_root (&op->mkdir->path, op->mkdir->path_base)
-                                  ? USE_NOTHING
-                                  : use_for_create (op->mkdir->object));
-        need.flags =
-            (op->mkdir->parents ? WALK_FOLLOW : 0) | object_flags (op->mkdir->object);
-        return need;
-    case DFS__OP__OP_MAKE:
-        return AT (op->make, USE_ENSURE);
-    case DFS__OP__OP_SYMLINK:
-        return AT (op->symlink, op->symlink->replace ? USE_PUT : USE_ENSURE);
-    case DFS__OP__OP_WRITE:
-        need = AT (op->write, USE_CHANGE);
-        need.flags = WALK_FOLLOW;
-        return need;
-    case DFS__OP__OP_SETATTR:
-        return AT (op->setattr, use_for_setattr (op->setattr));
-    case DFS__OP__OP_RMDIR:
-        return AT (op->rmdir, USE_REMOVE);
-    case DFS__OP__OP_UNLINK:
-        need = AT (op->unlink, op->unlink->recursive ? USE_REMOVE_TREE : USE_REMOVE);
-        need.flags = object_flags (op->unlink->object);
-        return need;
-    case DFS__OP__OP_RENAME:
-        return FROM_TO (op->rename, USE_REMOVE,
-                        op->rename->no_replace ? USE_ENSURE : USE_PUT);
-    case DFS__OP__OP_CLONE:
-        need = FROM_TO (op->clone, USE_READ,
-                        op->clone->no_replace ? use_for_create (op->clone->object)
-                                              : USE_PUT);
-        need.flags = WALK_FOLLOW;
-        need.to_flags = object_flags (op->clone->object);
-        need.at = op->clone->at;
-        return need;
-    case DFS__OP__OP_LINK: /* the new name would allow changes to the file */
-        return FROM_TO (op->link, USE_CHANGE, USE_ENSURE);
-    case DFS__OP__OP_RESTORE:
-        need = AT (op->restore, USE_RESTORE_FROM);
-        need.other = USE_RESTORE_TO;
-        need.to =
-            (where_t){op->restore->to_base, op->restore->to.data, op->restore->to.len};
-        return need;
-    case DFS__OP__OP_LOCK:
-        need.use = op->lock->lock->type == DFS__LOCK_TYPE__LOCK_WRITE  ? USE_CHANGE
-                   : op->lock->lock->type == DFS__LOCK_TYPE__LOCK_READ ? USE_READ
-                                                                       : USE_NOTHING;
-        need.where = (where_t){op->lock->inode, "", 0};
-        return need;
-    case DFS__OP__OP_SHARE:
-        need = AT (op->share, USE_MANAGE);
-        need.flags = WALK_FOLLOW;
-        return need;
-    case DFS__OP__OP_DIR_KEY:
-        return need_of_dir_key (op->dir_key);
-    case DFS__OP__OP_QUOTA_SET:
-        if (op->quota_set->who)
-            return need;
-        need = AT (op->quota_set, USE_SET_QUOTA);
-        need.flags = WALK_FOLLOW;
-        return need;
-    case DFS__OP__OP_KEY_EDIT: /* every user manages their own keys and logouts */
-    case DFS__OP__OP_LOGOUT:
-    case DFS__OP__OP_STAGE: /* these affect only the session itself */
-    case DFS__OP__OP_UPLOAD_DROP:
-    case DFS__OP__OP_RELEASE:
-    case DFS__OP__OP_JOIN: /* an invitation's session can do nothing else */
-        need.use = USE_NOTHING;
-        return need;
-    case DFS__OP__OP_SNAPSHOT:
-        need.use = op->snapshot->reader ? USE_NOTHING : USE_ADMIN;
-        return need;
-    case DFS__OP__OP__NOT_SET:
-    case DFS__OP__OP_SNAPSHOT_REMOVE:
-    case DFS__OP__OP_POLICY_PAST:
-    case DFS__OP__OP_ERASE:
-    case DFS__OP__OP_USER_EDIT:
-    case DFS__OP__OP_GROUP_EDIT:
-    case DFS__OP__OP_LIMIT_SET:
-    case DFS__OP__OP_SEED:
-    case DFS__OP__OP_CLUSTER_KEYS:
-    case DFS__OP__OP_POLICY_SET:
-    case DFS__OP__OP_MEMBER_SET:
-    case DFS__OP__OP_USER_SET:
-    case DFS__OP__OP_SESSION_EXPIRE:
-    case DFS__OP__OP_JOB_STEP:
-    case DFS__OP__OP_PRUNE:
-    case DFS__OP__OP_CONDEMN:
-    case DFS__OP__OP_DROP:
-    case DFS__OP__OP_DROPPED:
-    case DFS__OP__OP_FORGET:
-    case DFS__OP__OP_RECLAIM_HOLD:
-    case DFS__OP__OP_UNCONDEMN:
-    case DFS__OP__OP_POLICY_REMOVE:
-    case DFS__OP__OP_LEVEL:
-        return need;
-    case _DFS__OP__OP__CASE_IS_INT_SIZE:
-        return need;
+        OPERATION_TABLE (NEED)
+    default:
+        return need_admin (NULL);
     }
-    return need;
 }
-#pragma GCC diagnostic pop
 
 int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {

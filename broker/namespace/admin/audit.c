@@ -14,54 +14,61 @@
 #include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/tables.h"
 #include "common/units.h"
+#include "msgs/operation_table.h"
 #include "msgs/path.h"
 #include "msgs/rate_limit.h"
 
 enum { TEXT_MAX = 1024, PAGE_ROWS = 1000, EXPIRE_BATCH = 4 };
 #define RETENTION_NS (366ULL * 24 * 3600 * SEC)
 
+/* The description of an operation, which stays empty if that needs no record. */
+typedef struct note {
+    const op_t *op;
+    char text[TEXT_MAX];
+} note_t;
+
 static const char *const permission_names[] = {"", "read", "add", "write", "manage"};
 
-static void append (char *out, const char *fmt, ...)
+static void append (note_t *note, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));
-static void append (char *out, const char *fmt, ...)
+static void append (note_t *note, const char *fmt, ...)
 {
-    size_t at = strlen (out);
+    size_t at = strlen (note->text);
     va_list ap;
 
     va_start (ap, fmt);
-    vsnprintf (out + at, TEXT_MAX - at, fmt, ap);
+    vsnprintf (note->text + at, TEXT_MAX - at, fmt, ap);
     va_end (ap);
 }
 
-static void append_path (char *out, const ProtobufCBinaryData *path, uint64_t base)
+static void append_path (note_t *note, const ProtobufCBinaryData *path, uint64_t base)
 {
     char shown[TEXT_MAX];
 
     if (base)
-        append (out, " inode %llu", (unsigned long long)base);
+        append (note, " inode %llu", (unsigned long long)base);
     if (path->len || !base)
-        append (out, " %s", path_escape (path->data, path->len, shown, sizeof shown));
+        append (note, " %s", path_escape (path->data, path->len, shown, sizeof shown));
 }
 
-static void append_user_edit (char *out, const Dfs__OpUserEdit *edit)
+static void audit_user_edit (note_t *note, const Dfs__OpUserEdit *edit)
 {
     static const char *const steps[] = {"?",      "add",    "invite", "disable",
                                         "enable", "remove", "forget"};
     size_t step = (size_t)edit->step;
 
     if (edit->step == DFS__USER_STEP__USER_GUEST) {
-        append (out, "%s comes in by %zu key%s", edit->name, edit->n_keys,
+        append (note, "%s comes in by %zu key%s", edit->name, edit->n_keys,
                 edit->n_keys == 1 ? "" : "s");
         return;
     }
-    append (out, "admin user %s %s%s%s", steps[step < 7 ? step : 0], edit->name,
+    append (note, "admin user %s %s%s%s", steps[step < 7 ? step : 0], edit->name,
             edit->admin ? " --admin" : "", edit->gateway ? " --gateway" : "");
     if (edit->step == DFS__USER_STEP__USER_FORGET)
-        append (out, " %s", edit->label ? edit->label : "''");
+        append (note, " %s", edit->label ? edit->label : "''");
 }
 
-static void append_expiry (char *out, const Dfs__OpKeyEdit *key)
+static void append_expiry (note_t *note, const Dfs__OpKeyEdit *key)
 {
     time_t time = (time_t)(key->expires_ns / SEC);
     char date[32] = "never";
@@ -70,197 +77,206 @@ static void append_expiry (char *out, const Dfs__OpKeyEdit *key)
     if (time && gmtime_r (&time, &tm))
         strftime (date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", &tm);
     if (key->has_expires_ns)
-        append (out, " --expires %s", date);
+        append (note, " --expires %s", date);
 }
 
-static void append_key_edit (char *out, const Dfs__OpKeyEdit *key)
+static void audit_key_edit (note_t *note, const Dfs__OpKeyEdit *key)
 {
     if (key->update && !key->owner && !key->has_expires_ns) {
-        append (out, "key %s reached its expiry time", key->name);
+        append (note, "key %s reached its expiry time", key->name);
         return;
     }
     if (key->update) {
-        append (out, "key set %s%s%s", key->name, key->owner ? " --owner " : "",
+        append (note, "key set %s%s%s", key->name, key->owner ? " --owner " : "",
                 key->owner ? key->owner : "");
-        append_expiry (out, key);
+        append_expiry (note, key);
         return;
     }
-    append (out, "key %s %s%s", key->remove ? "remove" : "add", key->name,
+    append (note, "key %s %s%s", key->remove ? "remove" : "add", key->name,
             key->access ? " --s3" : "");
     if (key->remove)
         return;
-    append (out, " --dir");
-    append_path (out, &key->path, key->path_base);
+    append (note, " --dir");
+    append_path (note, &key->path, key->path_base);
     if (key->most < DFS__RIGHT__RIGHT_WRITE)
-        append (out, " --%s", permission_names[key->most]);
+        append (note, " --%s", permission_names[key->most]);
     if (key->owner)
-        append (out, " --owner %s", key->owner);
+        append (note, " --owner %s", key->owner);
     if (key->mount)
-        append (out, " --mount");
+        append (note, " --mount");
     if (key->invite_ns)
-        append (out, " --invite");
-    append_expiry (out, key);
+        append (note, " --invite");
+    append_expiry (note, key);
 }
 
-static void append_share (char *out, const Dfs__OpShare *share)
+static void audit_share (note_t *note, const Dfs__OpShare *share)
 {
     size_t right = share->has_right ? (size_t)share->right : 0;
     bool revokes = share->has_closed ? !share->closed : !right;
 
-    append (out, revokes ? "unshare" : "share");
-    append_path (out, &share->path, share->path_base);
+    append (note, revokes ? "unshare" : "share");
+    append_path (note, &share->path, share->path_base);
     if (share->who)
-        append (out, " %s", share->who);
+        append (note, " %s", share->who);
     if (right > 1 && right < 5)
-        append (out, " --%s", permission_names[right]);
+        append (note, " --%s", permission_names[right]);
     if (share->has_closed)
-        append (out, " --private");
+        append (note, " --private");
     if (share->home)
-        append (out, *share->home ? " comes from %s" : " is changed here%s",
+        append (note, *share->home ? " comes from %s" : " is changed here%s",
                 share->home);
 }
 
-static void append_quota (char *out, const Dfs__OpQuotaSet *quota)
+static void audit_quota_set (note_t *note, const Dfs__OpQuotaSet *quota)
 {
-    append (out, "quota");
+    append (note, "quota");
     if (quota->who)
-        append (out, " --owner %s", quota->who);
+        append (note, " --owner %s", quota->who);
     else
-        append_path (out, &quota->path, quota->path_base);
+        append_path (note, &quota->path, quota->path_base);
     if (quota->has_bytes)
-        append (out, " %llu", (unsigned long long)quota->bytes);
+        append (note, " %llu", (unsigned long long)quota->bytes);
     if (quota->has_files)
-        append (out, " --files %llu", (unsigned long long)quota->files);
+        append (note, " --files %llu", (unsigned long long)quota->files);
 }
 
-static void append_rate (char *out, const char *option, bool present, uint64_t rate)
+static void append_rate (note_t *note, const char *option, bool present, uint64_t rate)
 {
     if (present && rate > 0)
-        append (out, " --%s %llu", option, (unsigned long long)rate);
+        append (note, " --%s %llu", option, (unsigned long long)rate);
     else if (present)
-        append (out, " --%s none", option);
+        append (note, " --%s none", option);
 }
 
-static void append_limit (char *out, const Dfs__OpLimitSet *set)
+static void audit_limit_set (note_t *note, const Dfs__OpLimitSet *set)
 {
     const Dfs__RateLimit *limit = set->limit;
 
-    append (out, "admin limit %s", set->name);
-    append_rate (out, "read", limit->has_read_bytes, limit->read_bytes);
-    append_rate (out, "write", limit->has_write_bytes, limit->write_bytes);
-    append_rate (out, "ops", limit->has_ops, limit->ops);
+    append (note, "admin limit %s", set->name);
+    append_rate (note, "read", limit->has_read_bytes, limit->read_bytes);
+    append_rate (note, "write", limit->has_write_bytes, limit->write_bytes);
+    append_rate (note, "ops", limit->has_ops, limit->ops);
     if (limit->has_priority)
-        append (out, " --priority %s", priority_name (limit->priority));
+        append (note, " --priority %s", priority_name (limit->priority));
 }
 
-static void append_dir_key (char *out, const Dfs__OpDirKey *request)
+static void audit_dir_key (note_t *note, const Dfs__OpDirKey *request)
 {
     if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_CREATE)
-        append (out, "mkdir --encrypt %s",
+        append (note, "mkdir --encrypt %s",
                 request->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED
                     ? "managed"
                     : "end-to-end");
     else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_REKEY)
-        append (out, "rekey");
+        append (note, "rekey");
     else if (request->step == DFS__DIR_KEY_STEP__DIR_KEY_SHRED)
-        append (out, "admin encryption shred");
+        append (note, "admin encryption shred");
     else
         return;
-    append_path (out, &request->path, request->path_base);
+    append_path (note, &request->path, request->path_base);
 }
 
-/* Writes the audit text of WHAT to OUT, which stays empty for an operation that is not
- * audited. The text is stored and hashed, so it must never change: see reword.h. */
-static void describe (const op_t *op, const Dfs__Op *what, char *out)
+static void audit_join (note_t *note, const Dfs__OpJoin *join)
 {
-    const Dfs__Member *m;
+    append (note, "join from %s", join->label ? join->label : "?");
+}
 
+static void audit_user_set (note_t *note, const Dfs__OpUserSet *set)
+{
+    append (note, "key of %s entered", set->user->name);
+}
+
+static void audit_group_edit (note_t *note, const Dfs__OpGroupEdit *edit)
+{
+    append (note, "admin group %s %s", edit->remove ? "remove" : "add", edit->name);
+    for (size_t i = 0; i < edit->n_members; i++)
+        append (note, " %s", edit->members[i]);
+}
+
+/* Only the step that switches to the new key is audited. */
+static void audit_cluster_keys (note_t *note, const Dfs__OpClusterKeys *step)
+{
+    if (namespace_cluster_keys (note->op->ns)->changed == note->op->index &&
+        (step->keys->rewrapping || !step->keys->n_retired))
+        append (note, "admin encryption: new master key %016llx",
+                (unsigned long long)step->keys->master);
+}
+
+static void audit_member_set (note_t *note, const Dfs__OpMemberSet *set)
+{
+    const Dfs__Member *m = set->member;
+
+    append (note, "%s %s%s",
+            m->role == DFS__MEMBER_ROLE__MEMBER_WORKER ? "worker" : "broker", m->name,
+            m->removed    ? " removed"
+            : m->draining ? " draining"
+                          : "");
+}
+
+static void audit_policy_set (note_t *note, const Dfs__OpPolicySet *set)
+{
+    const Dfs__Policy *policy = set->policy;
+
+    if (policy->storage && policy->storage->accepted_replicas > 0)
+        append (note, "policy %s: lower fault tolerance accepted for %u replicas",
+                policy->name ? policy->name : "?", policy->storage->accepted_replicas);
+    else
+        append (note, "policy %s: %u copies", policy->name ? policy->name : "?",
+                policy->replicas);
+}
+
+static void audit_policy_remove (note_t *note, const Dfs__OpPolicyRemove *remove)
+{
+    append (note, "policy %u: step %d of its removal", remove->id, (int)remove->step);
+}
+
+static void audit_policy_past (note_t *note, const Dfs__OpPolicyPast *request)
+{
+    append (note, "policy %u: how long its past stays", request->id);
+}
+
+static void audit_snapshot (note_t *note, const Dfs__OpSnapshot *request)
+{
+    if (note->op->user && !request->reader)
+        append (note, "snapshot create %s", request->name);
+}
+
+static void audit_snapshot_remove (note_t *note, const Dfs__OpSnapshotRemove *request)
+{
+    if (note->op->user)
+        append (note, "snapshot remove %s", request->name);
+}
+
+static void audit_erase (note_t *note, const Dfs__OpErase *request)
+{
+    append (note, "admin history prune");
+    append_path (note, &request->path, request->path_base);
+}
+
+static void audit_reclaim_hold (note_t *note, const Dfs__OpReclaimHold *hold)
+{
+    append (note, "reclaim %s", hold->held ? "held" : "resumed");
+}
+
+static void audit_level (note_t *note, const Dfs__OpLevel *request)
+{
+    append (note, "admin upgrade to level %u", request->level);
+}
+
+#define not_audited(note, body)          (void)0
+#define audited_when_applied(note, body) (void)0 /* it calls audit_write itself */
+
+/* The text is stored and hashed, so it must never change: see reword.h. */
+static void describe (note_t *note, const Dfs__Op *what)
+{
+#define AUDIT(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
+              catalog, apply, audit)                                                   \
+    case DFS__OP__OP_##NAME:                                                           \
+        audit (note, what->field);                                                     \
+        break;
     switch (what->op_case) {
-    case DFS__OP__OP_USER_EDIT:
-        append_user_edit (out, what->user_edit);
-        break;
-    case DFS__OP__OP_JOIN:
-        append (out, "join from %s", what->join->label ? what->join->label : "?");
-        break;
-    case DFS__OP__OP_KEY_EDIT:
-        append_key_edit (out, what->key_edit);
-        break;
-    case DFS__OP__OP_USER_SET:
-        append (out, "key of %s entered", what->user_set->user->name);
-        break;
-    case DFS__OP__OP_GROUP_EDIT:
-        append (out, "admin group %s %s", what->group_edit->remove ? "remove" : "add",
-                what->group_edit->name);
-        for (size_t i = 0; i < what->group_edit->n_members; i++)
-            append (out, " %s", what->group_edit->members[i]);
-        break;
-    case DFS__OP__OP_SHARE:
-        append_share (out, what->share);
-        break;
-    case DFS__OP__OP_CLUSTER_KEYS: /* only the step that switches is audited */
-        if (namespace_cluster_keys (op->ns)->changed == op->index &&
-            (what->cluster_keys->keys->rewrapping ||
-             !what->cluster_keys->keys->n_retired))
-            append (out, "admin encryption: new master key %016llx",
-                    (unsigned long long)what->cluster_keys->keys->master);
-        break;
-    case DFS__OP__OP_DIR_KEY:
-        append_dir_key (out, what->dir_key);
-        break;
-    case DFS__OP__OP_QUOTA_SET:
-        append_quota (out, what->quota_set);
-        break;
-    case DFS__OP__OP_LIMIT_SET:
-        append_limit (out, what->limit_set);
-        break;
-    case DFS__OP__OP_MEMBER_SET:
-        m = what->member_set->member;
-        append (out, "%s %s%s",
-                m->role == DFS__MEMBER_ROLE__MEMBER_WORKER ? "worker" : "broker",
-                m->name,
-                m->removed    ? " removed"
-                : m->draining ? " draining"
-                              : "");
-        break;
-    case DFS__OP__OP_POLICY_SET:
-        if (what->policy_set->policy->storage &&
-            what->policy_set->policy->storage->accepted_replicas > 0)
-            append (out, "policy %s: lower fault tolerance accepted for %u replicas",
-                    what->policy_set->policy->name ? what->policy_set->policy->name
-                                                   : "?",
-                    what->policy_set->policy->storage->accepted_replicas);
-        else
-            append (out, "policy %s: %u copies",
-                    what->policy_set->policy->name ? what->policy_set->policy->name
-                                                   : "?",
-                    what->policy_set->policy->replicas);
-        break;
-    case DFS__OP__OP_POLICY_REMOVE:
-        append (out, "policy %u: step %d of its removal", what->policy_remove->id,
-                (int)what->policy_remove->step);
-        break;
-    case DFS__OP__OP_POLICY_PAST:
-        append (out, "policy %u: how long its past stays", what->policy_past->id);
-        break;
-    case DFS__OP__OP_SNAPSHOT:
-        if (op->user && !what->snapshot->reader)
-            append (out, "snapshot create %s", what->snapshot->name);
-        break;
-    case DFS__OP__OP_SNAPSHOT_REMOVE:
-        if (op->user)
-            append (out, "snapshot remove %s", what->snapshot_remove->name);
-        break;
-    case DFS__OP__OP_ERASE:
-        append (out, "admin history prune");
-        append_path (out, &what->erase->path, what->erase->path_base);
-        break;
-    case DFS__OP__OP_RECLAIM_HOLD:
-        append (out, "reclaim %s", what->reclaim_hold->held ? "held" : "resumed");
-        break;
-    case DFS__OP__OP_LEVEL:
-        append (out, "admin upgrade to level %u", what->level->level);
-        break;
-    default:
+        OPERATION_TABLE (AUDIT)
+    default: /* an unknown operation was not applied */
         break;
     }
 }
@@ -291,10 +307,10 @@ static int expire_old (op_t *op, dfs_error_t *err)
 
 int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
-    char text[TEXT_MAX] = "";
+    note_t note = {.op = op};
 
-    describe (op, what, text);
-    return text[0] ? audit_write (op, op->user, text, err) : 0;
+    describe (&note, what);
+    return note.text[0] ? audit_write (op, op->user, note.text, err) : 0;
 }
 
 int audit_write (op_t *op, uint32_t user, const char *text, dfs_error_t *err)

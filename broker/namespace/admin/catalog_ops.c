@@ -158,8 +158,9 @@ int op_policy_set (op_t *op, const Dfs__OpPolicySet *request, dfs_error_t *err)
     return rc < 0 ? rc : catalog_reload (op, err);
 }
 
-int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err)
+int op_member_set (op_t *op, const Dfs__OpMemberSet *request, dfs_error_t *err)
 {
+    const Dfs__Member *member = request->member;
     int rc = catalog_check_member (member, err);
     if (rc < 0)
         return rc;
@@ -187,8 +188,9 @@ int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err)
     return catalog_write (op, T_MEMBER, member->id, &member->base, err);
 }
 
-int op_user_set (op_t *op, const Dfs__User *user, dfs_error_t *err)
+int op_user_set (op_t *op, const Dfs__OpUserSet *request, dfs_error_t *err)
 {
+    const Dfs__User *user = request->user;
     int rc = catalog_check_user (user, err);
     if (rc < 0)
         return rc;

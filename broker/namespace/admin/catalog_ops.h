@@ -12,8 +12,8 @@ int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err);
 int op_policy_set (op_t *op, const Dfs__OpPolicySet *request, dfs_error_t *err);
 /* Creates or replaces MEMBER. The name and role of a member cannot change, and a
  * removed member cannot return. */
-int op_member_set (op_t *op, const Dfs__Member *member, dfs_error_t *err);
+int op_member_set (op_t *op, const Dfs__OpMemberSet *request, dfs_error_t *err);
 /* Creates or replaces USER. No other active user may have the same name. */
-int op_user_set (op_t *op, const Dfs__User *user, dfs_error_t *err);
+int op_user_set (op_t *op, const Dfs__OpUserSet *request, dfs_error_t *err);
 
 #endif

@@ -224,6 +224,7 @@ struct namespace
     catalog_t catalog;
     bool directory;            /* the last entry was about members, users, policies */
     bool directory_asked;      /* a client asked for it by itself */
+    unsigned lock_effects;     /* enum lock_effect: what the last entry has written */
     reclaim_effect_t *effects; /* of the last entry */
     size_t n_effects;
     size_t cap_effects;

@@ -7,6 +7,7 @@
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
 #include "msgs/level.h"
+#include "msgs/operation.h"
 
 const char *const table_names[T_COUNT] = {
     "meta",      "inode",   "dentry",      "page",     "page_refs",  "reap",
@@ -201,6 +202,16 @@ size_t table_size (view_t *view, enum table table)
     return stat.ms_entries;
 }
 
+/* Records how a write to TABLE affects locks. IN_HISTORY is the effect if the table
+ * holds history records. */
+static void note_effect (namespace_t *ns, enum table table, enum lock_effect in_history)
+{
+    if (table == T_PAST_INODE || table == T_PAST_DENTRY)
+        ns->lock_effects |= in_history;
+    else if (table == T_POLICY || table == T_SNAPSHOT)
+        ns->lock_effects |= LOCKS_CONFIGURE;
+}
+
 int table_store (op_t *op, enum table table, const void *key, size_t key_len,
                  const void *value, size_t len, enum put_how how, dfs_error_t *err)
 {
@@ -209,6 +220,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
     if (!format_level_has_table (namespace_level (ns), table))
         return 0;
     ns->view.ways_epoch += table == T_ACL || table == T_USER;
+    note_effect (ns, table, how == PUT_ANY ? LOCKS_REWRITE : LOCKS_RETIRE);
     MDB_cursor *cursor = kept_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
@@ -266,6 +278,7 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
     if (!format_level_has_table (namespace_level (op->ns), table))
         return 0;
     op->ns->view.ways_epoch += table == T_ACL || table == T_USER;
+    note_effect (op->ns, table, LOCKS_DELETE);
     int rc = table_fetch (op->view, table, key, key_len, &old, &len, err);
     if (rc < 0)
         return rc;

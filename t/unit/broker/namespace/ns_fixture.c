@@ -10,6 +10,7 @@
 #include "broker/namespace/db/state.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "msgs/level.h"
+#include "msgs/operation.h"
 #include "t/lib/remove_tree.h"
 
 static void print_fault (const char *fault, void *arg)
@@ -104,6 +105,11 @@ Dfs__OpResult *ns_apply_entry (ns_fixture_t *fx, Dfs__Entry *entry)
     if (rc < 0)
         print_message ("# apply: %s: %s\n", dfs_error_name (rc), err.text);
     assert_int_equal (rc, 0);
+    const operation_t *row = operation_of (entry->op);
+    unsigned undeclared = row ? fx->ns->lock_effects & ~row->locks : 0;
+    if (undeclared)
+        print_message ("# the row of %s lacks a lock effect\n", row->name);
+    assert_int_equal (undeclared, 0);
     return result;
 }
 

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the columns of operation_table.h that depend only on the message. The module
+ * has no state, and any thread may call it. */
+#ifndef MSGS_OPERATION_H
+#define MSGS_OPERATION_H
+
+#include <stdbool.h>
+
+#include "msgs/entry.pb-c.h"
+#include "msgs/operation_table.h"
+
+enum operation_sender {
+    BY_CLIENT,
+    BY_LEADER, /* no client may send it, but an administrator's request may cause it */
+};
+
+/* An operation with any effect but the first two must ask the broker's lock module
+ * (broker/namespace/history/lock.h). The tests of the namespace fail if an operation
+ * writes to a table that its effects do not cover. */
+enum lock_effect {
+    LOCKS_UNAFFECTED = 0,
+    LOCKS_RETIRE = 1,    /* moves current records to the history */
+    LOCKS_REWRITE = 2,   /* changes history records */
+    LOCKS_DELETE = 4,    /* deletes history records, or the key that decrypts them */
+    LOCKS_CONFIGURE = 8, /* changes a policy or a snapshot */
+    LOCKS_ANY = LOCKS_RETIRE | LOCKS_REWRITE | LOCKS_DELETE | LOCKS_CONFIGURE,
+};
+
+enum catalog_effect { CATALOG_STAYS, CATALOG_CHANGES };
+
+typedef struct operation {
+    Dfs__Op__OpCase kind;
+    const char *name; /* of its field in Op */
+    uint32_t level;
+    enum operation_sender sender;
+    unsigned locks; /* enum lock_effect */
+    enum catalog_effect catalog;
+} operation_t;
+
+extern const operation_t operations[];
+extern const size_t n_operations;
+
+/* Returns the row of OP, or NULL if OP is empty or comes from a later release. */
+const operation_t *operation_of (const Dfs__Op *op);
+
+/* The file data that an operation refers to. The lists are borrowed from it. */
+typedef struct operation_content {
+    Dfs__Extent *const *extents;
+    size_t n_extents;
+    Dfs__WriteRange *const *ranges; /* each has extents of its own */
+    size_t n_ranges;
+    uint64_t inline_bytes;
+    uint32_t policy;  /* under which the chunks were placed; 0: the default */
+    uint64_t upload;  /* that the operation ends, or 0 */
+    bool reassigns;   /* existing chunks get another policy */
+    bool needs_key;   /* the client must have looked up the key of the destination */
+    bool key_checked; /* it says that it has */
+    bool encrypted;
+} operation_content_t;
+
+operation_content_t operation_content (const Dfs__Op *op);
+
+typedef struct operation_cost {
+    unsigned requests; /* that count against a limit on operations */
+    bool frees;        /* it releases space or a lock, so a full broker accepts it */
+} operation_cost_t;
+
+operation_cost_t operation_cost (const Dfs__Op *op);
+
+#endif

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The table of log operations, with one row for each field of the message Op. Each
+ * module expands the columns that it implements, so the build fails if an operation has
+ * no row, if a row lacks a column, or if a column names a function of the wrong type.
+ *
+ * Column   Meaning, and the file that defines its values
+ * NAME     The suffix of the operation's DFS__OP__OP_ constant.
+ * field    The field of Op. Each function of the row receives this message.
+ * level    The format level that introduced the operation.
+ * sender   BY_CLIENT or BY_LEADER (operation.h).
+ * check    Validates a client's request (check.c).
+ * admit    Checks the request against the session and the leader's configuration
+ *          (broker/links/clients/frontend_write.c).
+ * content  Describes the file data, which must be durable first (operation.c).
+ * cost     The cost under rate limits, and on a nearly full disk (operation.c).
+ * need     The permission (broker/namespace/access/permissions_op.c).
+ * locks    The possible effects on retained and locked records (operation.h).
+ * catalog  Whether members, users or policies may change (operation.h).
+ * apply    Changes the namespace (the folders of broker/namespace).
+ * audit    Describes the operation for the audit log (broker/namespace/admin/audit.c).
+ */
+#ifndef MSGS_OPERATION_TABLE_H
+#define MSGS_OPERATION_TABLE_H
+
+/* clang-format off */
+#define OPERATION_TABLE(X) \
+    /* Files and directories. */ \
+    X (COMMIT, commit, 1, BY_CLIENT, check_commit, admit_all, \
+       content_commit, cost_request, need_commit, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_commit, not_audited) \
+    X (STAGE, stage, 1, BY_CLIENT, check_stage, admit_all, \
+       content_stage, cost_request, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_stage, not_audited) \
+    X (UPLOAD_DROP, upload_drop, 1, BY_CLIENT, check_nothing, admit_all, \
+       content_upload, cost_release, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_upload_drop, not_audited) \
+    X (WRITE, write, 2, BY_CLIENT, check_write, admit_all, \
+       content_write, cost_request, need_write, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_write, not_audited) \
+    X (MAKE, make, 2, BY_CLIENT, check_make, admit_all, \
+       content_none, cost_request, need_ensure, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_make, not_audited) \
+    X (MKDIR, mkdir, 1, BY_CLIENT, check_mkdir, admit_all, \
+       content_none, cost_request, need_mkdir, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_mkdir, not_audited) \
+    X (SYMLINK, symlink, 1, BY_CLIENT, check_symlink, admit_all, \
+       content_none, cost_request, need_symlink, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_symlink, not_audited) \
+    X (LINK, link, 1, BY_CLIENT, check_from_to, admit_all, \
+       content_none, cost_request, need_link, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_link, not_audited) \
+    X (CLONE, clone, 1, BY_CLIENT, check_from_to, admit_all, \
+       content_none, cost_request, need_clone, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_clone, not_audited) \
+    X (RENAME, rename, 1, BY_CLIENT, check_rename, admit_all, \
+       content_none, cost_request, need_rename, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_rename, not_audited) \
+    X (RMDIR, rmdir, 1, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_removal, need_remove, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_rmdir, not_audited) \
+    X (UNLINK, unlink, 1, BY_CLIENT, check_unlink, admit_all, \
+       content_none, cost_removal, need_unlink, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_unlink, not_audited) \
+    X (SETATTR, setattr, 1, BY_CLIENT, check_setattr, admit_all, \
+       content_setattr, cost_request, need_setattr, LOCKS_RETIRE | LOCKS_REWRITE, \
+       CATALOG_STAYS, op_setattr, not_audited) \
+    X (RELEASE, release, 2, BY_CLIENT, check_release, admit_all, \
+       content_none, cost_release, need_nothing, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_release, not_audited) \
+    X (LOCK, lock, 2, BY_CLIENT, check_lock, admit_all, \
+       content_none, cost_lock, need_lock, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_lock, not_audited) \
+    X (QUOTA_SET, quota_set, 2, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_request, need_quota_set, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_quota_set, audit_quota_set) \
+    X (DIR_KEY, dir_key, 3, BY_CLIENT, check_dir_key, admit_dir_key, \
+       content_none, cost_request, need_dir_key, LOCKS_RETIRE | LOCKS_DELETE, \
+       CATALOG_STAYS, op_dir_key, audit_dir_key) \
+    /* The history. */ \
+    X (RESTORE, restore, 2, BY_CLIENT, check_restore, admit_all, \
+       content_none, cost_request, need_restore, LOCKS_RETIRE | LOCKS_REWRITE, \
+       CATALOG_STAYS, op_restore, audited_when_applied) \
+    X (SNAPSHOT, snapshot, 2, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_request, need_snapshot, LOCKS_CONFIGURE, \
+       CATALOG_STAYS, op_snapshot, audit_snapshot) \
+    X (SNAPSHOT_REMOVE, snapshot_remove, 2, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_STAYS, op_snapshot_remove, audit_snapshot_remove) \
+    X (POLICY_PAST, policy_past, 2, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_CHANGES, op_policy_past, audit_policy_past) \
+    X (ERASE, erase, 2, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_STAYS, op_erase, audit_erase) \
+    X (PRUNE, prune, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_DELETE, \
+       CATALOG_STAYS, op_prune, not_audited) \
+    X (JOB_STEP, job_step, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_ANY, \
+       CATALOG_STAYS, op_job_step, not_audited) \
+    /* Users, keys and permissions. All users manage their own keys and logouts. */ \
+    X (USER_EDIT, user_edit, 2, BY_CLIENT, check_nothing, admit_user_edit, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_user_edit, audit_user_edit) \
+    X (GROUP_EDIT, group_edit, 2, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_group_edit, audit_group_edit) \
+    X (JOIN, join, 2, BY_CLIENT, check_nothing, admit_join, \
+       content_none, cost_request, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_join, audit_join) \
+    X (KEY_EDIT, key_edit, 2, BY_CLIENT, check_key_edit, admit_key_edit, \
+       content_none, cost_request, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_key_edit, audit_key_edit) \
+    X (LOGOUT, logout, 3, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_request, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_logout, not_audited) \
+    X (SHARE, share, 2, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_request, need_share, LOCKS_RETIRE, \
+       CATALOG_CHANGES, op_share, audit_share) \
+    X (LIMIT_SET, limit_set, 3, BY_CLIENT, check_nothing, admit_all, \
+       content_none, cost_exempt, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_limit_set, audit_limit_set) \
+    X (USER_SET, user_set, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_user_set, audit_user_set) \
+    X (SESSION_EXPIRE, session_expire, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_session_expire, not_audited) \
+    /* The cluster. Every reader of OpLevel supports the level that it activates. */ \
+    X (SEED, seed, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_CHANGES, op_seed, not_audited) \
+    X (LEVEL, level, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_level, audit_level) \
+    X (MEMBER_SET, member_set, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_member_set, audit_member_set) \
+    X (POLICY_SET, policy_set, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_CHANGES, op_policy_set, audit_policy_set) \
+    X (POLICY_REMOVE, policy_remove, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_CONFIGURE, \
+       CATALOG_CHANGES, op_policy_remove, audit_policy_remove) \
+    X (CLUSTER_KEYS, cluster_keys, 3, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_cluster_keys, audit_cluster_keys) \
+    /* Reclaim, which deletes only unreferenced chunks and surplus replicas. */ \
+    X (CONDEMN, condemn, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_condemn, not_audited) \
+    X (UNCONDEMN, uncondemn, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_uncondemn, not_audited) \
+    X (DROP, drop, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_drop, not_audited) \
+    X (DROPPED, dropped, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_dropped, not_audited) \
+    X (FORGET, forget, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_forget, not_audited) \
+    X (RECLAIM_HOLD, reclaim_hold, 1, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_STAYS, op_reclaim_hold, audit_reclaim_hold)
+/* clang-format on */
+
+#endif

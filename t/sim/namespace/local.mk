@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MPL-2.0
+UNIT_TESTS += t/sim/namespace/level_sim
+t_sim_namespace_level_sim_SOURCES = t/sim/namespace/level_sim.c \
+	t/unit/broker/namespace/ns_level_rows.c t/unit/broker/namespace/ns_random_ops.c \
+	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_sim_namespace_level_sim_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/sim/namespace/restore_sim
+t_sim_namespace_restore_sim_SOURCES = t/sim/namespace/restore_sim.c \
+	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
+	$(ns_fixture)
+t_sim_namespace_restore_sim_LDADD = $(ns_libs)
+
+# The history code is compiled again, so that bugs can be planted in it.
+UNIT_TESTS += t/sim/namespace/history_sim
+t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c \
+	t/sim/namespace/history_model.c t/sim/namespace/history_model.h t/sim/core/reclaim_sim.h \
+	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(ns_fixture) \
+	$(ns_plantable)
+t_sim_namespace_history_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
+t_sim_namespace_history_sim_LDADD = broker/libcore.a $(ns_libs)
