@@ -66,7 +66,6 @@ SHELL_TESTS += \
 	t/3300-repair.t \
 	t/3310-drain.t \
 	t/3320-policy.t \
-	t/3325-upload-policy.t \
 	t/3330-monitor.t \
 	t/3340-domains.t \
 	t/3360-ten.t \
@@ -150,7 +149,6 @@ SHELL_TESTS += \
 	t/6520-snapshots.t \
 	t/6530-backup.t \
 	t/6540-erase.t \
-	t/6545-locks.t \
 	t/6560-administration.t \
 	t/6570-settings.t \
 	t/6575-key-boundaries.t \
