@@ -14,9 +14,8 @@ enum operation_sender {
     BY_LEADER, /* no client may send it, but an administrator's request may cause it */
 };
 
-/* An operation with any effect but the first two must ask the broker's lock module
- * (broker/namespace/history/lock.h). The tests of the namespace fail if an operation
- * writes to a table that its effects do not cover. */
+/* The tests of the namespace fail if an operation writes to a table that its effects do
+ * not cover. */
 enum lock_effect {
     LOCKS_UNAFFECTED = 0,
     LOCKS_RETIRE = 1,    /* moves current records to the history */
