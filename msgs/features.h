@@ -5,6 +5,9 @@
 #define MSGS_FEATURES_H
 
 enum {
+    FEATURE_HISTORY_QUEUES =
+        2, /* running time, snapshots, and a queue for each policy */
+
     FEATURE_ENCRYPTION = 3,        /* directory keys and master keys */
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
 
@@ -19,6 +22,11 @@ enum {
     FEATURE_POLICY_CHANGES = 4,   /* a log entry changes single settings of a policy */
     FEATURE_HOLD_RELEASE = 4,     /* a reader ends its hold on the history */
     FEATURE_ERASE_MOVED = 4,      /* an erasure spares files that were moved away */
+    FEATURE_PATH_RETENTION = 4,   /* old names stay as long as the history below them */
+    FEATURE_LOCK_DELAY = 4,       /* a shorter lock takes effect one old period later */
+    FEATURE_LOCKED_REPLICAS = 4,  /* locked data keeps its redundancy */
+    FEATURE_ERASE_REPORT = 4,     /* an erasure stores its position and its outcome */
+    FEATURE_REASONS = 4,          /* results and audit records store no text */
 };
 
 #endif

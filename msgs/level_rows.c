@@ -272,6 +272,17 @@ const level_field_t level_fields[] = {
 
     {&dfs__op_snapshot__descriptor, "release", 4},
 
+    /* History locks. */
+    {&dfs__policy__descriptor, "former_locks", 4},
+    {&dfs__rec_inode__descriptor, "policy_since", 4},
+    {&dfs__rec_job__descriptor, "erase", 4},
+    {&dfs__admin_reply__descriptor, "running_ns", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "job_state", LEVEL_PROGRAM | 4},
+    {&dfs__envelope__descriptor, "job_state_reply", LEVEL_FIRST},
+
+    /* The policy of a destination. An older broker omits it. */
+    {&dfs__key_lookup_result__descriptor, "policy", LEVEL_FIRST},
+
     /* Buckets. */
     {&dfs__member__descriptor, "bucket", 3},
     {&dfs__hello__descriptor, "bucket", 3},

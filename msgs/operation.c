@@ -32,7 +32,7 @@ const operation_t *operation_of (const Dfs__Op *op)
 
 /* --- content --- */
 
-static uint64_t inline_bytes (Dfs__InlineData *const *list, size_t n)
+uint64_t inline_data_bytes (Dfs__InlineData *const *list, size_t n)
 {
     uint64_t bytes = 0;
 
@@ -52,7 +52,7 @@ static operation_content_t content_commit (const Dfs__OpCommit *commit)
     return (operation_content_t){
         .extents = commit->extents,
         .n_extents = commit->n_extents,
-        .inline_bytes = inline_bytes (commit->inline_, commit->n_inline_),
+        .inline_bytes = inline_data_bytes (commit->inline_, commit->n_inline_),
         .policy = commit->placed_policy ? commit->placed_policy : commit->policy,
         .upload = commit->upload,
         .needs_key = true,
@@ -62,27 +62,27 @@ static operation_content_t content_commit (const Dfs__OpCommit *commit)
 
 static operation_content_t content_stage (const Dfs__OpStage *stage)
 {
-    return (operation_content_t){.extents = stage->extents,
-                                 .n_extents = stage->n_extents,
-                                 .inline_bytes =
-                                     inline_bytes (stage->inline_, stage->n_inline_),
-                                 .policy = stage->policy,
-                                 .needs_key = true,
-                                 .key_checked = stage->key != NULL,
-                                 .encrypted = stage->key && stage->key->id};
+    return (operation_content_t){
+        .extents = stage->extents,
+        .n_extents = stage->n_extents,
+        .inline_bytes = inline_data_bytes (stage->inline_, stage->n_inline_),
+        .policy = stage->policy,
+        .needs_key = true,
+        .key_checked = stage->key != NULL,
+        .encrypted = stage->key && stage->key->id};
 }
 
 /* A client knows the key of a file that it has opened. */
 static operation_content_t content_write (const Dfs__OpWrite *write)
 {
-    return (operation_content_t){.ranges = write->ranges,
-                                 .n_ranges = write->n_ranges,
-                                 .inline_bytes =
-                                     inline_bytes (write->inline_, write->n_inline_),
-                                 .policy = write->placed_policy,
-                                 .needs_key = write->n_inline_ > 0,
-                                 .key_checked = true,
-                                 .encrypted = write->key != NULL};
+    return (operation_content_t){
+        .ranges = write->ranges,
+        .n_ranges = write->n_ranges,
+        .inline_bytes = inline_data_bytes (write->inline_, write->n_inline_),
+        .policy = write->placed_policy,
+        .needs_key = write->n_inline_ > 0,
+        .key_checked = true,
+        .encrypted = write->key != NULL};
 }
 
 static operation_content_t content_upload (const Dfs__OpUploadDrop *drop)

@@ -14,8 +14,9 @@ enum operation_sender {
     BY_LEADER, /* no client may send it, but an administrator's request may cause it */
 };
 
-/* The tests of the namespace fail if an operation writes to a table that its effects do
- * not cover. */
+/* An operation with any effect but the first two must ask the broker's lock module
+ * (broker/namespace/history/lock.h). The tests of the namespace fail if an operation
+ * writes to a table that its effects do not cover. */
 enum lock_effect {
     LOCKS_UNAFFECTED = 0,
     LOCKS_RETIRE = 1,    /* moves current records to the history */
@@ -58,6 +59,7 @@ typedef struct operation_content {
 } operation_content_t;
 
 operation_content_t operation_content (const Dfs__Op *op);
+uint64_t inline_data_bytes (Dfs__InlineData *const *list, size_t n);
 
 typedef struct operation_cost {
     unsigned requests; /* that count against a limit on operations */

@@ -18,6 +18,7 @@ enum { STEP_MIN = 16 };
 
 int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
 {
+    op->ns->last_job = step->job;
     if (step->max_records < STEP_MIN || step->max_records > ENTRY_RECORDS)
         return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
                      ENTRY_RECORDS);
@@ -42,7 +43,7 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         rc = upload_clear (op, job, err);
         break;
     case DFS__JOB_KIND__JOB_ERASE:
-        rc = erase_step (op, job, err);
+        rc = erase_step (op, step->job, job, err);
         break;
     case DFS__JOB_KIND__JOB_COPIED:
         rc = restore_links_step (op, job, err);
@@ -76,4 +77,68 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
     set_field (job, done, job->done + op->records);
     set_field (op->result, job, step->job);
     return job_write (op, step->job, job, PUT_ANY, err);
+}
+
+/* --- the order of jobs --- */
+
+/* Reads the first job from *ID on. Returns false at the end. *JOB is NULL if its record
+ * is damaged, which its step will report. */
+static bool seek_job (namespace_t *self, uint64_t *id, Dfs__RecJob **job)
+{
+    uint8_t key[KEY_MAX];
+    MDB_val k, v;
+
+    if (table_seek (&self->view, T_JOB, key, key_id (key, *id), &k, &v, NULL) <= 0)
+        return false;
+    *id = get_be64 (k.mv_data);
+    arena_reset (self->leaf);
+    *job = dfs__rec_job__unpack (arena_allocator (self->leaf), v.mv_size, v.mv_data);
+    return true;
+}
+
+/* Returns true if a job before ID may still move records, which a walk of the history
+ * or of all names would then miss. */
+static bool follows_removal (namespace_t *self, uint64_t id)
+{
+    Dfs__RecJob *job;
+    uint64_t other = 0;
+
+    for (int i = 0; seek_job (self, &other, &job) && other < id; i++, other++)
+        if (i == JOBS_LOOKED || !job || job->kind == DFS__JOB_KIND__JOB_REMOVE_TREE ||
+            job->kind == DFS__JOB_KIND__JOB_SNAPSHOT)
+            return true;
+    return false;
+}
+
+static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job)
+{
+    if (job->kind == DFS__JOB_KIND__JOB_RESTORE || job->restore)
+        return restore_needs_leader (job, self->counters[C_TIME]);
+    if (job->kind == DFS__JOB_KIND__JOB_ERASE &&
+        table_size (&self->view, T_PAST_LOG) > 0)
+        return false; /* OpPrune is still moving the history of level 1 to its queues */
+    return (job->kind != DFS__JOB_KIND__JOB_ERASE &&
+            job->kind != DFS__JOB_KIND__JOB_COUNT) ||
+           job->done > 0 || !follows_removal (self, id);
+}
+
+/* Returns the first job from FIRST on that the leader can advance, or 0. */
+static uint64_t find_ready (namespace_t *self, uint64_t first, int max)
+{
+    Dfs__RecJob *job;
+
+    for (uint64_t id = first; max-- > 0 && seek_job (self, &id, &job); id++)
+        if (!job || is_ready (self, id, job))
+            return id;
+    return 0;
+}
+
+uint64_t namespace_next_job (namespace_t *self)
+{
+    if (self->counters[C_JOBS] == 0 || state_begin (self, NULL) < 0)
+        return 0;
+    if (self->counters[C_RESTORE_JOB]) /* the others wait for it */
+        return find_ready (self, self->counters[C_RESTORE_JOB], 1);
+    const uint64_t id = find_ready (self, self->last_job + 1, JOBS_LOOKED);
+    return id ? id : find_ready (self, 0, JOBS_LOOKED);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Dispatches OpJobStep to the module that implements the job. It runs on the storage
- * thread. A step writes a bounded number of records, and all other jobs wait while a
- * restore is running. */
+ * thread. A step writes a bounded number of records. The leader serves the jobs in
+ * turn, except that all other jobs wait while a restore is running. */
 #ifndef BROKER_NAMESPACE_JOB_STEP_H
 #define BROKER_NAMESPACE_JOB_STEP_H
 

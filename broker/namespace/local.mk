@@ -27,7 +27,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/content/reclaim_lists.c \
 	broker/namespace/content/tree.c broker/namespace/content/tree.h \
 	broker/namespace/history/history_view.c broker/namespace/history/history_view.h \
+	broker/namespace/history/lock.c broker/namespace/history/lock.h \
 	broker/namespace/history/past.c broker/namespace/history/past.h \
+	broker/namespace/history/past_record.c broker/namespace/history/past_record.h \
+	broker/namespace/history/policies_below.c broker/namespace/history/policies_below.h \
 	broker/namespace/history/planted.h \
 	broker/namespace/history/snapshot_table.c broker/namespace/history/snapshot_table.h \
 	broker/namespace/history/time_index.c broker/namespace/history/time_index.h \
@@ -64,6 +67,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/quota/quota.c broker/namespace/quota/quota.h \
 	broker/namespace/quota/quota_redact.c \
 	broker/namespace/retention/erase.c broker/namespace/retention/erase.h \
+	broker/namespace/retention/erase_report.c broker/namespace/retention/erase_report.h \
 	broker/namespace/retention/prune.c broker/namespace/retention/prune.h \
 	broker/namespace/retention/prune_level1.c \
 	broker/namespace/retention/retention.c broker/namespace/retention/retention.h \
@@ -133,7 +137,9 @@ ns_fixture = t/unit/broker/namespace/ns_fixture.c t/unit/broker/namespace/ns_fix
 # The files that contain the bugs of history/planted.h.
 ns_plantable = \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
-	broker/namespace/retention/snapshot_retain.c
+	broker/namespace/retention/snapshot_retain.c broker/namespace/retention/prune.c \
+	broker/namespace/retention/erase.c broker/namespace/history/lock.c \
+	broker/namespace/records/recount.c
 ns_libs = $(namespace_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_names
@@ -213,6 +219,12 @@ UNIT_TESTS += t/unit/broker/namespace/history/ns_past
 t_unit_broker_namespace_history_ns_past_SOURCES = t/unit/broker/namespace/history/ns_past.c \
 	$(ns_fixture)
 t_unit_broker_namespace_history_ns_past_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/broker/namespace/history/ns_history_lock
+t_unit_broker_namespace_history_ns_history_lock_SOURCES = \
+	t/unit/broker/namespace/history/ns_history_lock.c \
+	t/unit/broker/namespace/ns_rollback.c $(ns_fixture)
+t_unit_broker_namespace_history_ns_history_lock_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_hash
 t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.c $(ns_fixture)

@@ -175,6 +175,8 @@ uint64_t namespace_chunk_since (namespace_t *self, const copykey_t *key,
 int namespace_chunks_between (namespace_t *self, const uint8_t from[32],
                               const uint8_t to[32], copykey_t *out, size_t max,
                               dfs_error_t *err);
+/* Returns the running time that an entry with the log time NOW would have. */
+uint64_t namespace_running (const namespace_t *self, uint64_t now);
 /* Returns the last log index at the log time TIME_NS, or 0 if that is unknown. */
 uint64_t namespace_index_at (namespace_t *self, uint64_t time_ns);
 /* Copies of KEY on WORKER born before this log index count as gone; 0: none does. */
@@ -337,6 +339,9 @@ int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
                           arena_t *arena, Dfs__OpResult **result, dfs_error_t *err);
 /* Work the leader should propose: an open job (id > 0) or 0. */
 uint64_t namespace_next_job (namespace_t *self);
+/* Answers the JobState request of USER for the job ID. */
+int namespace_job_state (namespace_t *self, uint64_t id, uint32_t user, arena_t *arena,
+                         Dfs__JobStateReply *out, dfs_error_t *err);
 /* Sessions that have locks, at most MAX, from *AT on; it is where to go on then. */
 size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *out,
                           size_t max);

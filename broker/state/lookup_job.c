@@ -414,16 +414,6 @@ static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 
 /* --- what the namespace answers itself --- */
 
-static int do_moment (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
-{
-    return namespace_moment (tables->ns, job->env->moment, job->log_time, out, err);
-}
-
-static int do_snapshots (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
-{
-    return namespace_snapshots (tables->ns, job->env->snapshots, job->out, out, err);
-}
-
 static int do_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Users *ask = job->env->users;
@@ -466,8 +456,9 @@ static const struct {
     {DFS__ENVELOPE__BODY_MASTER_KEY, lookup_master_key,
      &dfs__master_key_reply__descriptor},
     {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
-    {DFS__ENVELOPE__BODY_MOMENT, do_moment, &dfs__moment_reply__descriptor},
-    {DFS__ENVELOPE__BODY_SNAPSHOTS, do_snapshots, &dfs__snapshots_reply__descriptor},
+    {DFS__ENVELOPE__BODY_MOMENT, lookup_moment, &dfs__moment_reply__descriptor},
+    {DFS__ENVELOPE__BODY_SNAPSHOTS, lookup_snapshots, &dfs__snapshots_reply__descriptor},
+    {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state, &dfs__job_state_reply__descriptor},
     {DFS__ENVELOPE__BODY_USERS, do_users, &dfs__users_reply__descriptor},
     {DFS__ENVELOPE__BODY_RIGHTS, do_rights, &dfs__rights_reply__descriptor},
     {DFS__ENVELOPE__BODY_AUDIT, do_audit, &dfs__audit_reply__descriptor},

@@ -68,6 +68,7 @@ mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_
     mail->level = namespace_level (ns);
     mail->index = namespace_applied (ns);
     mail->time_ns = namespace_time (ns);
+    mail->running_ns = namespace_running (ns, 0);
     mail->bounds = lookup_bounds (tables);
     if (mail->seeded && (fill_directory (ns, mail, err) < 0 ||
                          forget_removed (tables, mail, err) < 0)) {
@@ -98,6 +99,7 @@ void lookup_totals (tables_t *tables, mail_totals_t *mail)
 void lookup_chores (tables_t *tables, mail_chores_t *mail)
 {
     mail->job = namespace_next_job (tables->ns);
+    mail->running = namespace_running (tables->ns, mail->now);
     history_space_update (&mail->room, tables->ns, tables->locations, tables->core,
                           mail->now);
     mail->prune = namespace_prune_due (tables->ns, mail->prune_now, mail->room.down_to,

@@ -180,6 +180,7 @@ typedef struct mail_directory {
     uint32_t level; /* in force */
     uint64_t index;
     uint64_t time_ns;
+    uint64_t running_ns; /* the leader updates it periodically */
     bounds_t bounds;
     Dfs__Member **members;
     size_t n_members;
@@ -221,6 +222,7 @@ typedef struct mail_chores {
     uint64_t idle_from;   /* the first to look at; in the answer: the next time's */
     uint64_t job;         /* 0: none is open */
     uint64_t now;         /* log time */
+    uint64_t running;     /* in the reply: the running time at NOW */
     uint64_t prune_now;   /* likewise; 0: nothing is to be pruned yet */
     bool prune;           /* there is something to prune... */
     history_space_t room; /* how much of it may stay; in the answer: the next time's */

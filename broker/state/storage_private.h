@@ -129,6 +129,7 @@ core_facts_t lookup_facts (tables_t *tables);
 typedef int (lookup_f) (tables_t *tables, job_t *job, void *out, dfs_error_t *err);
 lookup_f lookup_explain;
 lookup_f lookup_census;
+lookup_f lookup_moment, lookup_snapshots, lookup_job_state;
 /* Packed bytes of the variable parts in one reply. */
 #define ANSWER_ROOM (900 * 1024)
 /* lookup_keys.c */

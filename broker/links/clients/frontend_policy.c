@@ -41,6 +41,7 @@ int frontend_policy_list (links_t *self, job_t *job)
 
     reply.policies = self->registry->directory->policies;
     reply.n_policies = self->registry->directory->n_policies;
+    message_tell (&reply, running_ns, self->registry->directory->running_ns);
     if (!registry_is_admin (self->registry, job->user))
         reply.policies = retention_only (self, reply.policies, reply.n_policies);
     return reply_with (self, job, &reply.base);

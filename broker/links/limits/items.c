@@ -40,15 +40,6 @@ static uint64_t at_most (uint64_t value, uint64_t max)
     return value < max ? value : max;
 }
 
-static uint64_t inline_bytes (Dfs__InlineData *const *list, size_t n)
-{
-    uint64_t bytes = 0;
-
-    for (size_t i = 0; i < n; i++)
-        bytes += list[i]->data.len;
-    return bytes;
-}
-
 static void add_op (rate_cost_t *cost, const Dfs__Op *op)
 {
     cost->of[RATE_WRITE] += operation_content (op).inline_bytes;
@@ -95,12 +86,13 @@ rate_cost_t items_reply_cost (const Dfs__Envelope *reply)
     rate_cost_t cost = {0};
 
     if (reply->body_case == DFS__ENVELOPE__BODY_EXTENTS_REPLY)
-        cost.of[RATE_READ] = inline_bytes (reply->extents_reply->inline_,
-                                           reply->extents_reply->n_inline_);
+        cost.of[RATE_READ] = inline_data_bytes (reply->extents_reply->inline_,
+                                                reply->extents_reply->n_inline_);
     if (reply->body_case == DFS__ENVELOPE__BODY_OPENED)
         for (size_t i = 0; i < reply->opened->n_results; i++)
-            cost.of[RATE_READ] += inline_bytes (reply->opened->results[i]->inline_,
-                                                reply->opened->results[i]->n_inline_);
+            cost.of[RATE_READ] +=
+                inline_data_bytes (reply->opened->results[i]->inline_,
+                                   reply->opened->results[i]->n_inline_);
     return cost;
 }
 

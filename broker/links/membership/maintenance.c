@@ -394,6 +394,8 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
         self->prune_at = links->now + PRUNE_PAUSE;
     self->prune_from = mail->at;
     self->history_space = mail->room;
+    if (self->directory && mail->running > self->directory->running_ns)
+        self->directory->running_ns = mail->running;
     if (!links_is_serving (links) || links->pending->internal > 0)
         return;
     free_locks (links, mail);

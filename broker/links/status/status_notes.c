@@ -10,6 +10,7 @@
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/status/status.h"
 #include "broker/links/workers/backend.h"
+#include "msgs/features.h"
 
 #define STATUS_NOTES           64
 #define REBALANCE_NOTE_SECONDS 600 /* how long a finished rebalance is shown */
@@ -217,6 +218,40 @@ static void note_metadata (links_t *self, Dfs__ClusterStatusReply *out)
                      self->bounds.keys.previous ? "rotate" : "recover");
 }
 
+/* Warns of each history lock that is about to get shorter, or that is not fully
+ * enforced.
+ */
+static void note_locks (links_t *self, Dfs__ClusterStatusReply *out)
+{
+    const mail_directory_t *directory = self->registry->directory;
+    char old[32], new[32], left[32];
+
+    for (size_t i = 0; i < directory->n_policies; i++) {
+        const Dfs__Policy *policy = directory->policies[i];
+        const char *name = policy->name ? policy->name : "default";
+        const Dfs__FormerLock *last =
+            policy->n_former_locks ? policy->former_locks[policy->n_former_locks - 1]
+                                   : NULL;
+
+        if (last && last->until > directory->running_ns)
+            status_note (
+                self, out,
+                "the history lock of policy %s changes from %s to %s in %s (cancel "
+                "this with 'dfs-client admin policy set %s --lock %s')",
+                name, units_format_duration (old, sizeof old, last->lock_ns),
+                units_format_duration (new, sizeof new, policy->lock_ns),
+                units_format_duration (
+                    left, sizeof left,
+                    ((last->until - directory->running_ns) / SEC + 1) * SEC),
+                name, old);
+        if (policy->lock_ns && directory->level < FEATURE_PATH_RETENTION)
+            status_note (self, out,
+                         "the history lock of policy %s does not protect the parent "
+                         "directories: run 'dfs-client admin upgrade'",
+                         name);
+    }
+}
+
 /* Adds the faults that workers report, and warns if too few workers are up. */
 static void note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 {
@@ -251,6 +286,7 @@ void status_notes (links_t *self, const mail_totals_t *mail,
     note_broker (self, core, out);
     note_troubles (self, out);
     note_metadata (self, out);
+    note_locks (self, out);
     if (core->repair_held)
         status_note (
             self, out,

@@ -7,6 +7,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/records/dirstat.h"
+#include "msgs/features.h"
 
 /* Level 1 did not record how much history was pruned, nor the sizes of directories. */
 static int begin_level_2 (op_t *op, dfs_error_t *err)
@@ -32,5 +33,7 @@ int op_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
     int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     if (rc == 0 && before < 2)
         rc = begin_level_2 (op, err);
+    if (before < FEATURE_PATH_RETENTION)
+        ns->counters[C_FIRST_TRACKED] = ns->counters[C_NEXT_INODE];
     return rc < 0 ? rc : state_load_seed (ns, err);
 }

@@ -7,14 +7,15 @@
 #include "broker/namespace/db/format_level.h"
 
 const uint32_t format_level_tables[T_COUNT] = {
-    [T_HELD] = 2,        [T_LOCK] = 2,     [T_MOMENT] = 2,    [T_DUE] = 2,
-    [T_WHOLE] = 2,       [T_SNAPSHOT] = 2, [T_KEPT] = 2,      [T_DIRSTAT] = 2,
-    [T_LINK] = 2,        [T_ACL] = 2,      [T_AUDIT] = 2,     [T_QUOTA] = 2,
-    [T_USAGE] = 2,       [T_COPIED] = 2,   [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
-    [T_INLINE_DATA] = 3,
+    [T_HELD] = 2,        [T_LOCK] = 2,         [T_MOMENT] = 2,    [T_DUE] = 2,
+    [T_WHOLE] = 2,       [T_SNAPSHOT] = 2,     [T_KEPT] = 2,      [T_DIRSTAT] = 2,
+    [T_LINK] = 2,        [T_ACL] = 2,          [T_AUDIT] = 2,     [T_QUOTA] = 2,
+    [T_USAGE] = 2,       [T_COPIED] = 2,       [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
+    [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {
-    [C_RUNNING] = 2,     [C_THINNED] = 2,       [C_COUNTING] = 2,
-    [C_QUOTAS] = 2,      [C_HISTORY_BYTES] = 2, [C_KEPT_BYTES] = 2,
-    [C_RESTORE_JOB] = 3, [C_RESTORE_ROOT] = 3,  [C_RESTORE_INDEX] = 3};
+    [C_RUNNING] = 2,      [C_THINNED] = 2,       [C_COUNTING] = 2,
+    [C_QUOTAS] = 2,       [C_HISTORY_BYTES] = 2, [C_KEPT_BYTES] = 2,
+    [C_RESTORE_JOB] = 3,  [C_RESTORE_ROOT] = 3,  [C_RESTORE_INDEX] = 3,
+    [C_FIRST_TRACKED] = 4};

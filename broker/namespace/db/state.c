@@ -64,6 +64,13 @@ void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t
     view->restore_index = C_RESTORE_INDEX < n ? counters[C_RESTORE_INDEX] : 0;
 }
 
+uint64_t namespace_running (const namespace_t *self, uint64_t now)
+{
+    const uint64_t time = self->counters[C_TIME], passed = now > time ? now - time : 0;
+
+    return self->counters[C_RUNNING] + (passed < PAUSE_NS ? passed : PAUSE_NS);
+}
+
 int refuse (dfs_error_t *err, int code)
 {
     return fail (err, code, "%s", reword_stored_code (code));

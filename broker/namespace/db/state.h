@@ -58,6 +58,8 @@ enum table {
     T_SUCCESSOR,   /* inode of a directory */
     T_DIRKEY,      /* ID of a directory key */
     T_INLINE_DATA, /* slot */
+    T_POLICY_BELOW, /* inode of a directory, policy u32 */
+    T_ERASURE, /* job */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -93,6 +95,7 @@ enum counter {
     C_RESTORE_JOB,   /* the running JOB_ROLLBACK, or 0 */
     C_RESTORE_ROOT,  /* the inode whose tree it blocks, or 0 */
     C_RESTORE_INDEX, /* the log index of its first change, or 0 */
+    C_FIRST_TRACKED, /* older directories have no rows in policy_below */
     C_COUNT,
 };
 
@@ -220,6 +223,7 @@ struct namespace
     uint32_t asker;          /* of look-ups; 0: the broker itself */
     uint64_t then, then_ns;  /* the moment that was asked about last, and its log time */
     uint64_t altered;        /* last entry that changed what is told of the past */
+    uint64_t last_job;         /* that had a step; not part of the state */
     uint64_t ways_durable;   /* view.ways_epoch at the last commit */
     catalog_t catalog;
     bool directory;            /* the last entry was about members, users, policies */

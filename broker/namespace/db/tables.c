@@ -16,7 +16,7 @@ const char *const table_names[T_COUNT] = {
     "past_log",  "free",    "condemned",   "drop",     "held",       "lock",
     "moment",    "due",     "whole",       "snapshot", "kept",       "dirstat",
     "link",      "acl",     "audit",       "quota",    "usage",      "copied",
-    "successor", "dirkey",  "inline_data",
+    "successor", "dirkey",  "inline_data", "policy_below", "erasure",
 };
 
 uint8_t *put32 (uint8_t *p, uint32_t v)

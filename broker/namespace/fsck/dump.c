@@ -34,6 +34,7 @@ static const ProtobufCMessageDescriptor *const types[T_COUNT] = {
     [T_DUE] = &dfs__rec_past__descriptor,
     [T_KEPT] = &dfs__rec_past__descriptor,
     [T_SNAPSHOT] = &dfs__rec_snapshot__descriptor,
+    [T_ERASURE] = &dfs__erase_report__descriptor,
 };
 
 static void print_text (FILE *file, const void *text, size_t len)
@@ -218,6 +219,9 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
     case T_COPIED:
         fprintf (file, "%" PRIu64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
+    case T_POLICY_BELOW:
+        fprintf (file, "%" PRIu64 " %" PRIu32, get_be64 (key), get_be32 (key + 8));
+        return;
     case T_HELD:
         fprintf (file, "%016" PRIx64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
@@ -236,7 +240,7 @@ static bool key_fits (enum table table, size_t len)
         [T_META] = 1,        [T_POLICY] = 4,       [T_MEMBER] = 4,    [T_USER] = 4,
         [T_PAST_INODE] = 16, [T_PAST_DENTRY] = 17, [T_PAST_LOG] = 17, [T_HELD] = 16,
         [T_LOCK] = 16,       [T_DUE] = 21,         [T_WHOLE] = 4,     [T_KEPT] = 25,
-        [T_COPIED] = 16,
+        [T_COPIED] = 16, [T_POLICY_BELOW] = 12,
     };
     return len >= (least[table] ? least[table] : 8);
 }

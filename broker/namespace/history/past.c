@@ -20,6 +20,11 @@ size_t past_prefix (enum table table, const void *key, size_t key_len,
     return key_len;
 }
 
+uint32_t past_policy (const catalog_t *catalog, uint32_t policy)
+{
+    return policy ? catalog_base (catalog, policy) : DEFAULT_POLICY;
+}
+
 static const Dfs__Policy *find_policy (const catalog_t *catalog, uint32_t policy)
 {
     const Dfs__Policy *found = catalog_policy (catalog, catalog_base (catalog, policy));
@@ -67,8 +72,8 @@ static int keep (op_t *op, const past_row_t *row, uint32_t a, uint32_t b,
     if (namespace_level (op->ns) < 2)
         return table_write (op, T_PAST_LOG, row->key, row->len, &rec.base, PUT_NEW,
                             err);
-    a = a ? catalog_base (catalog, a) : DEFAULT_POLICY;
-    b = b ? catalog_base (catalog, b) : DEFAULT_POLICY;
+    a = past_policy (catalog, a);
+    b = past_policy (catalog, b);
     bool swap = past_history_max (catalog, b) > past_history_max (catalog, a);
     set_field (&rec, running_ns, op->ns->counters[C_RUNNING]);
     rec.has_bytes = bytes > 0;
@@ -152,6 +157,19 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
     *value = v.mv_data;
     *len = v.mv_size;
     return 1;
+}
+
+int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t len = key_id (key, id), n;
+    const void *value;
+    uint64_t end;
+    int rc = table_fetch (view, T_INODE, key, len, &value, &n, err);
+
+    return rc != 0 ? rc
+                   : past_last (view, T_PAST_INODE, key, len, UINT64_MAX, &value, &n,
+                                &end, err);
 }
 
 bool past_row (const void *key, size_t len, past_row_t *out)

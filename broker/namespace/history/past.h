@@ -27,6 +27,10 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
                uint64_t until, const void **value, size_t *len, uint64_t *end,
                dfs_error_t *err);
 
+/* Returns 1 if inode ID has a current record or a history record, else 0 or a negative
+ * code. */
+int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err);
+
 /* Writes the key prefix that all past records of KEY share, and returns its length. */
 size_t past_prefix (enum table table, const void *key, size_t key_len,
                     uint8_t out[KEY_MAX]);
@@ -46,6 +50,8 @@ int past_keep (op_t *op, const past_row_t *row, uint32_t policy,
 /* The row KEY of TABLE, T_DUE or T_KEPT, which holds REC, goes. */
 int past_leave (op_t *op, enum table table, const void *key, size_t len,
                 const Dfs__RecPast *rec, dfs_error_t *err);
+/* Returns the base policy that retains the history of an inode with POLICY. */
+uint32_t past_policy (const catalog_t *catalog, uint32_t policy);
 /* How long the history of POLICY lasts; that of one that is gone as the default's. */
 uint64_t past_history (const catalog_t *catalog, uint32_t policy);
 /* How long its past stays where there is room. */

@@ -10,7 +10,11 @@ enum planted_history {
     HISTORY_BUG_RETAINS_TOO_MANY, /* a removed snapshot's records stay */
     HISTORY_BUG_SILENT_PRUNE,     /* pruning is not recorded in `whole` */
     HISTORY_BUG_SHORT_INDEX,      /* a snapshot's index is cut to 32 bits */
-    HISTORY_BUGS,
+    HISTORY_BUGS,                 /* the end of the bugs in snapshots and pruning */
+    LOCK_BUG_ERASES_PATH,         /* an erasure deletes the names of ancestors */
+    LOCK_BUG_EXPIRES_PATH,        /* these names expire with their own policy */
+    LOCK_BUG_SHORTENS_AT_ONCE,    /* a shorter lock takes effect immediately */
+    LOCK_BUG_LOSES_REPLICAS,      /* locked history follows a new policy */
 };
 
 #ifdef NS_PLANT

@@ -4,6 +4,7 @@
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/dirkey.h"
@@ -11,7 +12,6 @@
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
-#include "broker/namespace/retention/retention.h"
 #include "msgs/path.h"
 
 int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *err)
@@ -130,7 +130,7 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     if (setattr->has_policy) {
         rc = catalog_assign (&op->ns->catalog, setattr->policy, err);
         if (rc == 0)
-            rc = retention_check_reassign (op, rec->policy, setattr->policy, err);
+            rc = lock_check_reassign (op, rec->policy, setattr->policy, err);
         if (rc < 0)
             return rc;
         remake = rec->root && setattr->policy != rec->policy;

@@ -5,6 +5,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
@@ -13,7 +14,6 @@
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
-#include "broker/namespace/retention/retention.h"
 #include "msgs/transport/envelope.h"
 
 /* Looks up the source file in VIEW, and checks the expected version. */
@@ -75,7 +75,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = xattrs_keep_settings (op->scratch, rec, then, err);
     if (rc == 0 &&
         namespace_level (op->ns) < 3) { /* level 2 rolls the policy back too */
-        rc = retention_check_reassign (op, rec->policy, then->policy, err);
+        rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
     if (rc == 0)

@@ -9,11 +9,10 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/history/snapshot_table.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/key_roots.h"
-#include "common/units.h"
 #include "msgs/crypto/keywrap.h"
 #include "msgs/features.h"
 
@@ -277,44 +276,6 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     return dirkey_write (op, key, err);
 }
 
-static bool snapshot_needs (const op_t *op, const snapshot_row_t *row,
-                            const Dfs__DirKey *key)
-{
-    for (size_t i = 0; i < key->n_policies; i++)
-        if (snapshot_has_policy (row->rec,
-                                 catalog_base (&op->ns->catalog, key->policies[i])))
-            return true;
-    return false;
-}
-
-/* Refuses if a history lock or a locked snapshot may protect files under KEY. */
-static int check_locks (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
-{
-    const catalog_t *catalog = &op->ns->catalog;
-    snapshot_row_t row = {.index = key->created};
-    char time[32];
-    int rc;
-
-    for (size_t i = 0; i < key->n_policies; i++) {
-        const Dfs__Policy *policy =
-            catalog_policy (catalog, catalog_base (catalog, key->policies[i]));
-        if (policy && policy->lock_ns)
-            return fail (err, DFS_EPERM,
-                         "cannot shred the key: policy %s has a history lock of %s",
-                         policy->name ? policy->name : "default",
-                         units_format_duration (time, sizeof time, policy->lock_ns));
-    }
-    do {
-        arena_reset (op->ns->leaf);
-        rc = snapshot_next (op->view, op->ns->leaf, row.index, row.name, &row, err);
-        if (rc > 0 && row.rec->locked > op->ns->counters[C_RUNNING] &&
-            snapshot_needs (op, &row, key))
-            return fail (err, DFS_EPERM, "cannot shred the key: snapshot %s is locked",
-                         row.name);
-    } while (rc > 0);
-    return rc;
-}
-
 /* The step can be repeated, so that a client can finish an interrupted shred. */
 static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
 {
@@ -336,7 +297,7 @@ static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
         namespace_level (op->ns) >= FEATURE_KEY_ROOTS)
         rc = key_roots_check (op->view, op->ns->leaf, &last, request->inode, key, err);
     if (rc == 0 && key->n_generations > 0)
-        rc = check_locks (op, key, err);
+        rc = lock_check_shred (op, key, err);
     if (rc != 0)
         return rc;
     key->n_generations = 0;

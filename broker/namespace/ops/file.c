@@ -8,6 +8,7 @@
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/content/tree.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/upload.h"
@@ -16,6 +17,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/usage.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 #define REHASH_MAX 65536 /* extents read again for the tree hash of one commit */
@@ -95,6 +97,8 @@ static int plan_policy (op_t *op, plan_t *plan, dfs_error_t *err)
     else if (plan->commit->policy) {
         plan->policy = plan->commit->policy;
         int rc = catalog_assign (&op->ns->catalog, plan->policy, err);
+        if (rc == 0 && plan->old && namespace_level (op->ns) >= FEATURE_LOCK_DELAY)
+            rc = lock_check_reassign (op, plan->old->policy, plan->policy, err);
         if (rc < 0)
             return rc;
     } else if (plan->old) /* replacing its content changes nothing else about a file */

@@ -260,31 +260,6 @@ int namespace_users (namespace_t *self, arena_t *arena, Dfs__User ***out, size_t
     return rc;
 }
 
-uint64_t namespace_next_job (namespace_t *self)
-{
-    uint8_t key[KEY_MAX];
-    size_t len =
-        key_id (key, self->counters[C_RESTORE_JOB]); /* the others wait for it */
-    if (self->counters[C_JOBS] == 0 || state_begin (self, NULL) < 0)
-        return 0;
-    for (int i = 0; i < JOBS_LOOKED; i++) {
-        MDB_val k, v;
-        if (table_seek (&self->view, T_JOB, key, len, &k, &v, NULL) <= 0)
-            return 0;
-        uint64_t id = get_be64 (k.mv_data);
-        arena_reset (self->leaf);
-        Dfs__RecJob *job =
-            dfs__rec_job__unpack (arena_allocator (self->leaf), v.mv_size, v.mv_data);
-        if (!job || (job->kind != DFS__JOB_KIND__JOB_RESTORE && !job->restore) ||
-            restore_needs_leader (job, self->counters[C_TIME]))
-            return id;
-        if (job->restore)
-            return 0;
-        len = key_id (key, id + 1); /* its client goes on with that one */
-    }
-    return 0;
-}
-
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
                           arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
 {

@@ -3,6 +3,7 @@
 
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
@@ -94,7 +95,8 @@ static int write_record (op_t *op, uint64_t parent, const void *name, size_t len
     uint8_t key[KEY_MAX];
     size_t n = key_dentry (key, parent, name, len);
     recent_changes_add (op, parent, name, len, inode);
-    return table_write (op, T_DENTRY, key, n, &rec.base, how, err);
+    int rc = table_write (op, T_DENTRY, key, n, &rec.base, how, err);
+    return rc < 0 ? rc : policies_below_add_name (op, parent, inode, type, err);
 }
 
 int dentry_add (op_t *op, uint64_t parent, const void *name, size_t len, uint64_t inode,

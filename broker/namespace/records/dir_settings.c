@@ -81,20 +81,6 @@ int dir_settings_set_successor (op_t *op, uint64_t dir, uint64_t successor,
     return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
-/* Returns 1 if inode ID has a current record or a history record. */
-static int has_records (view_t *view, uint64_t id, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    size_t len = key_id (key, id), n;
-    const void *value;
-    uint64_t end;
-    int rc = table_fetch (view, T_INODE, key, len, &value, &n, err);
-
-    return rc != 0 ? rc
-                   : past_last (view, T_PAST_INODE, key, len, UINT64_MAX, &value, &n,
-                                &end, err);
-}
-
 int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
 {
     if (table_size (op->view, T_ACL) == 0)
@@ -107,7 +93,7 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
             return rc;
         if (!row.successor && (rc = acl_read (op, id, &acl, err)) <= 0)
             return rc;
-        if ((rc = has_records (op->view, id, err)) != 0)
+        if ((rc = past_inode_has_records (op->view, id, err)) != 0)
             return rc < 0 ? rc : 0;
         if (!row.successor)
             return acl_delete (op, id, err);

@@ -3,6 +3,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
@@ -258,6 +259,8 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
     rc = dirstat_change (op, old->parent, &by, err);
     if (rc == 0)
         rc = usage_change (op, old, rec, err);
+    if (rc == 0)
+        rc = policies_below_replace (op, id, old, rec, err);
     if (rc == 0 && rec->has_recount_from && !old->has_recount_from)
         rc = recount_start (op, id, err);
     if (rc < 0)

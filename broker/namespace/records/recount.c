@@ -5,9 +5,12 @@
 
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "msgs/features.h"
 #include "msgs/unpack.h"
 
 enum {
@@ -96,6 +99,22 @@ static int replace_tree (op_t *op, uint64_t id, uint64_t end, Dfs__RecInode *pas
                         PUT_ANY, err);
 }
 
+/* Returns 1 if the version of inode ID that ended at END must keep its own tree,
+ * because the new policy may have fewer replicas, now or later. */
+static int is_locked (op_t *op, uint64_t id, uint64_t end, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    past_record_t record;
+    lock_t lock;
+
+    if (namespace_level (op->ns) < FEATURE_LOCKED_REPLICAS ||
+        PLANTED_HISTORY (LOCK_BUG_LOSES_REPLICAS))
+        return 0;
+    int rc =
+        past_record_find (op, T_PAST_INODE, key, key_id (key, id), end, &record, err);
+    return rc <= 0 ? rc : lock_find (op, &record, &lock, err);
+}
+
 int recount_share_tree (op_t *op, uint64_t id, const Dfs__RecInode *rec,
                         dfs_error_t *err)
 {
@@ -120,8 +139,9 @@ int recount_share_tree (op_t *op, uint64_t id, const Dfs__RecInode *rec,
             return broken (op->view, err, DFS_EDAMAGED, "cannot decode an inode", id);
         if (inode_layout (past) != inode_layout (rec))
             return 0;
-        rc = past->root == rec->root ? 0
-                                     : replace_tree (op, id, end, past, rec->root, err);
+        if (past->root != rec->root && (rc = is_locked (op, id, end, err)) == 0)
+            rc = replace_tree (op, id, end, past, rec->root, err);
+        rc = rc < 0 ? rc : 0;
     }
     return rc;
 }

@@ -16,7 +16,8 @@ int recount_start (op_t *op, uint64_t id, dfs_error_t *err);
 /* Once the tree of REC counts under its new policy, gives that tree to the history
  * records of inode ID that have the same extents. Their own trees would keep the old
  * policy in force for these chunks, as long as history or a snapshot retains them. The
- * records get recount_from, so a restore counts them under their own policy again. */
+ * records get recount_from, so a restore counts them under their own policy again.
+ * Locked records keep their own trees, and so their redundancy. */
 int recount_share_tree (op_t *op, uint64_t id, const Dfs__RecInode *rec,
                         dfs_error_t *err);
 /* Runs one step. Returns 1 if the job is complete, 0 if work remains, or a negative

@@ -203,6 +203,19 @@ static void count_pair (restore_t *r, const pair_t *pair)
         set_field (r->state, removes, true);
 }
 
+/* Reports that PAIR is not restored, or not completely, for the reason in pair->why. */
+static void note_omission (restore_t *r, const pair_t *pair, bool failed)
+{
+    count (r->report, failed, failed);
+    add_note (r, pair->why.code, pair->why.text, failed);
+    if (failed && !r->state->first_code) {
+        dfs_error_t first;
+        set_field (r->state, first_code, refuse_name (r, &pair->why, &first));
+        r->state->first_text =
+            arena_dup (r->op->scratch, first.text, strlen (first.text));
+    }
+}
+
 static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     if (!pair->want.id && !pair->have.id)
@@ -214,16 +227,11 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (failed || pair->decision == DECISION_EXEMPT) {
         if (failed && pair->top)
             return refuse_name (r, &pair->why, err);
-        count (r->report, failed, failed);
-        add_note (r, pair->why.code, pair->why.text, failed);
-        if (failed && !r->state->first_code) {
-            dfs_error_t first;
-            set_field (r->state, first_code, refuse_name (r, &pair->why, &first));
-            r->state->first_text =
-                arena_dup (r->op->scratch, first.text, strlen (first.text));
-        }
+        note_omission (r, pair, failed);
         return 0;
     }
+    if (pair->incomplete)
+        note_omission (r, pair, true);
     const bool keep = pair->decision == DECISION_KEEP;
     if (keep && (rc = restore_must_protect (r, pair, err)) > 0)
         add_note (r, 0, "it becomes private, because its restored content was private",

@@ -6,6 +6,8 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/history_names.h"
@@ -13,6 +15,7 @@
 #include "broker/namespace/records/xattrs.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
+#include "msgs/features.h"
 
 int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err)
 {
@@ -27,10 +30,12 @@ bool restore_same_content (const restore_t *r, const pair_t *pair)
     const Dfs__RecInode *want = pair->want.rec, *have = pair->have.rec;
     /* A merge keeps the version, but the brokers cannot verify that it keeps the
      * content, and it may use a key generation that the user lacks. */
-    const bool merged = r->report->rewrites && inode_layout (want) != inode_layout (have);
+    const bool merged =
+        r->report->rewrites && inode_layout (want) != inode_layout (have);
 
     return (have->restored && have->restored == r->state->index) ||
-           (pair->want.id == pair->have.id && want->version == have->version && !merged) ||
+           (pair->want.id == pair->have.id && want->version == have->version &&
+            !merged) ||
            (want->root == have->root && want->size == have->size);
 }
 
@@ -113,6 +118,24 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
     return rc < 0 || right >= DFS__RIGHT__RIGHT_READ ? rc : refuse (err, DFS_EPERM);
 }
 
+/* Returns 1 if the source directory, whose own history has expired, may still lead to
+ * the history of another policy. Only a missing directory qualifies, because a restore
+ * cannot tell which names of an existing one are new. */
+static int leads_to_history (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    policy_list_t below = {0};
+    size_t position = 0;
+    uint32_t policy;
+
+    if (namespace_level (r->op->ns) < FEATURE_PATH_RETENTION || pair->have.id)
+        return 0;
+    int rc = policies_below_read (r->op, pair->want.id, &below, err);
+    while (rc == 0 &&
+           (policy = policy_list_next (&below, &r->op->ns->catalog, &position)))
+        rc = history_is_complete (&r->then, r->arena, policy);
+    return rc;
+}
+
 static int read_source (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
     int rc = 0;
@@ -124,6 +147,11 @@ static int read_source (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc < 0 || !side_is_directory (&pair->want))
         return rc;
     rc = history_names_check_complete (&r->then, r->arena, pair->want.id, err);
+    if (rc == DFS_EPRUNED) {
+        const int leads = leads_to_history (r, pair, err);
+        pair->incomplete = leads > 0;
+        rc = leads == 0 ? rc : leads < 0 ? leads : 0;
+    }
     if (rc == 0)
         rc = dir_settings_is_private (r->op->view, r->arena, pair->want.id, err);
     pair->private = rc > 0;
@@ -188,6 +216,9 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc < 0)
         return rc;
     pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
+    if (pair->incomplete)
+        fail (&pair->why, DFS_EPRUNED,
+              "only the entries with a longer retention are still in the history");
     return keep_settings (r, pair, err);
 }
 

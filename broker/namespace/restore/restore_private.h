@@ -53,7 +53,8 @@ typedef struct pair {
     side_t want, have;
     enum decision decision;
     bool private;    /* the source is a private directory */
-    dfs_error_t why; /* the reason for DECISION_EXEMPT or DECISION_FAIL */
+    bool incomplete; /* the source directory has lost names, but the others come back */
+    dfs_error_t why; /* the reason for that, DECISION_EXEMPT or DECISION_FAIL */
 } pair_t;
 
 static inline bool side_is_directory (const side_t *side)

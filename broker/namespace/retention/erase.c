@@ -8,17 +8,20 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "broker/namespace/retention/erase_report.h"
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/snapshot.h"
-#include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 /* In the job record, `sources` is the stack of directories, and `after` is the path of
  * the name that is being visited. For each directory, `made` holds the progress on the
@@ -35,63 +38,35 @@ enum {
 typedef struct erase {
     op_t *op;
     Dfs__RecJob *job;
+    Dfs__RecErase *state; /* job->erase, which is NULL below FEATURE_ERASE_REPORT */
 } erase_t;
 
 /* --- deleting history records --- */
 
-/* Returns true if the history lock of POLICY still protects the record REC. */
-static bool is_locked (const op_t *op, uint32_t policy, const Dfs__RecPast *rec)
-{
-    const Dfs__Policy *found = catalog_policy (&op->ns->catalog, policy);
-
-    return found && found->lock_ns &&
-           rec->running_ns + found->lock_ns > op->ns->counters[C_RUNNING];
-}
-
-/* Removes ROW from its expiry queue, or from the snapshot that retains it. Returns 1 if
- * the row was removed, 0 if the record must stay, or a negative code. */
-static int dequeue (op_t *op, const past_row_t *row, dfs_error_t *err)
-{
-    const catalog_t *catalog = &op->ns->catalog;
-
-    for (size_t i = 0; i < catalog->n_policies; i++) {
-        uint32_t policy = catalog->policies[i]->id;
-        uint8_t key[KEY_MAX];
-        Dfs__RecPast *found;
-        memcpy (put32 (key, policy), row->key, row->len);
-        int rc = table_read (op->view, T_DUE, key, 4 + row->len,
-                             &dfs__rec_past__descriptor, op->ns->leaf, &found, err);
-        if (rc == 0)
-            continue;
-        if (rc < 0)
-            return rc;
-        const Dfs__RecPast rec = *found;
-        if (is_locked (op, policy, &rec) || is_locked (op, rec.other, &rec))
-            return 0;
-        rc = snapshot_locks_record (op, row, policy, &rec, err);
-        if (rc != 0)
-            return rc < 0 ? rc : 0;
-        rc = past_leave (op, T_DUE, key, 4 + row->len, &rec, err);
-        return rc < 0 ? rc : 1;
-    }
-    return snapshot_release_record (op, row, err);
-}
-
-/* Deletes the history record of KEY that log index END replaced, unless a lock protects
- * the record. */
-static int drop (op_t *op, enum table table, const uint8_t *key, size_t len,
+/* Deletes the history record of KEY that log index END replaced, unless it is locked.
+ * Returns 1 if it was deleted, 0 or a negative code. */
+static int drop (const erase_t *e, enum table table, const uint8_t *key, size_t len,
                  uint64_t end, dfs_error_t *err)
 {
-    past_row_t row = {.len = 9 + len};
+    past_record_t record;
+    lock_t lock;
+    int rc = past_record_find (e->op, table, key, len, end, &record, err);
 
-    put64 (row.key, end);
-    row.key[8] = (uint8_t)table;
-    memcpy (row.key + 9, key, len);
-    int rc = dequeue (op, &row, err);
-    arena_reset (op->ns->leaf);
-    if (rc > 0)
-        rc = past_drop (op, &row, err);
-    return rc < 0 ? rc : 0;
+    if (rc <= 0)
+        return rc;
+    if (record.is_directory && PLANTED_HISTORY (LOCK_BUG_ERASES_PATH))
+        record.policies.n = 1;
+    rc = lock_find (e->op, &record, &lock, err);
+    if (rc > 0 && e->state)
+        erase_report_kept (e->op, e->job, &record, &lock);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    if (e->state)
+        message_tell (e->state->report, erased, e->state->report->erased + 1);
+    rc = past_record_dequeue (e->op, &record, err);
+    if (rc == 0)
+        rc = past_drop (e->op, &record.row, err);
+    return rc < 0 ? rc : 1;
 }
 
 /* Deletes the old versions of inode ID that ended at or before job->at. Returns 1 when
@@ -100,19 +75,26 @@ static int drop_versions (const erase_t *e, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t n = key_id (key, id), len;
-    uint64_t until = e->job->at, end;
+    uint64_t until = e->state && e->state->inode == id ? e->state->until : e->job->at,
+             end;
     const void *value;
 
-    while (e->op->records + DROP_RECORDS <= e->op->limit) {
+    for (bool must_advance = e->state != NULL;
+         must_advance || e->op->records + DROP_RECORDS <= e->op->limit;
+         must_advance = false) {
         int rc = past_last (e->op->view, T_PAST_INODE, key, n, until, &value, &len,
                             &end, err);
         if (rc <= 0)
             return rc < 0 ? rc : 1;
-        rc = drop (e->op, T_PAST_INODE, key, n, end, err);
+        rc = drop (e, T_PAST_INODE, key, n, end, err);
         if (rc < 0)
             return rc;
         e->op->records++; /* a locked version counts too, to bound the step */
         until = end - 1;
+        if (e->state) {
+            set_field (e->state, inode, id);
+            set_field (e->state, until, until);
+        }
     }
     return 0;
 }
@@ -158,20 +140,21 @@ static int erase_limit (const erase_t *e, uint32_t policy, uint64_t *at,
     return rc < 0 ? rc : 0;
 }
 
-/* Records in the existing directory ID that its history is being erased, so that
- * lookups at earlier points in time fail with DFS_EPRUNED. */
-static int mark_pruned (const erase_t *e, uint64_t id, dfs_error_t *err)
+/* Records in directory ID, if it exists, that its names before log index END are being
+ * erased, so that lookups at earlier points in time fail with DFS_EPRUNED. If END is 0,
+ * the function assumes that all unlocked names will be erased. */
+static int mark_pruned (const erase_t *e, uint64_t id, uint64_t end, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
-    uint64_t at = 0;
-    int rc = inode_read (e->op->view, e->op->scratch, id, &rec, err);
 
-    if (rc > 0 && erase_limit (e, rec->policy, &at, err) < 0)
+    arena_reset (e->op->ns->item);
+    int rc = inode_read (e->op->view, e->op->ns->item, id, &rec, err);
+    if (rc > 0 && !end && erase_limit (e, rec->policy, &end, err) < 0)
         rc = err->code;
-    if (rc <= 0 || rec->pruned >= at)
+    if (rc <= 0 || rec->pruned >= end)
         return rc < 0 ? rc : 0;
     past_alter (e->op);
-    set_field (rec, pruned, at);
+    set_field (rec, pruned, end);
     return inode_amend (e->op, id, rec, err);
 }
 
@@ -196,50 +179,81 @@ static int next_name (const erase_t *e, dfs_error_t *err)
     }
     if (rc < 0)
         return rc;
+    if (e->state)
+        set_field (e->state, emptied, job->sources[top]);
     job->n_sources = job->n_made = top;
     job->after.len = offset ? offset - 1 : 0;
     return top == 0;
 }
 
+/* Returns 1 if the job must enter the deleted directory of DENTRY, which ended at END,
+ * before it deletes the directory's own records. A directory that a restore brought
+ * back is entered only through its later name. */
+static int must_empty (const erase_t *e, const Dfs__RecDentry *dentry, uint64_t end,
+                       dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t last;
+
+    if (e->state->emptied == dentry->inode)
+        return 0;
+    int rc = past_last (e->op->view, T_PAST_INODE, key, key_id (key, dentry->inode),
+                        e->job->at, &value, &len, &last, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : 1;
+    const Dfs__RecInode *rec =
+        dfs__rec_inode__unpack (arena_allocator (e->op->ns->item), len, value);
+    return !rec || rec->restored < end;
+}
+
 /* Deletes the newest old dentry of KEY that ended at or before *AT, and advances *AT.
  * If the dentry's inode was deleted, this function deletes the inode's versions first,
- * and enters the inode if it was a directory. */
+ * and enters the inode if it was a directory.
+ *
+ * From FEATURE_ERASE_REPORT on, it enters the directory first and returns to the dentry
+ * afterwards. The directory's records then stay only if something in it has stayed. */
 static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
                              uint64_t *at, dfs_error_t *err)
 {
+    arena_t *arena = e->op->ns->item;
     const void *value;
     size_t len;
     uint64_t end;
     Dfs__RecInode *now;
-    int rc =
-        past_last (e->op->view, T_PAST_DENTRY, key, n, *at, &value, &len, &end, err);
+    int rc = past_last (e->op->view, T_PAST_DENTRY, key, n,
+                        *at < e->job->at ? *at : e->job->at, &value, &len, &end, err);
     if (rc <= 0) {
         *at = NAME_CURRENT;
         return rc;
     }
+    arena_reset (arena);
     Dfs__RecDentry *dentry =
-        dfs__rec_dentry__unpack (arena_allocator (e->op->scratch), len, value);
+        dfs__rec_dentry__unpack (arena_allocator (arena), len, value);
     if (!dentry)
         return broken (e->op->view, err, DFS_EDAMAGED,
                        "a directory entry in the history is damaged", end);
-    rc = inode_read (e->op->view, e->op->scratch, dentry->inode, &now, err);
+    const uint64_t id = dentry->inode;
+    rc = inode_read (e->op->view, arena, id, &now, err);
     /* The history of a moved inode belongs to its later name, which may be elsewhere.
-     */
+     * An inode that still exists keeps its history. */
     bool moved = dentry->has_to_name && e->op->view->level >= FEATURE_ERASE_MOVED;
     bool deleted = rc == 0 && !moved;
-    if (deleted) { /* an inode that still exists keeps its history */
-        rc = drop_versions (e, dentry->inode, err);
-        if (rc <= 0)
-            return rc;
-    }
-    if (rc < 0)
-        return rc;
     bool down = deleted && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
                 e->job->n_sources < JOB_DEPTH && e->job->after.len + 1 < PATH_MAX_LEN;
-    rc = drop (e->op, T_PAST_DENTRY, key, n, end, err);
+    if (down && e->state && (rc = must_empty (e, dentry, end, err)) > 0) {
+        descend (e, id);
+        return 0;
+    }
+    if (rc < 0 || (deleted && (rc = drop_versions (e, id, err)) <= 0))
+        return rc;
+    rc = drop (e, T_PAST_DENTRY, key, n, end, err);
     *at = end > 2 ? end - 1 : NAME_CURRENT;
-    if (rc >= 0 && down)
-        descend (e, dentry->inode);
+    if (rc > 0 && e->state && !(e->job->one_name && e->job->n_sources == 1))
+        rc = mark_pruned (e, get_be64 (key), end, err);
+    if (rc >= 0 && down && !e->state)
+        descend (e, id);
     return rc < 0 ? rc : 0;
 }
 
@@ -263,7 +277,7 @@ static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
     if (dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY ||
         e->job->n_sources >= JOB_DEPTH || e->job->after.len + 1 >= PATH_MAX_LEN)
         return 0;
-    rc = mark_pruned (e, dentry->inode, err);
+    rc = e->state ? 0 : mark_pruned (e, dentry->inode, 0, err);
     if (rc == 0)
         descend (e, dentry->inode);
     return rc;
@@ -289,15 +303,23 @@ static int advance (const erase_t *e, dfs_error_t *err)
 
 /* --- the job --- */
 
-int erase_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
+int erase_step (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
 {
-    const erase_t e = {op, job};
+    if (!job->erase && namespace_level (op->ns) >= FEATURE_ERASE_REPORT) {
+        job->erase = message_new (op->scratch, rec_erase);
+        job->erase->report = message_new (op->scratch, erase_report);
+        job->at = job->at < op->index ? job->at : op->index;
+    }
+    const erase_t e = {op, job, job->erase};
     int rc = job_widen (op, job, err);
     if (rc == 0)
         rc = snapshot_exempt_from_erase (op, job->index, err);
-
+    if (rc == 0 && e.state) /* even the smallest step advances */
+        rc = advance (&e, err);
     while (rc == 0 && op->records + 2 * DROP_RECORDS <= op->limit)
         rc = advance (&e, err);
+    if (rc > 0 && e.state && erase_report_store (op, id, e.state->report, err) < 0)
+        return err->code;
     return rc;
 }
 
@@ -319,19 +341,9 @@ static int has_records (op_t *op, const place_t *place, dfs_error_t *err)
 static int check_lock (op_t *op, uint64_t inode, dfs_error_t *err)
 {
     Dfs__RecInode *rec;
-    char time[32];
     int rc = inode_must (op->view, op->scratch, inode, &rec, err);
-    const Dfs__Policy *policy =
-        rc < 0 ? NULL
-               : catalog_policy (
-                     &op->ns->catalog,
-                     catalog_base (&op->ns->catalog, rec->policy ? rec->policy : 1));
 
-    if (policy && policy->lock_ns)
-        return fail (err, DFS_EPERM,
-                     "its past is locked: what was replaced or removed stays for %s",
-                     units_format_duration (time, sizeof time, policy->lock_ns));
-    return rc;
+    return rc < 0 ? rc : lock_check_erase (op, rec->policy, err);
 }
 
 int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
@@ -362,9 +374,9 @@ int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
     job.made = &made;
     job.n_sources = job.n_made = 1;
     set_field (op->result, version, op->index);
-    const erase_t e = {op, &job};
+    const erase_t e = {op, &job, NULL};
     rc = snapshot_exempt_from_erase (op, 0, err);
-    if (rc == 0 && !place.name_len)
-        rc = mark_pruned (&e, source, err);
+    if (rc == 0 && !place.name_len && namespace_level (op->ns) < FEATURE_ERASE_REPORT)
+        rc = mark_pruned (&e, source, 0, err);
     return rc < 0 ? rc : job_add (op, &job, err);
 }

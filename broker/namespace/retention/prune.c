@@ -11,9 +11,12 @@
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/history/planted.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "msgs/features.h"
 
 enum {
     PRUNE_MIN = 16,
@@ -26,12 +29,14 @@ typedef struct head {
     uint32_t policy;
     past_row_t row;
     Dfs__RecPast *rec;
+    MDB_val k, v;
 } head_t;
 
 int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
 {
     uint64_t index = get_be64 (row->key), root = 0;
     enum table table = (enum table)row->key[8];
+    bool directory = false;
     uint8_t key[KEY_MAX];
     size_t n = past_prefix (table, row->key + 9, row->len - 9, key);
     put64 (key + n, ~index);
@@ -46,12 +51,15 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
         if (rc < 0)
             return rc;
         root = rec->root;
+        directory = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     }
     int rc = table_del (op, table, key, n, err);
     past_alter (op);
     op->ns->counters[C_PAST]--;
     if (rc == 0 && table == T_PAST_INODE)
         rc = dir_settings_prune (op, get_be64 (row->key + 9), err);
+    if (rc == 0 && directory)
+        rc = policies_below_prune (op, get_be64 (row->key + 9), err);
     return rc < 0 ? rc : page_release (op, root, err);
 }
 
@@ -72,24 +80,37 @@ static int find_head (view_t *view, arena_t *arena, uint32_t policy, head_t *out
         return broken (view, err, DFS_EDAMAGED,
                        "a record of the history expiry queue is malformed", policy);
     out->policy = get_be32 (k.mv_data);
+    out->k = k;
+    out->v = v;
     return 1;
 }
 
-/* Running time began at the raise to level 2, and what was there then is as old. */
-static bool is_due (const namespace_t *self, uint32_t policy, const Dfs__RecPast *rec,
-                    uint64_t running, uint64_t down_to)
+static enum prune_age age_for (const namespace_t *self, uint64_t down_to)
 {
-    uint64_t history = self->counters[C_HISTORY_BYTES] > down_to
-                           ? past_history (&self->catalog, policy)
-                           : past_history_max (&self->catalog, policy);
-    return running > history && rec->running_ns < running - history;
+    return self->counters[C_HISTORY_BYTES] > down_to ? AGE_MINIMUM : AGE_MAXIMUM;
 }
 
-static bool op_due (const op_t *op, const Dfs__OpPrune *prune, uint32_t policy,
-                    const Dfs__RecPast *rec)
+static enum prune_age op_age (const op_t *op, const Dfs__OpPrune *prune)
 {
-    return is_due (op->ns, policy, rec, op->ns->counters[C_RUNNING],
-                   prune->has_down_to ? prune->down_to : UINT64_MAX);
+    return prune->has_now_ns
+               ? age_for (op->ns, prune->has_down_to ? prune->down_to : UINT64_MAX)
+               : AGE_ANY;
+}
+
+/* Returns the running time from which POLICY no longer retains REC. Running time began at
+ * the upgrade to level 2, and older records count as replaced then. */
+static uint64_t expiry (const namespace_t *self, uint32_t policy, const Dfs__RecPast *rec,
+                        enum prune_age age)
+{
+    const uint64_t history = age == AGE_MAXIMUM ? past_history_max (&self->catalog, policy)
+                                                : past_history (&self->catalog, policy);
+    const uint64_t end = age == AGE_ANY                          ? 0
+                         : history < UINT64_MAX - rec->running_ns ? rec->running_ns + history + 1
+                                                                  : UINT64_MAX;
+    const uint64_t deadline = namespace_level (self) >= FEATURE_LOCK_DELAY
+                                  ? lock_deadline (self, policy, rec->running_ns)
+                                  : 0;
+    return end > deadline ? end : deadline;
 }
 
 bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
@@ -102,8 +123,7 @@ bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
     if (namespace_level (self) < 2)
         return prune_level1_due (self, now, at);
     uint64_t time = self->counters[C_TIME], passed = now > time ? now - time : 0;
-    uint64_t running =
-        self->counters[C_RUNNING] + (passed < PAUSE_NS ? passed : PAUSE_NS);
+    uint64_t running = namespace_running (self, now);
     head_t head = {0};
     at->len = 0;
     if (table_size (&self->view, T_PAST_LOG) > 0)
@@ -111,12 +131,12 @@ bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
     while (find_head (&self->view, self->leaf, head.policy, &head, NULL) > 0) {
         /* An idle log has one entry an hour, or its past would stay for ever. */
         if (passed >= PAUSE_NS ||
-            is_due (self, head.policy, head.rec, running, down_to))
+            expiry (self, head.policy, head.rec, age_for (self, down_to)) <= running)
             return true;
         if (head.policy++ == UINT32_MAX)
             break;
     }
-    return false;
+    return passed >= PAUSE_NS && lock_needs_clock (self);
 }
 
 bool namespace_keeps_more (const namespace_t *self)
@@ -146,36 +166,59 @@ uint64_t namespace_oldest_past (namespace_t *self)
     return oldest;
 }
 
-/* The record is old enough for the policy that it waits under. 1: it went; 0: it waits
- * under another one, or a snapshot has it. */
-static int prune_one (op_t *op, const Dfs__OpPrune *prune, const head_t *head,
-                      dfs_error_t *err)
+/* Returns the policy that retains RECORD longest, or 0 if it has expired under all. */
+static uint32_t find_retainer (const op_t *op, const past_record_t *record,
+                               enum prune_age age)
 {
-    uint8_t key[KEY_MAX];
-    Dfs__RecPast rec = *head->rec;
-    uint32_t other = rec.has_other ? rec.other : head->policy;
-    memcpy (put32 (key, head->policy), head->row.key, head->row.len);
-    bool due = !prune->has_now_ns || op_due (op, prune, other, &rec);
-    int rc = past_leave (op, T_DUE, key, 4 + head->row.len, &rec, err);
-    if (rc < 0)
-        return rc;
-    if (!due) {
-        rec.other = head->policy; /* histories have changed since */
-        return past_keep (op, &head->row, other, &rec, err);
+    uint64_t latest = op->ns->counters[C_RUNNING];
+    uint32_t retainer = 0, policy;
+    size_t position = 0;
+
+    if (record->is_directory && PLANTED_HISTORY (LOCK_BUG_EXPIRES_PATH))
+        return 0;
+    while ((policy = policy_list_next (&record->policies, &op->ns->catalog, &position))) {
+        const uint64_t end = expiry (op->ns, policy, &record->rec, age);
+        if (end > latest) {
+            latest = end;
+            retainer = policy;
+        }
     }
-    rc = snapshot_retain (op, &head->row, head->policy, &rec, err);
-    if (rc != 0)
+    return retainer;
+}
+
+static int requeue (op_t *op, const past_record_t *record, uint32_t policy,
+                    dfs_error_t *err)
+{
+    Dfs__RecPast rec = record->rec;
+
+    if (namespace_level (op->ns) < FEATURE_PATH_RETENTION)
+        rec.other = record->queue;
+    else if (!rec.has_policy)
+        set_field (&rec, policy, record->queue);
+    return past_keep (op, &record->row, policy, &rec, err);
+}
+
+int prune_record (op_t *op, const past_record_t *record, enum prune_age age,
+                  dfs_error_t *err)
+{
+    const uint32_t retainer = find_retainer (op, record, age);
+    int rc = past_record_dequeue (op, record, err);
+
+    if (rc == 0 && retainer)
+        return requeue (op, record, retainer, err);
+    if (rc < 0 || (rc = snapshot_retain (op, record, err)) != 0)
         return rc < 0 ? rc : 0;
-    rc = past_drop (op, &head->row, err);
-    if (rc == 0 && other != head->policy)
-        rc = history_set_complete_from (op, other, get_be64 (head->row.key), err);
+    rc = past_drop (op, &record->row, err);
+    for (size_t i = 1; rc == 0 && i < record->policies.n; i++)
+        rc = history_set_complete_from (op, record->policies.ids[i], record->end, err);
     return rc < 0 ? rc : 1;
 }
 
 static bool goes (const op_t *op, const Dfs__OpPrune *prune, const head_t *head)
 {
     return head->rec->time_ns <= prune->up_to_time_ns &&
-           (!prune->has_now_ns || op_due (op, prune, head->policy, head->rec));
+           expiry (op->ns, head->policy, head->rec, op_age (op, prune)) <=
+               op->ns->counters[C_RUNNING];
 }
 
 /* Takes rows of POLICY that are due. 1 when its turn ended before they did. */
@@ -185,11 +228,14 @@ static int prune_turn (op_t *op, const Dfs__OpPrune *prune, uint32_t policy,
     uint64_t last = 0;
     int rc = 1, i;
     for (i = 0; i < PRUNE_TURN && op->records + PRUNE_RECORDS < op->limit; i++) {
+        past_record_t record;
         head_t head;
         rc = find_head (op->view, op->ns->leaf, policy, &head, err);
         if (rc <= 0 || head.policy != policy || !goes (op, prune, &head))
             break;
-        rc = prune_one (op, prune, &head, err);
+        rc = past_record_read (op, T_DUE, &head.k, &head.v, &record, err);
+        if (rc == 0)
+            rc = prune_record (op, &record, op_age (op, prune), err);
         if (rc < 0)
             return rc;
         last = rc > 0 ? get_be64 (head.row.key) : last;

@@ -16,7 +16,7 @@
 #define BROKER_NAMESPACE_RETENTION_PRUNE_H
 
 #include "broker/namespace/db/state.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/past_record.h"
 
 /* Applies OpPrune at level 1. Deletes the expired records from the position PRUNE->from
  * on, until the entry is full. */
@@ -33,6 +33,15 @@ int prune_level1_migrate (op_t *op, dfs_error_t *err);
 
 /* Applies OpPrune: deletes history records whose retention period has ended. */
 int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err);
+/* The age at which a record expires. From FEATURE_LOCK_DELAY on, no locked record does.
+ */
+enum prune_age { AGE_ANY, AGE_MINIMUM, AGE_MAXIMUM };
+/* Takes RECORD out of its queue or its snapshot. If it has not reached AGE under one of
+ * its policies, it moves to the queue of that policy. Otherwise a snapshot retains it,
+ * or it is deleted. Returns 1 if it was deleted, else 0 or a negative code. The caller
+ * then updates `whole` for RECORD->queue. */
+int prune_record (op_t *op, const past_record_t *record, enum prune_age age,
+                  dfs_error_t *err);
 /* Deletes the history record ROW, and releases its extent pages. Deleting the last
  * record of a deleted directory also releases the directory's settings. The caller
  * removes the record's row from `past_log`, `due` or `kept`. */

@@ -10,6 +10,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/retention/snapshot.h"
@@ -147,31 +148,12 @@ int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
     updated->keep = old ? old->keep : NULL;
     updated->has_history_max_ns = old && old->has_history_max_ns;
     updated->history_max_ns = old ? old->history_max_ns : 0;
-    updated->has_lock_ns = old && old->has_lock_ns;
-    updated->lock_ns = old ? old->lock_ns : 0;
-    updated->has_locked_until = old && old->has_locked_until;
-    updated->locked_until = old ? old->locked_until : 0;
-    return updated->history_ns >= updated->lock_ns
-               ? 0
-               : fail (err, DFS_EPERM, "its past is locked, and not kept for less");
-}
-
-int retention_check_reassign (op_t *op, uint32_t from, uint32_t to, dfs_error_t *err)
-{
-    const catalog_t *catalog = &op->ns->catalog;
-    const Dfs__Policy *old = catalog_policy (catalog, catalog_base (catalog, from));
-    const Dfs__Policy *next = catalog_policy (catalog, catalog_base (catalog, to));
-    return from == to || !old || !next || next->lock_ns >= old->lock_ns
-               ? 0
-               : fail (err, DFS_EPERM,
-                       "its past is locked: it cannot come under a policy that locks "
-                       "for less");
+    return lock_inherit (op, updated, err);
 }
 
 int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err)
 {
     const Dfs__Policy *old = catalog_policy (&op->ns->catalog, request->id);
-    uint64_t running = op->ns->counters[C_RUNNING];
     char left[32];
     if (!old)
         return fail (err, DFS_ENOENT, "no policy %u", request->id);
@@ -187,14 +169,8 @@ int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err
         set_field (&policy, history_max_ns, request->history_max_ns);
     if (request->keep)
         policy.keep = request->keep;
-    if (request->has_lock_ns) {
-        if (request->lock_ns < old->lock_ns && running < old->locked_until)
-            return fail (
-                err, DFS_EPERM, "the lock can get shorter in %s",
-                units_format_duration (left, sizeof left, old->locked_until - running));
-        set_field (&policy, lock_ns, request->lock_ns);
-        set_field (&policy, locked_until, running + request->lock_ns);
-    }
+    if (request->has_lock_ns && lock_change (op, &policy, request->lock_ns, err) < 0)
+        return DFS_EPERM;
     if (policy.history_ns < policy.lock_ns)
         return fail (err, DFS_EPERM, "history must last as long as the lock: it is %s",
                      units_format_duration (left, sizeof left, policy.history_ns));

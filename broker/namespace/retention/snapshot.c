@@ -11,13 +11,13 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/lock.h"
 #include "broker/namespace/history/planted.h"
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/retention/retention.h"
-#include "common/units.h"
 #include "msgs/path.h"
 
 enum {
@@ -201,9 +201,9 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
     for (size_t i = 0; i < request->n_policies; i++)
         rec.policies[i] = catalog_base (&op->ns->catalog, request->policies[i]);
     rec.has_ends = request->for_ns != 0;
-    rec.ends = request->for_ns ? running + request->for_ns : 0;
+    rec.ends = request->for_ns ? lock_end (op->ns, running, request->for_ns) : 0;
     rec.has_locked = request->lock_ns != 0;
-    rec.locked = request->lock_ns ? running + request->lock_ns : 0;
+    rec.locked = request->lock_ns ? lock_end (op->ns, running, request->lock_ns) : 0;
     rec.has_by = op->user != 0;
     rec.by = op->user;
     set_field (op->result, version, at);
@@ -215,15 +215,11 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
                         dfs_error_t *err)
 {
     snapshot_row_t row;
-    char until[32];
     int rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
-    uint64_t running = op->ns->counters[C_RUNNING];
     if (rc == 0)
         return fail (err, DFS_ENOENT, "no such snapshot");
-    if (rc > 0 && row.rec->locked > running)
-        return fail (
-            err, DFS_EPERM, "it is locked for another %s",
-            units_format_duration (until, sizeof until, row.rec->locked - running));
+    if (rc > 0)
+        rc = lock_check_snapshot_remove (op, row.rec, err);
     return rc < 0 ? rc : remove_row (op, row.index, row.name, err);
 }
 

@@ -10,7 +10,7 @@
 #define BROKER_NAMESPACE_RETENTION_SNAPSHOT_H
 
 #include "broker/namespace/db/state.h"
-#include "broker/namespace/history/past.h"
+#include "broker/namespace/history/past_record.h"
 
 int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err);
 int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
@@ -20,23 +20,14 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
  * remains, or a negative code. */
 int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err);
 
-/* Adds the history record ROW to `kept` if a snapshot sees it. The record has expired
- * under POLICY and REC->other. Returns 1 if a snapshot retains the record, 0 if no
- * snapshot sees it, or a negative code. */
-int snapshot_retain (op_t *op, const past_row_t *row, uint32_t policy,
-                     const Dfs__RecPast *rec, dfs_error_t *err);
-/* Returns 1 if a locked snapshot sees the history record ROW, which belongs to POLICY
- * and REC->other. Otherwise returns 0 or a negative code. */
-int snapshot_locks_record (op_t *op, const past_row_t *row, uint32_t policy,
-                           const Dfs__RecPast *rec, dfs_error_t *err);
-/* Removes the row of the history record ROW from `kept`. Returns 1 if the row was
- * removed, 0 if a locked snapshot sees the record or no snapshot retains it, or a
- * negative code. */
-int snapshot_release_record (op_t *op, const past_row_t *row, dfs_error_t *err);
+/* Adds the expired RECORD to `kept` if a snapshot sees it. Returns 1 if a snapshot
+ * retains the record, 0 if no snapshot sees it, or a negative code. */
+int snapshot_retain (op_t *op, const past_record_t *record, dfs_error_t *err);
 /* Records in each locked snapshot that erasing has spared its records up to the current
  * log index. SINCE is the log index at which the erase job began, or 0 if the job
  * begins now. A snapshot that has not been locked since that index loses its
- * exemption. */
+ * exemption. From FEATURE_ERASE_REPORT on, the exemption holds until the first step
+ * after the lock has ended. */
 int snapshot_exempt_from_erase (op_t *op, uint64_t since, dfs_error_t *err);
 
 int snapshot_check_name (const char *name, dfs_error_t *err);

@@ -36,6 +36,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
         return CHANGERS;
     case DFS__ENVELOPE__BODY_MOMENT:
     case DFS__ENVELOPE__BODY_SNAPSHOTS:
+    case DFS__ENVELOPE__BODY_JOB_STATE:
     case DFS__ENVELOPE__BODY_USERS:
     case DFS__ENVELOPE__BODY_WATCH:
     case DFS__ENVELOPE__BODY_CANCEL:

@@ -62,6 +62,17 @@ int ns_setup (void **state)
     return 0;
 }
 
+int ns_setup_level_3 (void **state)
+{
+    ns_fixture_t *fx = *state = calloc (1, sizeof *fx);
+
+    assert_non_null (fx);
+    ns_make (fx);
+    fx->level = 3;
+    ns_seed (fx);
+    return 0;
+}
+
 int ns_teardown (void **state)
 {
     ns_fixture_t *fx = *state;

@@ -25,6 +25,7 @@ typedef struct ns_fixture {
 } ns_fixture_t;
 
 int ns_setup (void **state);    /* seeded: policies 1 (2 copies) and 2 (3 copies) */
+int ns_setup_level_3 (void **state);
 int ns_teardown (void **state); /* fsck must be clean */
 void ns_make (ns_fixture_t *fx);
 void ns_unmake (ns_fixture_t *fx);

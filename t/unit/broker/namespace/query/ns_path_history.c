@@ -688,7 +688,9 @@ int main (void)
         TEST (yearly_snapshots_have_the_name_of_their_policy),
         TEST (a_locked_snapshot_keeps_what_it_has),
         TEST (a_locked_directory_stays_whole),
-        TEST (a_lock_binds_everybody),
+        /* ns_history_lock.c tests how a lock gets shorter from level 4 on. */
+        cmocka_unit_test_setup_teardown (a_lock_binds_everybody, ns_setup_level_3,
+                                         ns_teardown),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
