@@ -49,9 +49,10 @@ test_expect_success 'a policy keeps moments of its own, and a lock binds its adm
     dfs-client admin policy set default --history 3d --lock 2d --keep hourly=24,weekly=8 &&
     dfs-client admin policy list >out && cat out && grep "3d00h  *-  2d00h  hourly=24,weekly=8" out &&
     test_expect_code 5 dfs-client admin policy set default --history 1d &&
-    test_expect_code 5 dfs-client admin policy set default --lock 0s 2>err && grep "cannot be shortened for another" err &&
     dfs-client admin policy set default --replicas 1 &&
-    test_expect_code 5 dfs-client admin policy set default --history 1d && cluster_down r
+    test_expect_code 5 dfs-client admin policy set default --history 1d &&
+    dfs-client admin policy set default --lock 0s && test_expect_code 5 dfs-client admin history prune /f 2>err &&
+    grep "history is locked" err && cluster_down r
 '
 
 test_done

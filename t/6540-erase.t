@@ -32,7 +32,7 @@ test_expect_success 'a locked snapshot keeps what it has, and each command says 
     dfs-client mkdir /held && dfs-client put -q one /held/a && dfs-client snapshot create legal --lock 30d && dfs-client put -q two /held/a &&
     dfs-client admin history prune --dry-run /held >out && cat out && grep "snapshot legal .*locked for another 29d" out &&
     dfs-client admin history prune /held >out && cat out && grep "snapshot legal .*locked" out &&
-    dfs-client ls -R --at legal / >out && grep "^held/a" out && test_expect_code 3 dfs-client ls --at $(version /held/a) /held &&
+    dfs-client ls -R --at legal / >out && grep "^held/a" out && dfs-client cat --at $(version /held/a) /held/a >out && test_cmp two out &&
     dfs-client rm -r --now /held >out && grep "snapshot legal .*locked" out && dfs-client cat --at legal /held/a >out && test_cmp one out
 '
 
