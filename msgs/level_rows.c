@@ -281,7 +281,11 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "job_state_reply", LEVEL_FIRST},
 
     /* The policy of a destination. An older broker omits it. */
+    {&dfs__key_lookup__descriptor, "policy", LEVEL_FIRST},
+    {&dfs__key_lookup__descriptor, "append", LEVEL_FIRST},
     {&dfs__key_lookup_result__descriptor, "policy", LEVEL_FIRST},
+    {&dfs__key_lookup_result__descriptor, "replicas", LEVEL_FIRST},
+    {&dfs__key_lookup_result__descriptor, "chunk_size", LEVEL_FIRST},
 
     /* Buckets. */
     {&dfs__member__descriptor, "bucket", 3},

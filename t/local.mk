@@ -66,6 +66,7 @@ SHELL_TESTS += \
 	t/3300-repair.t \
 	t/3310-drain.t \
 	t/3320-policy.t \
+	t/3325-upload-policy.t \
 	t/3330-monitor.t \
 	t/3340-domains.t \
 	t/3360-ten.t \

@@ -271,11 +271,17 @@ enum namespace_encryption {
     ENCRYPTED_EVERYWHERE, /* the root directory has a key */
 };
 enum namespace_encryption namespace_encryption (namespace_t *self);
-/* Sets *ID to the key that applies at WHERE, which need not exist yet, or to 0.
- * *COMPRESS says whether the policy there asks for compression. The user of
- * namespace_ask_as needs read permission. */
-int namespace_key_at (namespace_t *self, const where_t *where, bool follow, bool object,
-                      uint64_t *id, bool *compress, dfs_error_t *err);
+typedef struct namespace_destination {
+    uint64_t key_id;           /* 0: the path is not encrypted */
+    const Dfs__Policy *policy; /* borrowed until the next change; may be NULL */
+    bool compress;             /* POLICY asks for compression */
+} namespace_destination_t;
+/* Finds the key and the policy that a file gets at WHERE, which need not exist yet.
+ * REQUEST has the options of the lookup. The user of namespace_ask_as needs read
+ * permission. */
+int namespace_destination (namespace_t *self, const where_t *where,
+                           const Dfs__KeyLookup *request, namespace_destination_t *out,
+                           dfs_error_t *err);
 /* Returns the master key and recovery key in force, borrowed until the next change. */
 const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
 /* Reads the directory key with the lowest ID above AFTER, which is borrowed until the

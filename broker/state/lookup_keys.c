@@ -55,13 +55,14 @@ int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **o
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err)
 {
-    uint64_t id;
-    bool compress;
+    Dfs__KeyLookup request = DFS__KEY_LOOKUP__INIT;
+    namespace_destination_t found;
 
+    request.follow = follow;
     return job->old_client &&
-                   namespace_key_at (tables->ns, where, follow, false, &id, &compress,
-                                     NULL) == 0 &&
-                   id
+                   namespace_destination (tables->ns, where, &request, &found, NULL) ==
+                       0 &&
+                   found.key_id
                ? fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT)
                : 0;
 }
@@ -89,17 +90,21 @@ int lookup_keys (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
                                request->paths[i].data, request->paths[i].len};
         Dfs__KeyLookupResult *result = message_add (
             job->out, reply, results, message_new (job->out, key_lookup_result));
-        uint64_t id;
-        bool compress;
-        result->code = namespace_key_at (tables->ns, &where, request->follow,
-                                         request->object, &id, &compress, err);
-        if (result->code == 0 && id)
-            result->code = lookup_key_info (tables, job, id, &result->key, err);
+        namespace_destination_t found;
+        result->code = namespace_destination (tables->ns, &where, request, &found, err);
+        if (result->code == 0 && found.key_id)
+            result->code =
+                lookup_key_info (tables, job, found.key_id, &result->key, err);
         if (result->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if (result->code < 0)
             result->text = reword_error (job->out, err->text);
-        message_tell (result, compress, compress);
+        message_tell (result, compress, found.compress);
+        if (request->has_policy && found.policy) { /* only what a Stat reveals */
+            message_set (result, policy, found.policy->id);
+            message_set (result, replicas, found.policy->replicas);
+            message_set (result, chunk_size, found.policy->chunk_size);
+        }
         used += dfs__key_lookup_result__get_packed_size (result);
     }
     return DFS_OK;

@@ -474,6 +474,11 @@ typedef struct dfs_put_options {
 int dfs_put (dfs_t *dfs, dfs_put_item_t *items, size_t n,
              const dfs_put_options_t *options, dfs_error_t *err);
 
+/* Sets *POLICY to the policy that dfs_put with OPTIONS (may be NULL) would give a file at
+ * DEST. */
+int dfs_put_policy (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+                    uint32_t *policy, dfs_error_t *err);
+
 /* Stores LEN bytes of memory as ITEM says, whose source and fd are not used. */
 int dfs_put_memory (dfs_t *dfs, dfs_put_item_t *item, const void *data, size_t len,
                     const dfs_put_options_t *options, dfs_error_t *err);

@@ -77,10 +77,11 @@ libdfs_sources = \
 	client/lib/put/put_encode.c \
 	client/lib/put/put_encrypt.c \
 	client/lib/put/put_inline.c \
-	client/lib/put/put_keys.c \
+	client/lib/put/put_memory.c \
 	client/lib/put/put_open.c \
 	client/lib/put/put_place.c \
-	client/lib/put/put_policy.c \
+	client/lib/put/put_placement.c \
+	client/lib/put/put_policy_stat.c \
 	client/lib/put/put_quota.c \
 	client/lib/put/put_read.c \
 	client/lib/put/put_rules.c \

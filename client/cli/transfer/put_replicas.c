@@ -8,29 +8,7 @@
 
 #include "client/cli/util/code_tolerance.h"
 #include "client/cli/util/status_query.h"
-#include "client/tool/paths.h"
 #include "client/tool/tool.h"
-
-/* Returns the policy of PATH, or of the nearest directory above it that exists. */
-static uint32_t current_policy (dfs_t *dfs, const char *path)
-{
-    char *at = path_join (path, "");
-    dfs_stat_t st = {0};
-    dfs_error_t err = {0};
-
-    while (dfs_stat (dfs, at, false, &st, &err) < 0) {
-        char *slash = strrchr (at, '/');
-        if (dfs_error_status (err.code) == dfs_error_status (DFS_EUNAVAIL))
-            exit (tool_fail (at, &err));
-        if (!slash || !at[1])
-            break; /* the put reports the error */
-        slash[slash == at] = 0;
-    }
-    const uint32_t policy = st.policy ? st.policy : 1;
-    dfs_stat_clear (&st);
-    free (at);
-    return policy;
-}
 
 /* Finds the policy ID, or the policy NAME if ID is 0. Returns 1 if it exists, 0 if it
  * does not, or a negative code. */
@@ -81,11 +59,14 @@ static int use_independent (put_replicas_t *self, dfs_t *dfs, dfs_error_t *err)
 
 uint32_t put_replicas_policy (put_replicas_t *self, dfs_t *dfs, const char *path)
 {
-    const uint32_t base = current_policy (dfs, path);
     const bool first = self->base == 0;
     dfs_error_t err = {0};
     dfs_policy_t policy;
+    uint32_t base = 1;
 
+    if (dfs_put_policy (dfs, path, NULL, &base, &err) < 0 &&
+        dfs_error_status (err.code) == dfs_error_status (DFS_EUNAVAIL))
+        exit (tool_fail (path, &err)); /* the put reports any other error */
     if (base == self->base || base == self->variant)
         return self->variant;
     self->base = base;

@@ -26,9 +26,18 @@ typedef struct file_commit file_commit_t;
 /* This much dirty data in one file starts a background commit. */
 #define FILE_WRITEBACK_BYTES (16 * MIB)
 
+enum { FILE_POLICIES = 16 }; /* slots in the cache of policies */
+
+typedef struct cached_policy {
+    uint32_t id;
+    uint64_t chunk_size;
+    uint64_t expires;
+} cached_policy_t;
+
 /* The open files of a handle, and the memory budgets that they share. */
 struct file_table {
-    pthread_mutex_t lock; /* guards OPEN, and LINK, REFS and KEPT of each file */
+    pthread_mutex_t lock; /* guards POLICIES, OPEN, and LINK, REFS and KEPT of files */
+    cached_policy_t policies[FILE_POLICIES];
     /* The files that were opened by inode. The least recently committed come first. */
     TAILQ_HEAD (, dfs_file) open;
     atomic_ullong written; /* bytes in memory that are not committed */
@@ -44,10 +53,10 @@ struct dfs_file {
     char *path;     /* the path that was opened; "" if INODE is set */
     uint64_t inode; /* 0 for a file of dfs_file_open, which stays at one version */
     bool writable;
-    bool opened;            /* the first version is loaded */
-    uint64_t key_id;        /* later replies of a broker cannot change the key */
-    uint64_t chunk_size;    /* runs of written data end at multiples of this size */
-    atomic_bool locks_lost; /* the file must be reopened before it can be written */
+    bool opened;              /* the first version is loaded */
+    uint64_t key_id;          /* later replies of a broker cannot change the key */
+    uint64_t chunk_size;      /* runs of written data end at multiples of this size */
+    atomic_bool locks_lost;   /* the file must be reopened before it can be written */
     atomic_bool key_outdated; /* the last open lacked the newest key generation */
     /* The lock of the file table guards these members. */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
@@ -102,7 +111,7 @@ void file_fix_key (dfs_file_t *self);
  * file changes. */
 typedef struct file_version {
     uint8_t handle[256];
-    size_t handle_len;     /* 0 if file_reload must be called first */
+    size_t handle_len;             /* 0 if file_reload must be called first */
     uint64_t size, layout, key_id; /* as in dfs_attr_t */
 } file_version_t;
 /* Returns the size of the committed content under SENDING. The caller holds the
@@ -167,6 +176,9 @@ uint64_t file_hole_bytes (const dfs_file_t *self, uint64_t size);
 void file_account_memory (dfs_file_t *self);
 
 /* file_store.c */
+/* Returns the chunk size of the policy of a file that is being opened. The size may
+ * come from a lookup of the last second. */
+uint64_t file_policy_chunk_size (dfs_file_t *self);
 /* Fills PLACEMENT with the policy of ATTR and the key for new data. Unless FRESH is
  * set, the key may come from a cache. The caller does not hold the lock. */
 int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,

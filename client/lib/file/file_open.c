@@ -198,14 +198,9 @@ static void finish_open (dfs_file_t *self, bool writable)
 {
     self->inode = self->attr.inode;
     self->path[0] = 0;
-    /* For a file with content, attr.chunk_size is the length of its longest extent, so
-     * the cluster's chunk size is used instead. */
-    self->chunk_size = self->attr.size == 0 ? self->attr.chunk_size
-                                            : client_facts (self->dfs).chunk_size;
-    if (self->chunk_size < CHUNK_SIZE_MIN || self->chunk_size > CHUNK_SIZE_MAX)
-        self->chunk_size = CHUNK_SIZE_MIN;
     file_fix_key (self);
-    self->chunk_size = put_chunk_capacity (self->key_id, self->chunk_size);
+    self->chunk_size = put_chunk_capacity (
+        self->key_id, writable ? file_policy_chunk_size (self) : CHUNK_SIZE_MIN);
     self->writable = writable;
     add_to_table (self);
 }

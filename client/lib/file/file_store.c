@@ -11,11 +11,14 @@
 #include "client/lib/file/file.h"
 #include "client/lib/keys/key_lookup.h"
 #include "client/lib/session/async.h"
+#include "common/clock.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
 #define POLL_INTERVAL (100 * MS) /* between checks for an interruption */
+
+#define POLICY_CACHE_NS SEC
 
 /* Runs that are being stored. The batch holds a reference to the bytes of each. */
 typedef struct store_batch {
@@ -23,13 +26,38 @@ typedef struct store_batch {
     put_content_t *contents;
 } store_batch_t;
 
+uint64_t file_policy_chunk_size (dfs_file_t *self)
+{
+    struct file_table *table = self->dfs->files;
+    cached_policy_t *cached = &table->policies[self->attr.policy % FILE_POLICIES];
+    const uint64_t now = clock_mono ();
+
+    /* With content, the attributes have the length of the file's chunks instead. */
+    if (self->attr.size == 0)
+        return put_valid_chunk_size (self->attr.chunk_size);
+    pthread_mutex_lock (&table->lock);
+    cached_policy_t found = *cached;
+    pthread_mutex_unlock (&table->lock);
+    if (found.id == self->attr.policy && now < found.expires)
+        return found.chunk_size;
+    /* A failure leaves the default chunk size, and the commit reports its cause. */
+    put_policy_t policy;
+    put_find_policy (self->dfs, (dfs_at_t){self->attr.inode, ""},
+                     &(dfs_put_options_t){0}, &policy, NULL);
+    pthread_mutex_lock (&table->lock);
+    *cached = (cached_policy_t){policy.id ? policy.id : self->attr.policy,
+                                policy.chunk_size, now + POLICY_CACHE_NS};
+    pthread_mutex_unlock (&table->lock);
+    return policy.chunk_size;
+}
+
 int file_find_placement (dfs_file_t *self, const dfs_attr_t *attr, bool fresh,
                          put_placement_t *placement, dfs_error_t *err)
 {
     dirkeys_t *keys = self->dfs->keys;
     write_key_t *key = &placement->key;
 
-    placement->policy = (put_policy_t){attr->policy, attr->replicas};
+    placement->policy = (put_policy_t){.id = attr->policy, .replicas = attr->replicas};
     *key = (write_key_t){.checked = true};
     if (!self->key_id)
         return dirkeys_check_write (keys, 0, err);
@@ -135,7 +163,7 @@ static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
 void file_store_early (dfs_file_t *self)
 {
     const put_placement_t placement = {
-        .policy = {self->attr.policy, self->attr.replicas}};
+        .policy = {.id = self->attr.policy, .replicas = self->attr.replicas}};
     const conn_facts_t facts = client_facts (self->dfs);
 
     if (self->store_queued || put_fits_inline (&facts, &placement, self->chunk_size))

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "client/lib/session/at.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 enum { BATCH = 128 }; /* paths of PATH_MAX_LEN bytes that fit into one message */
 
@@ -30,11 +32,10 @@ static int on_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 
 /* Asks for the next of N paths. A path that is too long would make the broker refuse
  * the whole request, so it gets its result here. */
-static int ask_batch (call_t *call, const dfs_at_t *paths, size_t n, unsigned flags,
-                      progress_t *progress, dfs_error_t *err)
+static int ask_batch (call_t *call, const dfs_at_t *paths, size_t n,
+                      Dfs__KeyLookup body, progress_t *progress, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__KeyLookup body = DFS__KEY_LOOKUP__INIT;
     ProtobufCBinaryData names[BATCH];
     uint64_t bases[BATCH];
     size_t asked = 0;
@@ -54,15 +55,15 @@ static int ask_batch (call_t *call, const dfs_at_t *paths, size_t n, unsigned fl
     body.paths = names;
     body.path_bases = bases;
     body.n_paths = body.n_path_bases = progress->asked = asked;
-    body.has_follow = body.follow = (flags & KEY_LOOKUP_FOLLOW) != 0;
-    body.has_object = body.object = (flags & KEY_LOOKUP_OBJECT) != 0;
     env.body_case = DFS__ENVELOPE__BODY_KEY_LOOKUP;
     env.key_lookup = &body;
     return call_ask (call, &env, 0, on_reply, progress, err);
 }
 
-int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
-                key_lookup_f *each, void *arg, dfs_error_t *err)
+/* BODY has the options of the requests. */
+static int ask_all (dfs_t *dfs, const dfs_at_t *paths, size_t n,
+                    const Dfs__KeyLookup *body, key_lookup_f *each, void *arg,
+                    dfs_error_t *err)
 {
     static const Dfs__KeyLookupResult plain = DFS__KEY_LOOKUP_RESULT__INIT;
     progress_t progress = {.each = each, .arg = arg};
@@ -73,9 +74,9 @@ int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
         return rc;
     rc = dirkeys_refresh (dfs->keys, err);
     while (rc == 0 && progress.done < n)
-        rc = client_facts (dfs).level_max < 3
+        rc = client_facts (dfs).level_max < FEATURE_ENCRYPTION
                  ? DFS_EVERSION
-                 : ask_batch (&call, paths, n, flags, &progress, err);
+                 : ask_batch (&call, paths, n, *body, &progress, err);
     /* A cluster with a broker below format level 3 has no keys. During an upgrade, such
      * a broker can become the leader after the request was made. */
     if (rc == DFS_EVERSION) {
@@ -87,6 +88,28 @@ int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
     }
     call_end (&call);
     return rc;
+}
+
+int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
+                key_lookup_f *each, void *arg, dfs_error_t *err)
+{
+    Dfs__KeyLookup body = DFS__KEY_LOOKUP__INIT;
+
+    body.has_follow = body.follow = (flags & KEY_LOOKUP_FOLLOW) != 0;
+    body.has_object = body.object = (flags & KEY_LOOKUP_OBJECT) != 0;
+    return ask_all (dfs, paths, n, &body, each, arg, err);
+}
+
+int key_lookup_upload (dfs_t *dfs, const dfs_at_t *paths, size_t n,
+                       const dfs_put_options_t *options, key_lookup_f *each, void *arg,
+                       dfs_error_t *err)
+{
+    Dfs__KeyLookup body = DFS__KEY_LOOKUP__INIT;
+
+    message_set (&body, policy, options->policy);
+    body.has_append = body.append = (options->flags & DFS_PUT_APPEND) != 0;
+    body.has_object = body.object = (options->flags & DFS_PUT_OBJECT) != 0;
+    return ask_all (dfs, paths, n, &body, each, arg, err);
 }
 
 int key_lookup_error (const Dfs__KeyLookupResult *result, dfs_error_t *err)

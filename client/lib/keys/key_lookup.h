@@ -17,6 +17,10 @@ typedef void (key_lookup_f) (size_t i, const Dfs__KeyLookupResult *result, void 
 /* Calls EACH once for each of the N paths, unless it returns an error. */
 int key_lookup (dfs_t *dfs, const dfs_at_t *paths, size_t n, unsigned flags,
                 key_lookup_f *each, void *arg, dfs_error_t *err);
+/* Works like key_lookup, and also asks for the policy of an upload with OPTIONS. */
+int key_lookup_upload (dfs_t *dfs, const dfs_at_t *paths, size_t n,
+                       const dfs_put_options_t *options, key_lookup_f *each, void *arg,
+                       dfs_error_t *err);
 
 /* Returns the error in RESULT, or 0. */
 int key_lookup_error (const Dfs__KeyLookupResult *result, dfs_error_t *err);

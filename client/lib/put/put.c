@@ -15,7 +15,6 @@
 #include "common/units.h"
 
 #define PAGES_MAX   8          /* of one file, not yet staged */
-#define GREEDY_COST (16 * MIB) /* chunks from here on take memory as it comes */
 #define BESIDE_NS   (40 * MS)  /* that a chunk waits for each other one, to be hashed */
 #define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
 
@@ -145,24 +144,6 @@ void put_file_step (put_file_t *file)
     file_free (file);
 }
 
-/* Memory for a chunk of LENGTH bytes; false: not now. One that takes it as it comes may
- * need all there is: nothing else has a share while it is read. */
-static bool afford (const put_file_t *file, uint64_t length, uint64_t *reserved)
-{
-    put_t *put = file->put;
-    uint64_t cost = slice_cost (put_encrypted_size (file, length));
-
-    *reserved = 0;
-    if (put->dfs->puts->greedy > 0)
-        return false;
-    if (cost >= GREEDY_COST)
-        return slice_none_reserved (put->dfs->slices);
-    if (!slice_reserve (put->dfs->slices, cost))
-        return false;
-    *reserved = cost;
-    return true;
-}
-
 /* LENGTH bytes of FILE are a chunk whose digest is known, or inline ciphertext. */
 static void cut_known (put_file_t *file, uint64_t length)
 {
@@ -190,7 +171,8 @@ enum cut { CUT_FULL, CUT_MORE, CUT_END };
  * last (and FILE may be gone). */
 static enum cut cut (put_t *put, put_file_t *file)
 {
-    uint64_t length, reserved;
+    uint64_t length;
+    put_memory_t memory;
 
     if (put->n_chunks >= PUT_CHUNKS || file->reading || file->ended ||
         file->n_pages > PAGES_MAX)
@@ -209,14 +191,12 @@ static enum cut cut (put_t *put, put_file_t *file)
     } else if (kind == SPLIT_KNOWN)
         cut_known (file, length);
     else if (kind == SPLIT_CHUNK) {
-        if (!afford (file, length, &reserved))
+        if (!put_memory_claim (file, length, &memory))
             return CUT_FULL;
         put_chunk_t *chunk = put_chunk_new (put, file);
         chunk->offset = file->offset;
         chunk->length = length;
-        chunk->reserved = reserved;
-        chunk->greedy = reserved == 0;
-        put->dfs->puts->greedy += chunk->greedy;
+        chunk->memory = memory;
         file->hashing++;
         if (file->source.stream)
             file->reading = true;
@@ -244,10 +224,8 @@ static void admit (put_t *put)
 
     for (chunk = TAILQ_FIRST (&put->queues[CHUNK_MEMORY]); chunk; chunk = next) {
         next = TAILQ_NEXT (chunk, link);
-        if (!afford (chunk->file, chunk->length, &chunk->reserved))
+        if (!put_memory_claim (chunk->file, chunk->length, &chunk->memory))
             return;
-        chunk->greedy = chunk->reserved == 0;
-        put->dfs->puts->greedy += chunk->greedy;
         chunk->file->rereading++;
         put_chunk_move (chunk, CHUNK_REREAD);
         put_chunk_start (chunk);
@@ -288,7 +266,7 @@ static void put_end (put_t *put)
     requests_forget (dfs->requests, put);
     TAILQ_REMOVE (&dfs->puts->active, put, link);
     if (TAILQ_EMPTY (&dfs->puts->active))
-        slice_pool_trim (dfs->slices, 8);
+        put_memory_trim (dfs);
     loop_transfer_end (dfs, TRANSFER_PUT);
     op_end (&put->op, put->code, put->error.text, put->aborting ? NULL : "store",
             put->stored);
@@ -323,7 +301,7 @@ static void put_abort (op_t *op, int code, const char *text)
     fail (&put->why, code, "%s", text);
     put->aborting = true;
     atomic_store (&put->cancel, true);
-    slice_pool_wake (put->dfs->slices);
+    put_memory_wake (put->dfs);
     requests_forget (put->dfs->requests, put);
     flush_jobs (put);
     give_up (put);
@@ -420,9 +398,9 @@ static void put_begin (op_t *op)
 
 static int prepare (put_t *put, dfs_error_t *err)
 {
-    put->chunk_size = put->options->chunk_size ? put->options->chunk_size
-                                               : client_facts (put->dfs).chunk_size;
-    if (put->chunk_size < CHUNK_SIZE_MIN || put->chunk_size > CHUNK_SIZE_MAX)
+    const uint64_t chunk_size = put->options->chunk_size;
+
+    if (chunk_size && (chunk_size < CHUNK_SIZE_MIN || chunk_size > CHUNK_SIZE_MAX))
         return fail (err, DFS_EINVAL,
                      "the chunk size must be between 64 KiB and 64 MiB");
     TAILQ_INIT (&put->files);

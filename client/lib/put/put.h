@@ -44,6 +44,15 @@ enum chunk_state {
 
 TAILQ_HEAD (chunk_queue, put_chunk);
 
+/* The memory that the job of a chunk may take (put_memory.c). */
+typedef struct put_memory {
+    uint64_t reserved;  /* set aside in the pool of the handle */
+    slice_pool_t *pool; /* for the slices beyond RESERVED; NULL: that of the handle */
+    bool greedy;        /* the chunk may need all of POOL */
+    bool grows;         /* the chunk ends early if other streams hold POOL */
+    unsigned grown;     /* its share of the engine's GROWN */
+} put_memory_t;
+
 struct put_chunk {
     job_t job;
     put_t *put;
@@ -73,8 +82,8 @@ struct put_chunk {
     uint64_t stored_len; /* of the slices, once they are ENCODED; below SIZE if
                             compressed */
     bool unhashed;     /* of a stream: one job reads them, another hashes them */
-    bool greedy;       /* its job waits for memory instead of having it reserved */
-    uint64_t reserved; /* memory set aside for slices to come */
+    bool cut_short;    /* of a stream that goes on: there was no memory for more */
+    put_memory_t memory;
     bool durable;      /* told so while a job had it */
     uint64_t due;      /* WAIT: ask then; PLACING, SENT: ask again then */
     uint64_t asked;    /* seq of the Place */
@@ -117,6 +126,7 @@ typedef struct put_seen {
 typedef struct put_task {
     put_source_t source;
     put_placement_t placement;
+    bool guessed; /* PLACEMENT has the default policy, and was not looked up */
     /* A task of put_store_chunks has CONTENT, which receives the result. */
     put_content_t *content;
     /* A task of put_commit_files has the members of its request instead. */
@@ -186,7 +196,6 @@ struct put {
     put_task_t *const *tasks;
     size_t n_items, next_item, done_items;
     const dfs_put_options_t *options;
-    uint64_t chunk_size;
     uint64_t upload;         /* pins of all chunks, with the policy's number added */
     struct file_queue files; /* all in flight, but big ones */
     struct file_queue big;   /* being split */
@@ -216,7 +225,9 @@ struct put_engine {
     map_t *chunks; /* being placed or sent, by key, so that each is sent only once */
     job_batch_t reads; /* jobs that wait to be hashed together */
     uint64_t frames_sent;
-    size_t greedy; /* jobs that wait for memory */
+    slice_pool_t *large, *growth; /* made when first needed */
+    bool greedy;                  /* a job is reading into LARGE */
+    atomic_uint grown; /* the slices of GROWTH in chunks that are still being read */
 };
 
 /* put.c */
@@ -231,12 +242,25 @@ void put_file_read (put_file_t *file, uint64_t offset, uint64_t length,
 /* put_open.c: takes in the next item; false when there is no room for it now */
 bool put_open (put_t *put);
 
+/* put_memory.c */
+/* Claims the memory to read LENGTH bytes of FILE. Returns false if it is not free now. */
+bool put_memory_claim (const put_file_t *file, uint64_t length, put_memory_t *memory);
+/* Ends the claim of CHUNK, which keeps its slices. */
+void put_memory_release (put_chunk_t *chunk);
+/* Returns false if CHUNK must end before its next slice. For jobs. */
+bool put_memory_may_grow (put_chunk_t *chunk);
+/* Takes memory for a slice of CHUNK, or returns NULL if the upload was canceled. For
+ * jobs. */
+slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity);
+/* Makes the jobs that wait for memory check whether their upload was canceled. */
+void put_memory_wake (dfs_t *dfs);
+/* Frees spare buffers after the last upload. */
+void put_memory_trim (dfs_t *dfs);
+
 /* put_read.c */
 /* Reads and hashes LENGTH bytes at OFFSET into slices; returns bytes read. For jobs. */
 int64_t put_chunk_read (put_chunk_t *chunk, const source_t *source, digest_t *digest,
                         dfs_error_t *err);
-/* Takes memory for a slice of CHUNK, or returns NULL if the upload was canceled. */
-slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity);
 /* Makes the job of CHUNK one that reads it, or hashes what was read. */
 void put_read_job (put_chunk_t *chunk);
 
@@ -329,21 +353,21 @@ int put_with_retries (dfs_t *dfs, put_task_t *const *tasks, size_t n,
 /* Returns the result of the first task that has failed, or 0. */
 int put_first_failure (put_task_t *const *tasks, size_t n, dfs_error_t *err);
 
-/* put_policy.c: sets the policy of N tasks. Returns 0, or the error of a lookup that
- * got no reply. If the cluster had only the default policy when the session began,
- * REPEATABLE uploads skip the lookup: the broker refuses a wrong guess, and they run
- * again. */
-int put_policies (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
-                  const dfs_put_options_t *options, dfs_error_t *err);
+/* put_placement.c: sets the policy and the key of N tasks, and refuses those whose key
+ * is not available. Returns 0, or the error of a lookup that got no reply. */
+int put_placements (dfs_t *dfs, put_task_t *const *tasks, size_t n,
+                    const dfs_put_options_t *options, dfs_error_t *err);
 
-/* put_keys.c: sets the key of N tasks, and refuses those whose key is not available.
- * The result and REPEATABLE work as in put_policies. */
-int put_keys (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool repeatable,
-              const dfs_put_options_t *options, dfs_error_t *err);
+/* put_policy_stat.c: sets the policy of N tasks from the attributes of their
+ * destinations. The result is as in put_placements. */
+int put_policies_by_stat (dfs_t *dfs, put_task_t *const *tasks, size_t n,
+                          const dfs_put_options_t *options, dfs_error_t *err);
 
 /* put_quota.c: marks the tasks that exceed a quota, or belong in another cluster. */
 void put_quotas (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                  const dfs_put_options_t *options);
+/* Shortens PATH to its parent directory. Returns false at the root. */
+bool put_cut_to_parent (char *path);
 
 /* --- put_source.c; any thread --- */
 

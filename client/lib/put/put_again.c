@@ -54,15 +54,10 @@ static int run_items (dfs_t *dfs, put_task_t *const *tasks, size_t n,
                       const dfs_put_options_t *options, dfs_error_t *err)
 {
     dfs_error_t why = {0};
-    bool repeatable = true;
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         tasks[i]->code = 0;
-        repeatable = repeatable && put_source_is_repeatable (&tasks[i]->source);
-    }
-    int rc = put_policies (dfs, tasks, n, repeatable, options, &why);
-    if (rc == 0)
-        rc = put_keys (dfs, tasks, n, repeatable, options, &why);
+    int rc = put_placements (dfs, tasks, n, options, &why);
     if (rc == 0)
         rc = put_run (dfs, tasks, n, options, &why);
     for (size_t i = 0; i < n; i++) {

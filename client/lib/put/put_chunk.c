@@ -29,6 +29,8 @@ struct put_engine *put_engine_new (void)
 void put_engine_destroy (struct put_engine **self_p)
 {
     map_destroy (&(*self_p)->chunks, NULL);
+    slice_pool_destroy (&(*self_p)->large);
+    slice_pool_destroy (&(*self_p)->growth);
     free (*self_p);
     *self_p = NULL;
 }
@@ -54,10 +56,7 @@ void put_chunk_drop_bytes (put_chunk_t *chunk)
     chunk->slices = NULL;
     chunk->n_slices = 0;
     chunk->held = chunk->encoded = false;
-    if (chunk->reserved) {
-        slice_unreserve (chunk->put->dfs->slices, chunk->reserved);
-        chunk->reserved = 0;
-    }
+    put_memory_release (chunk);
 }
 
 void put_chunk_rewind (put_chunk_t *chunk)
@@ -176,7 +175,7 @@ static bool stream_goes_on (put_chunk_t *chunk)
 {
     put_file_t *file = chunk->file;
 
-    if (chunk->length < file->chunk_size)
+    if (chunk->length < file->chunk_size && !chunk->cut_short)
         file->ended = true;
     if (chunk->length == 0) { /* it ended between two chunks */
         file->hashing--;
@@ -226,10 +225,7 @@ static void read_done (job_t *job)
     put_file_t *file = chunk->file;
 
     put->working--;
-    if (chunk->greedy) {
-        put->dfs->puts->greedy--;
-        chunk->greedy = false;
-    }
+    put_memory_release (chunk);
     if (put->aborting) {
         put_chunk_free (chunk);
         return;
@@ -237,10 +233,6 @@ static void read_done (job_t *job)
     op_progress (&put->op);
     if (chunk->state == CHUNK_REREAD)
         file->rereading--;
-    if (chunk->reserved) {
-        slice_unreserve (put->dfs->slices, chunk->reserved);
-        chunk->reserved = 0;
-    }
     if (chunk->state == CHUNK_REREAD) {
         if (chunk->durable)
             put_chunk_done (chunk);

@@ -268,6 +268,9 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
         file->task->item->wanted = file->policy.replicas;
         file->finished = true;
         file->upload = 0;
+        if (result->attr &&
+            result->attr->policy != conn_facts (file->put->dfs->conn)->policy)
+            client_ask_policies (file->put->dfs);
     } else if (!page || !recover (page, code, result))
         put_file_failed (file, code, err->text);
     put_file_step (file);
@@ -286,6 +289,8 @@ static void commit (put_file_t *file)
         return;
     }
     file->committing = true;
+    /* The broker accepts a wrong guess that has enough replicas, so each run checks one. */
+    file->change.attr = file->task->guessed && file->task == file->put->tasks[0];
     file->change.build = commit_build;
     file->change.done = commit_done;
     changes_add (file->put->dfs->changes, &file->put->op, &file->change);

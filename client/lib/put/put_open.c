@@ -54,10 +54,7 @@ static void open_done (job_t *job)
         return;
     }
     op_progress (&put->op);
-    if (chunk->reserved) {
-        slice_unreserve (put->dfs->slices, chunk->reserved);
-        chunk->reserved = 0;
-    }
+    put_memory_release (chunk);
     bool whole = chunk->held && file->task->code == 0;
     file->ended = whole || file->task->code < 0 ||
                   (!file->source.stream && file->source.size == 0);
@@ -85,7 +82,7 @@ static void open_done (job_t *job)
 bool put_open (put_t *put)
 {
     if (put->n_files == PUT_FILES || put->n_chunks >= PUT_CHUNKS ||
-        put->dfs->puts->greedy > 0 || !slice_reserve (put->dfs->slices, PUT_SMALL))
+        !slice_reserve (put->dfs->slices, PUT_SMALL))
         return false;
     put_file_t *file = calloc (1, sizeof *file);
     assert (file);
@@ -94,7 +91,9 @@ bool put_open (put_t *put)
     file->task->placement.missing_retries = 0;
     file->policy = file->task->placement.policy;
     file->key = &file->task->placement.key;
-    file->chunk_size = put_chunk_capacity (file->key->id, put->chunk_size);
+    file->chunk_size = put_chunk_capacity (
+        file->key->id,
+        put->options->chunk_size ? put->options->chunk_size : file->policy.chunk_size);
     file->source.fd = -1;
     file->index = UINT64_MAX;
     file->copies = UINT32_MAX;
@@ -103,7 +102,7 @@ bool put_open (put_t *put)
     TAILQ_INSERT_TAIL (&put->files, file, link);
     put->n_files++;
     file->first = put_chunk_new (put, file);
-    file->first->reserved = PUT_SMALL;
+    file->first->memory.reserved = PUT_SMALL;
     file->job.run = open_run;
     file->job.done = open_done;
     file->job.brief = file->task->source.kind == PUT_SOURCE_MEMORY &&

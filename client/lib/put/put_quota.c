@@ -66,8 +66,7 @@ static void on_quotas (size_t i, int code, const Dfs__Attr *attr, void *arg)
             dir->budgets[dir->n++] = budget_index (plan, attr->quotas[k]);
 }
 
-/* Shortens PATH to its parent directory. Returns false at the root. */
-static bool cut_to_parent (char *path)
+bool put_cut_to_parent (char *path)
 {
     char *slash = strrchr (path, '/');
 
@@ -96,7 +95,7 @@ static int query_quotas (plan_t *plan, dfs_error_t *err)
         rc = quota_query (plan->dfs, paths, n, on_quotas, plan, err);
         for (size_t i = 0; i < plan->n_dirs; i++)
             plan->dirs[i].missing =
-                plan->dirs[i].missing && cut_to_parent (plan->dirs[i].path);
+                plan->dirs[i].missing && put_cut_to_parent (plan->dirs[i].path);
     }
     free (paths);
     free (plan->queried);
@@ -110,7 +109,7 @@ static size_t dir_index (plan_t *plan, const char *dest)
     char *path = strdup (dest);
 
     assert (path);
-    cut_to_parent (path);
+    put_cut_to_parent (path);
     if (plan->n_dirs > 0 && strcmp (plan->dirs[plan->n_dirs - 1].path, path) == 0) {
         free (path);
         return plan->n_dirs - 1;

@@ -12,18 +12,6 @@
 _Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK,
                "a slice has what a block of a stream has");
 
-slice_t *put_chunk_slice (put_chunk_t *chunk, uint32_t capacity)
-{
-    uint64_t cost = slice_cost (capacity);
-    bool reserved = chunk->reserved >= cost;
-    slice_t *slice =
-        slice_new (chunk->put->dfs->slices, capacity, reserved, &chunk->put->cancel);
-
-    if (slice && reserved)
-        chunk->reserved -= cost;
-    return slice;
-}
-
 static bool is_encrypted (const put_chunk_t *chunk)
 {
     return chunk->file->key->generation != 0;
@@ -65,7 +53,7 @@ typedef struct reading {
     source_t source;
     digest_t *digest;
     uint64_t got;
-    bool ended; /* the stream has ended */
+    bool ended; /* the stream has ended, or the chunk was cut short */
     int code;
     dfs_error_t err;
     bool reread;   /* the digest is known from the first read */
@@ -103,6 +91,10 @@ static const slice_t *next_slice (reading_t *self)
         const slice_t *buffered = chunk->slices[self->got / SLICE_MAX];
         self->got += buffered->len;
         return buffered;
+    }
+    if (!put_memory_may_grow (chunk)) {
+        self->ended = chunk->cut_short = true;
+        return NULL;
     }
     slice_t *slice = read_slice (chunk, &self->source, len, self->got, &self->err);
     if (!slice) {
@@ -270,7 +262,7 @@ void put_read_job (put_chunk_t *chunk)
     bool waits = (source->stream && !chunk->held) || source->known;
     /* A greedy chunk cannot join a batch, because it may wait for the memory of the
      * other chunks. */
-    bool batched = chunk->length >= PUT_BESIDE && !chunk->greedy &&
+    bool batched = chunk->length >= PUT_BESIDE && !chunk->memory.greedy &&
                    pool_lanes (put->dfs->pool) > 1;
 
     /* A stream yields one chunk at a time. If more chunks are expected, this job only

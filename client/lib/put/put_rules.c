@@ -16,6 +16,13 @@ bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placemen
            placement->policy.replicas <= facts->replicas;
 }
 
+uint64_t put_valid_chunk_size (uint64_t size)
+{
+    return size < CHUNK_SIZE_MIN   ? CHUNK_SIZE_MIN
+           : size > CHUNK_SIZE_MAX ? CHUNK_SIZE_MAX
+                                   : size;
+}
+
 uint64_t put_chunk_capacity (uint64_t key_id, uint64_t chunk_size)
 {
     return key_id ? segments_capacity (chunk_size) : chunk_size;

@@ -61,9 +61,12 @@ static inline put_source_t put_source_memory (const void *data, uint64_t size)
 
 /* --- placement --- */
 
+/* The settings of a policy that a client applies. The leader derives the compression,
+ * the erasure code and the workers of each chunk from the ID. */
 typedef struct put_policy {
     uint32_t id;       /* 0 selects the default policy */
     uint32_t replicas; /* 0 if the number is not known */
+    uint64_t chunk_size;
 } put_policy_t;
 
 /* Says how to store the content of one file. Only POLICY and KEY need an initial value,
@@ -80,6 +83,9 @@ typedef struct put_placement {
 bool put_fits_inline (const conn_facts_t *facts, const put_placement_t *placement,
                       uint64_t length);
 
+/* Returns the chunk size in the range of libdfs that is nearest to SIZE. */
+uint64_t put_valid_chunk_size (uint64_t size);
+
 /* Returns how many bytes of a file make a chunk of CHUNK_SIZE bytes, under the key with
  * the ID KEY_ID. */
 uint64_t put_chunk_capacity (uint64_t key_id, uint64_t chunk_size);
@@ -95,8 +101,11 @@ enum put_remedy {
  * in PLACEMENT. HAD_INLINE says whether the commit carried inline data. */
 enum put_remedy put_recover (put_placement_t *placement, int code, bool had_inline);
 
-/* Looks up the policy that a file at DEST will have. */
-int put_find_policy (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+/* Looks up the policy and the key that a file at DEST will have. */
+int put_find_placement (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+                        put_placement_t *placement, dfs_error_t *err);
+/* Looks up only the policy, so the key need not be available. */
+int put_find_policy (dfs_t *dfs, dfs_at_t at, const dfs_put_options_t *options,
                      put_policy_t *policy, dfs_error_t *err);
 
 /* --- storing chunks --- */

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "client/lib/file/file.h"
-#include "client/lib/keys/key_lookup.h"
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
@@ -89,7 +88,8 @@ static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
     if (rc == 0) {
         pthread_mutex_lock (&file->lock);
         file_version (file, &version);
-        policy = (put_policy_t){file->attr.policy, file->attr.replicas};
+        policy =
+            (put_policy_t){.id = file->attr.policy, .replicas = file->attr.replicas};
         pthread_mutex_unlock (&file->lock);
     }
     if (rc == 0 && version.size > 0 && version.key_id != self->composed.key.id)
@@ -116,17 +116,15 @@ static int append_file (dfs_upload_t *self, page_t *page, dfs_at_t part,
 
 static int find_target (dfs_upload_t *self, dfs_error_t *err)
 {
-    put_policy_t policy;
-    write_key_t *key = &self->composed.secrets;
-    int rc = put_find_policy (self->dfs, self->item.dest, &self->options, &policy, err);
+    put_placement_t placement;
+    int rc = put_find_placement (self->dfs, self->item.dest, &self->options, &placement,
+                                 err);
 
-    if (rc == 0)
-        rc = key_lookup_for_writing (
-            self->dfs, (dfs_at_t){0, self->item.dest},
-            self->options.flags & DFS_PUT_OBJECT ? KEY_LOOKUP_OBJECT : 0, key, err);
-    self->composed.target = policy.id;
+    self->composed.target = placement.policy.id;
+    self->composed.secrets = placement.key;
     dfs__key_use__init (&self->composed.key);
-    self->key_id = self->composed.key.id = key->id;
+    self->key_id = self->composed.key.id = placement.key.id;
+    explicit_bzero (&placement, sizeof placement);
     return rc;
 }
 

@@ -162,6 +162,17 @@ int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err)
     return 0;
 }
 
+int dfs_put_policy (dfs_t *dfs, const char *dest, const dfs_put_options_t *options,
+                    uint32_t *policy, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)dest;
+    (void)options;
+    (void)err;
+    *policy = 1;
+    return 0;
+}
+
 int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err)
 {
     (void)dfs;

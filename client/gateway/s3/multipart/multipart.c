@@ -219,25 +219,19 @@ static int make_dir (const s3_t *s3, const char *dir, dfs_error_t *err)
     return rc;
 }
 
-/* Gives the directory DIR of an upload the policy that its object will have, which is
- * that of the nearest existing name. The parts then get the object's replicas and
- * compression, and their history does not keep its chunks under another policy. An
- * access key may be unable to see or assign the policy. The completion then stores the
- * data again if it has too few replicas. */
+/* Gives the directory DIR of an upload the policy that its object will have. The parts
+ * then get the object's chunk size, replicas and compression, and their history does
+ * not keep its chunks under another policy. If the assignment is refused, the
+ * completion stores the data again if it has too few replicas. */
 static void inherit_policy (const s3_t *s3, const char *dir)
 {
-    object_t object = {0};
-    dfs_error_t err = {0};
-    int rc = object_find (s3, s3->dfs, s3->bucket, s3->key, &object, &err);
+    const dfs_put_options_t options = {.flags = DFS_PUT_OBJECT};
+    object_t object;
+    uint32_t policy;
 
-    for (char *slash; (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && object.path &&
-                      (slash = strrchr (object.path, '/')) && slash > object.path;) {
-        *slash = 0;
-        dfs_stat_clear (&object.st);
-        rc = dfs_stat (s3->dfs, object.path, true, &object.st, NULL);
-    }
-    if (rc == 0)
-        dfs_policy_assign (s3->dfs, dir, object.st.policy, NULL);
+    object_init (s3, s3->bucket, s3->key, &object);
+    if (dfs_put_policy (s3->dfs, object.data_path, &options, &policy, NULL) == 0)
+        dfs_policy_assign (s3->dfs, dir, policy, NULL);
     object_clear (&object);
 }
 

@@ -45,13 +45,13 @@ static void test_put_memory (void **state)
 static void test_put_memory_again (void **state)
 {
     world_t *world = *state;
-    uint8_t *data = bytes_of (300000, 3);
+    uint8_t *data = bytes_of (60000, 3);
     dfs_put_item_t item = to ("/f");
     dfs_error_t err;
 
     world->fake->knobs.policy = 5;
-    assert_int_equal (dfs_put_memory (world->dfs, &item, data, 300000, NULL, &err), 0);
-    assert_stored (world, "/f", data, 300000);
+    assert_int_equal (dfs_put_memory (world->dfs, &item, data, 60000, NULL, &err), 0);
+    assert_stored (world, "/f", data, 60000);
     free (data);
 }
 

@@ -63,7 +63,7 @@ static void test_put_expired (void **state)
 static void test_put_policy (void **state)
 {
     world_t *world = *state;
-    uint8_t *data = bytes_of (600000, 5);
+    uint8_t *data = bytes_of (60000, 5); /* a larger file is always looked up */
     dfs_error_t err;
     dfs_put_item_t items[2] = {{.source = path_in (world, "src"), .dest = "/small"},
                                {.dest = "/long"}};
@@ -72,10 +72,10 @@ static void test_put_policy (void **state)
     items[0].mode = items[1].mode = UINT32_MAX;
     items[0].mtime_ns = items[1].mtime_ns = UINT64_MAX;
     items[1].source = items[0].source;
-    write_file (items[0].source, data, 600000);
+    write_file (items[0].source, data, 60000);
     world->fake->knobs.policy = 4;
     assert_int_equal (dfs_put (world->dfs, items, 2, NULL, &err), 0);
-    assert_stored (world, "/small", data, 600000);
+    assert_stored (world, "/small", data, 60000);
     assert_int_equal (items[0].copies, 1);
     assert_int_equal (items[1].wanted, 3);
     unsigned places = world->fake->counts.places;
