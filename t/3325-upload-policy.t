@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="Every interface stores a file under the complete policy of its destination"
+test_description="Every interface stores a file under the complete policy of its destination, and cp and mv can inherit it"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
@@ -216,6 +216,47 @@ test_expect_success 'encrypted directories' '
 
 test_expect_success FUSE 'the mount overwrites an encrypted file' '
     dd if=other of=m/coarse/managed/pipe bs=1M && stored /coarse/managed/pipe other 5 && umount m
+'
+
+test_expect_success 'cp and mv keep the policy, and say so once' '
+    dfs-client put -r tree /from && dfs-client cp -r /from /fine/kept 2>err && has_policy default /fine/kept/new/mib &&
+    test "$(wc -l <err)" = 1 && grep "note: this entry and 5 more .*--inherit-policy" err &&
+    dfs-client mv /fine/kept/new/mib /coarse/kept 2>err && has_policy default /coarse/kept &&
+    grep "/coarse/kept: note: this entry kept" err
+'
+
+test_expect_success 'there is no note for an equal policy, for a rename in one directory, or with --quiet' '
+    dfs-client cp -r /from /equal 2>err && dfs-client mv /equal /early 2>>err && dfs-client mv /coarse/kept /coarse/renamed 2>>err &&
+    dfs-client cp -q /from/new/mib /fine/quiet 2>>err && dfs-client mv -q /fine/quiet /coarse 2>>err && test_must_be_empty err
+'
+
+test_expect_success 'cp --inherit-policy changes only the copies, each to the policy of its directory' '
+    dfs-client mkdir -p /fine/into/from/coarse && dfs-client admin policy assign coarse /fine/into/from/coarse &&
+    dfs-client cp -q /from/new/tiny /fine/into/from/bystander && dfs-client cp -r --inherit-policy /from /fine/into 2>err &&
+    test_must_be_empty err && has_policy fine /fine/into/from/new/mib /fine/into/from/new/tiny &&
+    has_policy coarse /fine/into/from/coarse/mib && has_policy default /fine/into/from/bystander /from/new/mib &&
+    dfs-client cp --inherit-policy /from/new/mib /from/new/tiny /coarse/a && stored /coarse/a/mib mib 1 coarse &&
+    has_policy coarse /coarse/a/tiny
+'
+
+test_expect_success 'mv --inherit-policy changes a tree, also across a key boundary' '
+    dfs-client mv --inherit-policy /fine/kept /coarse/tree 2>err && test_must_be_empty err &&
+    has_policy coarse /coarse/tree /coarse/tree/fine /coarse/tree/fine/mib /coarse/tree/new/tiny &&
+    dfs-client mv --inherit-policy /coarse/managed /fine && has_policy fine /fine/managed /fine/managed/s3 &&
+    dfs-client mv --inherit-policy /coarse/tree /fine/managed && has_policy fine /fine/managed/tree/fine/mib
+'
+
+test_expect_success 'ordinary users bring files under a history lock, also with only the permission to add' '
+    policy_dir locked --replicas 2 --history 1d --lock 1d && dfs-client share /locked anna --write &&
+    dfs-client share /locked bob --add && as anna mv --inherit-policy /fine/anna /locked &&
+    as bob cp --inherit-policy /fine/drop/file /locked/bob && has_policy locked /locked/anna /locked/anna/file /locked/bob
+'
+
+test_expect_success 'a lock that would be weakened is reported, and stays' '
+    test_expect_code 5 as anna mv --inherit-policy /locked/anna /fine 2>err && has_policy locked /fine/anna /fine/anna/file &&
+    test "$(wc -l <err)" = 2 && grep "/fine/anna: is in place, but cannot get the policy of its directory: .*lock" err &&
+    grep "2 entries keep their old policy" err &&
+    test_expect_code 5 dfs-client cp --inherit-policy /locked/bob /fine/bob 2>err && stored /fine/bob mib 16 locked
 '
 
 test_expect_success OLD 'the client of the last release still uploads' '

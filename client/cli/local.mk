@@ -47,6 +47,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/where.c \
 	client/cli/namespace/list.c \
 	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
+	client/cli/namespace/inherit_policy.c client/cli/namespace/inherit_policy.h \
 	client/cli/namespace/move_across.c client/cli/namespace/move_across.h \
 	client/cli/namespace/names.c \
 	client/cli/namespace/stat.c \

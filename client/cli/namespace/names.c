@@ -11,6 +11,7 @@
 #include "client/cli/access/encryption.h"
 #include "client/cli/history/history_lock.h"
 #include "client/cli/history/retention.h"
+#include "client/cli/namespace/inherit_policy.h"
 #include "client/cli/namespace/move_across.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
@@ -40,6 +41,7 @@ const tool_option_t move_options[] = {
     {'n', "no-clobber", NULL, "do not overwrite anything; exit with status 4 instead"},
     {KEY_DECRYPT, "allow-plaintext", NULL,
      "allow a move that removes or weakens encryption"},
+    INHERIT_POLICY_OPTION,
     {'f', "force", NULL, NULL},
     PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
@@ -290,6 +292,7 @@ typedef struct run {
     dfs_t *dfs;
     claims_t claims;
     move_across_t across;
+    inherit_policy_t inherit;
     int status;
     bool dry_run;
 } run_t;
@@ -301,12 +304,15 @@ static void move_done (const dfs_change_t *change, void *arg)
     if (move_across (&move->across, move->dfs, change, &status)) {
         claims_take (&move->claims, change->other);
         tool_worst (&move->status, status);
+        if (status == 0) /* a directory with its own key was renamed */
+            inherit_policy_moved (&move->inherit, change->path, change->other);
     } else if (change->err.code < 0)
         tool_worst (&move->status, error_path_report (move->dfs, change->path,
                                                       change->other, &change->err));
     else {
         dfs_error_t err = {0};
         claims_take (&move->claims, change->other);
+        inherit_policy_moved (&move->inherit, change->path, change->other);
         if (dfs_vault_move (move->dfs, change->path, change->other, &err) < 0)
             tool_worst (&move->status, tool_fail (change->other, &err));
     }
@@ -336,13 +342,15 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
 
 int verb_mv (int argc, char **argv)
 {
-    bool no_replace = false, decrypt = false, dry_run = false;
+    bool no_replace = false, decrypt = false, dry_run = false, inherit = false;
     target_t target = {0};
     dfs_error_t err = {0};
     int key;
     while ((key = tool_next (argc, argv, NULL)) != -1)
         if (key == KEY_DECRYPT)
             decrypt = true;
+        else if (key == INHERIT_POLICY_KEY)
+            inherit = true;
         else if (key == PREVIEW_KEY)
             dry_run = true;
         else
@@ -351,6 +359,8 @@ int verb_mv (int argc, char **argv)
     int n = argc - optind - 1;
     run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = dry_run};
     move.across.decrypt = decrypt;
+    move.inherit =
+        (inherit_policy_t){.dfs = move.dfs, .assign = inherit, .status = &move.status};
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
     const char *dest = argv[argc - 1];
     /* `mv DIR NEW/` names a directory that is about to be. */
@@ -376,6 +386,7 @@ int verb_mv (int argc, char **argv)
     change_batch_finish (&batch);
     target_clear (&target);
     claims_clear (&move.claims);
+    inherit_policy_finish (&move.inherit);
     move_across_clear (&move.across);
     dfs_close (&move.dfs);
     return move.status;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/namespace/inherit_policy.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/transfer/change.h"
 #include "client/cli/transfer/copy_across.h"
@@ -37,6 +38,7 @@ const tool_option_t cp_options[] = {
     {COPY_DELETE, "delete", NULL,
      "delete the entries in DEST that SRC does not have (only between clusters)"},
     {COPY_DELETE_MAX, "delete-max", "N", COPY_DELETE_MAX_HELP},
+    INHERIT_POLICY_OPTION,
     PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
@@ -67,6 +69,7 @@ typedef struct copy {
     change_batch_t clones;
     char *cloned[CHECK_BATCH]; /* their modes are not checked yet */
     size_t n_cloned;
+    inherit_policy_t inherit;
     copy_across_t across;
     key_scope_t *scopes; /* the innermost is the last */
     size_t n_scopes, scopes_cap;
@@ -89,6 +92,7 @@ static void check_clones (copy_t *copy)
 
     if (rc < 0 && rc != DFS_ENOENT)
         tool_worst (&copy->status, tool_fail (NULL, &err));
+    inherit_policy_check (&copy->inherit, copy->cloned, st, codes, copy->n_cloned);
     for (size_t i = 0; i < copy->n_cloned; i++) {
         if (st[i].type == DFS_FILE && st[i].mode & MODE_SET_ID &&
             dfs_setattr (copy->dfs, copy->cloned[i], st[i].mode & ~MODE_SET_ID,
@@ -403,6 +407,8 @@ int verb_cp (int argc, char **argv)
             far.remove = true;
         else if (key == COPY_DELETE_MAX)
             far.remove_max = tool_number ("--delete-max", value, UINT64_MAX);
+        else if (key == INHERIT_POLICY_KEY)
+            copy.inherit.assign = true;
         else if (key == PREVIEW_KEY)
             copy.dry_run = far.dry_run = true;
     }
@@ -418,6 +424,8 @@ int verb_cp (int argc, char **argv)
     copy.claims.many = n > 1;
     copy.source = tool_open ();
     copy.dfs = tool_common.at ? tool_open_now () : copy.source;
+    copy.inherit.dfs = copy.dfs;
+    copy.inherit.status = &copy.status;
     copy.clones =
         (change_batch_t){.dfs = copy.source, .done = clone_done, .arg = &copy};
     copy.across = (copy_across_t){.source = copy.source,
@@ -429,6 +437,7 @@ int verb_cp (int argc, char **argv)
     else
         copy_all (&copy, argv + optind, n, &target);
     change_batch_finish (&copy.clones);
+    inherit_policy_finish (&copy.inherit);
     free (copy.scopes);
     target_clear (&target);
     claims_clear (&copy.claims);
