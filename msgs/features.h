@@ -26,6 +26,7 @@ enum {
     FEATURE_LOCK_DELAY = 4,       /* a shorter lock takes effect one old period later */
     FEATURE_LOCKED_REPLICAS = 4,  /* locked data keeps its redundancy */
     FEATURE_ERASE_REPORT = 4,     /* an erasure stores its position and its outcome */
+    FEATURE_NAMED_TARGETS = 4,    /* only a name can be replaced, not a bare inode */
     FEATURE_REASONS = 4,          /* results and audit records store no text */
 };
 

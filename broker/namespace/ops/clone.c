@@ -115,7 +115,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return clone->at
                    ? file_go_back (op, to.inode, rec, err)
                    : fail (err, DFS_EINVAL, "source and target are the same file");
-    if ((rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
+    if ((rc = check_named (op, &to, err)) < 0 ||
+        (rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
         return rc;
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;

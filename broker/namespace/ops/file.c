@@ -75,7 +75,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
     if (c->append)
         return fail (err, DFS_EINVAL, "not a regular file");
     plan->old = NULL; /* a symlink is not written through: the file takes its name */
-    return 0;
+    return check_named (op, at, err);
 }
 
 int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t *err)

@@ -11,6 +11,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 void answer (op_t *op, uint64_t id, const Dfs__RecInode *rec)
@@ -93,6 +94,13 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
     at->rest_len = 0;
     at->dir = NULL;
     return rc;
+}
+
+int check_named (const op_t *op, const place_t *at, dfs_error_t *err)
+{
+    return at->name_len == 0 && namespace_level (op->ns) >= FEATURE_NAMED_TARGETS
+               ? refuse (err, DFS_EINVAL)
+               : 0;
 }
 
 int place_inode (op_t *op, const place_t *at, uint64_t id, Dfs__FileType type,
@@ -233,7 +241,9 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
     if (at.inode && (!symlink->replace || at.type == DFS__FILE_TYPE__FILE_DIRECTORY))
         return refuse (err, DFS_EEXIST);
     uint32_t policy = 0;
-    rc = inherited_policy (op, &at, &policy, err);
+    rc = check_named (op, &at, err);
+    if (rc == 0)
+        rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)
         rc = quota_check_new (op, &at, &(sums_t){.n[D_OTHERS] = 1}, err);
     if (rc < 0)
