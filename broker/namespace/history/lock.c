@@ -47,11 +47,25 @@ static uint64_t period_at (const Dfs__Policy *policy, uint64_t replaced)
     return policy ? policy->lock_ns : 0;
 }
 
-uint64_t lock_deadline (const namespace_t *ns, uint32_t policy, uint64_t replaced)
+static uint64_t own_deadline (const namespace_t *ns, uint32_t policy, uint64_t replaced)
 {
     const uint64_t period = period_at (base_policy (ns, policy), replaced);
 
     return period ? lock_end (ns, replaced, period) : 0;
+}
+
+uint64_t lock_deadline (const namespace_t *ns, uint32_t id, uint64_t replaced)
+{
+    const Dfs__Policy *policy = base_policy (ns, id);
+    uint64_t deadline = own_deadline (ns, id, replaced);
+
+    for (size_t i = 0; policy && i < policy->n_former_locks; i++) {
+        const Dfs__FormerLock *former = policy->former_locks[i];
+        const uint64_t end = lock_end (ns, former->until, former->lock_ns);
+        if (former->until <= replaced && end > deadline)
+            deadline = end;
+    }
+    return deadline;
 }
 
 static bool is_exhausted (const namespace_t *ns, const Dfs__FormerLock *former)
@@ -77,7 +91,12 @@ int lock_find (op_t *op, const past_record_t *record, lock_t *out, dfs_error_t *
     *out = (lock_t){.deadline = now (op->ns)};
     while (
         (policy = policy_list_next (&record->policies, &op->ns->catalog, &position))) {
-        uint64_t deadline = lock_deadline (op->ns, policy, record->rec.running_ns);
+        const uint64_t own = own_deadline (op->ns, policy, record->rec.running_ns);
+        const uint64_t all = lock_deadline (op->ns, policy, record->rec.running_ns);
+        const int is_path = all > own ? past_record_is_path (op, record, err) : 0;
+        if (is_path < 0)
+            return is_path;
+        const uint64_t deadline = is_path ? all : own;
         if (deadline > out->deadline) {
             out->deadline = deadline;
             out->policy = policy;

@@ -21,9 +21,9 @@ typedef struct lock {
 
 /* Returns the running time at which a PERIOD ends that begins at START. */
 uint64_t lock_end (const namespace_t *ns, uint64_t start, uint64_t period);
-/* Returns the deadline of a record of POLICY that was replaced at the running time
- * REPLACED. */
-uint64_t lock_deadline (const namespace_t *ns, uint32_t policy, uint64_t replaced);
+/* Returns the latest deadline of all records of the policy ID that were replaced by the
+ * running time REPLACED. After a lock was shortened, an earlier record may have it. */
+uint64_t lock_deadline (const namespace_t *ns, uint32_t id, uint64_t replaced);
 /* Returns 1 and a lock that protects RECORD, 0 if there is none, or a negative code. */
 int lock_find (op_t *op, const past_record_t *record, lock_t *out, dfs_error_t *err);
 /* Returns true if running time must advance for a lock to end, although the cluster may

@@ -77,11 +77,25 @@ static int has_names (op_t *op, uint64_t dir, dfs_error_t *err)
     return 0;
 }
 
-/* Adds the policies whose history is reached through RECORD, a name or a version of
- * inode ID. */
-static int add_path_policies (op_t *op, uint64_t id, past_record_t *record,
-                              dfs_error_t *err)
+int past_record_is_path (op_t *op, const past_record_t *record, dfs_error_t *err)
 {
+    uint8_t key[KEY_MAX];
+    const void *value;
+    size_t len;
+    uint64_t end;
+    int rc = record->is_directory ? has_names (op, record->inode, err) : 0;
+
+    if (rc != 0 || record->row.key[8] != T_PAST_DENTRY)
+        return rc;
+    rc = past_last (op->view, T_PAST_INODE, key, key_id (key, record->inode),
+                    record->end, &value, &len, &end, err);
+    return rc <= 0 ? rc : end > record->since;
+}
+
+/* Adds the policies whose history is reached through RECORD. */
+static int add_path_policies (op_t *op, past_record_t *record, dfs_error_t *err)
+{
+    const uint64_t id = record->inode;
     int rc = 0;
 
     if (namespace_level (op->ns) < FEATURE_PATH_RETENTION ||
@@ -97,9 +111,8 @@ static int add_path_policies (op_t *op, uint64_t id, past_record_t *record,
     return rc;
 }
 
-/* Reads the record that RECORD->row names, and sets *ID to its inode. */
-static int read_lifetime (op_t *op, past_record_t *record, uint64_t *id,
-                          dfs_error_t *err)
+/* Reads the record that RECORD->row names. */
+static int read_lifetime (op_t *op, past_record_t *record, dfs_error_t *err)
 {
     const past_row_t *row = &record->row;
     const enum table table = (enum table)row->key[8];
@@ -118,7 +131,7 @@ static int read_lifetime (op_t *op, past_record_t *record, uint64_t *id,
     record->since = inode ? inode->since : dentry->since;
     record->is_directory =
         (inode ? inode->type : dentry->type) == DFS__FILE_TYPE__FILE_DIRECTORY;
-    *id = inode ? get_be64 (row->key + 9) : dentry->inode;
+    record->inode = inode ? get_be64 (row->key + 9) : dentry->inode;
     return 0;
 }
 
@@ -126,7 +139,6 @@ int past_record_read (op_t *op, enum table table, const MDB_val *k, const MDB_va
                       past_record_t *out, dfs_error_t *err)
 {
     const size_t prefix = table == T_DUE ? 4 : 8;
-    uint64_t id = 0;
 
     arena_reset (op->ns->leaf);
     const Dfs__RecPast *rec = unpack_record (&dfs__rec_past__descriptor, op->ns->leaf,
@@ -146,8 +158,8 @@ int past_record_read (op_t *op, enum table table, const MDB_val *k, const MDB_va
         policy_list_add (&out->policies, rec->policy);
     if (rec->has_other)
         policy_list_add (&out->policies, rec->other);
-    int rc = read_lifetime (op, out, &id, err);
-    return rc < 0 ? rc : add_path_policies (op, id, out, err);
+    int rc = read_lifetime (op, out, err);
+    return rc < 0 ? rc : add_path_policies (op, out, err);
 }
 
 /* Returns true if the policy or the snapshot OWNER, which has rows in TABLE, still
@@ -196,7 +208,6 @@ int past_record_find (op_t *op, enum table table, const uint8_t *key, size_t len
                       uint64_t end, past_record_t *out, dfs_error_t *err)
 {
     past_row_t row = {.len = 9 + len};
-    uint64_t id;
 
     put64 (row.key, end);
     row.key[8] = (uint8_t)table;
@@ -205,7 +216,7 @@ int past_record_find (op_t *op, enum table table, const uint8_t *key, size_t len
     if (rc != 0)
         return rc;
     out->row = row;
-    rc = read_lifetime (op, out, &id, err);
+    rc = read_lifetime (op, out, err);
     return rc < 0 ? rc : find_in (op, T_KEPT, out->since, end - 1, &row, out, err);
 }
 

@@ -18,6 +18,7 @@ typedef struct past_record {
     past_row_t row;
     Dfs__RecPast rec;
     uint64_t since, end; /* it was current from the log index SINCE until before END */
+    uint64_t inode;      /* of which it is a version or a name */
     bool is_directory;
     policy_list_t policies; /* begins with QUEUE */
     uint32_t queue;         /* the policy under which it waits, or waited last */
@@ -33,6 +34,9 @@ int past_record_read (op_t *op, enum table table, const MDB_val *k, const MDB_va
  * Returns 1, 0 if it has no row in `due` or `kept` yet, or a negative code. */
 int past_record_find (op_t *op, enum table table, const uint8_t *key, size_t len,
                       uint64_t end, past_record_t *out, dfs_error_t *err);
+/* Returns 1 if other history may be reached through RECORD, 0 if not, or a negative
+ * code. */
+int past_record_is_path (op_t *op, const past_record_t *record, dfs_error_t *err);
 /* Finds the newest snapshot that sees RECORD. With LOCKED, only locked snapshots
  * qualify. Returns 1, 0 or a negative code. */
 int past_record_snapshot (op_t *op, const past_record_t *record, bool locked,
