@@ -140,6 +140,12 @@ ns_plantable = \
 	broker/namespace/retention/snapshot_retain.c broker/namespace/retention/prune.c \
 	broker/namespace/retention/erase.c broker/namespace/history/lock.c \
 	broker/namespace/records/recount.c
+# The namespace of t/sim/namespace/lock_sim, which checks all promises after each entry.
+lock_world = \
+	t/sim/namespace/lock_sim.h t/sim/namespace/lock_draw.c t/sim/namespace/lock_leader.c \
+	t/sim/namespace/lock_hints.c t/sim/namespace/lock_promises.c \
+	t/sim/namespace/lock_read.c t/sim/namespace/lock_world.c \
+	t/unit/broker/any_message.c t/unit/broker/any_message.h $(ns_fixture)
 ns_libs = $(namespace_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_names
@@ -225,6 +231,11 @@ t_unit_broker_namespace_history_ns_history_lock_SOURCES = \
 	t/unit/broker/namespace/history/ns_history_lock.c \
 	t/unit/broker/namespace/ns_rollback.c $(ns_fixture)
 t_unit_broker_namespace_history_ns_history_lock_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/broker/namespace/history/ns_lock_sequences
+t_unit_broker_namespace_history_ns_lock_sequences_SOURCES = \
+	t/unit/broker/namespace/history/ns_lock_sequences.c $(lock_world)
+t_unit_broker_namespace_history_ns_lock_sequences_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_hash
 t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.c $(ns_fixture)

@@ -20,3 +20,8 @@ t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c \
 	$(ns_plantable)
 t_sim_namespace_history_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_history_sim_LDADD = broker/libcore.a $(ns_libs)
+
+UNIT_TESTS += t/sim/namespace/lock_sim
+t_sim_namespace_lock_sim_SOURCES = t/sim/namespace/lock_sim.c $(lock_world) $(ns_plantable)
+t_sim_namespace_lock_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
+t_sim_namespace_lock_sim_LDADD = $(ns_libs)

@@ -1,10 +1,60 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Builds messages by walking their protobuf-c descriptors. */
+/* Builds and prints messages by walking their protobuf-c descriptors. */
 #include "t/unit/broker/any_message.h"
 
-#include <assert.h>
+#include <ctype.h>
+#include <inttypes.h>
 #include <stdbool.h>
 #include <string.h>
+
+/* --- single fields --- */
+
+static size_t size_of (const ProtobufCFieldDescriptor *field)
+{
+    switch (field->type) {
+    case PROTOBUF_C_TYPE_STRING:
+    case PROTOBUF_C_TYPE_MESSAGE:
+        return sizeof (void *);
+    case PROTOBUF_C_TYPE_BYTES:
+        return sizeof (ProtobufCBinaryData);
+    case PROTOBUF_C_TYPE_INT64:
+    case PROTOBUF_C_TYPE_SINT64:
+    case PROTOBUF_C_TYPE_SFIXED64:
+    case PROTOBUF_C_TYPE_UINT64:
+    case PROTOBUF_C_TYPE_FIXED64:
+    case PROTOBUF_C_TYPE_DOUBLE:
+        return 8;
+    default:
+        return 4;
+    }
+}
+
+void any_put (arena_t *arena, ProtobufCMessage *message,
+              const ProtobufCFieldDescriptor *field, any_value_t value)
+{
+    uint8_t *at = (uint8_t *)message + field->offset;
+    uint8_t *quantifier = (uint8_t *)message + field->quantifier_offset;
+    const uint32_t small = (uint32_t)value.number;
+    const uint32_t flag = field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF ? field->id : 1;
+    const size_t size = size_of (field);
+
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        const void *old;
+        size_t n;
+        memcpy (&old, at, sizeof old);
+        memcpy (&n, quantifier, sizeof n);
+        uint8_t *list = arena_need (arena, (n + 1) * size);
+        if (n)
+            memcpy (list, old, n * size);
+        memcpy (at, &list, sizeof list);
+        at = list + n++ * size;
+        memcpy (quantifier, &n, sizeof n);
+    } else if (field->quantifier_offset)
+        memcpy (quantifier, &flag, sizeof flag);
+    memcpy (at, size == sizeof small ? (const void *)&small : &value, size);
+}
+
+/* --- messages with fixed values --- */
 
 static bool is_one_of (const char *name, const char *const *names)
 {
@@ -37,47 +87,28 @@ static ProtobufCBinaryData bytes_of (arena_t *arena, const char *name,
     return (ProtobufCBinaryData){32, arena_zalloc (arena, 32)};
 }
 
-/* Stores a value for FIELD in AT. Returns false if the value is only a placeholder. */
-static bool fill (arena_t *arena, const ProtobufCFieldDescriptor *field,
-                  const any_fields_t *fields, void *at)
+/* Chooses a VALUE for FIELD. Returns false if the value is only a placeholder. */
+static bool choose (arena_t *arena, const ProtobufCFieldDescriptor *field,
+                    const any_fields_t *fields, any_value_t *value)
 {
-    ProtobufCBinaryData bytes;
-    ProtobufCMessage *message;
     const ProtobufCEnumDescriptor *values = field->descriptor;
-    uint64_t number = strcmp (field->name, "inode") == 0
-                          ? fields->inode
-                          : !strstr (field->name, "offset");
-    uint32_t small = (uint32_t)number;
     bool known = false;
-    char *text;
 
-    switch (field->type) {
-    case PROTOBUF_C_TYPE_STRING:
-        text = arena_dup (arena, "x", 2);
-        memcpy (at, &text, sizeof text);
-        break;
-    case PROTOBUF_C_TYPE_BYTES:
-        bytes = bytes_of (arena, field->name, fields, &known);
-        memcpy (at, &bytes, sizeof bytes);
-        break;
-    case PROTOBUF_C_TYPE_MESSAGE:
-        message = any_message (arena, field->descriptor, fields);
-        memcpy (at, &message, sizeof message);
-        break;
-    case PROTOBUF_C_TYPE_ENUM:
-        memcpy (at, &values->values[0].value, 4);
-        break;
-    case PROTOBUF_C_TYPE_INT64:
-    case PROTOBUF_C_TYPE_SINT64:
-    case PROTOBUF_C_TYPE_SFIXED64:
-    case PROTOBUF_C_TYPE_UINT64:
-    case PROTOBUF_C_TYPE_FIXED64:
-        memcpy (at, &number, sizeof number);
-        known = strcmp (field->name, "chunk_length") == 0;
-        break;
-    default:
-        small = strcmp (field->name, "handle") == 0 ? 0 : small; /* an index */
-        memcpy (at, &small, sizeof small);
+    if (field->type == PROTOBUF_C_TYPE_STRING)
+        value->text = arena_dup (arena, "x", 2);
+    else if (field->type == PROTOBUF_C_TYPE_BYTES)
+        value->bytes = bytes_of (arena, field->name, fields, &known);
+    else if (field->type == PROTOBUF_C_TYPE_MESSAGE)
+        value->message = any_message (arena, field->descriptor, fields);
+    else if (field->type == PROTOBUF_C_TYPE_ENUM)
+        value->number = (uint64_t)values->values[0].value;
+    else if (size_of (field) == 4 && strcmp (field->name, "handle") == 0)
+        value->number = 0; /* an index */
+    else {
+        value->number = strcmp (field->name, "inode") == 0
+                            ? fields->inode
+                            : !strstr (field->name, "offset");
+        known = size_of (field) == 8 && strcmp (field->name, "chunk_length") == 0;
     }
     return known;
 }
@@ -85,40 +116,20 @@ static bool fill (arena_t *arena, const ProtobufCFieldDescriptor *field,
 ProtobufCMessage *any_message (arena_t *arena, const ProtobufCMessageDescriptor *type,
                                const any_fields_t *fields)
 {
-    ProtobufCMessage *message = arena_zalloc (arena, type->sizeof_message);
-    uint8_t *base = (uint8_t *)message;
+    ProtobufCMessage *message = arena_message (arena, type);
 
-    assert (message);
-    protobuf_c_message_init (type, message);
     for (unsigned i = 0; i < type->n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &type->fields[i];
-        union {
-            uint64_t number;
-            ProtobufCBinaryData bytes;
-            void *pointer;
-        } value = {.number = 0};
-        const size_t one = 1;
-        const protobuf_c_boolean has = true;
+        const bool nested = field->type == PROTOBUF_C_TYPE_MESSAGE;
+        any_value_t value;
 
-        if (field->label == PROTOBUF_C_LABEL_REQUIRED)
-            fill (arena, field, fields, base + field->offset);
-        else if (field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF)
+        if (field->label != PROTOBUF_C_LABEL_REQUIRED &&
+            field->label != PROTOBUF_C_LABEL_REPEATED &&
+            (nested || field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF))
             continue;
-        else if (field->label == PROTOBUF_C_LABEL_REPEATED) {
-            bool known = fill (arena, field, fields, &value);
-            void *list = arena_dup (arena, &value, sizeof value);
-            if (!known && field->type != PROTOBUF_C_TYPE_MESSAGE)
-                continue;
-            memcpy (base + field->offset, &list, sizeof list);
-            memcpy (base + field->quantifier_offset, &one, sizeof one);
-        } else if (field->type != PROTOBUF_C_TYPE_STRING &&
-                   field->type != PROTOBUF_C_TYPE_MESSAGE &&
-                   fill (arena, field, fields, &value)) {
-            memcpy (base + field->offset, &value,
-                    field->type == PROTOBUF_C_TYPE_BYTES ? sizeof value.bytes
-                                                         : sizeof value.number);
-            memcpy (base + field->quantifier_offset, &has, sizeof has);
-        }
+        if (choose (arena, field, fields, &value) || nested ||
+            field->label == PROTOBUF_C_LABEL_REQUIRED)
+            any_put (arena, message, field, value);
     }
     return message;
 }
@@ -126,9 +137,85 @@ ProtobufCMessage *any_message (arena_t *arena, const ProtobufCMessageDescriptor 
 void any_choose (arena_t *arena, ProtobufCMessage *message,
                  const ProtobufCFieldDescriptor *field, const any_fields_t *fields)
 {
-    uint8_t *base = (uint8_t *)message;
-    const uint32_t kind = field->id;
+    any_value_t value;
 
-    fill (arena, field, fields, base + field->offset);
-    memcpy (base + field->quantifier_offset, &kind, sizeof kind);
+    choose (arena, field, fields, &value);
+    any_put (arena, message, field, value);
+}
+
+/* --- printing --- */
+
+static void print_bytes (FILE *out, ProtobufCBinaryData bytes)
+{
+    size_t n = 0;
+
+    while (n < bytes.len && isprint (bytes.data[n]))
+        n++;
+    if (n == bytes.len)
+        fprintf (out, "\"%.*s\"", (int)n, n ? (const char *)bytes.data : "");
+    else
+        fprintf (out, "0x%02x..", bytes.data[0]);
+}
+
+static void print_value (FILE *out, const ProtobufCFieldDescriptor *field,
+                         const uint8_t *at)
+{
+    any_value_t value = {.number = 0};
+    int32_t small;
+
+    memcpy (&value, at, size_of (field));
+    memcpy (&small, at, sizeof small);
+    if (field->type == PROTOBUF_C_TYPE_STRING)
+        fprintf (out, "\"%s\"", value.text);
+    else if (field->type == PROTOBUF_C_TYPE_BYTES)
+        print_bytes (out, value.bytes);
+    else if (field->type == PROTOBUF_C_TYPE_MESSAGE)
+        any_print (out, value.message);
+    else if (size_of (field) == sizeof small)
+        fprintf (out, "%" PRId32, small);
+    else
+        fprintf (out, "%" PRIu64, value.number);
+}
+
+/* Returns how many values FIELD has in MESSAGE, and the address of the first. */
+static size_t values_of (const ProtobufCMessage *message,
+                         const ProtobufCFieldDescriptor *field, const uint8_t **first)
+{
+    const uint8_t *quantifier = (const uint8_t *)message + field->quantifier_offset;
+    const void *pointer;
+    uint32_t flag;
+    size_t n;
+
+    *first = (const uint8_t *)message + field->offset;
+    if (field->label == PROTOBUF_C_LABEL_REQUIRED)
+        return 1;
+    if (field->label == PROTOBUF_C_LABEL_REPEATED) {
+        memcpy (&n, quantifier, sizeof n);
+        memcpy (first, *first, sizeof *first);
+        return n;
+    }
+    if (field->quantifier_offset == 0) {
+        memcpy (&pointer, *first, sizeof pointer);
+        return pointer != NULL;
+    }
+    memcpy (&flag, quantifier, sizeof flag);
+    return field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF ? flag == field->id : flag != 0;
+}
+
+void any_print (FILE *out, const ProtobufCMessage *message)
+{
+    const char *separator = "";
+
+    fputc ('{', out);
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        const uint8_t *first;
+
+        for (size_t k = 0, n = values_of (message, field, &first); k < n; k++) {
+            fprintf (out, "%s%s=", separator, field->name);
+            print_value (out, field, first + k * size_of (field));
+            separator = " ";
+        }
+    }
+    fputc ('}', out);
 }

@@ -4,6 +4,8 @@
 #ifndef T_UNIT_BROKER_ANY_MESSAGE_H
 #define T_UNIT_BROKER_ANY_MESSAGE_H
 
+#include <stdio.h>
+
 #include <protobuf-c/protobuf-c.h>
 
 #include "common/arena.h"
@@ -22,5 +24,19 @@ ProtobufCMessage *any_message (arena_t *arena, const ProtobufCMessageDescriptor 
 /* Selects FIELD in a oneof of MESSAGE, and fills it with a message of its type. */
 void any_choose (arena_t *arena, ProtobufCMessage *message,
                  const ProtobufCFieldDescriptor *field, const any_fields_t *fields);
+
+/* Booleans and enumerated values are numbers too. */
+typedef union any_value {
+    uint64_t number;
+    ProtobufCBinaryData bytes;
+    char *text;
+    ProtobufCMessage *message;
+} any_value_t;
+
+/* Sets FIELD of MESSAGE to VALUE, or appends VALUE if the field is repeated. */
+void any_put (arena_t *arena, ProtobufCMessage *message,
+              const ProtobufCFieldDescriptor *field, any_value_t value);
+/* Prints the fields that are set, on one line. */
+void any_print (FILE *out, const ProtobufCMessage *message);
 
 #endif

@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Short sequences for the faults that t/sim/namespace/lock_sim has found. They run in
+ * its world, which checks all promises after each entry. */
+#include "msgs/level.h"
+#include "msgs/transport/envelope.h"
+#include "t/sim/namespace/lock_sim.h"
+
+static int setup (void **state)
+{
+    static tally_t tally;
+
+    *state = world_new (1, LEVEL_MAX, &tally);
+    return 0;
+}
+
+static int teardown (void **state)
+{
+    world_t *w = *state;
+
+    world_reopen (w, true);
+    const bool failed = w->failure[0];
+    if (failed)
+        world_print_trace (w);
+    world_destroy (&w);
+    return failed;
+}
+
+static int submit (world_t *w, void *body)
+{
+    return ns_code (world_apply (w, ADMIN, world_op (w, body)));
+}
+
+static void put (world_t *w, const char *path)
+{
+    Dfs__Op *op = hints_new_file (w, path);
+
+    message_set (op->commit, replace, true);
+    assert_ok (submit (w, op->commit));
+}
+
+/* Gives the default policy a retention and a lock of PERIOD. */
+static void lock_for (world_t *w, uint64_t period)
+{
+    Dfs__OpPolicyPast *body = message_new (w->arena, op_policy_past);
+
+    body->id = 1;
+    message_set (body, history_ns, period);
+    message_set (body, lock_ns, period);
+    assert_ok (submit (w, body));
+}
+
+static void remove_tree (world_t *w, const char *path)
+{
+    Dfs__OpUnlink *body = message_new (w->arena, op_unlink);
+
+    ns_text (&body->path, path);
+    message_set (body, recursive, true);
+    assert_ok (submit (w, body));
+}
+
+static void erase (world_t *w, const char *path)
+{
+    Dfs__OpErase *body = message_new (w->arena, op_erase);
+
+    ns_text (&body->path, path);
+    assert_ok (submit (w, body));
+    while (leader_work (w))
+        continue;
+}
+
+static uint64_t history_records (const world_t *w)
+{
+    namespace_totals_t totals;
+
+    namespace_totals (w->fx.ns, &totals);
+    return totals.past_records;
+}
+
+static void names_outlast_a_version_under_a_former_lock (void **state)
+{
+    world_t *w = *state;
+
+    lock_for (w, HOUR);
+    put (w, "/a/b/locked");
+    put (w, "/a/c/unlocked");
+    lock_for (w, 0);
+    w->fx.time += 45 * MINUTE;
+    put (w, "/a/b/locked"); /* its first version is locked for an hour */
+    w->fx.time += 30 * MINUTE;
+    remove_tree (w, "/a");
+    erase (w, "/a");
+    assert_int_equal (history_records (w), 6); /* two for each of a, b and locked */
+    w->fx.time += 45 * MINUTE;
+    erase (w, "/");
+    assert_int_equal (history_records (w), 0);
+}
+
+static void a_file_without_a_name_cannot_be_replaced (void **state)
+{
+    world_t *w = *state;
+    Dfs__OpSymlink *symlink = message_new (w->arena, op_symlink);
+    Dfs__OpClone *clone = message_new (w->arena, op_clone);
+    Dfs__OpCommit *commit = message_new (w->arena, op_commit);
+
+    put (w, "/file");
+    ns_text (&symlink->path, "/link");
+    ns_text (&symlink->target, "file");
+    assert_ok (submit (w, symlink));
+    const uint64_t link = tree_find (w->tree, "/link")->inode;
+
+    ns_text (&symlink->path, "");
+    message_set (symlink, path_base, link);
+    message_set (symlink, replace, true);
+    assert_code (submit (w, symlink), DFS_EINVAL);
+    ns_text (&clone->from, "/file");
+    message_set (clone, to_base, link);
+    assert_code (submit (w, clone), DFS_EINVAL);
+    message_set (commit, path_base, link);
+    message_set (commit, replace, true);
+    assert_code (submit (w, commit), DFS_EINVAL);
+    commit->path_base = tree_find (w->tree, "/file")->inode;
+    assert_ok (submit (w, commit)); /* this keeps the inode */
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown (f, setup, teardown)
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST (names_outlast_a_version_under_a_former_lock),
+        TEST (a_file_without_a_name_cannot_be_replaced),
+    };
+
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests (tests, NULL, NULL);
+}
