@@ -16,14 +16,14 @@ test_expect_success 'a tree with versions, removed names, and a snapshot of all 
 
 test_expect_success 'rm --now: no moment has it any more, and the rest is as it was' '
     dfs-client mkdir /secret && dfs-client put -q one /secret/a && then=$(version /secret/a) && dfs-client rm -r --now /secret &&
-    wait_until 30 gone_then $then /secret/a && wait_until 30 no_deleted / secret && test_expect_code 3 dfs-client restore /secret &&
+    gone_then $then /secret/a && no_deleted / secret && test_expect_code 3 dfs-client restore /secret &&
     dfs-client cat --at $then /tree/file >out && test_cmp two out && dfs-client cat --at all /other >out && test_cmp one out &&
     test_expect_code 3 dfs-client rm --now /never
 '
 
 test_expect_success 'history prune: what the tree was goes, what it is stays' '
     dfs-client admin history prune --dry-run /tree >out && cat out && grep "would erase [0-9]* deleted path" out && dfs-client cat --at all /tree/file >out &&
-    dfs-client admin history prune /tree && wait_until 30 no_deleted /tree sub && wait_until 30 gone_then all /tree/file &&
+    dfs-client admin history prune /tree && no_deleted /tree sub && gone_then all /tree/file &&
     dfs-client cat /tree/file >out && test_cmp two out && dfs-client cat --at all /other >out && test_cmp one out &&
     test_expect_code 3 dfs-client ls --at $first /tree 2>err && cat err && grep "no longer retained" err && test_expect_code 2 dfs-client admin history
 '
@@ -31,14 +31,15 @@ test_expect_success 'history prune: what the tree was goes, what it is stays' '
 test_expect_success 'a locked snapshot keeps what it has, and each command says so before and after' '
     dfs-client mkdir /held && dfs-client put -q one /held/a && dfs-client snapshot create legal --lock 30d && dfs-client put -q two /held/a &&
     dfs-client admin history prune --dry-run /held >out && cat out && grep "snapshot legal .*locked for another 29d" out &&
-    dfs-client admin history prune /held >out && cat out && grep "snapshot legal .*locked" out &&
+    test_expect_code 5 dfs-client admin history prune /held >out 2>err && test_must_be_empty out &&
+    grep "kept 1 old version and 0 former names, such as /held/a, because snapshot legal is locked for up to 29d" err &&
     dfs-client ls -R --at legal / >out && grep "^held/a" out && dfs-client cat --at $(version /held/a) /held/a >out && test_cmp two out &&
-    dfs-client rm -r --now /held >out && grep "snapshot legal .*locked" out && dfs-client cat --at legal /held/a >out && test_cmp one out
+    test_expect_code 5 dfs-client rm -r --now /held 2>err && grep "snapshot legal .*locked" err && dfs-client cat --at legal /held/a >out && test_cmp one out
 '
 
 test_expect_success 'only what is older goes; what is locked does not' '
     dfs-client put -q one /v && a=$(version /v) && dfs-client put -q two /v && b=$(version /v) && dfs-client put -q one /v &&
-    dfs-client admin history prune --older $b /v && wait_until 30 gone_then $a /v && dfs-client cat --at $b /v >out && test_cmp two out &&
+    dfs-client admin history prune --older $b /v && gone_then $a /v && dfs-client cat --at $b /v >out && test_cmp two out &&
     dfs-client admin policy set default --history 3d --lock 2d &&
     test_expect_code 5 dfs-client admin history prune /v 2>err && grep "history is locked" err &&
     test_expect_code 5 dfs-client admin history prune --dry-run /v 2>dry && test_cmp err dry && test_expect_code 5 dfs-client rm --now /v 2>err &&

@@ -194,10 +194,14 @@ const tool_verb_t file_verbs[] = {
      .args = "PATH…",
      .help = "delete files and directories",
      .options = rm_options,
+     .json = true,
      .run = verb_rm,
      .description = "Delete each PATH. A deleted file stays in history for the "
                     "retention time of its policy, and 'dfs-client restore' can "
-                    "recover it until then. Its space is reclaimed afterwards.",
+                    "recover it until then. Its space is reclaimed afterwards.\n\n"
+                    "With --now, the command waits until the history is erased. If a "
+                    "lock keeps a part of it, the command says so and exits with "
+                    "status 5.",
      .examples = "dfs-client rm /docs/draft.pdf\n"
                  "dfs-client rm -r /tmp/build\n"},
     {.name = "mkdir",

@@ -12,6 +12,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/token_input.c client/cli/util/token_input.h \
 	client/cli/util/status_query.c client/cli/util/status_query.h \
 	client/cli/history/diff.c client/cli/history/diff.h \
+	client/cli/history/erasure.c client/cli/history/erasure.h \
 	client/cli/history/history.c client/cli/history/history.h \
 	client/cli/history/history_lock.c client/cli/history/history_lock.h \
 	client/cli/history/restore.c \

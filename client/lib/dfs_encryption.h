@@ -64,7 +64,8 @@ int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err);
  * if the file was written meanwhile. */
 int64_t dfs_file_reencrypt (dfs_file_t *file, dfs_error_t *err);
 /* Destroys the key of the directory PATH, and then deletes the directory and its
- * history. Returns DFS_ECONFLICT if another existing directory has the key. An
+ * history. Returns DFS_ECONFLICT if another existing directory has the key, and
+ * DFS_EPERM if a lock protects the key or keeps a part of the history. An
  * interrupted call can be repeated. Administrators only. */
 int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err);
 

@@ -121,8 +121,32 @@ int dfs_restore (dfs_t *dfs, const char *path, const dfs_restore_options_t *opti
 /* Deletes the old versions of PATH and of the tree below it before their retention
  * ends, also from snapshots. This covers the versions that were replaced or removed up
  * to version UP_TO, or all if UP_TO is 0. Current files and locked versions remain. The
- * deletion may finish shortly after the call returns. Requires an administrator. */
+ * call only starts the erasure. Requires an administrator. */
 int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err);
+
+enum dfs_erase_state {
+    DFS_ERASE_NOT_STARTED, /* the request failed */
+    DFS_ERASE_STARTED,     /* the erasure may still be running */
+    DFS_ERASE_ENDED,       /* the erasure has ended, and its outcome is unknown */
+    DFS_ERASE_REPORTED,    /* the erasure has ended, and the other fields are valid */
+};
+
+typedef struct dfs_erase_report {
+    enum dfs_erase_state state;
+    uint32_t policy;                    /* that has the longest lock; 0: a snapshot */
+    uint64_t erased;                    /* the number of deleted history records */
+    uint64_t kept_versions, kept_names; /* the numbers of locked ones */
+    uint64_t locked_ns;                 /* the time until the longest lock ends */
+    char lock_name[72];                 /* of that policy or snapshot */
+    char kept_path[4104];               /* the first path whose history was kept */
+    uint64_t reserved[8];
+} dfs_erase_report_t;
+/* Works like dfs_erase, and waits for the end. It returns 0 only if nothing was kept,
+ * DFS_EPERM if a lock kept something, and DFS_EVERSION if the outcome is unknown
+ * because the cluster is below format level 4. REPORT may be NULL, and is filled in
+ * even on failure. An interrupt or a timeout does not stop the erasure. */
+int dfs_erase_and_wait (dfs_t *dfs, const char *path, uint64_t up_to,
+                        dfs_erase_report_t *report, dfs_error_t *err);
 
 /* The bytes in current files, in the history, and only in snapshots. These are logical
  * sizes, which count the content of each file once, regardless of replication and
@@ -147,13 +171,15 @@ typedef struct dfs_policy_past {
     uint64_t history_max_ns; /* a longer retention while there is free space */
     uint64_t variant_of; /* from dfs_policy_past: the base policy of a variant, or 0 */
     uint64_t yearly;     /* like MONTHLY; it needs format level 3 */
-    uint64_t reserved[5];
+    /* From dfs_policy_past: the longer lock that stays in force while a shortening is
+     * pending, and the time until LOCK_NS takes effect. Otherwise both are 0. */
+    uint64_t former_lock_ns, lock_delay_ns;
+    uint64_t reserved[3];
 } dfs_policy_past_t;
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err);
-/* Changes the retention settings. A duration of UINT64_MAX stays unchanged. The lock
- * can be extended at any time, but shortened only after its period has passed since it
- * was last set. */
+/* Changes the retention settings. A duration of UINT64_MAX stays unchanged. A longer
+ * lock takes effect at once, and a shorter one after the period of the old lock. */
 int dfs_policy_past_set (dfs_t *dfs, uint32_t policy, const dfs_policy_past_t *past,
                          dfs_error_t *err);
 

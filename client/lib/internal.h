@@ -12,6 +12,7 @@
 #include <stdatomic.h>
 
 #include "client/lib/dfs_encryption.h"
+#include "client/lib/dfs_past.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
 
@@ -21,9 +22,9 @@
 typedef struct list_extra {
     /* hash of the extended attributes, equal in every cluster; 0: none */
     uint64_t xattrs;
-    bool implicit;   /* as in dfs_attr_t */
-    uint64_t key_id; /* as in dfs_attr_t */
-    bool remote_link; /* the symlink leads to another cluster */
+    bool implicit;           /* as in dfs_attr_t */
+    uint64_t key_id;         /* as in dfs_attr_t */
+    bool remote_link;        /* the symlink leads to another cluster */
     uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
@@ -166,7 +167,13 @@ enum vault_change { VAULT_PROTECT, VAULT_RELEASE, VAULT_DELETE };
 int vault_files_change (dfs_t *dfs, const char *path, uint64_t id,
                         enum vault_change change, dfs_error_t *err);
 
-/* --- shredding --- */
+/* --- erasing and shredding --- */
+
+/* The two halves of dfs_erase_and_wait, so that several erasures can run at once. */
+int erase_start (dfs_t *dfs, const char *path, uint64_t up_to, uint64_t *job,
+                 dfs_error_t *err);
+int erase_await (dfs_t *dfs, const char *path, uint64_t job, dfs_erase_report_t *report,
+                 dfs_error_t *err);
 
 typedef struct shred_plan {
     enum dfs_key_kind kind; /* DFS_KEY_NONE: the key is already destroyed */
@@ -179,11 +186,12 @@ typedef struct shred_plan {
  * inside it that has another key. */
 typedef void (shred_note_f) (const char *path, bool shared, void *arg);
 /* The two halves of dfs_shred. shred_examine changes nothing, and returns DFS_ECONFLICT
- * if the key is shared. NOTE may be NULL. */
+ * if the key is shared. NOTE may be NULL. Once the erasure has started, which REPORT
+ * shows, shred_execute has the result of dfs_erase_and_wait. */
 int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_f *note,
                    void *arg, dfs_error_t *err);
 int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
-                   dfs_error_t *err);
+                   dfs_erase_report_t *report, dfs_error_t *err);
 
 /* --- changed directories --- */
 

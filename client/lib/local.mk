@@ -49,6 +49,7 @@ libdfs_sources = \
 	client/lib/get/get_open.c \
 	client/lib/get/get_receive.c \
 	client/lib/get/verify_write.c client/lib/get/verify_write.h \
+	client/lib/history/erase.c \
 	client/lib/history/history.c \
 	client/lib/history/point_in_time.c \
 	client/lib/history/policy_list.h \

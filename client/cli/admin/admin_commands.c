@@ -135,8 +135,7 @@ static const tool_option_t create_options[] = {
      "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
     {RETENTION_LOCK, "lock", "TIME",
      "prevent all users, including administrators, from erasing history that is newer "
-     "than TIME; the lock can be shortened only when TIME has passed since it was last "
-     "set"},
+     "than TIME; a shorter lock takes effect after the period of the old one"},
     {0, NULL, NULL, NULL},
 };
 
@@ -211,7 +210,7 @@ static const tool_verb_t policy_commands[] = {
          "replicas of existing files in the background.\n\n"
          "The retention of --history is guaranteed: if the disks fill up, writes fail "
          "before old versions are deleted. A history lock can be extended at once, but "
-         "a shorter lock takes effect only after the current one has passed.",
+         "a shorter lock takes effect only after the period of the old one.",
      .examples = "dfs-client admin policy set default --replicas 3\n"
                  "dfs-client admin policy set default --history 7d --keep "
                  "hourly=24,daily=14\n"},
@@ -302,8 +301,9 @@ static const tool_verb_t space_commands[] = {
      .help = "permanently erase the old versions below a path",
      .options = prune_options,
      .description = "Permanently erase the old versions and deleted files at and below "
-                    "PATH, from both history and snapshots. Current files stay. Data "
-                    "under a history lock or in a locked snapshot is not erased. The "
+                    "PATH, from both history and snapshots. Current files stay. The "
+                    "command waits for the end. If a history lock or a locked snapshot "
+                    "keeps a version, it says so and exits with status 5. The "
                     "space is reclaimed later, as for any deleted data.",
      .examples = "dfs-client admin history prune --dry-run /scratch\n"
                  "dfs-client admin history prune --older 7d /scratch\n"},

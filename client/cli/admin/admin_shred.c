@@ -6,16 +6,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "client/cli/history/erasure.h"
+#include "client/cli/history/history_lock.h"
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_fallback.h"
 #include "client/lib/internal.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
 typedef struct findings {
     const char *path;
     bool shared;
+    bool erased; /* the erasure has not failed, and no lock kept anything */
     json_t *nested, *mirrors; /* arrays of paths */
 } findings_t;
 
@@ -48,7 +52,7 @@ static void print_text (const findings_t *self, const shred_plan_t *plan, bool d
     char size[32], *shown = tool_shown (self->path);
 
     if (done)
-        tool_say ("shredded %s\n", shown);
+        tool_say ("%s %s\n", self->erased ? "shredded" : "destroyed the key of", shown);
     else
         tool_say ("would destroy the key of %s%s, %" PRIu64
                   " file%s (%s), and all their history\n",
@@ -76,11 +80,40 @@ static void print_text (const findings_t *self, const shred_plan_t *plan, bool d
                   "of every earlier master key and recovery key.\n");
 }
 
+static void print_json (const findings_t *self, const shred_plan_t *plan, bool done,
+                        const dfs_erase_report_t *report)
+{
+    out_json (json_pack (
+        "{s:o, s:b, s:o, s:o, s:O, s:O, s:o*}", "path", out_text (self->path),
+        "shredded", done, "files", out_number (plan->files), "bytes",
+        out_number (plan->bytes), "nested_keys", self->nested, "mirrors", self->mirrors,
+        "erasure",
+        report->state == DFS_ERASE_NOT_STARTED ? NULL : erasure_json (report)));
+}
+
+/* A nested directory with its own key can be locked although the shredded key is not.
+ * Below FEATURE_PATH_RETENTION, the erasure would make its history unreachable. */
+static int check_nested_locks (dfs_t *dfs, const char *path, bool force,
+                               dfs_error_t *err)
+{
+    const bool enforced = history_lock_level (dfs) >= FEATURE_PATH_RETENTION;
+    dfs_error_t found;
+
+    if ((force && enforced) || history_lock_check_tree (dfs, path, &found) == 0)
+        return 0;
+    if (force)
+        return fail (err, found.code, "nothing was destroyed, because %.400s",
+                     found.text);
+    tool_error (path, "warning: %s", found.text);
+    return 0;
+}
+
 int admin_shred (dfs_t *dfs, const char *path, bool force)
 {
     findings_t found = {
         .path = path, .nested = json_array (), .mirrors = json_array ()};
     dfs_error_t err = {0};
+    dfs_erase_report_t report = {0};
     shred_plan_t plan;
     char id[33];
     int rc = shred_examine (dfs, path, &plan, note_directory, &found, &err);
@@ -92,19 +125,26 @@ int admin_shred (dfs_t *dfs, const char *path, bool force)
             "directories first, or erase only this one with 'dfs-client rm -r --now'");
     if (rc == 0 && clusters_id (NULL, id, NULL) == 0)
         mirror_fallback_each (id, path, add_path, found.mirrors);
-    if (rc == 0 && force)
-        rc = shred_execute (dfs, path, &plan, &err);
-    if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:o, s:b, s:o, s:o, s:O, s:O}", "path", out_text (path),
-                             "shredded", force, "files", out_number (plan.files),
-                             "bytes", out_number (plan.bytes), "nested_keys",
-                             found.nested, "mirrors", found.mirrors));
-    else if (rc == 0)
+    if (rc == 0)
+        rc = check_nested_locks (dfs, path, force, &err);
+    if (rc == 0 && force) {
+        erasure_note_interrupts ();
+        rc = shred_execute (dfs, path, &plan, &report, &err);
+        if (rc == 0 && report.state == DFS_ERASE_NOT_STARTED)
+            tool_error (path,
+                        "warning: the names stay in the history, because a parent "
+                        "directory was deleted or moved");
+    }
+    const bool has_result = rc == 0 || report.state != DFS_ERASE_NOT_STARTED;
+    found.erased = rc == 0 || rc == DFS_EVERSION;
+    if (has_result && tool_common.json)
+        print_json (&found, &plan, force, &report);
+    else if (has_result)
         print_text (&found, &plan, force);
     json_decref (found.nested);
     json_decref (found.mirrors);
     if (rc < 0)
-        return tool_fail (path, &err);
+        return erasure_status (dfs, path, &report, &err);
     if (force)
         return 0;
     fflush (stdout);

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/history/history_lock.h"
+#include "msgs/features.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
@@ -120,6 +122,9 @@ int preview_policy_set (dfs_t *dfs, const dfs_policy_t *before, uint32_t replica
         add_schedule ("monthly", old.monthly, next->monthly);
         add_schedule ("yearly", old.yearly, next->yearly);
     }
+    if (next->lock_ns < old.lock_ns && history_lock_level (dfs) >= FEATURE_LOCK_DELAY)
+        preview_add ("would shorten the history lock, after a delay of %s",
+                     units_format_duration (lock, sizeof lock, old.lock_ns));
     add_shorter ("allow history to be erased", old.lock_ns, next->lock_ns);
     if (next->lock_ns != UINT64_MAX && next->lock_ns > 0)
         preview_add ("would set a history lock that nobody can shorten for %s",

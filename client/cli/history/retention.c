@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/history/erasure.h"
 #include "client/cli/history/history_lock.h"
 #include "client/lib/dfs_past.h"
 #include "client/tool/node_versions.h"
@@ -98,18 +99,6 @@ bool retention_is_given (const retention_options_t *args)
     return args->history || args->history_max || args->keep || args->lock;
 }
 
-int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
-                   const retention_options_t *args)
-{
-    dfs_policy_past_t retention = retention_parse (args);
-    dfs_error_t err = {0};
-    if (!retention_is_given (args))
-        return 0;
-    return dfs_policy_past_set (dfs, policy->id, &retention, &err) < 0
-               ? tool_fail (policy->name, &err)
-               : 0;
-}
-
 /* Returns zeros on failure, because the policy may just have been removed. */
 static dfs_policy_past_t load_retention (dfs_t *dfs, const dfs_policy_t *policy)
 {
@@ -118,6 +107,43 @@ static dfs_policy_past_t load_retention (dfs_t *dfs, const dfs_policy_t *policy)
     if (dfs_policy_past (dfs, policy->id, &retention, &err) < 0)
         retention = (dfs_policy_past_t){0};
     return retention;
+}
+
+/* A lock whose shortening is pending, in words. */
+typedef struct pending_lock {
+    char old[32], next[32], delay[32];
+} pending_lock_t;
+
+static pending_lock_t describe_pending (const dfs_policy_past_t *retention)
+{
+    const uint64_t delay = retention->lock_delay_ns;
+    pending_lock_t text = {.next = "none"};
+
+    units_format_duration (text.old, sizeof text.old, retention->former_lock_ns);
+    if (retention->lock_ns)
+        units_format_duration (text.next, sizeof text.next, retention->lock_ns);
+    units_format_duration (text.delay, sizeof text.delay, delay < SEC ? SEC : delay);
+    return text;
+}
+
+int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
+                   const retention_options_t *args)
+{
+    dfs_policy_past_t retention = retention_parse (args);
+    dfs_error_t err = {0};
+    if (!retention_is_given (args))
+        return 0;
+    if (dfs_policy_past_set (dfs, policy->id, &retention, &err) < 0)
+        return tool_fail (policy->name, &err);
+    retention = load_retention (dfs, policy);
+    if (retention.former_lock_ns) {
+        const pending_lock_t text = describe_pending (&retention);
+        tool_say (
+            "the history lock of %s changes from %s to %s in %s; versions that are "
+            "replaced until then stay locked for %s\n",
+            policy->name, text.old, text.next, text.delay, text.old);
+    }
+    return 0;
 }
 
 static void add_duration (table_t *table, uint64_t ns)
@@ -141,7 +167,11 @@ void retention_add_columns (dfs_t *dfs, const dfs_policy_t *policy, table_t *tab
     add_duration (table, retention.history_max_ns > retention.history_ns
                              ? retention.history_max_ns
                              : 0);
-    add_duration (table, retention.lock_ns);
+    if (retention.former_lock_ns) {
+        const pending_lock_t text = describe_pending (&retention);
+        table_add (table, "%s (%s in %s)", text.old, text.next, text.delay);
+    } else
+        add_duration (table, retention.lock_ns);
     if (retention.variant_of)
         table_add (table, "same as policy %" PRIu64, retention.variant_of);
     else
@@ -161,6 +191,11 @@ void retention_add_json (dfs_t *dfs, const dfs_policy_t *policy, json_t *object)
     json_object_set_new (object, "history_max_seconds",
                          out_number (retention.history_max_ns / SEC));
     json_object_set_new (object, "lock_seconds", out_number (retention.lock_ns / SEC));
+    json_object_set_new (object, "former_lock_seconds",
+                         out_number (retention.former_lock_ns / SEC));
+    json_object_set_new (object, "lock_delay_seconds",
+                         out_number (retention.lock_delay_ns / SEC +
+                                     (retention.lock_delay_ns % SEC > 0)));
     json_object_set_new (object, "keep", keep);
     if (retention.variant_of)
         json_object_set_new (object, "variant_of", out_number (retention.variant_of));
@@ -254,24 +289,43 @@ void retention_warn_of_moved (dfs_t *dfs, const char *path)
     node_versions_clear (&versions);
 }
 
-static int prune (dfs_t *dfs, const char *path, uint64_t up_to, bool dry_run)
+/* Warns of a locked tree below PATH, where no report of the brokers will name it. */
+static void warn_of_locked_tree (dfs_t *dfs, const char *path)
+{
+    dfs_error_t err;
+
+    if (history_lock_check_tree (dfs, path, &err) < 0)
+        tool_error (path, "warning: %s, so its recent versions are kept", err.text);
+}
+
+static int prune (dfs_t *dfs, const char *path, uint64_t up_to)
+{
+    dfs_erase_report_t report;
+    dfs_error_t err = {0};
+
+    erasure_note_interrupts ();
+    if (dfs_erase_and_wait (dfs, path, up_to, &report, &err) == 0)
+        tool_say ("pruned the old versions of %s from history and snapshots; their "
+                  "space will be reclaimed later\n",
+                  path);
+    if (tool_common.json && report.state != DFS_ERASE_NOT_STARTED)
+        out_json (json_pack ("{s:o, s:o}", "path", out_text (path), "erasure",
+                             erasure_json (&report)));
+    if (err.code == DFS_EVERSION)
+        warn_of_locked_tree (dfs, path);
+    return erasure_status (dfs, path, &report, &err);
+}
+
+static int preview_prune (dfs_t *dfs, const char *path, uint64_t up_to)
 {
     removed_sum_t sum = {.up_to = up_to};
     dfs_error_t err = {0};
     char size[32];
-    if (!dry_run) {
-        if (dfs_erase (dfs, path, up_to, &err) < 0)
-            return tool_fail (path, &err);
-        tool_say ("pruned the old versions of %s from history and snapshots; their "
-                  "space will be reclaimed later\n",
-                  path);
-        history_lock_print_snapshots (dfs, path);
-        return 0;
-    }
     if (history_lock_check (dfs, path, &err) < 0 ||
         sum_removed (dfs, path, &sum, &err) < 0)
         return tool_fail (path, &err);
     retention_warn_of_moved (dfs, path);
+    warn_of_locked_tree (dfs, path);
     if (tool_common.json) {
         out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (path), "names",
                              out_number (sum.names), "bytes", out_number (sum.bytes)));
@@ -293,7 +347,8 @@ int retention_prune (const char *operand, const retention_options_t *args, bool 
     char *path = path_remote (operand);
     int status = args->older && dfs_moment (dfs, args->older, &moment, &err) < 0
                      ? tool_fail (args->older, &err)
-                     : prune (dfs, path, moment.version, dry_run);
+                 : dry_run ? preview_prune (dfs, path, moment.version)
+                           : prune (dfs, path, moment.version);
     free (path);
     dfs_close (&dfs);
     return status;

@@ -2,13 +2,13 @@
 /* rm, mv, mkdir and rmdir. */
 #include <assert.h>
 #include <getopt.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cli/access/encryption.h"
+#include "client/cli/history/erasure.h"
 #include "client/cli/history/history_lock.h"
 #include "client/cli/history/retention.h"
 #include "client/cli/namespace/inherit_policy.h"
@@ -23,7 +23,6 @@
 #include "common/io.h"
 
 #define RM_BATCH 512
-#define POLL_MS  100
 
 enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
 
@@ -71,6 +70,7 @@ typedef struct rm {
     int status;
     char *paths[RM_BATCH];
     size_t n;
+    erasures_t erasures;
 } rm_t;
 
 static void rm_report (rm_t *rm, const char *path, int code, const char *text)
@@ -126,85 +126,17 @@ static int rm_one (rm_t *rm, const char *operand, const char *path, bool recursi
                        : dfs_unlink (rm->dfs, path, recursive, err);
 }
 
-/* The events that took a file away from a path. */
-typedef struct removals {
-    uint64_t after, newest;
-    size_t n; /* later than version AFTER */
-} removals_t;
-
-static int count_removal (const dfs_event_t *event, void *arg)
+static int rm_now_preview (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    removals_t *self = arg;
+    int rc = history_lock_check (dfs, path, err);
 
-    if (event->what == DFS_WHAT_REMOVED || event->what == DFS_WHAT_MOVED_TO) {
-        self->newest = self->newest ? self->newest : event->version;
-        self->n += event->version > self->after;
-    }
-    return 0;
-}
-
-/* Finds the inode that PATH has, or had last. *INODE stays 0 if none is on record. */
-static int last_inode (dfs_t *dfs, const char *path, uint64_t *inode, dfs_error_t *err)
-{
-    removals_t removals = {0};
-    dfs_stat_t st = {0};
-    int rc = dfs_stat (dfs, path, false, &st, err);
-
-    if (rc == DFS_ENOENT)
-        rc = dfs_history (dfs, path, true, 1, count_removal, &removals, err);
-    if (rc == 0 && removals.newest) {
-        dfs_read_at (dfs, removals.newest - 1);
-        rc = dfs_stat (dfs, path, false, &st, err);
-        dfs_read_at (dfs, 0);
-    }
-    *inode = st.inode;
-    dfs_stat_clear (&st);
-    return rc == DFS_ENOENT || rc == DFS_EPRUNED ? 0 : rc;
-}
-
-static int try_listing (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
-{
-    const dfs_dir_options_t options = {.page = 1, .basic = true};
-    const dfs_entry_t *entry;
-    dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){inode, ""}, &options, err);
-    int rc = dir ? dfs_dir_read (dir, &entry, err) : err->code;
-
-    dfs_dir_close (&dir);
-    return rc;
-}
-
-/* The files of a large tree enter the history in later versions than its name. Only the
- * stored text of the refusal shows that the brokers are still working on the tree. */
-static int await_removal (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
-{
-    int rc;
-
-    while ((rc = try_listing (dfs, inode, err)) == DFS_ESTALE &&
-           strstr (err->text, "directory was removed"))
-        poll (NULL, 0, POLL_MS);
-    return rc == DFS_ESTALE || rc == DFS_ENOTDIR ? 0 : rc;
-}
-
-/* Erases PATH up to the current version, unless another file has had the name since
- * version BEGAN. The command itself has made OWN removals. */
-static int erase_removed (dfs_t *dfs, const char *path, uint64_t began, size_t own,
-                          dfs_error_t *err)
-{
-    removals_t removals = {.after = began};
-    dfs_moment_t now;
-    dfs_attr_t attr;
-    int rc = dfs_moment (dfs, "0s", &now, err);
-
+    retention_warn_of_moved (dfs, path);
     if (rc == 0)
-        rc = dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, err);
-    const bool exists = rc == 0;
-    if (rc == DFS_ENOENT)
-        rc = dfs_history (dfs, path, true, 0, count_removal, &removals, err);
-    if (exists || removals.n > own)
-        return fail (err, DFS_ECONFLICT,
-                     "another file has taken the name meanwhile; 'dfs-client admin "
-                     "history prune' erases the old versions of both");
-    return rc < 0 && rc != DFS_ENOENT ? rc : dfs_erase (dfs, path, now.version, err);
+        rc = preview_erase (dfs, path, err);
+    if (rc < 0)
+        return rc;
+    history_lock_print_snapshots (dfs, path);
+    return history_lock_check_tree (dfs, path, err);
 }
 
 /* PATH may already be deleted. */
@@ -212,30 +144,21 @@ static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursi
                    dfs_error_t *err)
 {
     dfs_moment_t began;
-    uint64_t inode = 0;
     int rc = dfs_moment (rm->dfs, "0s", &began, err);
 
-    if (rc < 0 || (rc = last_inode (rm->dfs, path, &inode, err)) < 0)
+    if (rc < 0)
         return rc;
     int removed = rm_one (rm, operand, path, recursive, err);
     if (removed != 0 && removed != DFS_ENOENT)
         return removed;
-    if (rm->dry_run) {
-        rc = history_lock_check (rm->dfs, path, err);
-        retention_warn_of_moved (rm->dfs, path);
-    } else if (inode && (recursive || removed < 0))
-        rc = await_removal (rm->dfs, inode, err);
-    if (rc >= 0)
-        rc = rm->dry_run
-                 ? preview_erase (rm->dfs, path, err)
-                 : erase_removed (rm->dfs, path, began.version, removed == 0, err);
-    if (rc < 0 && removed == 0 && !rm->dry_run) {
+    if (rm->dry_run)
+        return rm_now_preview (rm->dfs, path, err);
+    rc = erasures_add (&rm->erasures, path, began.version, removed == 0, err);
+    if (rc < 0 && removed == 0) {
         const dfs_error_t why = *err;
         snprintf (err->text, sizeof err->text,
                   "deleted, but its history was not erased: %.400s", why.text);
     }
-    if (rc == 0)
-        history_lock_print_snapshots (rm->dfs, path);
     return rc;
 }
 
@@ -255,7 +178,13 @@ int verb_rm (int argc, char **argv)
         else
             rm->force = true;
     tool_operands (argc, 1, INT32_MAX);
-    rm->dfs = tool_open ();
+    const bool erases = now && !rm->dry_run;
+    if (tool_common.json && !erases)
+        tool_usage ("--json applies only with --now, and not with --dry-run");
+    rm->dfs = rm->erasures.dfs = tool_open ();
+    rm->erasures.status = &rm->status;
+    if (erases)
+        erasure_note_interrupts ();
     if (now) /* the erase would not reach the history of another cluster */
         dfs_confine (rm->dfs);
     for (; optind < argc; optind++) {
@@ -281,6 +210,7 @@ int verb_rm (int argc, char **argv)
         free (path);
     }
     rm_flush (rm);
+    erasures_finish (&rm->erasures);
     int status = rm->status;
     dfs_close (&rm->dfs);
     free (rm);

@@ -208,13 +208,14 @@ int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_
 /* --- destroying --- */
 
 int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
-                   dfs_error_t *err)
+                   dfs_erase_report_t *report, dfs_error_t *err)
 {
     const dfs_at_t at = {0, path};
     Dfs__OpDirKey shred = DFS__OP_DIR_KEY__INIT;
     Dfs__OpUnlink removal = DFS__OP_UNLINK__INIT;
     Dfs__Op op = DFS__OP__INIT;
 
+    *report = (dfs_erase_report_t){0};
     shred.step = DFS__DIR_KEY_STEP__DIR_KEY_SHRED;
     shred.path = removal.path = at_path (at);
     message_set (&shred, inode, plan->inode);
@@ -229,17 +230,24 @@ int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
     op.unlink = &removal;
     rc = at_change (dfs, &op, at, NULL, err);
     if (rc == 0 || rc == DFS_ENOENT)
-        rc = dfs_erase (dfs, path, 0, err);
+        rc = dfs_erase_and_wait (dfs, path, 0, report, err);
+    if (report->state != DFS_ERASE_NOT_STARTED)
+        return rc;
     /* If a parent was deleted too, the names stay until the history expires. */
-    return rc == 0 || rc == DFS_ENOENT
-               ? 0
-               : wrap (err, "the key is destroyed, but the names remain");
+    return rc == DFS_ENOENT ? 0
+                            : wrap (err, "the key is destroyed, but the names remain");
 }
 
 int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
+    dfs_erase_report_t report;
     shred_plan_t plan;
     int rc = shred_examine (dfs, path, &plan, NULL, NULL, err);
 
-    return rc < 0 ? rc : shred_execute (dfs, path, &plan, err);
+    if (rc < 0)
+        return rc;
+    rc = shred_execute (dfs, path, &plan, &report, err);
+    if (rc == 0 || report.state == DFS_ERASE_NOT_STARTED)
+        return rc;
+    return rc == DFS_EVERSION ? 0 : wrap (err, "the key is destroyed");
 }

@@ -216,17 +216,6 @@ static void on_lock_result (void *arg, const Dfs__OpResult *result)
     lock->pid = result->lock->pid;
 }
 
-/* Sleeps for NS nanoseconds. Returns false if the call was interrupted. */
-static bool sleep_interruptibly (call_t *call, uint64_t ns)
-{
-    pthread_mutex_lock (&call->dfs->lock);
-    while (!call->interrupted && call_sleep (call, ns))
-        ;
-    bool completed = !call->interrupted;
-    pthread_mutex_unlock (&call->dfs->lock);
-    return completed;
-}
-
 /* Returns true if the owner of LOCK already holds a lock on any part of its range. */
 static bool owner_holds_any (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
@@ -280,7 +269,7 @@ static void start_undo (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 static int wait_for_undo (call_t *call, dfs_error_t *err)
 {
     while (call->dfs->locks->undoing > 0)
-        if (!sleep_interruptibly (call, BACKOFF_MIN))
+        if (!call_pause (call, BACKOFF_MIN))
             return fail (err, DFS_ECANCELED, "canceled");
     return 0;
 }
@@ -319,7 +308,7 @@ int dfs_lock (dfs_t *dfs, uint64_t inode, dfs_lock_t *lock, bool wait, bool test
     }
     while ((rc = call_change (&call, &op, on_lock_result, lock, err)) == DFS_EINUSE &&
            wait) {
-        if (!sleep_interruptibly (&call, backoff)) {
+        if (!call_pause (&call, backoff)) {
             rc = fail (err, DFS_ECANCELED, "canceled");
             break;
         }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Creates, lists and removes snapshots, erases old versions, and reads and sets the
- * retention of policies. Any thread may call these functions, and the callbacks run in
- * that thread. */
+/* Creates, lists and removes snapshots, and reads and sets the retention of policies.
+ * Any thread may call these functions, and the callbacks run in that thread. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,20 +69,6 @@ int dfs_snapshot_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     return change (dfs, &op, NULL, err);
 }
 
-int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err)
-{
-    Dfs__Op op = DFS__OP__INIT;
-    Dfs__OpErase body = DFS__OP_ERASE__INIT;
-
-    op.op_case = DFS__OP__OP_ERASE;
-    op.erase = &body;
-    body.path.data = (uint8_t *)(uintptr_t)path;
-    body.path.len = strlen (path);
-    body.has_up_to = up_to != 0;
-    body.up_to = up_to;
-    return change (dfs, &op, NULL, err);
-}
-
 static int report_snapshot (const Dfs__SnapshotRow *row,
                             int (*each) (const dfs_snapshot_t *snapshot, void *arg),
                             void *arg)
@@ -134,6 +119,20 @@ int dfs_snapshots (dfs_t *dfs, int (*each) (const dfs_snapshot_t *snapshot, void
 
 /* --- retention settings --- */
 
+int policy_list_query (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Admin body = DFS__ADMIN__INIT;
+
+    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
+    env.admin = &body;
+    int rc = client_query (dfs, &env, reply, err);
+    return rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY
+               ? fail (err, DFS_EPROTO, "unexpected reply type from broker")
+               : rc;
+}
+
 const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
 {
     for (size_t i = 0; i < all->n_policies; i++)
@@ -142,18 +141,25 @@ const Dfs__Policy *policy_list_find (const Dfs__AdminReply *all, uint32_t id)
     return NULL;
 }
 
+/* Describes the former locks of POLICY that are still in force at the time RUNNING. */
+static void describe_former_locks (const Dfs__Policy *policy, uint64_t running,
+                                   dfs_policy_past_t *past)
+{
+    for (size_t i = 0; i < policy->n_former_locks; i++) {
+        const Dfs__FormerLock *former = policy->former_locks[i];
+        if (former->until <= running)
+            continue;
+        if (!past->former_lock_ns)
+            past->former_lock_ns = former->lock_ns;
+        past->lock_delay_ns = former->until - running;
+    }
+}
+
 int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                      dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__Admin body = DFS__ADMIN__INIT;
-
-    body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
-    env.body_case = DFS__ENVELOPE__BODY_ADMIN;
-    env.admin = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_ADMIN_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    Dfs__Envelope *reply = NULL;
+    int rc = policy_list_query (dfs, &reply, err);
     const Dfs__Policy *found =
         rc == 0 ? policy_list_find (reply->admin_reply, policy) : NULL;
     const uint32_t base = found ? found->variant_of : 0;
@@ -166,6 +172,7 @@ int dfs_policy_past (dfs_t *dfs, uint32_t policy, dfs_policy_past_t *past,
                                     .lock_ns = found->lock_ns,
                                     .history_max_ns = found->history_max_ns,
                                     .variant_of = base};
+        describe_former_locks (found, reply->admin_reply->running_ns, past);
         if (found->keep) {
             past->hourly = found->keep->hourly;
             past->daily = found->keep->daily;

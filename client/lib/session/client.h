@@ -125,6 +125,16 @@ bool client_interrupted (dfs_t *dfs);
 /* Releases the lock of the handle, and waits at most NS for a post of CALL's WAKE.
  * Returns false after a timeout. A wake-up may be spurious. */
 bool call_sleep (call_t *call, uint64_t ns);
+/* Sleeps for NS nanoseconds. Returns false if the call was interrupted. */
+static inline bool call_pause (call_t *call, uint64_t ns)
+{
+    pthread_mutex_lock (&call->dfs->lock);
+    while (!call->interrupted && call_sleep (call, ns))
+        ;
+    bool completed = !call->interrupted;
+    pthread_mutex_unlock (&call->dfs->lock);
+    return completed;
+}
 /* Starts OP and waits for its end. Returns its code, and its text in ERR. */
 int call_run (call_t *call, op_t *op, const op_kind_t *kind, dfs_error_t *err);
 /* Waits for the end of one that was started for CALL. */

@@ -38,7 +38,7 @@ int shred_examine (dfs_t *dfs, const char *path, shred_plan_t *plan, shred_note_
 }
 
 int shred_execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
-                   dfs_error_t *err)
+                   dfs_erase_report_t *report, dfs_error_t *err)
 {
     return no_keys (err);
 }

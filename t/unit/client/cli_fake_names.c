@@ -411,12 +411,34 @@ int dfs_backup (dfs_t *dfs, int fd, const dfs_backup_options_t *options,
     return 0;
 }
 
-int dfs_erase (dfs_t *dfs, const char *path, uint64_t up_to, dfs_error_t *err)
+int erase_start (dfs_t *dfs, const char *path, uint64_t up_to, uint64_t *job,
+                 dfs_error_t *err)
 {
     (void)dfs;
     (void)err;
+    *job = 1;
     fake_trace ("erase %s %llu", path, (unsigned long long)up_to);
     return 0;
+}
+
+int erase_await (dfs_t *dfs, const char *path, uint64_t job, dfs_erase_report_t *report,
+                 dfs_error_t *err)
+{
+    (void)dfs;
+    (void)path;
+    (void)job;
+    (void)err;
+    *report = (dfs_erase_report_t){.state = DFS_ERASE_REPORTED};
+    return 0;
+}
+
+int dfs_erase_and_wait (dfs_t *dfs, const char *path, uint64_t up_to,
+                        dfs_erase_report_t *report, dfs_error_t *err)
+{
+    uint64_t job;
+
+    erase_start (dfs, path, up_to, &job, err);
+    return erase_await (dfs, path, job, report, err);
 }
 
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
