@@ -150,6 +150,7 @@ SHELL_TESTS += \
 	t/6520-snapshots.t \
 	t/6530-backup.t \
 	t/6540-erase.t \
+	t/6545-locks.t \
 	t/6560-administration.t \
 	t/6570-settings.t \
 	t/6575-key-boundaries.t \
@@ -201,6 +202,9 @@ t_lib_exit_busy_LDADD = $(CRYPTO_LIBS)
 check_PROGRAMS += t/lib/alter
 t_lib_alter_SOURCES = t/lib/alter.c
 t_lib_alter_LDADD = $(namespace_libs)
+check_PROGRAMS += t/lib/history_calls
+t_lib_history_calls_SOURCES = t/lib/history_calls.c
+t_lib_history_calls_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 check_PROGRAMS += t/lib/unlink_if
 t_lib_unlink_if_SOURCES = t/lib/unlink_if.c
 t_lib_unlink_if_LDADD = client/libdfs-internal.la msgs/libmsgs.la
