@@ -308,8 +308,6 @@ static int put_in_place (const char *dir, const char *part, dfs_error_t *err)
 static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *index,
                   dfs_error_t *err)
 {
-    /* The text is stored in the metadata: see namespace/db/reword.h. */
-    static char why[] = "names were restored from a backup: newer chunks have none";
     uint32_t incarnation = (uint32_t)(clock_wall () / SEC), before;
     uint64_t id = get_le64 (mark->disk_id) & INT64_MAX;
     uint8_t cluster[16];
@@ -318,7 +316,7 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
     if (incarnation <= before)
         incarnation = before + 1;
     *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP;
-    int rc = namespace_renew (load->ns, *index, incarnation, why, err);
+    int rc = namespace_renew (load->ns, *index, incarnation, err);
     if (rc == DFS_OK)
         rc = journal_renew (part, mark->node, id ? id : 1, *index, err);
     return rc;

@@ -179,6 +179,67 @@ enum error_kind error_kind (int code)
     }
 }
 
+/* The last bytes of the text buffer of an error that has a reason. The details precede
+ * them. A text that fills the buffer puts its NUL into PRESENT. */
+typedef struct __attribute__ ((packed)) trailer {
+    uint16_t details_len;
+    uint16_t reason;
+    uint8_t present;
+} trailer_t;
+
+enum { TRAILER_AT = sizeof ((dfs_error_t *)0)->text - sizeof (trailer_t) };
+
+static void clear_reason (dfs_error_t *err)
+{
+    err->text[sizeof err->text - 1] = 0;
+}
+
+static trailer_t read_trailer (const dfs_error_t *err)
+{
+    trailer_t trailer;
+
+    memcpy (&trailer, err->text + TRAILER_AT, sizeof trailer);
+    if (trailer.present != 1 || trailer.details_len > ERROR_DETAILS_MAX ||
+        !memchr (err->text, 0, TRAILER_AT - trailer.details_len))
+        return (trailer_t){0};
+    return trailer;
+}
+
+void error_set_reason (dfs_error_t *err, uint32_t reason, const void *details,
+                       size_t len)
+{
+    const trailer_t trailer = {(uint16_t)len, (uint16_t)reason, 1};
+
+    if (!err || reason == 0 || reason > UINT16_MAX || len > ERROR_DETAILS_MAX)
+        return;
+    err->text[TRAILER_AT - len - 1] = 0;
+    if (len > 0)
+        memcpy (err->text + TRAILER_AT - len, details, len);
+    memcpy (err->text + TRAILER_AT, &trailer, sizeof trailer);
+}
+
+uint32_t error_reason (const dfs_error_t *err)
+{
+    return read_trailer (err).reason;
+}
+
+size_t error_details (const dfs_error_t *err, const uint8_t **details)
+{
+    const size_t len = read_trailer (err).details_len;
+
+    *details = (const uint8_t *)err->text + TRAILER_AT - len;
+    return len;
+}
+
+int fail_from (dfs_error_t *err, int code, const dfs_error_t *cause)
+{
+    if (err) {
+        memmove (err->text, cause->text, sizeof err->text);
+        err->code = code;
+    }
+    return code;
+}
+
 int fail (dfs_error_t *err, int code, const char *fmt, ...)
 {
     if (err) {
@@ -186,6 +247,7 @@ int fail (dfs_error_t *err, int code, const char *fmt, ...)
         va_start (ap, fmt);
         vsnprintf (err->text, sizeof err->text, fmt, ap);
         va_end (ap);
+        clear_reason (err);
         err->code = code;
     }
     return code;
@@ -203,6 +265,7 @@ int fail_errno (dfs_error_t *err, const char *fmt, ...)
         if (n >= 0 && (size_t)n < sizeof err->text)
             snprintf (err->text + n, sizeof err->text - (size_t)n, ": %s",
                       strerror (saved));
+        clear_reason (err);
         err->code = code;
     }
     errno = saved;
@@ -213,6 +276,7 @@ int wrap (dfs_error_t *err, const char *fmt, ...)
 {
     if (!err)
         return DFS_EINTERNAL;
+    const uint32_t reason = error_reason (err);
     char prefix[sizeof err->text];
     va_list ap;
     va_start (ap, fmt);
@@ -221,6 +285,7 @@ int wrap (dfs_error_t *err, const char *fmt, ...)
     char whole[2 * sizeof err->text + 4];
     snprintf (whole, sizeof whole, "%s: %s", prefix, err->text);
     memcpy (err->text, whole, sizeof err->text - 1);
-    err->text[sizeof err->text - 1] = 0;
+    clear_reason (err);
+    error_set_reason (err, reason, NULL, 0);
     return err->code;
 }

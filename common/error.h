@@ -5,6 +5,8 @@
 #define COMMON_ERROR_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 #include "common/dfs_error.h"
 
@@ -20,7 +22,22 @@ int fail (dfs_error_t *err, int code, const char *fmt, ...)
 int fail_errno (dfs_error_t *err, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));
 
-/* Puts "formatted text: " before the text that ERR has; returns its code. */
+/* Copies the text and the reason of CAUSE into ERR, with CODE, and returns CODE. */
+int fail_from (dfs_error_t *err, int code, const dfs_error_t *cause);
+
+/* An error can keep a reason (msgs/reason.h): a number, and details of at most
+ * ERROR_DETAILS_MAX bytes. The size of dfs_error_t is part of the ABI, so they occupy
+ * the end of the text buffer, after the NUL, and shorten a text that needs the space. */
+enum { ERROR_DETAILS_MAX = 490 };
+void error_set_reason (dfs_error_t *err, uint32_t reason, const void *details,
+                       size_t len);
+/* Returns the number of the reason, or 0 if ERR has none. */
+uint32_t error_reason (const dfs_error_t *err);
+/* Returns the length of the details, and sets *DETAILS to them. */
+size_t error_details (const dfs_error_t *err, const uint8_t **details);
+
+/* Puts "formatted text: " before the text that ERR has; returns its code. The number of
+ * its reason stays, but not the details. */
 int wrap (dfs_error_t *err, const char *fmt, ...)
     __attribute__ ((format (printf, 2, 3)));
 

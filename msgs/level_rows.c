@@ -357,6 +357,14 @@ const level_field_t level_fields[] = {
     {&dfs__op_key_edit__descriptor, "invite_ns", 3},
     {&dfs__op_key_edit__descriptor, "update", 3},
 
+    /* Reasons. Replies carry their numbers at every level. */
+    {&dfs__op_result__descriptor, "reason", LEVEL_FIRST},
+    {&dfs__restore_note__descriptor, "reason", LEVEL_FIRST},
+    {&dfs__op_reclaim_hold__descriptor, "reason", 4},
+    {&dfs__rec_reclaim__descriptor, "reason", 4},
+    {&dfs__rec_restore__descriptor, "first_reason", 4},
+    {&dfs__rec_audit__descriptor, "reason", 4},
+
     /* An older client uses only the brokers in its configuration. */
     {&dfs__envelope__descriptor, "broker_list", LEVEL_FIRST},
 };

@@ -28,6 +28,8 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/usage.h \
 	msgs/rate_limit.h \
 	msgs/path.c msgs/path.h \
+	msgs/reason.c msgs/reason.h msgs/reason_arguments.h msgs/reason_table.h \
+	msgs/reason_text.c \
 	msgs/unpack.c msgs/unpack.h \
 	msgs/verdict.c msgs/verdict.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
@@ -90,6 +92,10 @@ t_unit_msgs_encryption_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/levels
 t_unit_msgs_levels_SOURCES = t/unit/msgs/levels.c
 t_unit_msgs_levels_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/reasons
+t_unit_msgs_reasons_SOURCES = t/unit/msgs/reasons.c
+t_unit_msgs_reasons_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+EXTRA_DIST += t/data/reasons
 UNIT_TESTS += t/unit/msgs/msgs t/unit/msgs/sockets t/unit/msgs/sock_poll
 t_unit_msgs_msgs_SOURCES = t/unit/msgs/msgs.c
 t_unit_msgs_msgs_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)

@@ -17,7 +17,7 @@
  * locks    The possible effects on retained and locked records (operation.h).
  * catalog  Whether members, users or policies may change (operation.h).
  * apply    Changes the namespace (the folders of broker/namespace).
- * audit    Describes the operation for the audit log (broker/namespace/admin/audit.c).
+ * audit    Writes the audit record (broker/namespace/admin/audit_ops.c).
  */
 #ifndef MSGS_OPERATION_TABLE_H
 #define MSGS_OPERATION_TABLE_H
@@ -27,7 +27,7 @@
     /* Files and directories. */ \
     X (COMMIT, commit, 1, BY_CLIENT, check_commit, admit_all, \
        content_commit, cost_request, need_commit, LOCKS_RETIRE, \
-       CATALOG_STAYS, op_commit, not_audited) \
+       CATALOG_STAYS, op_commit, audit_commit) \
     X (STAGE, stage, 1, BY_CLIENT, check_stage, admit_all, \
        content_stage, cost_request, need_nothing, LOCKS_UNAFFECTED, \
        CATALOG_STAYS, op_stage, not_audited) \
@@ -63,7 +63,7 @@
        CATALOG_STAYS, op_unlink, not_audited) \
     X (SETATTR, setattr, 1, BY_CLIENT, check_setattr, admit_all, \
        content_setattr, cost_request, need_setattr, LOCKS_RETIRE | LOCKS_REWRITE, \
-       CATALOG_STAYS, op_setattr, not_audited) \
+       CATALOG_STAYS, op_setattr, audit_setattr) \
     X (RELEASE, release, 2, BY_CLIENT, check_release, admit_all, \
        content_none, cost_release, need_nothing, LOCKS_RETIRE, \
        CATALOG_STAYS, op_release, not_audited) \

@@ -4,17 +4,20 @@
 
 #include "msgs/path.h"
 
+#include "msgs/reason.h"
+
 int path_check_name (const void *name, size_t len, dfs_error_t *err)
 {
     const char *p = name;
     if (len == 0)
-        return fail (err, DFS_EINVAL, "empty name");
+        return fail_reason (err, DFS_EINVAL, REASON_NAME_EMPTY);
     if (len > NAME_MAX_LEN)
-        return fail (err, DFS_ENAMETOOLONG, "name of %zu bytes; 255 are allowed", len);
+        return fail_reason (err, DFS_ENAMETOOLONG, REASON_NAME_LENGTH, len);
     if (memchr (p, '/', len) || memchr (p, 0, len))
-        return fail (err, DFS_EINVAL, "name with '/' or NUL");
+        return fail_reason (err, DFS_EINVAL, REASON_NAME_CHARACTERS);
     if ((len == 1 && p[0] == '.') || (len == 2 && p[0] == '.' && p[1] == '.'))
-        return fail (err, DFS_EINVAL, "'%.*s' is not a name", (int)len, p);
+        return fail_reason (err, DFS_EINVAL, REASON_NAME_RESERVED,
+                            len == 1 ? "." : "..");
     return DFS_OK;
 }
 
@@ -22,10 +25,10 @@ int path_normalise (const void *path, size_t len, char *out, dfs_error_t *err)
 {
     const char *p = path;
     if (len == 0 || p[0] != '/')
-        return fail (err, DFS_EINVAL, "path is not absolute");
+        return fail_reason (err, DFS_EINVAL, REASON_PATH_RELATIVE);
     if (len > PATH_MAX_LEN)
-        return fail (err, DFS_ENAMETOOLONG, "path of %zu bytes; %d are allowed", len,
-                     PATH_MAX_LEN);
+        return fail_reason (err, DFS_ENAMETOOLONG, REASON_PATH_LENGTH, len,
+                            PATH_MAX_LEN);
     size_t n = 0;
     for (size_t i = 0; i < len;) {
         if (p[i] == '/') {
@@ -52,10 +55,10 @@ int path_below (const void *path, size_t len, char *out, dfs_error_t *err)
 {
     char full[PATH_MAX_LEN + 1] = "/";
     if (len > 0 && *(const char *)path == '/')
-        return fail (err, DFS_EINVAL, "path below an inode is absolute");
+        return fail_reason (err, DFS_EINVAL, REASON_PATH_ABSOLUTE);
     if (len >= PATH_MAX_LEN)
-        return fail (err, DFS_ENAMETOOLONG, "path of %zu bytes; %d are allowed", len,
-                     PATH_MAX_LEN - 1);
+        return fail_reason (err, DFS_ENAMETOOLONG, REASON_PATH_LENGTH, len,
+                            PATH_MAX_LEN - 1);
     if (len > 0)
         memcpy (full + 1, path, len);
     return path_normalise (full, len + 1, out, err);

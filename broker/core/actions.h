@@ -103,7 +103,7 @@ typedef struct action_propose {
     int what;                    /* enum core_proposal */
     const core_reclaim_t *items; /* at most CORE_RECLAIM_ROWS */
     size_t n;
-    const char *why;
+    const dfs_error_t *why; /* holds a reason (msgs/reason.h) */
 } action_propose_t;
 
 typedef struct action_send {

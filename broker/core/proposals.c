@@ -15,7 +15,7 @@ typedef struct proposal_queue {
     size_t sent;    /* the number of leading ROWS in that entry */
     core_reclaim_t *rows;
     size_t n, cap;
-    char why[150];
+    dfs_error_t why;
 } proposal_queue_t;
 
 typedef struct proposals {
@@ -62,11 +62,11 @@ void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t 
     queue->rows[queue->n++] = *row;
 }
 
-void proposals_hold (core_t *core, const char *why, proposals_done_f *done)
+void proposals_hold (core_t *core, const dfs_error_t *why, proposals_done_f *done)
 {
     proposal_queue_t *queue = get_queue (core, PROPOSE_HOLD, done);
 
-    snprintf (queue->why, sizeof queue->why, "%s", why);
+    queue->why = *why;
 }
 
 size_t proposals_pending (const core_t *core, proposals_done_f *done)
@@ -96,7 +96,7 @@ void proposals_flush (core_t *core)
             .items =
                 actions_dup (core->out, queue->rows, queue->sent * sizeof *queue->rows),
             .n = queue->sent,
-            .why = actions_dup (core->out, queue->why, sizeof queue->why)};
+            .why = actions_dup (core->out, &queue->why, sizeof queue->why)};
     }
 }
 

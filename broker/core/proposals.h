@@ -19,7 +19,7 @@ extern const core_part_t entries_part;
 void proposals_add (core_t *core, enum core_proposal what, const core_reclaim_t *row,
                     proposals_done_f *done);
 /* Queues an entry that suspends reclaim for the reason WHY, which is copied. */
-void proposals_hold (core_t *core, const char *why, proposals_done_f *done);
+void proposals_hold (core_t *core, const dfs_error_t *why, proposals_done_f *done);
 /* Returns the number of rows and entries whose result DONE has not yet received. */
 size_t proposals_pending (const core_t *core, proposals_done_f *done);
 core_event_f proposals_result;

@@ -2,6 +2,7 @@
 /* Entries that the core wants: each is answered by an EVENT_PROPOSED. */
 #include "broker/links/act.h"
 #include "broker/links/proposals/pending.h"
+#include "broker/namespace/db/stored_reason.h"
 
 static ProtobufCBinaryData packed (links_t *self, const copykey_t *key)
 {
@@ -82,7 +83,7 @@ static const ProtobufCMessage *hold (links_t *self, const action_propose_t *a)
     Dfs__OpReclaimHold *op = links_new_message (self, op_reclaim_hold);
 
     op->held = true;
-    op->why = a->why ? links_strdup (self, a->why) : NULL;
+    stored_reason_set (self->level, self->scratch, a->why, &op->why, &op->reason);
     return &op->base;
 }
 

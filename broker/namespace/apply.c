@@ -14,8 +14,8 @@
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
-#include "broker/namespace/db/reword.h"
 #include "broker/namespace/db/state_hash.h"
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/job_step.h"
 #include "broker/namespace/ops/ops.h"
@@ -39,7 +39,7 @@ static int apply_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     const operation_t *row = operation_of (what);
 
     if (!op->ns->seeded && what->op_case != DFS__OP__OP_SEED)
-        return fail (err, DFS_EUNAVAIL, "the cluster is not seeded yet");
+        return fail_reason (err, DFS_EUNAVAIL, REASON_NOT_SEEDED);
     op->ns->directory = row && row->catalog == CATALOG_CHANGES;
     op->ns->directory_asked = op->ns->directory && row->sender == BY_CLIENT;
 #define APPLY(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
@@ -68,14 +68,13 @@ static const Dfs__Op *readable (op_t *op, const Dfs__Op *what)
     return lacks ? NULL : out;
 }
 
-/* Runs the operation; what it refuses becomes the result. The text of a refusal is
- * stored and hashed, so it must never change: see reword.h. */
+/* Runs the operation; what it refuses becomes the result. */
 static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
 {
     dfs_error_t refusal = {0};
     const Dfs__Op *what = readable (op, entry->op);
     int rc = what ? program_keys_impersonate (op, entry->program, &refusal)
-                  : fail (&refusal, DFS_EVERSION, "operation of a higher level");
+                  : fail_reason (&refusal, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     if (rc == 0)
         rc = permissions_check_op (op, what, &refusal);
@@ -96,8 +95,7 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
                 "internal error: an operation was refused after it had changed records",
                 op->index);
         Dfs__OpResult *result = op->result;
-        set_field (result, code, rc);
-        result->text = arena_dup (op->scratch, refusal.text, strlen (refusal.text));
+        op_set_refusal (op, rc, &refusal);
         result->has_job = result->has_version = result->has_inode = result->has_size =
             0;
     } else if (!op->result->has_version)
@@ -143,7 +141,7 @@ static int hand_over (arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
         to->lock = arena_dup (arena, to->lock, sizeof *to->lock);
     if (to->restore && !(to->restore = copy_message (arena, &to->restore->base)))
         return fail (err, DFS_ENOMEM, "out of memory for the result of an operation");
-    reword_result (arena, to); /* also copies the text */
+    stored_reason_show_result (arena, to);
     if (to->n_missing) {
         to->missing =
             arena_dup (arena, to->missing, to->n_missing * sizeof *to->missing);

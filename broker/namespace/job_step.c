@@ -20,15 +20,15 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
 {
     op->ns->last_job = step->job;
     if (step->max_records < STEP_MIN || step->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
-                     ENTRY_RECORDS);
+        return fail_reason (err, DFS_EINVAL, REASON_STEP_LIMIT_INVALID, STEP_MIN,
+                            ENTRY_RECORDS);
     uint8_t key[KEY_MAX];
     size_t len = key_id (key, step->job);
     Dfs__RecJob *job;
     int rc = table_read (op->view, T_JOB, key, len, &dfs__rec_job__descriptor,
                          op->scratch, &job, err);
     if (rc == 0)
-        return fail (err, DFS_ENOENT, "no such job");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_JOB);
     if (rc < 0)
         return rc;
     if (step->job != op->ns->counters[C_RESTORE_JOB] &&
@@ -60,7 +60,7 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
     case DFS__JOB_KIND__JOB_RESTORE:
     case DFS__JOB_KIND__JOB_ROLLBACK:
         if (!restore_needs_leader (job, op->time))
-            return fail (err, DFS_EAGAIN, "its client goes on with it");
+            return fail_reason (err, DFS_EAGAIN, REASON_JOB_OF_CLIENT);
         rc = job->restore ? restore_step (op, job, err)
                           : restore_level2_abandon (op, job, err);
         break;

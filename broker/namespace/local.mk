@@ -11,8 +11,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/db/format_level_rows.c \
 	broker/namespace/db/principal.c broker/namespace/db/principal.h \
 	broker/namespace/db/readers.c broker/namespace/db/readers.h \
-	broker/namespace/db/reword.c broker/namespace/db/reword.h \
-	broker/namespace/db/reword_rows.c \
+	broker/namespace/db/stored_reason.c broker/namespace/db/stored_reason.h \
 	broker/namespace/db/state.c broker/namespace/db/state.h \
 	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
 	broker/namespace/db/tables.c broker/namespace/db/tables.h \
@@ -94,6 +93,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
 	broker/namespace/ops/write.c \
 	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \
+	broker/namespace/admin/audit_ops.c \
 	broker/namespace/admin/catalog_ops.c broker/namespace/admin/catalog_ops.h \
 	broker/namespace/admin/policy.c broker/namespace/admin/policy.h \
 	broker/namespace/admin/cluster_keys.c broker/namespace/admin/cluster_keys.h \
@@ -178,6 +178,9 @@ t_unit_broker_namespace_access_ns_isolation_SOURCES = \
 	t/unit/broker/namespace/access/ns_isolation.c t/unit/broker/namespace/ns_users.c \
 	t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_access_ns_isolation_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/admin/ns_audit
+t_unit_broker_namespace_admin_ns_audit_SOURCES = t/unit/broker/namespace/admin/ns_audit.c $(ns_fixture)
+t_unit_broker_namespace_admin_ns_audit_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/admin/ns_policy
 t_unit_broker_namespace_admin_ns_policy_SOURCES = t/unit/broker/namespace/admin/ns_policy.c \
 	$(ns_fixture)
@@ -246,9 +249,6 @@ t_unit_broker_namespace_db_ns_level_SOURCES = t/unit/broker/namespace/db/ns_leve
 	t/unit/broker/namespace/ns_level_rows.c $(ns_fixture)
 t_unit_broker_namespace_db_ns_level_LDADD = $(ns_libs)
 
-UNIT_TESTS += t/unit/broker/namespace/db/ns_reword
-t_unit_broker_namespace_db_ns_reword_SOURCES = t/unit/broker/namespace/db/ns_reword.c
-t_unit_broker_namespace_db_ns_reword_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_changed_names
 t_unit_broker_namespace_query_ns_changed_names_SOURCES = \

@@ -45,8 +45,8 @@ int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[
 int namespace_put (const char *dir, const char *path, dfs_error_t *err);
 
 /* The log that made it is lost: it goes on at INDEX, which is higher than all that log
- * can have had, as another INCARNATION, with reclaim held because of WHY. Commits. */
-int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation, char *why,
+ * can have had, as another INCARNATION, with reclaim paused. Commits. */
+int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation,
                      dfs_error_t *err);
 
 /* Index and term of the last entry applied; of the last one durable on disk. */
@@ -191,7 +191,8 @@ int namespace_reclaim_rows (namespace_t *self, enum chunk_list list,
 typedef struct reclaim_hold {
     bool held;
     uint64_t index; /* since when it is held, or when it was last resumed */
-    char why[160];
+    uint32_t reason; /* its number; 0: unknown */
+    char why[160];   /* the current wording */
 } reclaim_hold_t;
 /* The highest condemnation of a chunk that was forgotten: a copy born before it, of a
  * chunk without a record, does not count. */
@@ -261,10 +262,6 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
                         uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
                         dfs_error_t *err);
 
-#define NAMESPACE_ENCRYPTED_TEXT                                                       \
-    "the directory is encrypted, and this client does not support encryption: "        \
-    "upgrade "                                                                         \
-    "it to dfs 0.3.0 or later"
 enum namespace_encryption {
     ENCRYPTED_NOWHERE,
     ENCRYPTED_IN_PLACES,

@@ -4,26 +4,30 @@
  * namespace. The applied index and the incarnation must both increase. */
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/state_hash.h"
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
 
 /* Stores the new incarnation and pauses reclaim. No other record may differ from the
  * state that the old log produced. */
-static int write_changes (op_t *op, uint32_t incarnation, char *why, dfs_error_t *err)
+static int write_changes (op_t *op, uint32_t incarnation, dfs_error_t *err)
 {
     namespace_t *ns = op->ns;
     Dfs__RecSeed seed = *ns->seed;
     Dfs__OpReclaimHold hold = DFS__OP_RECLAIM_HOLD__INIT;
+    dfs_error_t why;
 
     seed.incarnation = incarnation;
     int rc = table_write (op, T_META, "seed", 4, &seed.base, PUT_ANY, err);
     if (rc == 0)
         rc = state_load_seed (ns, err);
     hold.held = true;
-    hold.why = why;
+    fail_reason (&why, DFS_OK, REASON_PAUSE_RESTORED);
+    stored_reason_set (namespace_level (ns), op->scratch, &why, &hold.why,
+                       &hold.reason);
     return rc < 0 ? rc : op_reclaim_hold (op, &hold, err);
 }
 
-int namespace_renew (namespace_t *ns, uint64_t index, uint32_t incarnation, char *why,
+int namespace_renew (namespace_t *ns, uint64_t index, uint32_t incarnation,
                      dfs_error_t *err)
 {
     if (!ns->seeded || index <= ns->applied || incarnation <= ns->seed->incarnation)
@@ -44,7 +48,7 @@ int namespace_renew (namespace_t *ns, uint64_t index, uint32_t incarnation, char
     if (!op.result)
         return fail (err, DFS_ENOMEM, "out of memory for the result of an operation");
     dfs__op_result__init (op.result);
-    rc = write_changes (&op, incarnation, why, err);
+    rc = write_changes (&op, incarnation, err);
     if (rc < 0) {
         ns->view.broken = true;
         return rc;

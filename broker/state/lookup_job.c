@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/namespace/db/reword.h"
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -61,7 +60,7 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             r->attr = NULL;
             /* The code says it all for what is simply not there. */
             if (r->code != DFS_ENOENT)
-                r->text = reword_error (job->out, err->text);
+                r->text = arena_dup (job->out, err->text, strlen (err->text));
         }
         size_t bytes = 16 + (r->attr ? attr_bytes (r->attr) : 0) +
                        (r->text ? strlen (r->text) : 0);
@@ -244,7 +243,7 @@ static int do_open (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             Dfs__KeyInfo *key = code == DFS_EISDIR ? r->key : NULL;
             dfs__open_result__init (r);
             r->key = key;
-            r->text = reword_error (job->out, err->text);
+            r->text = arena_dup (job->out, err->text, strlen (err->text));
         }
         r->code = code;
     }

@@ -4,8 +4,8 @@
  * the directory. */
 #include <string.h>
 
-#include "broker/namespace/db/reword.h"
 #include "broker/state/storage_private.h"
+#include "msgs/reason.h"
 
 /* Returns DFS_EAGAIN if the client should repeat its request, and 0 otherwise. */
 static int add_secrets (tables_t *tables, job_t *job, Dfs__KeyInfo *info,
@@ -32,7 +32,7 @@ int lookup_key_info (tables_t *tables, job_t *job, uint64_t id, Dfs__KeyInfo **o
                      dfs_error_t *err)
 {
     if (job->old_client)
-        return fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT);
+        return fail_reason (err, DFS_EVERSION, REASON_CLIENT_LACKS_ENCRYPTION);
     Dfs__KeyInfo *info = message_new (job->out, key_info);
     int rc = namespace_key (tables->ns, id, job->out, &info->key, err);
     if (rc < 0)
@@ -63,7 +63,7 @@ int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t 
                    namespace_destination (tables->ns, where, &request, &found, NULL) ==
                        0 &&
                    found.key_id
-               ? fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT)
+               ? fail_reason (err, DFS_EVERSION, REASON_CLIENT_LACKS_ENCRYPTION)
                : 0;
 }
 
@@ -98,7 +98,7 @@ int lookup_keys (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
         if (result->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if (result->code < 0)
-            result->text = reword_error (job->out, err->text);
+            result->text = arena_dup (job->out, err->text, strlen (err->text));
         message_tell (result, compress, found.compress);
         if (request->has_policy && found.policy) { /* only what a Stat reveals */
             message_set (result, policy, found.policy->id);

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
 /* Answers and the core's questions are bounded by their makers, far below this. */
@@ -214,7 +213,7 @@ void job_refuse (job_t *job, int code, const char *text)
 
     status->code = code;
     if (text)
-        status->text = reword_error (job->out, text);
+        status->text = arena_dup (job->out, text, strlen (text));
     job->answer.body_case = DFS__ENVELOPE__BODY__NOT_SET;
     job->answer.status = status;
 }

@@ -13,6 +13,7 @@
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
+#include "msgs/reason.h"
 
 #define FILE_MAX 4096
 #define SECRET   "_secret"
@@ -171,10 +172,8 @@ int keys_check_user (const char *name, dfs_error_t *err)
     for (const char *p = name; good && *p; p++)
         good = isalnum ((unsigned char)*p) || strchr ("._-", *p);
     return good ? DFS_OK
-                : fail (err, DFS_EINVAL,
-                        "'%.80s': the name of a user has letters, digits, '.', '_' and "
-                        "'-', begins with a letter or digit, and has at most %d",
-                        name, KEY_USER - 1);
+                : fail_reason (err, DFS_EINVAL, REASON_USER_NAME_INVALID, name,
+                               KEY_USER - 1);
 }
 
 int keys_check_guest (const char *name, dfs_error_t *err)
@@ -183,10 +182,8 @@ int keys_check_guest (const char *name, dfs_error_t *err)
     char user[KEY_USER];
 
     if (!at || strlen (name) >= KEY_USER || cluster_check_name (at + 1, NULL) < 0)
-        return fail (err, DFS_EINVAL,
-                     "'%.80s': who comes from another cluster is called NAME@CLUSTER, with "
-                     "at most %d letters",
-                     name, KEY_USER - 1);
+        return fail_reason (err, DFS_EINVAL, REASON_REMOTE_NAME_INVALID, name,
+                            KEY_USER - 1);
     snprintf (user, sizeof user, "%.*s", (int)(at - name), name);
     return keys_check_user (user, err);
 }

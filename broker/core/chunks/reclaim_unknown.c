@@ -8,6 +8,7 @@
 
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
+#include "msgs/reason.h"
 
 #define COLLECT_MAX       512       /* chunks marked per worker and pass */
 #define PAUSE             (20 * MS) /* between two pages */
@@ -76,26 +77,15 @@ static void begin_worker (core_t *core, uint32_t worker)
 static void hold (core_t *core, const char *name)
 {
     unknown_t *self = core->unknown;
-    char text[150];
+    dfs_error_t why;
 
-    /* The text is stored in the metadata; namespace/db/reword_rows.c matches it. */
     if (self->future > 0)
-        snprintf (text, sizeof text, "%.40s has %llu copies from a later time", name,
-                  (unsigned long long)self->future);
+        fail_reason (&why, DFS_OK, REASON_PAUSE_NEWER_REPLICAS, name, self->future);
     else
-        snprintf (text, sizeof text, "%llu of %llu copies on %.40s are unknown",
-                  (unsigned long long)self->unexplained,
-                  (unsigned long long)self->visited, name);
-    proposals_hold (core, text, on_proposed);
-    if (self->future > 0)
-        core_log (core, LOG_WARN, "reclaim_held",
-                  "why=\"%s has %llu replicas that are newer than the metadata\"", name,
-                  (unsigned long long)self->future);
-    else
-        core_log (core, LOG_WARN, "reclaim_held",
-                  "why=\"%llu of %llu replicas on %s are unknown to the metadata\"",
-                  (unsigned long long)self->unexplained,
-                  (unsigned long long)self->visited, name);
+        fail_reason (&why, DFS_OK, REASON_PAUSE_UNKNOWN_REPLICAS, self->unexplained,
+                     self->visited, name);
+    proposals_hold (core, &why, on_proposed);
+    core_log (core, LOG_WARN, "reclaim_held", "why=\"%s\"", why.text);
 }
 
 static void end_worker (core_t *core)

@@ -11,6 +11,7 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
+#include "msgs/reason.h"
 
 int frontend_keys_check_data (const links_t *self, const job_t *job, bool checked,
                               bool encrypted, dfs_error_t *err)
@@ -21,7 +22,9 @@ int frontend_keys_check_data (const links_t *self, const job_t *job, bool checke
         return DFS_OK;
     /* An old client cannot say where its chunks belong. */
     if (job->old_client)
-        return everywhere ? fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT) : DFS_OK;
+        return everywhere
+                   ? fail_reason (err, DFS_EVERSION, REASON_CLIENT_LACKS_ENCRYPTION)
+                   : DFS_OK;
     return checked && !everywhere
                ? DFS_OK
                : fail (err, DFS_EPOLICY,

@@ -7,19 +7,24 @@
 #include "broker/links/clients/reads.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
+#include "broker/namespace/db/stored_reason.h"
 
 #define KEYS_MAX     256
 #define UNDO_RECORDS 1500 /* records in one entry; a chunk takes three */
 #define UNDO_ROUNDS  2    /* entries for one request */
 
-/* Proposes to pause or resume reclaim. JOB gets its reply after the entry is applied,
- * unless JOB runs in rounds. */
-static int propose_hold (links_t *self, job_t *job, bool held, char *why)
+/* Proposes to pause reclaim for an undo, or to resume it. JOB gets its reply after the
+ * entry is applied, unless JOB runs in rounds. */
+static int propose_hold (links_t *self, job_t *job, bool held)
 {
     Dfs__OpReclaimHold set = DFS__OP_RECLAIM_HOLD__INIT;
+    dfs_error_t why;
 
     set.held = held;
-    set.why = why;
+    if (held) {
+        fail_reason (&why, DFS_OK, REASON_PAUSE_UNDO);
+        stored_reason_set (self->level, self->scratch, &why, &set.why, &set.reason);
+    }
     log_info ("admin_reclaim", "held=%d", held);
     return pending_propose_internal (self, &set.base, job, job->round == 0);
 }
@@ -29,7 +34,6 @@ static int propose_hold (links_t *self, job_t *job, bool held, char *why)
  * applied. If marks remain after the last round, the client repeats the request. */
 int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
-    static char why[] = "undone by an operator"; /* stored: see reword.h */
     uint64_t left = mail->totals.condemned;
     Dfs__OpUncondemn undo = DFS__OP_UNCONDEMN__INIT;
     Dfs__AdminReply reply = DFS__ADMIN_REPLY__INIT;
@@ -40,8 +44,8 @@ int frontend_reclaim_undo_round (links_t *self, job_t *job, const mail_totals_t 
         message_tell (&reply, left, left);
         return reply_with (self, job, &reply.base);
     }
-    if (job->round == 1 && !(mail->hold.held && strcmp (mail->hold.why, why) == 0))
-        propose_hold (self, job, true, why);
+    if (job->round == 1 && !(mail->hold.held && mail->hold.reason == REASON_PAUSE_UNDO))
+        propose_hold (self, job, true);
     undo.max_records = UNDO_RECORDS;
     return pending_propose_internal (self, &undo.base, job, true);
 }
@@ -57,7 +61,7 @@ int frontend_rebalance (links_t *self, job_t *job)
 
 int frontend_reclaim_resume (links_t *self, job_t *job)
 {
-    return propose_hold (self, job, false, NULL);
+    return propose_hold (self, job, false);
 }
 
 int frontend_reclaim_undo (links_t *self, job_t *job)

@@ -9,7 +9,6 @@
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/reply.h"
-#include "broker/namespace/db/reword.h"
 #include "common/memory.h"
 
 static Dfs__FormUsage *usage_row (links_t *self, uint32_t tier, uint32_t form,
@@ -230,7 +229,7 @@ Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail)
     fill_metrics (self, mail, out);
     fill_unmet_rules (self, core, out);
     if (mail->hold.held)
-        out->reclaim_why = reword (self->scratch, reword_holds, mail->hold.why);
+        out->reclaim_why = links_strdup (self, mail->hold.why);
     out->fill_farthest_worker = links_strdup (self, "");
     for (size_t i = 0; i < out->n_workers; i++)
         if (out->workers[i]->id == core->fill_farthest_worker)

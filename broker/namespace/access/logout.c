@@ -14,7 +14,7 @@ int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
     const Dfs__User *old = catalog_user (&op->ns->catalog, op->user);
 
     if (!old || old->owner)
-        return fail (err, DFS_EINVAL, "only a user has web sessions");
+        return fail_reason (err, DFS_EINVAL, REASON_LOGOUT_OF_KEY);
     Dfs__User user = *old;
     Dfs__OpLogout **list =
         arena_need (op->scratch, (old->n_logouts + 1) * sizeof *list);

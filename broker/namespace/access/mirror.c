@@ -48,7 +48,7 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
     bool was = acl->home != NULL, is = *home != 0;
 
     if (!principal_is_admin (&op->ns->catalog, op->user))
-        return fail (err, DFS_EPERM, "only for administrators");
+        return fail_reason (err, DFS_EPERM, REASON_ADMIN_ONLY);
     acl->home = is ? (char *)(uintptr_t)home : NULL;
     acl->has_keeper = is;
     acl->keeper = is ? op->user : 0;
@@ -94,8 +94,7 @@ int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum 
     for (unsigned depth = 0; rc == 0 && dir != 0 && depth < DEPTH_MAX; depth++) {
         rc = read_acl (op, dir, &acl, err);
         if (rc > 0 && acl->home && acl->keeper != op->user)
-            return fail (err, DFS_EROFS, "comes from %.200s, and is changed there",
-                         acl->home);
+            return fail_reason (err, DFS_EROFS, REASON_IN_MIRROR, acl->home);
         if (rc < 0 || dir == ROOT_INODE)
             break;
         rc = inode_read (op->view, op->scratch, dir, &rec, err);

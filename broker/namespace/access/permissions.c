@@ -451,8 +451,8 @@ static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
 
     if (rc < 0 || n > 0)
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
-    return fail (err, DFS_EPERM, "permission denied: nothing is shared with %s yet",
-                 principal_name (view->catalog, user));
+    return fail_reason (err, DFS_EPERM, REASON_NOTHING_SHARED,
+                        principal_name (view->catalog, user));
 }
 
 int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
@@ -465,7 +465,7 @@ int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
     if (use == USE_NOTHING || principal_is_admin (view->catalog, user))
         return 0;
     if (use == USE_ADMIN)
-        return fail (err, DFS_EPERM, "only for administrators");
+        return fail_reason (err, DFS_EPERM, REASON_ADMIN_ONLY);
     if (use < USE_MANAGE &&
         permissions_everywhere (view, arena, user, use <= USE_HISTORY ? READ : WRITE))
         return 0;

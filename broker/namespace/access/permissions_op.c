@@ -188,7 +188,7 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     op->proves = false;
     if (principal_is_gateway (op->view->catalog, op->user) &&
         what->op_case != DFS__OP__OP_JOIN)
-        return fail (err, DFS_EPERM, "a gateway changes only what others ask it to");
+        return fail_reason (err, DFS_EPERM, REASON_GATEWAY_ALONE);
     if (what->op_case == DFS__OP__OP_RESTORE &&
         restore_gate_is_decided (op, what->restore))
         return 0;

@@ -78,7 +78,7 @@ static int find_principal (const catalog_t *catalog, const char *name, uint32_t 
     *who = user ? user->id : 0;
     return user || principal_is_everyone (name)
                ? 0
-               : fail (err, DFS_ENOENT, "no user or group '%.63s'", name);
+               : fail_reason (err, DFS_ENOENT, REASON_NO_PRINCIPAL, name);
 }
 
 /* Returns true if the principal of SHARE was removed, so that it has no effect. */
@@ -99,21 +99,18 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
         walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at, err);
 
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        rc = fail (err, DFS_ENOTDIR, "rights belong to directories");
+        rc = fail_reason (err, DFS_ENOTDIR, REASON_SHARE_NOT_DIRECTORY);
     if (rc == 0 && request->closed && at.inode == ROOT_INODE)
-        rc = fail (err, DFS_EINVAL, "nothing is above the root");
+        rc = fail_reason (err, DFS_EINVAL, REASON_ROOT_PRIVATE);
     if (rc == 0 && request->who)
         rc = find_principal (&op->ns->catalog, request->who, &share.who, err);
     if (rc == 0 && principal_program_key (&op->ns->catalog, share.who))
-        rc = fail (err, DFS_EINVAL, "%s is a key of %s, and may what %s may",
-                   request->who,
-                   principal_name (&op->ns->catalog,
-                                   principal_owner (&op->ns->catalog, share.who)),
-                   principal_name (&op->ns->catalog,
-                                   principal_owner (&op->ns->catalog, share.who)));
+        rc = fail_reason (
+            err, DFS_EINVAL, REASON_SHARE_WITH_KEY, request->who,
+            principal_name (&op->ns->catalog,
+                            principal_owner (&op->ns->catalog, share.who)));
     if (rc == 0 && principal_is_gateway (&op->ns->catalog, share.who))
-        rc = fail (err, DFS_EINVAL, "%s is a gateway, and only speaks for others",
-                   request->who);
+        rc = fail_reason (err, DFS_EINVAL, REASON_SHARE_WITH_GATEWAY, request->who);
     if (rc == 0)
         rc = acl_read (op, at.inode, &acl, err);
     if (rc < 0)
@@ -143,7 +140,7 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
     }
     if (keeps_manage || (request->who && request->has_right)) {
         if (n >= SHARES_MAX)
-            return fail (err, DFS_ETOOBIG, "it is shared with %d already", SHARES_MAX);
+            return fail_reason (err, DFS_ETOOBIG, REASON_SHARE_LIMIT, SHARES_MAX);
         share.right = keeps_manage ? DFS__RIGHT__RIGHT_MANAGE : request->right;
         set_field (&share, by, op->user);
         set_field (&share, time_ns, op->time);

@@ -80,15 +80,14 @@ static int check_owner (const op_t *op, const Dfs__OpKeyEdit *request,
 
     *owner = name ? principal_find (catalog, name) : catalog_user (catalog, op->user);
     if (principal_program_key (catalog, op->user))
-        return fail (err, DFS_EPERM, "a program makes no keys");
+        return fail_reason (err, DFS_EPERM, REASON_KEY_BY_KEY);
     if (name && !principal_is_admin (catalog, op->user) &&
         (!*owner || (*owner)->id != op->user))
-        return fail (err, DFS_EPERM, "only administrators make keys for others");
+        return fail_reason (err, DFS_EPERM, REASON_KEY_FOR_OTHER);
     if (request->mount && !principal_is_admin (catalog, op->user))
-        return fail (err, DFS_EPERM,
-                     "only administrators make keys that speak for a machine");
+        return fail_reason (err, DFS_EPERM, REASON_MOUNT_KEY_ADMIN_ONLY);
     if (!*owner || (*owner)->group || (*owner)->owner || (*owner)->gateway)
-        return fail (err, DFS_ENOENT, "no user '%.63s'", name ? name : "");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED, name ? name : "");
     return 0;
 }
 
@@ -99,9 +98,10 @@ static int check_limits (const catalog_t *catalog, uint32_t owner, dfs_error_t *
     for (size_t i = 0; i < catalog->n_users; i++)
         n += catalog->users[i]->owner == owner && !catalog->users[i]->removed;
     if (n >= KEYS_PER_OWNER)
-        return fail (err, DFS_ETOOBIG, "%d keys for programs, and no more are kept",
-                     KEYS_PER_OWNER);
-    return catalog->n_users < USERS_MAX ? 0 : fail (err, DFS_ETOOBIG, "too many users");
+        return fail_reason (err, DFS_ETOOBIG, REASON_PROGRAM_KEY_LIMIT, KEYS_PER_OWNER);
+    return catalog->n_users < USERS_MAX
+               ? 0
+               : fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
 }
 
 /* Checks that REQUEST has exactly one valid and unused credential: a public key, or an
@@ -110,17 +110,17 @@ static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *req
                              dfs_error_t *err)
 {
     if (request->has_key == (request->access != NULL))
-        return fail (err, DFS_EINVAL, "a program has one key");
+        return fail_reason (err, DFS_EINVAL, REASON_KEY_KIND);
     if (request->has_key)
         return users_check_key (catalog, &request->key, err);
     if (strspn (request->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") !=
             ACCESS_LEN ||
         strlen (request->access) != ACCESS_LEN)
-        return fail (err, DFS_EINVAL, "an id has %d letters and digits", ACCESS_LEN);
+        return fail_reason (err, DFS_EINVAL, REASON_ACCESS_ID_INVALID, ACCESS_LEN);
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->access &&
             strcmp (catalog->users[i]->access, request->access) == 0)
-            return fail (err, DFS_EEXIST, "there is a key with this id");
+            return fail_reason (err, DFS_EEXIST, REASON_ACCESS_ID_TAKEN);
     return 0;
 }
 
@@ -134,25 +134,22 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
 
     if (!request->has_path || !request->has_most ||
         request->most > DFS__RIGHT__RIGHT_WRITE)
-        return fail (err, DFS_EINVAL,
-                     "a program may read, add or write in a directory");
+        return fail_reason (err, DFS_EINVAL, REASON_KEY_SCOPE_INVALID);
     int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (request),
                                    WALK_FOLLOW, USE_READ, op->time, err);
     if (rc == 0)
         rc = walk_existing (op->view, op->scratch, WHERE (request), WALK_FOLLOW, &at,
                             err);
     if (rc == DFS_ENOENT)
-        return fail (err, rc, "the directory that it is to reach is not there");
+        return fail_reason (err, rc, REASON_KEY_DIRECTORY_MISSING);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        rc = fail (err, DFS_ENOTDIR, "a key reaches a directory");
+        rc = fail_reason (err, DFS_ENOTDIR, REASON_KEY_NOT_DIRECTORY);
     if (rc == 0)
         rc = permissions_at (op->view, op->scratch, owner, at.inode, &right, err);
     *dir = at.inode;
     return rc < 0 || right >= (int)request->most
                ? rc
-               : fail (err, DFS_EPERM,
-                       "a key cannot do more there than its owner, who may only %s",
-                       right > DFS__RIGHT__RIGHT_READ ? "add" : "read");
+               : fail_reason (err, DFS_EPERM, REASON_KEY_EXCEEDS_OWNER, right);
 }
 
 static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
@@ -167,7 +164,7 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     if (rc == 0)
         rc = check_owner (op, request, &owner, err);
     if (rc == 0 && principal_find (catalog, request->name))
-        rc = fail (err, DFS_EEXIST, "there is a user or key of this name");
+        rc = fail_reason (err, DFS_EEXIST, REASON_KEY_NAME_TAKEN);
     if (rc == 0)
         rc = check_limits (catalog, owner->id, err);
     if (rc == 0)
@@ -233,13 +230,13 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     const catalog_t *catalog = &op->ns->catalog;
 
     if (request->expires_ns && request->expires_ns <= op->time)
-        return fail (err, DFS_EINVAL, "the expiry time has already passed");
+        return fail_reason (err, DFS_EINVAL, REASON_EXPIRY_PASSED);
     if (!request->remove && !request->update)
         return add_key (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || !old->owner ||
         (old->owner != op->user && !principal_is_admin (catalog, op->user)))
-        return fail (err, DFS_ENOENT, "no such key");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_KEY);
     if (request->update)
         return update_key (op, old, request, err);
     int rc = write_removed (op, old, err);
@@ -324,7 +321,7 @@ int program_keys_impersonate (op_t *op, uint32_t who, dfs_error_t *err)
         return 0;
     if (!may_read_secret (catalog, principal_program_key (catalog, who), op->asker) &&
         !(may_impersonate (catalog, op->asker) && is_active_user (catalog, who)))
-        return fail (err, DFS_EPERM, "who is spoken for cannot come in any more");
+        return fail_reason (err, DFS_EPERM, REASON_ACCESS_REVOKED);
     op->user = who;
     return 0;
 }

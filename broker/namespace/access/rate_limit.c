@@ -9,13 +9,12 @@ static int check_limit (const Dfs__RateLimit *limit, dfs_error_t *err)
 {
     if ((limit->read_bytes > 0 && limit->read_bytes < RATE_BYTES_MIN) ||
         (limit->write_bytes > 0 && limit->write_bytes < RATE_BYTES_MIN))
-        return fail (err, DFS_EINVAL,
-                     "a read or write limit must be at least 1 KiB per second");
+        return fail_reason (err, DFS_EINVAL, REASON_RATE_TOO_LOW);
     if (limit->read_bytes > INT64_MAX || limit->write_bytes > INT64_MAX ||
         limit->ops > INT64_MAX)
-        return fail (err, DFS_EINVAL, "the rate limit is too large");
+        return fail_reason (err, DFS_EINVAL, REASON_RATE_TOO_HIGH);
     if ((uint32_t)limit->priority > DFS__PRIORITY__PRIORITY_HIGH)
-        return fail (err, DFS_EINVAL, "the priority must be low, normal or high");
+        return fail_reason (err, DFS_EINVAL, REASON_PRIORITY_INVALID);
     return 0;
 }
 
@@ -30,11 +29,9 @@ int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err)
     Dfs__RateLimit limit = DFS__RATE_LIMIT__INIT;
 
     if (!old)
-        return fail (err, DFS_ENOENT, "no such user, group or program key");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_LIMIT_SUBJECT);
     if (old->gateway)
-        return fail (err, DFS_EINVAL,
-                     "cannot limit a gateway: limit the users and access keys for "
-                     "which it acts");
+        return fail_reason (err, DFS_EINVAL, REASON_LIMIT_ON_GATEWAY);
     int rc = check_limit (request->limit, err);
     if (rc < 0)
         return rc;

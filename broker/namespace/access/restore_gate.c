@@ -10,7 +10,7 @@
 
 int restore_gate_refuse (dfs_error_t *err)
 {
-    return fail (err, DFS_EAGAIN, "a restore is in progress");
+    return fail_reason (err, DFS_EAGAIN, REASON_RESTORE_IN_PROGRESS);
 }
 
 /* Refuses inode ID if it lies in the blocked tree or, with ABOVE, if it contains that

@@ -5,7 +5,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/program_keys.h"
@@ -45,11 +44,11 @@ int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
                      dfs_error_t *err)
 {
     if (key->len != 32)
-        return fail (err, DFS_EINVAL, "a public key has 32 bytes, not %zu", key->len);
+        return fail_reason (err, DFS_EINVAL, REASON_PUBLIC_KEY_LENGTH, key->len);
     for (size_t i = 0; i < catalog->n_users; i++) {
         const Dfs__User *user = catalog->users[i];
         if (key_of (user, key) || (user->has_key && same_key (&user->key, key)))
-            return fail (err, DFS_EEXIST, "this key is of user %s", user->name);
+            return fail_reason (err, DFS_EEXIST, REASON_PUBLIC_KEY_TAKEN, user->name);
     }
     return 0;
 }
@@ -58,7 +57,7 @@ static int check_label (const char *label, dfs_error_t *err)
 {
     return !label || strlen (label) <= LABEL_MAX
                ? 0
-               : fail (err, DFS_EINVAL, "label of a key: at most %d bytes", LABEL_MAX);
+               : fail_reason (err, DFS_EINVAL, REASON_LABEL_TOO_LONG, LABEL_MAX);
 }
 
 static bool is_obsolete (const Dfs__UserKey *key, uint64_t now)
@@ -76,15 +75,13 @@ static int add_key (op_t *op, Dfs__User *user, Dfs__UserKey *key, dfs_error_t *e
     size_t n = 0;
 
     if (!keys)
-        return fail (err, DFS_ENOMEM, "no room for keys");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEYS);
     for (size_t i = 0; i < user->n_keys; i++)
         if (!is_obsolete (user->keys[i], op->time))
             keys[n++] = user->keys[i];
     if (key && n >= USER_KEYS_MAX)
-        return fail (err, DFS_ETOOBIG,
-                     "%s has %d keys, and no more are kept: 'dfs-client admin user "
-                     "forget' takes those of a machine away",
-                     user->name, USER_KEYS_MAX);
+        return fail_reason (err, DFS_ETOOBIG, REASON_USER_KEY_LIMIT, user->name,
+                            USER_KEYS_MAX);
     keys[n] = key;
     user->keys = keys;
     user->n_keys = n + (key != NULL);
@@ -121,9 +118,8 @@ static int check_last_admin (const catalog_t *catalog, const Dfs__User *user,
             principal_is_admin (catalog, other->id))
             return 0;
     }
-    return !user->admin
-               ? 0
-               : fail (err, DFS_EINUSE, "%s is the last administrator", user->name);
+    return !user->admin ? 0
+                        : fail_reason (err, DFS_EINUSE, REASON_LAST_ADMIN, user->name);
 }
 
 /* Builds the key or invitation that REQUEST contains. Leaves *KEY unchanged if the
@@ -140,7 +136,7 @@ static int key_from_request (op_t *op, const Dfs__OpUserEdit *request,
         return rc;
     Dfs__UserKey *new_key = arena_alloc (op->scratch, sizeof *new_key);
     if (!new_key)
-        return fail (err, DFS_ENOMEM, "no room for a key");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEY);
     dfs__user_key__init (new_key);
     new_key->key = request->key;
     new_key->kind =
@@ -161,11 +157,11 @@ static int add_user (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     int rc = keys_check_user (request->name, err);
 
     if (rc == 0 && principal_find (catalog, request->name))
-        rc = fail (err, DFS_EEXIST, "there is a user of this name");
+        rc = fail_reason (err, DFS_EEXIST, REASON_USER_NAME_TAKEN);
     if (rc == 0 && catalog->n_users >= USERS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "too many users");
+        rc = fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
     if (rc == 0 && request->admin && request->gateway)
-        rc = fail (err, DFS_EINVAL, "a gateway is no administrator");
+        rc = fail_reason (err, DFS_EINVAL, REASON_GATEWAY_AS_ADMIN);
     if (rc == 0)
         rc = key_from_request (op, request, &key, err);
     if (rc < 0)
@@ -197,7 +193,7 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     size_t n = 0;
 
     if (!keys)
-        return fail (err, DFS_ENOMEM, "no room for keys");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEYS);
     for (size_t i = 0; i < old->n_keys; i++)
         if (!label_selects (op, label, old->keys[i]))
             keys[n++] = old->keys[i];
@@ -206,8 +202,7 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     if (!*label)
         user->has_key = 0;
     if (n == old->n_keys && user->has_key == old->has_key)
-        return fail (err, DFS_ENOENT, "%s has no key of machine '%.63s'", old->name,
-                     label);
+        return fail_reason (err, DFS_ENOENT, REASON_NO_MACHINE_KEY, old->name, label);
     return can_authenticate (user) ? 0 : check_last_admin (&op->ns->catalog, old, err);
 }
 
@@ -223,12 +218,13 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         return users_set_remote (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || old->group)
-        return fail (err, DFS_ENOENT, "no such user");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_USER);
     Dfs__User user = *old;
     switch (request->step) {
     case DFS__USER_STEP__USER_INVITE:
-        rc = request->has_key ? key_from_request (op, request, &key, err)
-                              : fail (err, DFS_EINVAL, "an invitation has a key");
+        rc = request->has_key
+                 ? key_from_request (op, request, &key, err)
+                 : fail_reason (err, DFS_EINVAL, REASON_INVITATION_WITHOUT_KEY);
         if (rc == 0)
             rc = add_key (op, &user, key, err);
         break;
@@ -252,7 +248,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         rc = forget_machine (op, old, &user, request->label ? request->label : "", err);
         break;
     default:
-        rc = fail (err, DFS_EINVAL, "what becomes of the user is not said");
+        rc = fail_reason (err, DFS_EINVAL, REASON_USER_STEP_INVALID);
     }
     if (rc == 0)
         rc = users_write (op, &user, err);
@@ -285,13 +281,13 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
     int rc = keys_check_user (request->name, err);
 
     if (old && !old->group)
-        return fail (err, DFS_EEXIST, "%s is a user", request->name);
+        return fail_reason (err, DFS_EEXIST, REASON_NOT_A_GROUP, request->name);
     if (rc < 0 || (!old && request->remove))
-        return rc < 0 ? rc : fail (err, DFS_ENOENT, "no such group");
+        return rc < 0 ? rc : fail_reason (err, DFS_ENOENT, REASON_NO_GROUP);
     if (!old && catalog->n_users >= USERS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many users");
+        return fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
     if (!old && request->n_members == 0)
-        return fail (err, DFS_EINVAL, "a group has members");
+        return fail_reason (err, DFS_EINVAL, REASON_GROUP_EMPTY);
     if (old)
         group = *old;
     else {
@@ -303,13 +299,14 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
         arena_alloc (op->scratch, (group.n_members + request->n_members + 1) *
                                       sizeof *group.members);
     if (!group.members)
-        return fail (err, DFS_ENOMEM, "no room for members");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_MEMBERS);
     for (size_t i = 0; i < group.n_members; i++)
         group.members[i] = old->members[i];
     for (size_t i = 0; i < request->n_members; i++) {
         const Dfs__User *user = principal_find (catalog, request->members[i]);
         if (!user || user->group || user->owner || user->gateway)
-            return fail (err, DFS_ENOENT, "no user '%.63s'", request->members[i]);
+            return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED,
+                                request->members[i]);
         set_member (&group, user->id, request->remove);
     }
     if (group.n_members == 0 || (request->remove && request->n_members == 0)) {
@@ -322,39 +319,25 @@ int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err)
 
 /* --- joining with an invitation --- */
 
-static const char *format_date (uint64_t time_ns, char text[64])
-{
-    time_t time = (time_t)(time_ns / SEC);
-    struct tm tm;
-
-    if (!gmtime_r (&time, &tm) || !strftime (text, 64, "%-d %B %Y at %H:%M UTC", &tm))
-        snprintf (text, 64, "an unknown day");
-    return text;
-}
-
 int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err)
 {
     const catalog_t *catalog = &op->ns->catalog;
     const Dfs__User *old = catalog_user (catalog, op->user);
     const Dfs__UserKey *invitation = old ? key_of (old, &request->invitation) : NULL;
-    char when[64];
 
     if (!invitation || invitation->kind != DFS__KEY_KIND__KEY_INVITATION ||
         old->disabled)
-        return fail (err, DFS_EPERM, "this invitation was taken back");
+        return fail_reason (err, DFS_EPERM, REASON_INVITATION_REVOKED);
     /* The request is repeated, or comes from a machine that has joined before. */
     const bool known = key_of (old, &request->key) != NULL;
     if (known && (invitation->used_ns || namespace_level (op->ns) < FEATURE_UNINVITE))
         return 0;
     if (invitation->used_ns)
-        return fail (err, DFS_EEXIST, "this invitation was used on %s by %s",
-                     format_date (invitation->used_ns, when),
-                     invitation->label ? invitation->label : "another machine");
+        return fail_reason (err, DFS_EEXIST, REASON_INVITATION_USED,
+                            invitation->used_ns, invitation->label);
     if (invitation->ends_ns < op->time)
-        return fail (err, DFS_EPERM,
-                     "this invitation was good until %s: an administrator makes "
-                     "another with 'dfs-client admin user invite %s'",
-                     format_date (invitation->ends_ns, when), old->name);
+        return fail_reason (err, DFS_EPERM, REASON_INVITATION_EXPIRED,
+                            invitation->ends_ns, old->name);
     int rc = check_label (request->label, err);
     if (rc == 0 && !known)
         rc = users_check_key (catalog, &request->key, err);

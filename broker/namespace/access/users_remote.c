@@ -31,7 +31,7 @@ static int make_key (op_t *op, const char *name, const ProtobufCBinaryData *byte
 {
     Dfs__UserKey *key = arena_alloc (op->scratch, sizeof *key);
     int rc = key ? users_check_key (&op->ns->catalog, bytes, err)
-                 : fail (err, DFS_ENOMEM, "no room for a key");
+                 : fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEY);
 
     if (rc < 0)
         return rc;
@@ -54,7 +54,7 @@ static int set_keys (op_t *op, const Dfs__OpUserEdit *request, const Dfs__User *
     user->keys = arena_alloc (op->scratch, (request->n_keys + 1) * sizeof *user->keys);
     user->n_keys = 0;
     if (!user->keys)
-        return fail (err, DFS_ENOMEM, "no room for keys");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_KEYS);
     for (size_t i = 0; rc == 0 && i < request->n_keys; i++) {
         Dfs__UserKey *key =
             old ? find_key (old->keys, old->n_keys, &request->keys[i]) : NULL;
@@ -76,13 +76,12 @@ int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err
     int rc = keys_check_guest (request->name, err);
 
     if (rc == 0 && old && old->origin != request->origin)
-        rc = fail (err, DFS_EEXIST,
-                   "somebody else is called so, until they are removed");
+        rc = fail_reason (err, DFS_EEXIST, REASON_REMOTE_NAME_TAKEN);
     if (rc == 0 && !old && catalog->n_users >= USERS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "too many users");
+        rc = fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
     if (rc == 0 && request->n_keys > USER_KEYS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "%zu keys: nobody has more than %d",
-                   request->n_keys, USER_KEYS_MAX);
+        rc = fail_reason (err, DFS_ETOOBIG, REASON_REMOTE_KEY_LIMIT, request->n_keys,
+                          USER_KEYS_MAX);
     if (rc < 0)
         return rc;
     if (old)

@@ -11,7 +11,7 @@
 #include "msgs/path.h"
 
 #define PENDING_MAX (4 * PATH_MAX_LEN) /* path still to walk, symlinks expanded */
-#define SHOWN_MAX   300                /* bytes of a target in a message */
+
 
 static bool is_dots (const char *name, size_t len)
 {
@@ -78,9 +78,8 @@ static int expand (view_t *view, arena_t *arena, uint64_t inode, const char **p,
     if (rc < 0)
         return rc;
     if (rec->elsewhere)
-        return fail (err, DFS_EELSEWHERE, "is in another cluster: %.*s leads there",
-                     rec->target.len < SHOWN_MAX ? (int)rec->target.len : SHOWN_MAX,
-                     (const char *)rec->target.data);
+        return fail_reason (err, DFS_EELSEWHERE, REASON_BEHIND_REMOTE_LINK,
+                            rec->target);
     size_t left = (size_t)(*end - *p);
     size_t len = rec->target.len;
     if (len + 1 + left > PENDING_MAX)
@@ -123,7 +122,7 @@ static int check_attached (view_t *view, arena_t *arena, uint64_t id,
         Dfs__RecInode *above;
         id = rec->parent;
         if (id == 0 || depth == DEPTH_MAX)
-            return fail (err, DFS_ESTALE, "directory was removed");
+            return fail_reason (err, DFS_ESTALE, REASON_DIRECTORY_REMOVED);
         int rc = inode_must (view, arena, id, &above, err);
         if (rc < 0)
             return rc;
@@ -141,7 +140,7 @@ static int stand_at (view_t *view, arena_t *arena, uint64_t id, place_t *out,
     if (rc == 0)
         rc = inode_read (view, arena, id, &rec, err);
     if (rc == 0)
-        return fail (err, DFS_ESTALE, "inode %llu is gone", (unsigned long long)id);
+        return fail_reason (err, DFS_ESTALE, REASON_INODE_GONE, id);
     if (rc < 0)
         return rc;
     stand (out, id);

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Maintains the audit log, which records the administrative changes and their authors:
  * changes to users, keys, permissions, quotas, members, policies, snapshots and the
- * format level, erasures, and pauses of reclaim. The functions run on the storage
- * thread.
+ * format level, policy assignments, erasures, and pauses of reclaim. The functions run
+ * on the storage thread.
  *
- * A row is keyed by its log index and is retained for one year. Its text is part of the
- * state hash, so the wording must never change (db/reword.h). */
+ * A row is keyed by its log index and is retained for one year. */
 #ifndef BROKER_NAMESPACE_ADMIN_AUDIT_H
 #define BROKER_NAMESPACE_ADMIN_AUDIT_H
 
@@ -14,7 +13,11 @@
 /* Records the successful operation WHAT if it is an administrative change. Changes to
  * files are not recorded, because the history covers them. */
 int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err);
-/* Records TEXT as an action of USER. An entry has at most one such record. */
-int audit_write (op_t *op, uint32_t user, const char *text, dfs_error_t *err);
+/* Records REASON as an action of USER. An entry has at most one such record. */
+int audit_write (op_t *op, uint32_t user, Dfs__Reason *reason, dfs_error_t *err);
+/* Records that the operation assigned POLICY to PATH. The assignments of one policy by
+ * one user within a minute share a record, which counts them. */
+int audit_write_assignment (op_t *op, uint32_t policy, reason_path_t path,
+                            dfs_error_t *err);
 
 #endif

@@ -53,7 +53,7 @@ static int number_policy (op_t *op, Dfs__Policy *policy, dfs_error_t *err)
             continue;
         return same_policy (there, policy) && !there->removing
                    ? 1
-                   : fail (err, DFS_EEXIST, "a policy with this name is there");
+                   : fail_reason (err, DFS_EEXIST, REASON_POLICY_NAME_TAKEN);
     }
     policy->id = last + 1;
     return 0;
@@ -74,16 +74,14 @@ static int check_variant (const catalog_t *catalog, Dfs__Policy *fresh,
     return catalog_assign (catalog, fresh->variant_of, err);
 }
 
-/* The refusal is a stored text, so it must not come from stripe_check_code. */
+/* The refusal needs a reason, so it must not come from stripe_check_code. */
 static int check_code (const Dfs__PolicyStorage *storage, dfs_error_t *err)
 {
     if (!storage || (storage->data_shards == 0 && storage->parity_shards == 0) ||
         stripe_check_code (storage->data_shards, storage->parity_shards, NULL) == 0)
         return 0;
-    return fail (err, DFS_EINVAL,
-                 "the erasure code %u+%u is not supported: use 2 to 12 data shards and "
-                 "1 to 4 parity shards",
-                 storage->data_shards, storage->parity_shards);
+    return fail_reason (err, DFS_EINVAL, REASON_CODE_UNSUPPORTED, storage->data_shards,
+                        storage->parity_shards);
 }
 
 /* Checks the storage settings of FRESH, or completes them if the request has none. */
@@ -94,10 +92,7 @@ static int inherit_storage (const catalog_t *catalog, Dfs__Policy *fresh,
     const Dfs__Policy *model = old ? old : catalog_policy (catalog, 1);
 
     if (fresh->variant_of && fresh->storage)
-        return fail (
-            err, DFS_EINVAL,
-            "a variant uses the storage settings of its base: change policy %u",
-            fresh->variant_of);
+        return fail_reason (err, DFS_EINVAL, REASON_VARIANT_STORAGE, fresh->variant_of);
     if (!fresh->variant_of && !fresh->storage && model)
         fresh->storage = model->storage;
     return check_code (fresh->storage, err);
@@ -141,10 +136,10 @@ int op_policy_set (op_t *op, const Dfs__OpPolicySet *request, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (policy->id <= highest && !catalog_policy (&op->ns->catalog, policy->id))
-        return fail (err, DFS_ENOENT, "policy %u was removed", policy->id);
+        return fail_reason (err, DFS_ENOENT, REASON_POLICY_REMOVED, policy->id);
     if (!catalog_policy (&op->ns->catalog, policy->id) &&
         op->ns->catalog.n_policies >= POLICIES_MAX)
-        return fail (err, DFS_ETOOBIG, "too many policies");
+        return fail_reason (err, DFS_ETOOBIG, REASON_POLICY_LIMIT);
     rc = check_variant (&op->ns->catalog, &fresh, err);
     if (rc == 0)
         rc = retention_inherit (op, &fresh, err);
@@ -175,16 +170,17 @@ int op_member_set (op_t *op, const Dfs__OpMemberSet *request, dfs_error_t *err)
             known = true;
             if (all[i]->role != member->role ||
                 strcmp (all[i]->name, member->name) != 0)
-                return fail (err, DFS_EEXIST, "member %u is %s", member->id,
-                             all[i]->name);
+                return fail_reason (err, DFS_EEXIST, REASON_NODE_ID_TAKEN, member->id,
+                                    all[i]->name);
             if (all[i]->removed && !member->removed)
-                return fail (err, DFS_EEXIST, "member %u was removed", member->id);
+                return fail_reason (err, DFS_EEXIST, REASON_NODE_REMOVED, member->id);
         } else if (!member->removed && !all[i]->removed &&
                    strcmp (all[i]->name, member->name) == 0)
-            return fail (err, DFS_EEXIST, "%s is member %u", member->name, all[i]->id);
+            return fail_reason (err, DFS_EEXIST, REASON_NODE_NAME_TAKEN, member->name,
+                                all[i]->id);
     }
     if (!known && n >= MEMBERS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many members");
+        return fail_reason (err, DFS_ETOOBIG, REASON_NODE_LIMIT);
     return catalog_write (op, T_MEMBER, member->id, &member->base, err);
 }
 
@@ -198,10 +194,10 @@ int op_user_set (op_t *op, const Dfs__OpUserSet *request, dfs_error_t *err)
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->id != user->id && !catalog->users[i]->removed &&
             strcmp (catalog->users[i]->name, user->name) == 0)
-            return fail (err, DFS_EEXIST, "%s is user %u", user->name,
-                         catalog->users[i]->id);
+            return fail_reason (err, DFS_EEXIST, REASON_NAME_OF_OTHER_USER, user->name,
+                                catalog->users[i]->id);
     if (!catalog_user (catalog, user->id) && catalog->n_users >= USERS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many users");
+        return fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
     rc = catalog_write (op, T_USER, user->id, &user->base, err);
     return rc < 0 ? rc : catalog_reload (op, err);
 }

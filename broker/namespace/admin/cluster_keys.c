@@ -29,7 +29,7 @@ int op_cluster_keys (op_t *op, const Dfs__OpClusterKeys *request, dfs_error_t *e
     int rc = 0;
 
     if (keys.serial != old->serial + 1)
-        return fail (err, DFS_EAGAIN, "another step of a key rotation came first");
+        return fail_reason (err, DFS_EAGAIN, REASON_ROTATION_CONFLICT);
     const bool changed =
         keys.master != old->master || keys.rewrapping != old->rewrapping;
     set_field (&keys, changed, changed ? op->index : old->changed);

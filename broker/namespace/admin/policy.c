@@ -51,21 +51,21 @@ int op_policy_remove (op_t *op, const Dfs__OpPolicyRemove *remove, dfs_error_t *
 {
     const Dfs__Policy *policy = catalog_policy (&op->ns->catalog, remove->id);
     if (!policy)
-        return fail (err, DFS_ENOENT, "no policy %u", remove->id);
+        return fail_reason (err, DFS_ENOENT, REASON_NO_POLICY, remove->id);
     if (policy->id == 1)
-        return fail (err, DFS_EINVAL, "the default policy stays");
+        return fail_reason (err, DFS_EINVAL, REASON_DEFAULT_POLICY_REMOVAL);
     for (size_t i = 0; i < op->ns->catalog.n_policies; i++) {
         const Dfs__Policy *other = op->ns->catalog.policies[i];
         if (other->variant_of == policy->id)
-            return fail (err, DFS_EINUSE,
-                         "policy %.64s is a variant of it; remove that one first",
-                         other->name ? other->name : "?");
+            return fail_reason (err, DFS_EINUSE, REASON_POLICY_HAS_VARIANT,
+                                other->name);
     }
     if (remove->step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN)
         return policy->removing ? 0 : mark (op, policy, true, err);
     /* Somebody may have changed it meanwhile, and then put something under it. */
     if (policy->removing == 0 || policy->removing != remove->begun)
-        return fail (err, DFS_ECONFLICT, "policy %u was changed meanwhile", policy->id);
+        return fail_reason (err, DFS_ECONFLICT, REASON_POLICY_REMOVAL_CONFLICT,
+                            policy->id);
     if (remove->step == DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_CANCEL)
         return mark (op, policy, false, err);
     return take_away (op, policy, err);

@@ -17,11 +17,11 @@ static int check_seed (const Dfs__OpSeed *seed, dfs_error_t *err)
         seed->n_policies == 0 || seed->n_policies > SEED_MAX ||
         seed->n_members > SEED_MAX || seed->n_users > SEED_MAX ||
         seed->inline_max > INLINE_MAX)
-        return fail (err, DFS_EINVAL, "seed is out of range");
+        return fail_reason (err, DFS_EINVAL, REASON_SEED_INVALID);
     for (size_t i = 0; i < seed->n_policies; i++)
         if (seed->policies[i]->id == 1)
             return 0;
-    return fail (err, DFS_EINVAL, "seed has no policy 1");
+    return fail_reason (err, DFS_EINVAL, REASON_SEED_WITHOUT_POLICY);
 }
 
 static int write_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err)
@@ -46,18 +46,20 @@ static int check_parts (const Dfs__OpSeed *seed, dfs_error_t *err)
     for (size_t i = 0; i < seed->n_policies; i++)
         for (size_t j = 0; j < i; j++)
             if (seed->policies[i]->id == seed->policies[j]->id)
-                return fail (err, DFS_EINVAL, "policy %u twice", seed->policies[i]->id);
+                return fail_reason (err, DFS_EINVAL, REASON_POLICY_TWICE,
+                                    seed->policies[i]->id);
     for (size_t i = 0; i < seed->n_members; i++)
         for (size_t j = 0; j < i; j++)
             if (seed->members[i]->id == seed->members[j]->id ||
                 strcmp (seed->members[i]->name, seed->members[j]->name) == 0)
-                return fail (err, DFS_EINVAL, "member %s twice",
-                             seed->members[i]->name);
+                return fail_reason (err, DFS_EINVAL, REASON_NODE_TWICE,
+                                    seed->members[i]->name);
     for (size_t i = 0; i < seed->n_users; i++)
         for (size_t j = 0; j < i; j++)
             if (seed->users[i]->id == seed->users[j]->id ||
                 strcmp (seed->users[i]->name, seed->users[j]->name) == 0)
-                return fail (err, DFS_EINVAL, "user %s twice", seed->users[i]->name);
+                return fail_reason (err, DFS_EINVAL, REASON_USER_TWICE,
+                                    seed->users[i]->name);
     return 0;
 }
 
@@ -72,7 +74,7 @@ static int write_id (op_t *op, enum table table, uint32_t id,
 int op_seed (op_t *op, const Dfs__OpSeed *seed, dfs_error_t *err)
 {
     if (op->ns->seeded)
-        return fail (err, DFS_EEXIST, "the cluster is seeded already");
+        return fail_reason (err, DFS_EEXIST, REASON_ALREADY_SEEDED);
     int rc = check_seed (seed, err);
     if (rc == 0)
         rc = check_parts (seed, err);

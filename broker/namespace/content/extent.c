@@ -53,24 +53,23 @@ const Dfs__InlineData *inline_of_entry (const op_t *op, const uint8_t digest[32]
 static int check_shape (const Dfs__Extent *e, uint64_t offset, dfs_error_t *err)
 {
     if (e->offset != offset)
-        return fail (err, DFS_EINVAL, "extent at %llu where %llu is expected",
-                     (unsigned long long)e->offset, (unsigned long long)offset);
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_OFFSET, e->offset, offset);
     if (e->length == 0 || e->length > INT64_MAX - offset)
-        return fail (err, DFS_EINVAL, "extent has a bad length");
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_LENGTH);
     if (e->kind == DFS__EXTENT_KIND__EXTENT_HOLE)
-        return e->has_digest ? fail (err, DFS_EINVAL, "hole has a digest") : 0;
+        return e->has_digest ? fail_reason (err, DFS_EINVAL, REASON_HOLE_WITH_DIGEST) : 0;
     if (e->kind != DFS__EXTENT_KIND__EXTENT_CHUNK &&
         e->kind != DFS__EXTENT_KIND__EXTENT_INLINE)
-        return fail (err, DFS_EINVAL, "extent has an unknown kind");
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_TYPE);
     if (!e->has_digest || e->digest.len != 32)
-        return fail (err, DFS_EINVAL, "extent has no digest");
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_DIGEST);
     uint64_t whole = e->has_chunk_length ? e->chunk_length : e->length;
     if (e->encryption)
         whole = e->encryption->plain_length;
     if (whole > CHUNK_MAX || e->length > whole || e->chunk_offset > whole - e->length)
-        return fail (err, DFS_EINVAL, "extent is not within its chunk");
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_BEYOND_CHUNK);
     if (e->kind == DFS__EXTENT_KIND__EXTENT_INLINE && e->domain != 0)
-        return fail (err, DFS_EINVAL, "inline extent in a domain");
+        return fail_reason (err, DFS_EINVAL, REASON_INLINE_DOMAIN);
     return 0;
 }
 
@@ -84,8 +83,7 @@ static int check_encryption (const op_t *op, const Dfs__Extent *e, dfs_error_t *
         return 0;
     if (!e->encryption || e->encryption->generation > op->generations ||
         chunk_cipher_parse (e->encryption, e->chunk_length, &cipher, NULL) < 0)
-        return fail (err, DFS_EINVAL,
-                     "an extent does not match the encryption of its file");
+        return fail_reason (err, DFS_EINVAL, REASON_EXTENT_ENCRYPTION);
     return 0;
 }
 
@@ -123,14 +121,14 @@ static int check_inline (op_t *op, const Dfs__Extent *e, uint64_t *came, bool *u
         return rc;
     /* That the digest is known is no proof that its bytes are. */
     if (rc > 0 && !op->proves)
-        return len == whole ? 0 : fail (err, DFS_EINVAL, "inline length differs");
+        return len == whole ? 0 : fail_reason (err, DFS_EINVAL, REASON_INLINE_LENGTH);
     const Dfs__InlineData *inl = inline_of_entry (op, e->digest.data);
     if (!inl)
         return missing (op, &e->digest, err);
     if (inl->data.len != whole)
-        return fail (err, DFS_EINVAL, "inline length differs");
+        return fail_reason (err, DFS_EINVAL, REASON_INLINE_LENGTH);
     if (inl->data.len > op->ns->seed->inline_max + (e->encryption ? SEGMENT_TAG : 0))
-        return fail (err, DFS_ETOOBIG, "content is too large to be inlined");
+        return fail_reason (err, DFS_ETOOBIG, REASON_INLINE_TOO_LARGE);
     size_t i = 0;
     while (op->inl[i] != inl)
         i++;
@@ -140,10 +138,10 @@ static int check_inline (op_t *op, const Dfs__Extent *e, uint64_t *came, bool *u
     uint8_t digest[32];
     digest_sha256 (inl->data.data, inl->data.len, digest);
     if (memcmp (digest, e->digest.data, 32) != 0)
-        return fail (err, DFS_EINVAL, "inline bytes do not match their digest");
+        return fail_reason (err, DFS_EINVAL, REASON_INLINE_DIGEST);
     *came += inl->data.len;
     if (op->ns->counters[C_INLINE_BYTES] + *came > op->ns->seed->inline_budget)
-        return fail (err, DFS_EQUOTA, "no room for inline contents");
+        return fail_reason (err, DFS_EQUOTA, REASON_INLINE_SPACE);
     return 0;
 }
 
@@ -163,8 +161,7 @@ static int check_chunk (op_t *op, const Dfs__Extent *e, uint64_t placed_index,
                    : 0;
     if (rec->length &&
         rec->length != (e->has_chunk_length ? e->chunk_length : e->length))
-        return fail (err, DFS_EINVAL, "chunk has another length: %llu",
-                     (unsigned long long)rec->length);
+        return fail_reason (err, DFS_EINVAL, REASON_CHUNK_LENGTH, rec->length);
     if (rec->condemned && rec->condemned > placed_index)
         return missing (op, &e->digest, err);
     return 0;
@@ -174,7 +171,7 @@ int extents_check (op_t *op, Dfs__Extent *const *extents, size_t n, uint64_t *en
                    uint64_t placed_index, dfs_error_t *err)
 {
     if (n > COMMIT_EXTENTS || op->n_inl > INLINE_PER_ENTRY)
-        return fail (err, DFS_ETOOBIG, "too many extents in one entry: stage them");
+        return fail_reason (err, DFS_ETOOBIG, REASON_ENTRY_EXTENT_LIMIT);
     bool *used = arena_zalloc (op->scratch, op->n_inl + 1);
     if (!used)
         return refuse (err, DFS_ENOMEM);
@@ -186,7 +183,7 @@ int extents_check (op_t *op, Dfs__Extent *const *extents, size_t n, uint64_t *en
             rc = check_encryption (op, e, err);
         if (rc == 0 && i > 0 && e->kind == DFS__EXTENT_KIND__EXTENT_HOLE &&
             extents[i - 1]->kind == e->kind)
-            rc = fail (err, DFS_EINVAL, "two holes side by side");
+            rc = fail_reason (err, DFS_EINVAL, REASON_ADJACENT_HOLES);
         if (rc == 0 && e->kind == DFS__EXTENT_KIND__EXTENT_CHUNK)
             rc = check_chunk (op, e, placed_index, err);
         else if (rc == 0 && e->kind == DFS__EXTENT_KIND__EXTENT_INLINE)
@@ -196,8 +193,8 @@ int extents_check (op_t *op, Dfs__Extent *const *extents, size_t n, uint64_t *en
         *end += e->length;
     }
     if (op->result->n_missing)
-        return fail (err, DFS_EMISSING, "%zu chunks must be sent again",
-                     op->result->n_missing);
+        return fail_reason (err, DFS_EMISSING, REASON_CHUNKS_MISSING,
+                            op->result->n_missing);
     return 0;
 }
 

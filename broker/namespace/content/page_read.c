@@ -95,7 +95,7 @@ int page_leaf_branches (view_t *view, arena_t *arena, uint64_t root, branch_t *o
         return rc;
     if (page->level == 0) {
         if (*n == max)
-            return fail (err, DFS_ETOOBIG, "file has too many pages");
+            return fail_reason (err, DFS_ETOOBIG, REASON_PAGE_LIMIT);
         out[(*n)++] = page_whole (root, page);
         return 0;
     }
@@ -103,7 +103,7 @@ int page_leaf_branches (view_t *view, arena_t *arena, uint64_t root, branch_t *o
         if (page->level > 1)
             rc = page_leaf_branches (view, arena, page->child[i], out, max, n, err);
         else if (*n == max)
-            return fail (err, DFS_ETOOBIG, "file has too many pages");
+            return fail_reason (err, DFS_ETOOBIG, REASON_PAGE_LIMIT);
         else
             out[(*n)++] = page_branch (page, i);
         if (rc < 0)
@@ -166,7 +166,7 @@ int page_extents (view_t *view, arena_t *arena, uint64_t root, enum page_by by,
     g.err = err;
     g.out = arena_alloc (arena, max * sizeof *g.out + 1);
     if (!g.out)
-        return fail (err, DFS_ENOMEM, "too many extents at once");
+        return fail_reason (err, DFS_ENOMEM, REASON_NO_MEMORY_FOR_EXTENTS);
     branch_t all = {.page = root, .length = UINT64_MAX};
     int rc = root ? gather (&g, &all, 0, 0) : 0;
     *out = g.out;

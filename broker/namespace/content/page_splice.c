@@ -367,7 +367,7 @@ int page_splice (op_t *op, uint32_t policy, uint64_t root, uint64_t size,
     *out = (branch_t){0};
     int rc = root ? page_read (op->view, op->scratch, root, &page, err) : 0;
     if (rc == 0 && root && page->level >= PAGE_LEVELS - 1)
-        return fail (err, DFS_ETOOBIG, "file is in too many pieces: write it anew");
+        return fail_reason (err, DFS_ETOOBIG, REASON_TOO_FRAGMENTED);
     if (rc == 0 && root && page->level > 0) {
         level = page->level;
         rc = edit_index (&s, page, 0, &top);

@@ -98,12 +98,14 @@ int reclaim_lift (op_t *op, const copykey_t *key, const Dfs__RecChunk *rec,
 
 static int check_count (size_t n, dfs_error_t *err)
 {
-    return n <= RECLAIM_ITEMS ? 0 : fail (err, DFS_ETOOBIG, "too many in one entry");
+    return n <= RECLAIM_ITEMS ? 0 : fail_reason (err, DFS_ETOOBIG,
+                                                 REASON_RECLAIM_ITEM_LIMIT);
 }
 
 static int check_key (const ProtobufCBinaryData *key, dfs_error_t *err)
 {
-    return key->len == COPYKEY_LEN ? 0 : fail (err, DFS_EINVAL, "not a copy key");
+    return key->len == COPYKEY_LEN ? 0 : fail_reason (err, DFS_EINVAL,
+                                                      REASON_REPLICA_KEY_INVALID);
 }
 
 /* The chunk's record: 1, 0 or negative. */
@@ -183,7 +185,7 @@ int op_uncondemn (op_t *op, const Dfs__OpUncondemn *uncondemn, dfs_error_t *err)
     MDB_val k, v;
 
     if (uncondemn->max_records < 4 || uncondemn->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "too many or too few records");
+        return fail_reason (err, DFS_EINVAL, REASON_RECORD_LIMIT_INVALID);
     while (op->records + 3 < uncondemn->max_records) {
         copykey_t key;
         Dfs__RecChunk *rec;
@@ -435,10 +437,11 @@ int op_reclaim_hold (op_t *op, const Dfs__OpReclaimHold *hold, dfs_error_t *err)
     Dfs__RecReclaim rec = DFS__REC_RECLAIM__INIT;
 
     if (hold->why && strlen (hold->why) > 150)
-        return fail (err, DFS_EINVAL, "a reason of more than 150 bytes");
+        return fail_reason (err, DFS_EINVAL, REASON_PAUSE_TEXT_TOO_LONG);
     rec.held = hold->held;
     rec.index = op->index;
     rec.why = hold->held ? hold->why : NULL;
+    rec.reason = hold->held ? hold->reason : NULL;
     effect (op, EFFECT_HOLD, NULL, 0, 0, false);
     return table_write (op, T_META, "reclaim", 7, &rec.base, PUT_ANY, err);
 }

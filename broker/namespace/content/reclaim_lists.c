@@ -5,6 +5,7 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/content/reclaim.h"
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
 
 static int ready (namespace_t *ns, dfs_error_t *err)
@@ -204,6 +205,8 @@ void namespace_reclaim_hold (namespace_t *self, reclaim_hold_t *out)
         return;
     out->held = rec->held;
     out->index = rec->index;
-    snprintf (out->why, sizeof out->why, "%s", rec->why ? rec->why : "");
+    char why[REASON_TEXT_SIZE];
+    out->reason = stored_reason_show (REASONS_PAUSE, rec->why, rec->reason, why);
+    snprintf (out->why, sizeof out->why, "%.*s", (int)sizeof out->why - 1, why);
     dfs__rec_reclaim__free_unpacked (rec, NULL);
 }

@@ -92,9 +92,9 @@ int catalog_assign (const catalog_t *self, uint32_t id, dfs_error_t *err)
 {
     const Dfs__Policy *policy = catalog_policy (self, id);
     if (!policy)
-        return fail (err, DFS_EINVAL, "no policy %u", id);
+        return fail_reason (err, DFS_EINVAL, REASON_NO_POLICY, id);
     if (policy->removing)
-        return fail (err, DFS_EINVAL, "policy %u is being removed", id);
+        return fail_reason (err, DFS_EINVAL, REASON_POLICY_BEING_REMOVED, id);
     return 0;
 }
 
@@ -135,9 +135,7 @@ int catalog_check_room (const catalog_t *self, const Dfs__User *user, dfs_error_
             sum += size_of (self->users[i]);
     return sum <= ROOM_LISTS
                ? 0
-               : fail (err, DFS_ETOOBIG,
-                       "the groups and keys that there are take all the room for them: "
-                       "remove some, or members of large groups");
+               : fail_reason (err, DFS_ETOOBIG, REASON_CATALOG_SPACE);
 }
 
 int catalog_write (op_t *op, enum table table, uint32_t id, const ProtobufCMessage *rec,
@@ -203,12 +201,12 @@ static bool short_text (const char *text)
 int catalog_check_policy (const Dfs__Policy *p, dfs_error_t *err)
 {
     if (p->replicas > REPLICAS_MAX)
-        return fail (err, DFS_EINVAL, "%u replicas: at most %d are kept", p->replicas,
-                     REPLICAS_MAX);
+        return fail_reason (err, DFS_EINVAL, REASON_REPLICA_LIMIT, p->replicas,
+                            REPLICAS_MAX);
     if (p->id == 0 || p->replicas == 0 || p->min_replicas == 0 ||
         p->min_replicas > p->replicas || p->chunk_size < 4096 ||
         p->chunk_size > CHUNK_MAX || (p->name && strlen (p->name) > TEXT_MAX))
-        return fail (err, DFS_EINVAL, "policy %u is out of range", p->id);
+        return fail_reason (err, DFS_EINVAL, REASON_POLICY_INVALID, p->id);
     return 0;
 }
 
@@ -218,7 +216,7 @@ int catalog_check_member (const Dfs__Member *member, dfs_error_t *err)
         strlen (member->host) > TEXT_MAX ||
         (member->location && strlen (member->location) > TEXT_MAX) ||
         (member->has_key && member->key.len != 32))
-        return fail (err, DFS_EINVAL, "member %u is out of range", member->id);
+        return fail_reason (err, DFS_EINVAL, REASON_NODE_INVALID, member->id);
     return 0;
 }
 
@@ -226,7 +224,7 @@ int catalog_check_user (const Dfs__User *user, dfs_error_t *err)
 {
     if (user->id == 0 || !short_text (user->name) ||
         (user->has_key && user->key.len != 32))
-        return fail (err, DFS_EINVAL, "user %u is out of range", user->id);
+        return fail_reason (err, DFS_EINVAL, REASON_USER_INVALID, user->id);
     return 0;
 }
 

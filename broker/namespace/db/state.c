@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/format_level.h"
-#include "broker/namespace/db/reword.h"
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
 #include "msgs/level.h"
 
@@ -73,7 +73,33 @@ uint64_t namespace_running (const namespace_t *self, uint64_t now)
 
 int refuse (dfs_error_t *err, int code)
 {
-    return fail (err, code, "%s", reword_stored_code (code));
+#define REFUSE(NAME)                                                                   \
+    case DFS_##NAME:                                                                   \
+        return fail_reason (err, code, REASON_##NAME)
+    switch (code) {
+        REFUSE (ENOENT);
+        REFUSE (EEXIST);
+        REFUSE (ENOTDIR);
+        REFUSE (EISDIR);
+        REFUSE (ENOTEMPTY);
+        REFUSE (ECONFLICT);
+        REFUSE (EPERM);
+        REFUSE (EINVAL);
+        REFUSE (ENAMETOOLONG);
+        REFUSE (ESTALE);
+        REFUSE (ETOOBIG);
+        REFUSE (ENOMEM);
+        REFUSE (ELOOP);
+    default: /* an operation must use fail_reason for other codes */
+        return fail (err, code, "%s", dfs_error_text (code));
+    }
+}
+
+void op_set_refusal (op_t *op, int code, const dfs_error_t *why)
+{
+    set_field (op->result, code, code);
+    stored_reason_set (namespace_level (op->ns), op->scratch, why, &op->result->text,
+                       &op->result->reason);
 }
 
 const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self)

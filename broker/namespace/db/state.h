@@ -16,6 +16,7 @@
 #include "common/hash/digest.h"
 #include "common/kv.h"
 #include "msgs/config/cluster.h"
+#include "msgs/reason.h"
 #include "msgs/record.pb-c.h"
 
 enum table {
@@ -264,6 +265,7 @@ typedef struct op {
     bool untold;   /* nobody can have the inodes that are changed */
     bool detached; /* what goes hangs nowhere: no directory above counts it */
     bool uncounted; /* the name that went last was not counted yet (dirstat.h) */
+    uint32_t assigned; /* the policy that a commit gave to an existing file, or 0 */
     uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
     bool proves;    /* who asks may not read all: what is there already is no content */
 } op_t;
@@ -281,8 +283,10 @@ void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t
 /* Marks the view as broken and returns CODE. */
 int broken (view_t *view, dfs_error_t *err, int code, const char *what, uint64_t id);
 
-/* Fails with CODE and the stored text of that code. */
+/* Fails with CODE, and the reason that says only what CODE means. */
 int refuse (dfs_error_t *err, int code);
+/* Makes WHY the result of the operation. */
+void op_set_refusal (op_t *op, int code, const dfs_error_t *why);
 
 #define set_field(msg, field, val)                                                     \
     do {                                                                               \

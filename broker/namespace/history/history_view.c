@@ -18,9 +18,7 @@ int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
                   dfs_error_t *err)
 {
     if (at > applied)
-        return fail (err, DFS_EINVAL,
-                     "version %" PRIu64 " is still to come: the last one is %" PRIu64,
-                     at, applied);
+        return fail_reason (err, DFS_EINVAL, REASON_VERSION_IN_FUTURE, at, applied);
     *out = *now;
     out->at_ns = time_index_time (out, at);
     out->at = at;
@@ -71,20 +69,14 @@ static void format_time (uint64_t time_ns, char out[32])
 
 int history_refuse_pruned (view_t *view, uint32_t policy, dfs_error_t *err)
 {
-    char text[32], name[256];
+    char name[256];
     uint64_t complete = complete_from (view, policy);
+    const bool later = complete > view->at;
     uint64_t time = time_index_time (view, complete);
     snapshot_nearest (view, view->at, policy, name);
-    const char *hint = name[0] ? "; the nearest snapshot is " : "";
-    if (complete <= view->at)
-        return fail (err, DFS_EPRUNED, "version %" PRIu64 " is not kept any more%s%s",
-                     view->at, hint, name);
-    format_time (time, text);
-    return fail (err, DFS_EPRUNED,
-                 "version %" PRIu64 " is not kept any more; the first that is whole "
-                 "there is %" PRIu64 "%s%s%s%s%s",
-                 view->at, complete, time ? " (" : "", time ? text : "",
-                 time ? ")" : "", hint, name);
+    return fail_reason (err, DFS_EPRUNED, REASON_VERSION_PRUNED, view->at,
+                        reason_if (later, complete), reason_if (later && time, time),
+                        name[0] ? name : NULL);
 }
 
 bool history_is_complete (view_t *view, arena_t *arena, uint32_t policy)

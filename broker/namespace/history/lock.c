@@ -7,7 +7,6 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/history/planted.h"
-#include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
@@ -155,48 +154,38 @@ int lock_check_erase (const op_t *op, uint32_t policy, dfs_error_t *err)
 {
     const uint64_t period =
         period_at (base_policy (op->ns, policy ? policy : 1), now (op->ns));
-    char time[32];
 
-    return period == 0
-               ? 0
-               : fail (err, DFS_EPERM,
-                       "its past is locked: what was replaced or removed stays for %s",
-                       units_format_duration (time, sizeof time, period));
+    return period == 0 ? 0 : fail_reason (err, DFS_EPERM, REASON_ERASE_LOCKED, period);
 }
 
 int lock_check_shred (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
 {
     snapshot_row_t row;
-    char time[32];
 
     for (size_t i = 0; i < key->n_policies; i++) {
         const Dfs__Policy *policy = base_policy (op->ns, key->policies[i]);
         const uint64_t period = longest_period (op->ns, policy);
         if (period)
-            return fail (err, DFS_EPERM,
-                         "cannot shred the key: policy %s has a history lock of %s",
-                         policy_name (policy),
-                         units_format_duration (time, sizeof time, period));
+            return fail_reason (err, DFS_EPERM, REASON_SHRED_LOCKED_POLICY,
+                                policy_name (policy), period);
     }
     int rc = key->n_policies == 0
                  ? 0
                  : find_locked_snapshot (op->ns, key->created, key->policies,
                                          key->n_policies, &row, err);
-    return rc <= 0 ? rc
-                   : fail (err, DFS_EPERM,
-                           "cannot shred the key: snapshot %s is locked", row.name);
+    return rc <= 0
+               ? rc
+               : fail_reason (err, DFS_EPERM, REASON_SHRED_LOCKED_SNAPSHOT, row.name);
 }
 
 int lock_check_snapshot_remove (const op_t *op, const Dfs__RecSnapshot *snapshot,
                                 dfs_error_t *err)
 {
-    char time[32];
 
     return snapshot->locked <= now (op->ns)
                ? 0
-               : fail (err, DFS_EPERM, "it is locked for another %s",
-                       units_format_duration (time, sizeof time,
-                                              snapshot->locked - now (op->ns)));
+               : fail_reason (err, DFS_EPERM, REASON_SNAPSHOT_LOCKED,
+                              snapshot->locked - now (op->ns));
 }
 
 /* --- changes of policies --- */
@@ -223,16 +212,11 @@ int lock_check_reassign (const op_t *op, uint32_t from, uint32_t to, dfs_error_t
     if (period == 0 || !next)
         return 0;
     if (old != next && next->lock_ns < period)
-        return fail (err, DFS_EPERM,
-                     "its past is locked: it cannot come under a policy that locks "
-                     "for less");
+        return fail_reason (err, DFS_EPERM, REASON_ASSIGN_SHORTER_LOCK);
     if (namespace_level (op->ns) >= FEATURE_LOCKED_REPLICAS &&
         redundancy_of (catalog_policy (catalog, to), next) <
             redundancy_of (catalog_policy (catalog, from), old))
-        return fail (
-            err, DFS_EPERM,
-            "the history is locked, so the new policy must survive the failure "
-            "of one worker: give it at least two replicas");
+        return fail_reason (err, DFS_EPERM, REASON_ASSIGN_LESS_REDUNDANT);
     return 0;
 }
 
@@ -263,17 +247,12 @@ static int check_redundancy (op_t *op, const Dfs__Policy *old,
         !loses_redundancy (op->ns, old, updated))
         return 0;
     if (longest_period (op->ns, base))
-        return fail (
-            err, DFS_EPERM,
-            "policy %s has locked history, which must survive the failure of one "
-            "worker: keep at least two replicas",
-            policy_name (base));
+        return fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_POLICY,
+                            policy_name (base));
     int rc = find_locked_snapshot (op->ns, 0, &old->id, 1, &row, err);
     return rc <= 0 ? rc
-                   : fail (err, DFS_EPERM,
-                           "snapshot %s is locked, and must survive the failure of one "
-                           "worker: keep at least two replicas",
-                           row.name);
+                   : fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_SNAPSHOT,
+                                  row.name);
 }
 
 int lock_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
@@ -289,7 +268,7 @@ int lock_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
     updated->n_former_locks = old->n_former_locks;
     updated->former_locks = old->former_locks;
     if (updated->history_ns < updated->lock_ns)
-        return fail (err, DFS_EPERM, "its past is locked, and not kept for less");
+        return fail_reason (err, DFS_EPERM, REASON_RETENTION_LOCKED);
     return found ? check_redundancy (op, old, updated, err) : 0;
 }
 
@@ -322,16 +301,14 @@ static void update_former_locks (op_t *op, Dfs__Policy *policy, uint64_t lock_ns
 int lock_change (op_t *op, Dfs__Policy *policy, uint64_t lock_ns, dfs_error_t *err)
 {
     const uint64_t running = now (op->ns);
-    char left[32];
 
     if (namespace_level (op->ns) >= FEATURE_LOCK_DELAY) {
         if (!PLANTED_HISTORY (LOCK_BUG_SHORTENS_AT_ONCE))
             update_former_locks (op, policy, lock_ns);
         message_tell (policy, locked_until, 0);
     } else if (lock_ns < policy->lock_ns && running < policy->locked_until)
-        return fail (
-            err, DFS_EPERM, "the lock can get shorter in %s",
-            units_format_duration (left, sizeof left, policy->locked_until - running));
+        return fail_reason (err, DFS_EPERM, REASON_LOCK_TOO_RECENT,
+                            policy->locked_until - running);
     else
         set_field (policy, locked_until, running + lock_ns);
     set_field (policy, lock_ns, lock_ns);

@@ -22,8 +22,7 @@ int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *er
     if (rec->has_recount_from)
         return page_share (op, rec->root, 1, err);
     if (rec->extents > REMAKE_EXTENTS)
-        return fail (err, DFS_ETOOBIG,
-                     "file has too many extents to change its policy");
+        return fail_reason (err, DFS_ETOOBIG, REASON_ASSIGN_EXTENT_LIMIT);
     Dfs__RecExtent **list;
     size_t n, n_leaves = 0;
     uint64_t offset;
@@ -68,8 +67,7 @@ int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
     if (rc < 0 || !set)
         return rc;
     if (set->path_base || set->path.len || set->has_policy || set->owner)
-        return fail (err, DFS_EINVAL,
-                     "attributes of an operation name a path or policy");
+        return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
     return change_attributes (op, set, rec, err);
 }
 
@@ -90,9 +88,7 @@ static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
                 (!set->has_gid || (rec->has_gid && rec->gid == set->gid));
     return same || principal_may_chown (&op->ns->catalog, op->user)
                ? 0
-               : fail (
-                     err, DFS_EPERM,
-                     "only a key made with --mount gives files to users of a machine");
+               : fail_reason (err, DFS_EPERM, REASON_CHOWN_IDS_DENIED);
 }
 
 /* As on other file systems, an administrator may exceed the quota of the new owner. */
@@ -102,9 +98,9 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
     const Dfs__User *owner = principal_find_user (&op->ns->catalog, name);
 
     if (!principal_is_admin (&op->ns->catalog, op->user))
-        return fail (err, DFS_EPERM, "only administrators can change an owner");
+        return fail_reason (err, DFS_EPERM, REASON_CHOWN_DENIED);
     if (!owner)
-        return fail (err, DFS_EINVAL, "the new owner '%.63s' is not a user", name);
+        return fail_reason (err, DFS_EINVAL, REASON_OWNER_NOT_USER, name);
     set_field (rec, user, owner->id);
     return 0;
 }

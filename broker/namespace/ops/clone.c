@@ -112,9 +112,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     if (to.inode && clone->no_replace)
         return refuse (err, DFS_EEXIST);
     if (to.inode == from.inode)
-        return clone->at
-                   ? file_go_back (op, to.inode, rec, err)
-                   : fail (err, DFS_EINVAL, "source and target are the same file");
+        return clone->at ? file_go_back (op, to.inode, rec, err)
+                         : fail_reason (err, DFS_EINVAL, REASON_SAME_FILE);
     if ((rc = check_named (op, &to, err)) < 0 ||
         (rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
         return rc;

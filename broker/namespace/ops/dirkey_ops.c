@@ -37,7 +37,7 @@ static int check_key (const Dfs__DirKey *key, size_t first, size_t most,
                 !generation->master == !is_managed (key) &&
                 !generation->recovery == !is_managed (key);
     }
-    return valid ? 0 : fail (err, DFS_EINVAL, "the directory key is malformed");
+    return valid ? 0 : fail_reason (err, DFS_EINVAL, REASON_DIRKEY_MALFORMED);
 }
 
 /* A rotation would miss a new generation that is wrapped with the earlier master key.
@@ -48,8 +48,7 @@ static int check_master (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
 
     if (master && is_managed (key) &&
         key->generations[0]->master->wrapping_key != master)
-        return fail (err, DFS_EAGAIN,
-                     "the master key has just been rotated: try again");
+        return fail_reason (err, DFS_EAGAIN, REASON_MASTER_KEY_ROTATED);
     return 0;
 }
 
@@ -72,12 +71,9 @@ static int check_new_root (op_t *op, const place_t *at, uint64_t id, dfs_error_t
     if (rc == 0)
         rc = dirkey_of_inode (op->view, op->scratch, rec->parent, &outer, err);
     if (rc == 0 && current && (current != outer || at->inode == ROOT_INODE))
-        return fail (err, DFS_EEXIST, "the directory already has an encryption key");
+        return fail_reason (err, DFS_EEXIST, REASON_DIRKEY_PRESENT);
     if (rc == 0 && (rc = dentry_none (op->view, at->inode, err)) == 0)
-        return fail (
-            err, DFS_ENOTEMPTY,
-            "only a new or empty directory can get a key: create one, and move "
-            "the files into it");
+        return fail_reason (err, DFS_ENOTEMPTY, REASON_DIRKEY_NOT_EMPTY);
     return rc < 0 ? rc
                   : dirkey_check_entry (op->view, op->scratch, id, true, outer, err);
 }
@@ -133,7 +129,7 @@ static int create_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
         rc = check_master (op, request->key, err);
     if (rc == 0 &&
         (rc = dirkey_read (op->view, op->scratch, request->key->id, &other, err)) > 0)
-        return fail (err, DFS_EEXIST, "another directory key has the same ID");
+        return fail_reason (err, DFS_EEXIST, REASON_DIRKEY_ID_TAKEN);
     return rc < 0 ? rc : set_key (op, request, request->key->id, request->key, err);
 }
 
@@ -157,8 +153,7 @@ static int reuse_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
         return rc < 0 ? rc : make_directory (op, request, err);
     if (!principal_is_gateway (&op->ns->catalog, op->asker) &&
         !principal_is_admin (&op->ns->catalog, op->asker))
-        return fail (err, DFS_EPERM,
-                     "only gateways and administrators can reuse a directory key");
+        return fail_reason (err, DFS_EPERM, REASON_DIRKEY_REUSE_DENIED);
     return set_key (op, request, rec->key_id, NULL, err);
 }
 
@@ -181,14 +176,13 @@ static int import_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
     int rc = check_key (key, 1, KEY_GENERATIONS_MAX, err);
 
     if (rc == 0 && is_managed (key))
-        rc = fail (err, DFS_EINVAL, "only an end-to-end key can be imported");
+        rc = fail_reason (err, DFS_EINVAL, REASON_DIRKEY_IMPORT_MANAGED);
     if (rc == 0 && (rc = dirkey_read (op->view, op->scratch, key->id, &own, err)) == 0)
         return set_key (op, request, key->id, key, err);
     if (rc > 0)
         rc = dirkey_read_usable (op->view, op->scratch, key->id, &own, err);
     if (rc == 0 && !same_lineage (own, key))
-        rc = fail (err, DFS_ECONFLICT,
-                   "the encryption key was replaced independently in both clusters");
+        rc = fail_reason (err, DFS_ECONFLICT, REASON_DIRKEY_DIVERGED);
     if (rc == 0)
         rc = walk (op->view, op->scratch, WHERE (request), WALK_PARENTS, &at, err);
     if (rc == 0)
@@ -220,15 +214,13 @@ static int read_root_key (op_t *op, view_t *view, uint64_t inode, Dfs__DirKey **
     int rc = inode_must (view, op->scratch, inode, &rec, err);
 
     if (rc == 0 && !rec->key_id)
-        return fail (err, DFS_EINVAL, "the path is not encrypted");
+        return fail_reason (err, DFS_EINVAL, REASON_NOT_ENCRYPTED);
     if (rc == 0 && inode != ROOT_INODE)
         rc = rec->parent ? dirkey_of_inode (view, op->scratch, rec->parent, &outer, err)
                          : refuse (err, DFS_ENOTDIR);
     if (rc == 0 &&
         (outer == rec->key_id || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY))
-        return fail (err, DFS_EINVAL,
-                     "the path has no key of its own: name the directory that was "
-                     "created with --encrypt");
+        return fail_reason (err, DFS_EINVAL, REASON_DIRKEY_INHERITED);
     if (rc == 0 &&
         (rc = dirkey_read (op->view, op->scratch, rec->key_id, key, err)) == 0)
         return broken (op->view, err, DFS_EDAMAGED, "a directory key is missing",
@@ -256,17 +248,13 @@ static int add_generation (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *
     if (rc != 0)
         return rc;
     if (at.inode != key->root && !principal_is_admin (&op->ns->catalog, op->user))
-        return fail (err, DFS_EPERM,
-                     "this directory is a restored copy that shares its key with the "
-                     "original, so only an administrator can replace the key here");
+        return fail_reason (err, DFS_EPERM, REASON_REKEY_RESTORED_COPY);
     if (request->key->id != key->id || request->key->kind != key->kind ||
         request->generation != key->n_generations + 1)
-        return fail (err, DFS_ECONFLICT, "another client has just replaced the key");
+        return fail_reason (err, DFS_ECONFLICT, REASON_REKEY_CONFLICT);
     if (key->n_generations == KEY_GENERATIONS_MAX)
-        return fail (err, DFS_ETOOBIG,
-                     "a key can have at most %d generations: move the files into a new "
-                     "encrypted directory",
-                     KEY_GENERATIONS_MAX);
+        return fail_reason (err, DFS_ETOOBIG, REASON_GENERATION_LIMIT,
+                            KEY_GENERATIONS_MAX);
     Dfs__KeyGeneration **all =
         arena_need (op->scratch, request->generation * sizeof (Dfs__KeyGeneration *));
     memcpy (all, key->generations, key->n_generations * sizeof (Dfs__KeyGeneration *));
@@ -286,7 +274,7 @@ static int shred_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
 
     if (walk (op->view, op->scratch, WHERE (request), 0, &at, NULL) == 0 &&
         at.inode == ROOT_INODE)
-        return fail (err, DFS_EINVAL, "cannot shred the key of the root directory");
+        return fail_reason (err, DFS_EINVAL, REASON_SHRED_ROOT);
     int rc =
         last_name_of_path (op->view, op->scratch, WHERE (request), 0, true, &last, err);
     if (rc < 0)
@@ -318,6 +306,6 @@ int op_dir_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
     case DFS__DIR_KEY_STEP__DIR_KEY_IMPORT:
         return import_key (op, request, err);
     default:
-        return fail (err, DFS_EINVAL, "unknown operation on a directory key");
+        return fail_reason (err, DFS_EINVAL, REASON_DIRKEY_STEP_INVALID);
     }
 }

@@ -43,8 +43,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
 {
     const Dfs__OpCommit *c = plan->commit;
     if (!c->create && !c->replace && !c->append)
-        return fail (err, DFS_EINVAL,
-                     "commit neither creates nor replaces nor appends");
+        return fail_reason (err, DFS_EINVAL, REASON_COMMIT_MODE);
     int rc = c->object ? object_walk (op, WHERE (c), &plan->at, err)
                        : walk (op->view, op->scratch, WHERE (c),
                                c->make_parents ? WALK_PARENTS : 0, &plan->at, err);
@@ -73,7 +72,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
         return 0;
     }
     if (c->append)
-        return fail (err, DFS_EINVAL, "not a regular file");
+        return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     plan->old = NULL; /* a symlink is not written through: the file takes its name */
     return check_named (op, at, err);
 }
@@ -83,11 +82,11 @@ int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t 
     const Dfs__Policy *was = catalog_policy (&op->ns->catalog, placed ? placed : 1);
     const Dfs__Policy *is = catalog_policy (&op->ns->catalog, policy);
     if (!was || !is)
-        return fail (err, DFS_EINVAL, "no policy %u", is ? placed : policy);
+        return fail_reason (err, DFS_EINVAL, REASON_NO_POLICY, is ? placed : policy);
     if (is->replicas <= was->replicas && is->min_replicas <= was->min_replicas)
         return 0;
-    return fail (err, DFS_EPOLICY, "placed for %u copies, to be kept as %u",
-                 was->replicas, is->replicas);
+    return fail_reason (err, DFS_EPOLICY, REASON_PLACED_TOO_FEW, was->replicas,
+                        is->replicas);
 }
 
 static int plan_policy (op_t *op, plan_t *plan, dfs_error_t *err)
@@ -101,6 +100,8 @@ static int plan_policy (op_t *op, plan_t *plan, dfs_error_t *err)
             rc = lock_check_reassign (op, plan->old->policy, plan->policy, err);
         if (rc < 0)
             return rc;
+        if (plan->old && plan->old->policy != plan->policy)
+            op->assigned = plan->policy;
     } else if (plan->old) /* replacing its content changes nothing else about a file */
         plan->policy = plan->old->policy;
     else {
@@ -134,20 +135,18 @@ static int plan_content (op_t *op, plan_t *plan, dfs_error_t *err)
         if (rc < 0)
             return rc;
         if (plan->staged.rec->key_id != plan->key_id)
-            return fail (err, DFS_EPOLICY,
-                         "the upload was staged under another encryption key");
+            return fail_reason (err, DFS_EPOLICY, REASON_STAGED_OTHER_KEY);
         plan->remake = plan->staged.n && plan->staged.rec->policy != plan->policy;
         if (plan->remake && plan->staged.extents + c->n_extents > REMAKE_EXTENTS)
-            return fail (err, DFS_EINVAL, "upload was staged under policy %u, not %u",
-                         plan->staged.rec->policy, plan->policy);
+            return fail_reason (err, DFS_EINVAL, REASON_STAGED_OTHER_POLICY,
+                                plan->staged.rec->policy, plan->policy);
     }
     uint64_t end = plan->staged.length;
     rc = extents_check (op, c->extents, c->n_extents, &end, c->placed_index, err);
     if (rc < 0)
         return rc;
     if (end != c->size)
-        return fail (err, DFS_EINVAL, "extents cover %llu bytes, not %llu",
-                     (unsigned long long)end, (unsigned long long)c->size);
+        return fail_reason (err, DFS_EINVAL, REASON_SIZE_MISMATCH, end, c->size);
     if (plan->append && end > INT64_MAX - plan->old->size)
         return refuse (err, DFS_ETOOBIG);
     plan->n = c->n_extents;
@@ -185,7 +184,7 @@ static int plan_hash (op_t *op, plan_t *plan, dfs_error_t *err)
         }
         again += row->extents;
         if (again > REHASH_MAX)
-            return fail (err, DFS_ETOOBIG, "staged pages are not full");
+            return fail_reason (err, DFS_ETOOBIG, REASON_STAGED_PAGES_SPARSE);
         rc = page_extents (op->view, op->scratch, row->page, PAGE_BY_NUMBER, 0,
                            PAGE_EXTENTS, &list, &n, &offset, err);
         if (rc < 0)
@@ -229,7 +228,7 @@ static int plan_leaves (op_t *op, plan_t *plan, branch_t **leaves, size_t *n_old
     int rc = page_leaf_branches (op->view, op->scratch, plan->old->root, *leaves,
                                  UPLOAD_PAGES / 2, n_old, err);
     if (rc == 0 && *n_old + plan->staged.n > UPLOAD_PAGES)
-        return fail (err, DFS_ETOOBIG, "file would have too many pages");
+        return fail_reason (err, DFS_ETOOBIG, REASON_COMMIT_PAGE_LIMIT);
     return rc;
 }
 

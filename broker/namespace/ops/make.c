@@ -23,7 +23,7 @@ static int check_kind (const Dfs__OpMake *make, dfs_error_t *err)
         make->type > DFS__FILE_TYPE__FILE_SPECIAL || special != make->has_special ||
         make->special > DFS__SPECIAL_KIND__SPECIAL_BLOCK ||
         (make->has_rdev && !(special && device)) || symlink != make->has_target)
-        return fail (err, DFS_EINVAL, "nothing of this kind can be made");
+        return fail_reason (err, DFS_EINVAL, REASON_FILE_TYPE_INVALID);
     return symlink ? check_symlink_target (&make->target, err) : 0;
 }
 
@@ -39,7 +39,7 @@ static int check_remote_link (const Dfs__OpMake *make, dfs_error_t *err)
         return 0;
     if (!colon || colon == target || memchr (target, '/', (size_t)(colon - target)) ||
         colon + 1 == target + make->target.len || colon[1] != '/')
-        return fail (err, DFS_EINVAL, "not a path of another cluster");
+        return fail_reason (err, DFS_EINVAL, REASON_REMOTE_TARGET_INVALID);
     return 0;
 }
 

@@ -25,8 +25,8 @@ int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
                    dfs_error_t *err)
 {
     if (asked && rec->version != version)
-        return fail (err, DFS_ECONFLICT, "version is %llu, not %llu",
-                     (unsigned long long)rec->version, (unsigned long long)version);
+        return fail_reason (err, DFS_ECONFLICT, REASON_VERSION_DIFFERS, rec->version,
+                            version);
     return 0;
 }
 
@@ -178,7 +178,7 @@ int op_rmdir (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     if (at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return refuse (err, DFS_ENOTDIR);
     if (at.name_len == 0)
-        return fail (err, DFS_EINVAL, "the root cannot be removed");
+        return fail_reason (err, DFS_EINVAL, REASON_ROOT_REMOVAL);
     rc = dentry_none (op->view, at.inode, err);
     if (rc == 0)
         return refuse (err, DFS_ENOTEMPTY);
@@ -198,7 +198,7 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
         return rc;
     bool directory = at.type == DFS__FILE_TYPE__FILE_DIRECTORY;
     if (at.name_len == 0)
-        return fail (err, DFS_EINVAL, "the root cannot be removed");
+        return fail_reason (err, DFS_EINVAL, REASON_ROOT_REMOVAL);
     if (directory && !unlink->recursive)
         return refuse (err, DFS_EISDIR);
     rc = check_version (rec, unlink->has_expected_version, unlink->expected_version,
@@ -225,8 +225,9 @@ int check_symlink_target (const ProtobufCBinaryData *target, dfs_error_t *err)
 {
     if (target->len == 0 || target->len > TARGET_MAX ||
         memchr (target->data, 0, target->len))
-        return fail (err, target->len > TARGET_MAX ? DFS_ENAMETOOLONG : DFS_EINVAL,
-                     "bad target of a symlink");
+        return fail_reason (err,
+                            target->len > TARGET_MAX ? DFS_ENAMETOOLONG : DFS_EINVAL,
+                            REASON_SYMLINK_TARGET_INVALID);
     return 0;
 }
 

@@ -25,7 +25,7 @@ static int split_path (op_t *op, const where_t *where, where_t *key, dfs_error_t
     place_t dir;
 
     if (!at || at + 2 == path + where->len)
-        return fail (err, DFS_EINVAL, "the path of an object is DIRECTORY//KEY");
+        return fail_reason (err, DFS_EINVAL, REASON_OBJECT_PATH_INVALID);
     const where_t top = {where->base, path, (size_t)(at - path)};
     int rc = walk_existing (op->view, op->scratch, &top, WALK_FOLLOW, &dir, err);
     if (rc == 0 && dir.type != DFS__FILE_TYPE__FILE_DIRECTORY)
@@ -306,7 +306,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     if (keep < 0)
         return keep;
     if (keep && empty)
-        return fail (err, DFS_EINUSE, "the directory has settings of its own");
+        return fail_reason (err, DFS_EINUSE, REASON_FOLDER_HAS_SETTINGS);
     if (has_data)
         rc = take_away (op, &data_file, err);
     if (rc == 0 && !empty)

@@ -13,7 +13,7 @@ static int check_above (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
 {
     for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
         if (dir == id)
-            return fail (err, DFS_ELOOP, "a directory cannot move into itself");
+            return fail_reason (err, DFS_ELOOP, REASON_MOVE_INTO_ITSELF);
         if (dir == ROOT_INODE)
             return 0;
         Dfs__RecInode *rec;
@@ -70,7 +70,7 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (from.name_len == 0 || to.name_len == 0)
-        return fail (err, DFS_EINVAL, "the root cannot be moved or replaced");
+        return fail_reason (err, DFS_EINVAL, REASON_ROOT_MOVE);
     rc = check_version (rec, rename->has_expected_version, rename->expected_version,
                         err);
     if (rc < 0)

@@ -22,11 +22,10 @@ static int write_session (op_t *op, uint64_t id, const Dfs__RecSession *rec,
     return table_write (op, T_SESSION, key, key_id (key, id), &rec->base, PUT_ANY, err);
 }
 
-static int too_old (op_t *op, Dfs__OpResult **result, int code, const char *text)
+static int too_old (op_t *op, Dfs__OpResult **result, int code, Dfs__Reason *reason)
 {
-    op->result->code = code;
-    op->result->has_code = 1;
-    op->result->text = arena_dup (op->scratch, text, strlen (text));
+    dfs_error_t why;
+    op_set_refusal (op, reason_fail (&why, code, reason), &why);
     *result = op->result;
     return 1;
 }
@@ -44,9 +43,9 @@ int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
     if (rc > 0) {
         *session = *old;
         if (old->expired)
-            return too_old (op, result, DFS_EEXPIRED, "session has expired");
+            return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_EXPIRED));
         if (old->user && old->user != entry->user)
-            return too_old (op, result, DFS_EEXPIRED, "session is another user's");
+            return too_old (op, result, DFS_EEXPIRED, REASON (REASON_SESSION_OF_OTHER));
     } else
         op->ns->counters[C_SESSIONS]++;
     uint64_t request = entry->request;
@@ -70,7 +69,7 @@ int request_begin (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
         }
     }
     if (request < session->done_below)
-        return too_old (op, result, DFS_ESTALE, "request was answered before");
+        return too_old (op, result, DFS_ESTALE, REASON (REASON_RESULT_FORGOTTEN));
     return 0;
 }
 

@@ -25,7 +25,7 @@ static int read_upload (op_t *op, uint64_t id, Dfs__RecUpload **out, dfs_error_t
     int rc = table_read (op->view, T_UPLOAD, key, key_pair (key, op->session, id),
                          &dfs__rec_upload__descriptor, op->scratch, out, err);
     if (rc > 0 && (*out)->closed)
-        return fail (err, DFS_ESTALE, "upload is closed");
+        return fail_reason (err, DFS_ESTALE, REASON_UPLOAD_CLOSED);
     return rc;
 }
 
@@ -51,7 +51,7 @@ static int may_begin (op_t *op, dfs_error_t *err)
         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
     mdb_cursor_close (cursor);
     return n < UPLOADS_PER_SESSION ? 0
-                                   : fail (err, DFS_EAGAIN, "too many uploads at once");
+                                   : fail_reason (err, DFS_EAGAIN, REASON_UPLOAD_LIMIT);
 }
 
 /* 1 when the page is there already with the same content. */
@@ -65,16 +65,16 @@ static int same_page (op_t *op, const uint8_t *key, size_t len, uint64_t offset,
         return rc;
     if (old->offset != offset || old->hash.len != 32 ||
         memcmp (old->hash.data, hash, 32) != 0)
-        return fail (err, DFS_EEXIST, "page was staged with other content");
+        return fail_reason (err, DFS_EEXIST, REASON_PAGE_DIFFERS);
     return 1;
 }
 
 int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
 {
     if (stage->page >= UPLOAD_PAGES || stage->n_extents > PAGE_EXTENTS)
-        return fail (err, DFS_ETOOBIG, "upload has too many pages or extents");
+        return fail_reason (err, DFS_ETOOBIG, REASON_UPLOAD_TOO_LARGE);
     if (stage->n_extents == 0)
-        return fail (err, DFS_EINVAL, "page without extents");
+        return fail_reason (err, DFS_EINVAL, REASON_PAGE_EMPTY);
     op->inl = stage->inline_;
     op->n_inl = stage->n_inline_;
     uint32_t policy = stage->policy ? stage->policy : 1;
@@ -90,17 +90,16 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (rc > 0 && old->policy != policy)
-        return fail (err, DFS_EINVAL, "upload is under policy %u", old->policy);
+        return fail_reason (err, DFS_EINVAL, REASON_UPLOAD_OTHER_POLICY, old->policy);
     if (rc > 0 && old->key_id != key_of_pages)
-        return fail (err, DFS_EINVAL,
-                     "the upload was staged under another encryption key");
+        return fail_reason (err, DFS_EINVAL, REASON_STAGED_OTHER_KEY);
     Dfs__RecExtent **extents;
     int rc2 = extents_pack (op, stage->extents, stage->n_extents, &extents, err);
     if (rc2 < 0)
         return rc2;
     for (size_t i = 0; i < stage->n_extents; i++)
         if (stage->extents[i]->has_digest && stage->extents[i]->digest.len != 32)
-            return fail (err, DFS_EINVAL, "extent has no digest");
+            return fail_reason (err, DFS_EINVAL, REASON_EXTENT_DIGEST);
     uint64_t offset = stage->extents[0]->offset;
     uint8_t hash[32];
     tree_group (op->ns->digest, extents, stage->n_extents, hash);
@@ -146,7 +145,7 @@ int upload_load (op_t *op, uint64_t id, staged_t *out, dfs_error_t *err)
     *out = (staged_t){.id = id};
     int rc = read_upload (op, id, &out->rec, err);
     if (rc <= 0)
-        return rc < 0 ? rc : fail (err, DFS_ENOENT, "no such upload");
+        return rc < 0 ? rc : fail_reason (err, DFS_ENOENT, REASON_NO_UPLOAD);
     out->rows = arena_alloc (op->scratch, out->rec->pages * sizeof *out->rows + 1);
     if (!out->rows)
         return refuse (err, DFS_ENOMEM);
@@ -159,8 +158,7 @@ int upload_load (op_t *op, uint64_t id, staged_t *out, dfs_error_t *err)
         if (rc < 0)
             return rc;
         if (rc == 0 || row->offset != out->length)
-            return fail (err, DFS_EINVAL, "upload has no page %u at offset %llu", i,
-                         (unsigned long long)out->length);
+            return fail_reason (err, DFS_EINVAL, REASON_NO_UPLOAD_PAGE, i, out->length);
         out->rows[out->n++] = row;
         out->length += row->length;
         out->extents += row->extents;
@@ -262,7 +260,7 @@ int op_upload_drop (op_t *op, const Dfs__OpUploadDrop *drop, dfs_error_t *err)
     Dfs__RecUpload *rec;
     int rc = read_upload (op, drop->upload, &rec, err);
     if (rc == 0)
-        return fail (err, DFS_ENOENT, "no such upload");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_UPLOAD);
     return rc < 0 ? rc : finish (op, op->session, drop->upload, rec, true, err);
 }
 

@@ -33,7 +33,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     if (at.type == DFS__FILE_TYPE__FILE_DIRECTORY)
         return refuse (err, DFS_EISDIR);
     if (at.type != DFS__FILE_TYPE__FILE_REGULAR)
-        return fail (err, DFS_EINVAL, "not a regular file");
+        return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     plan->inode = at.inode;
     recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
@@ -41,10 +41,9 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
         return rc;
     if (w->has_expected_generation && namespace_level (op->ns) >= 3 &&
         w->expected_generation != plan->rec->generation)
-        return fail (err, DFS_ESTALE, "the file was replaced after it was opened");
+        return fail_reason (err, DFS_ESTALE, REASON_FILE_REPLACED);
     if (w->merge && (!w->has_expected_version || w->append || w->has_size || w->set))
-        return fail (err, DFS_EINVAL,
-                     "a merge needs a version and cannot change attributes");
+        return fail_reason (err, DFS_EINVAL, REASON_MERGE_INVALID);
     return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
 }
 
@@ -56,12 +55,12 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, const Dfs__RecInode *r
     size_t n = 0;
     uint64_t previous_end = 0, end = 0;
     if (w->n_ranges > WRITE_RANGES)
-        return fail (err, DFS_ETOOBIG, "too many ranges in one entry");
+        return fail_reason (err, DFS_ETOOBIG, REASON_RANGE_LIMIT);
     for (size_t i = 0; i < w->n_ranges; i++) {
         const Dfs__WriteRange *r = w->ranges[i];
         if (r->length == 0 || r->offset < previous_end ||
             r->length > INT64_MAX - r->offset)
-            return fail (err, DFS_EINVAL, "ranges do not rise");
+            return fail_reason (err, DFS_EINVAL, REASON_RANGE_ORDER);
         previous_end = r->offset + r->length;
         n += r->n_extents;
     }
@@ -76,9 +75,9 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, const Dfs__RecInode *r
         for (size_t k = 0; k < r->n_extents; k++, n++) {
             const Dfs__Extent *e = r->extents[k];
             if (e->offset != at || e->length > r->offset + r->length - at)
-                return fail (err, DFS_EINVAL, "extents do not cover their range");
+                return fail_reason (err, DFS_EINVAL, REASON_RANGE_NOT_COVERED);
             if (e->kind == DFS__EXTENT_KIND__EXTENT_HOLE)
-                return fail (err, DFS_EINVAL, "a hole is a range without extents");
+                return fail_reason (err, DFS_EINVAL, REASON_RANGE_WITH_HOLE);
             at += e->length;
             all[n] = *e;
             all[n].offset = end;
@@ -86,7 +85,7 @@ static int check_ranges (op_t *op, const Dfs__OpWrite *w, const Dfs__RecInode *r
             list[n] = &all[n];
         }
         if (r->n_extents && at != r->offset + r->length)
-            return fail (err, DFS_EINVAL, "extents do not cover their range");
+            return fail_reason (err, DFS_EINVAL, REASON_RANGE_NOT_COVERED);
     }
     end = 0;
     op->inl = w->inline_;
@@ -162,7 +161,7 @@ static int plan_edits (op_t *op, write_plan_t *plan, dfs_error_t *err)
     if (w->n_ranges &&
         base + w->ranges[w->n_ranges - 1]->offset + w->ranges[w->n_ranges - 1]->length >
             w->size)
-        return fail (err, DFS_EINVAL, "a range ends behind the end of the file");
+        return fail_reason (err, DFS_EINVAL, REASON_RANGE_BEYOND_END);
     if (w->size < size)
         plan->edits[plan->n++] = (edit_t){.from = w->size, .to = size};
     else if (w->size > plan->end)
@@ -210,7 +209,7 @@ static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err
     if (plan->write->merge)
         return plan->n > 0 && plan->end == plan->rec->size
                    ? 0
-                   : fail (err, DFS_EINVAL, "a merge needs ranges within the file");
+                   : fail_reason (err, DFS_EINVAL, REASON_MERGE_RANGES);
     if (plan->n > 0)
         plan->rec->mtime_ns = op->time;
     return renew_attributes (op, plan->write->set, plan->rec, err);

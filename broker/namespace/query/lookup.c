@@ -10,7 +10,7 @@
 #include "broker/namespace/content/inline.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/reword.h"
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/time_index.h"
@@ -30,7 +30,7 @@ static int ready (namespace_t *ns, dfs_error_t *err)
     if (rc < 0)
         return rc;
     arena_reset (ns->scratch);
-    return ns->seeded ? 0 : fail (err, DFS_EUNAVAIL, "the cluster is not seeded yet");
+    return ns->seeded ? 0 : fail_reason (err, DFS_EUNAVAIL, REASON_NOT_SEEDED);
 }
 
 void namespace_ask_as (namespace_t *self, uint32_t user)
@@ -275,7 +275,7 @@ int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
     *result = dfs__op_result__unpack (arena_allocator (arena), len, value);
     if (!*result)
         return fail (err, DFS_EDAMAGED, "cannot decode the stored result of a request");
-    reword_result (arena, *result);
+    stored_reason_show_result (arena, *result);
     return 1;
 }
 

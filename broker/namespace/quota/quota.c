@@ -36,22 +36,14 @@ uint64_t quota_left (uint64_t limit, uint64_t used)
 
 static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *err)
 {
-    char quota[32], free[32], more[32];
     uint64_t limit = row->n[D_QUOTA_BYTES], used = row->n[D_BYTES];
 
     if (quota_exceeds (limit, used, by->n[D_BYTES]))
-        return fail (err, DFS_EQUOTA,
-                     "the quota of %s above it has %s left, and this needs %s",
-                     units_format_size (quota, sizeof quota, limit),
-                     units_format_size (free, sizeof free, quota_left (limit, used)),
-                     units_format_size (more, sizeof more, by->n[D_BYTES]));
+        return fail_reason (err, DFS_EQUOTA, REASON_DIRECTORY_BYTE_QUOTA, limit,
+                            quota_left (limit, used), by->n[D_BYTES]);
     limit = row->n[D_QUOTA_FILES];
-    return fail (err, DFS_EQUOTA,
-                 "the quota of %llu files above it has room for %llu more, and this "
-                 "needs %llu",
-                 (unsigned long long)limit,
-                 (unsigned long long)quota_left (limit, entries (row->n)),
-                 (unsigned long long)entries (by->n));
+    return fail_reason (err, DFS_EQUOTA, REASON_DIRECTORY_FILE_QUOTA, limit,
+                        quota_left (limit, entries (row->n)), entries (by->n));
 }
 
 static bool row_exceeds (const dirstat_t *row, const sums_t *by)
@@ -90,7 +82,6 @@ int quota_check (op_t *op, uint64_t dir, uint64_t from, const sums_t *by,
 
 int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *err)
 {
-    char quota[32], free[32], more[32];
     usage_t usage;
 
     if (!op->ns->counters[C_QUOTAS] || !user)
@@ -99,18 +90,15 @@ int quota_check_user (op_t *op, uint32_t user, const sums_t *by, dfs_error_t *er
     if (rc < 0)
         return rc;
     if (quota_exceeds (usage.quota_bytes, usage.bytes, by->n[D_BYTES]))
-        return fail (err, DFS_EQUOTA,
-                     "%s may have %s, of which %s is left, and this needs %s",
-                     principal_name (&op->ns->catalog, user),
-                     units_format_size (quota, sizeof quota, usage.quota_bytes),
-                     units_format_size (free, sizeof free,
-                                        quota_left (usage.quota_bytes, usage.bytes)),
-                     units_format_size (more, sizeof more, by->n[D_BYTES]));
+        return fail_reason (err, DFS_EQUOTA, REASON_USER_BYTE_QUOTA,
+                            principal_name (&op->ns->catalog, user), usage.quota_bytes,
+                            quota_left (usage.quota_bytes, usage.bytes),
+                            by->n[D_BYTES]);
     return quota_exceeds (usage.quota_files, usage.files,
                           by->n[D_FILES] + by->n[D_OTHERS])
-               ? fail (err, DFS_EQUOTA, "%s may have %llu files, and has them",
-                       principal_name (&op->ns->catalog, user),
-                       (unsigned long long)usage.quota_files)
+               ? fail_reason (err, DFS_EQUOTA, REASON_USER_FILE_QUOTA,
+                              principal_name (&op->ns->catalog, user),
+                              usage.quota_files)
                : 0;
 }
 
@@ -192,7 +180,7 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
     Dfs__RecInode *rec;
 
     if (request->bytes > INT64_MAX || request->files > INT64_MAX)
-        return fail (err, DFS_EINVAL, "a quota is at most 8 EiB");
+        return fail_reason (err, DFS_EINVAL, REASON_QUOTA_TOO_LARGE);
     if (request->who)
         return usage_set_quota (op, request, err);
     int rc =
@@ -200,10 +188,9 @@ int op_quota_set (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
-        return fail (err, DFS_ENOTDIR, "only a directory has a quota");
+        return fail_reason (err, DFS_ENOTDIR, REASON_QUOTA_NOT_DIRECTORY);
     if (op->ns->counters[C_COUNTING])
-        return fail (err, DFS_EAGAIN,
-                     "the brokers still count what is there; try again in a while");
+        return fail_reason (err, DFS_EAGAIN, REASON_STILL_COUNTING);
     rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
     if (rc == 0)
         rc = dirstat_read_with_parent (op->view, op->scratch, at.inode, &row, err);

@@ -30,9 +30,7 @@ int dirkey_read_usable (view_t *view, arena_t *arena, uint64_t id, Dfs__DirKey *
     int rc = read_existing (view, arena, id, out, err);
 
     if (rc == 0 && (*out)->n_generations == 0)
-        return fail (err, DFS_ENOKEY,
-                     "an administrator has shredded the encryption key of this "
-                     "directory, so its content is permanently unreadable");
+        return fail_reason (err, DFS_ENOKEY, REASON_DIRKEY_SHREDDED);
     return rc;
 }
 
@@ -96,17 +94,12 @@ int dirkey_check_entry (view_t *view, arena_t *arena, uint64_t id, bool is_root,
     if (id == parent)
         return 0;
     if (!is_root)
-        return fail (err, DFS_EXDEV,
-                     "the source and the destination are not under the same encryption "
-                     "key, so the data must be copied");
+        return fail_reason (err, DFS_EXDEV, REASON_ACROSS_KEYS);
     if (parent == 0)
         return 0;
     int rc = read_existing (view, arena, parent, &outer, err);
     if (rc == 0 && outer->kind == DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END)
-        return fail (
-            err, DFS_EXDEV,
-            "an end-to-end encrypted directory cannot contain a directory with "
-            "another key");
+        return fail_reason (err, DFS_EXDEV, REASON_KEY_INSIDE_VAULT);
     return rc;
 }
 
@@ -132,21 +125,18 @@ int dirkey_check_use (op_t *op, uint64_t id, const Dfs__KeyUse *used, dfs_error_
     if (namespace_level (op->ns) < 3) /* an older broker ignores USED */
         return 0;
     if (id && !used)
-        return fail (err, DFS_EVERSION, NAMESPACE_ENCRYPTED_TEXT);
+        return fail_reason (err, DFS_EVERSION, REASON_CLIENT_LACKS_ENCRYPTION);
     if (used && used->id != id)
-        return fail (err, DFS_EPOLICY,
-                     "the encryption key of the directory changed during the upload");
+        return fail_reason (err, DFS_EPOLICY, REASON_DIRKEY_CHANGED);
     if (id == 0)
         return 0;
     int rc = dirkey_read (op->view, op->scratch, id, &key, err);
     if (rc == 0) /* a staged page names its key itself */
-        return fail (err, DFS_EINVAL, "no directory key has this ID");
+        return fail_reason (err, DFS_EINVAL, REASON_NO_DIRKEY);
     if (rc < 0 || (rc = dirkey_read_usable (op->view, op->scratch, id, &key, err)) < 0)
         return rc;
     if (used->has_generation && used->generation != key->n_generations)
-        return fail (err, DFS_EPOLICY,
-                     "the encryption key of the directory was replaced during the "
-                     "upload");
+        return fail_reason (err, DFS_EPOLICY, REASON_DIRKEY_REPLACED);
     op->generations = (uint32_t)key->n_generations;
     return 0;
 }

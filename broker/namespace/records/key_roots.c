@@ -21,7 +21,7 @@ static int is_in_uploads (view_t *view, arena_t *arena, uint64_t dir, dfs_error_
     int rc = last_name_of_path (view, arena, &where, 0, false, &uploads, &why);
 
     if (rc < 0)
-        return rc == DFS_ENOENT ? 0 : fail (err, rc, "%s", why.text);
+        return rc == DFS_ENOENT ? 0 : fail_from (err, rc, &why);
     return dirstat_is_within (view, arena, dir, uploads.dentry->inode, err);
 }
 
@@ -64,13 +64,11 @@ static int refuse_shared (view_t *view, arena_t *scratch, uint64_t dir,
     const ProtobufCBinaryData no_name = {0, (uint8_t[]){0}};
     arena_t *arena = arena_new (MIB);
     ProtobufCBinaryData path;
-    char shown[300];
     int rc = dir_path_join (view, scratch, arena, dir, &no_name, &path, err);
 
     if (rc == 0)
-        rc = fail (
-            err, DFS_ECONFLICT, "cannot shred the key, because it also encrypts %s",
-            path_escape (path.data, path.len - (path.len > 1), shown, sizeof shown));
+        rc = fail_reason (err, DFS_ECONFLICT, REASON_SHRED_SHARED,
+                          reason_path (0, path.data, path.len - (path.len > 1)));
     arena_destroy (&arena);
     return rc;
 }
@@ -99,10 +97,7 @@ int key_roots_check (view_t *view, arena_t *scratch, const last_name_t *target,
     const uint64_t dir = target->dentry->inode;
 
     if (expected && expected != dir)
-        return fail (
-            err, DFS_ECONFLICT,
-            "cannot shred the key: the directory has just been replaced, or its "
-            "path contains a symbolic link");
+        return fail_reason (err, DFS_ECONFLICT, REASON_SHRED_PATH_CHANGED);
     int rc = key_roots_check_dir (view, scratch, target, key->id, dir, err);
     if (rc == 0)
         rc = key_roots_check_dir (view, scratch, target, key->id, key->root, err);

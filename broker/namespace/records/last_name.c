@@ -90,7 +90,7 @@ int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
         return n;
     path_search_t search = {view, arena, path + n, deep ? OLD_DIRS_MAX : 0, err};
     if (n <= 1)
-        return fail (err, DFS_EINVAL, "the root has no history");
+        return fail_reason (err, DFS_EINVAL, REASON_ROOT_HISTORY);
     int rc =
         find_below (&search, at, where->base ? where->base : ROOT_INODE, path + 1, out);
     return rc == 0 ? refuse (err, DFS_ENOENT) : rc < 0 ? rc : 0;

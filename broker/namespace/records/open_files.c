@@ -146,7 +146,7 @@ int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err)
 {
     int rc = 0;
     if (release->n_inodes > RELEASE_MAX)
-        return fail (err, DFS_ETOOBIG, "too many inodes at once");
+        return fail_reason (err, DFS_ETOOBIG, REASON_INODE_LIMIT);
     for (size_t i = 0; rc == 0 && i < release->n_inodes; i++)
         rc = release_inode (op, op->session, release->inodes[i], false, err);
     return rc;
@@ -262,7 +262,7 @@ static int set_lock (op_t *op, const Dfs__RecLocks *old, const Dfs__Lock *set,
     if (rc == 0 && set->type != DFS__LOCK_TYPE__LOCK_NONE)
         rc = add_range (op, set, from, to, out, err);
     if (rc == 0 && out->n_locks > LOCKS_MAX)
-        return fail (err, DFS_ETOOBIG, "too many locks on one file");
+        return fail_reason (err, DFS_ETOOBIG, REASON_FILE_LOCK_LIMIT);
     return rc;
 }
 
@@ -285,7 +285,7 @@ int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)
     Dfs__RecLocks none = DFS__REC_LOCKS__INIT, *old, locks = DFS__REC_LOCKS__INIT;
     Dfs__RecInode *rec;
     if (!op->session)
-        return fail (err, DFS_EINVAL, "a lock belongs to a session");
+        return fail_reason (err, DFS_EINVAL, REASON_FILE_LOCK_NO_SESSION);
     int rc = inode_read (op->view, op->scratch, request->inode, &rec, err);
     if (rc == 0)
         return refuse (err, DFS_ESTALE);
@@ -295,7 +295,7 @@ int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)
                  : find_conflict (op, request->inode, request->lock, &op->result->lock,
                                   err);
     if (rc > 0)
-        return fail (err, DFS_EINUSE, "somebody else has locked it");
+        return fail_reason (err, DFS_EINUSE, REASON_FILE_LOCKED);
     op->result->lock = NULL;
     if (rc < 0 || request->test)
         return rc;

@@ -51,9 +51,7 @@ int setid_check_mode (const op_t *op, const Dfs__RecInode *rec, uint32_t mode,
     if (!rules_apply (op) ||
         !forbidden_bits (&op->ns->catalog, op->user, rec, mode & ~rec->mode))
         return 0;
-    return fail (err, DFS_EPERM,
-                 "this mode grants the privileges of the file's numeric owner, so it "
-                 "needs an administrator or a key with --mount");
+    return fail_reason (err, DFS_EPERM, REASON_SETID_DENIED);
 }
 
 void setid_clear_executable (const op_t *op, Dfs__RecInode *rec)

@@ -86,7 +86,7 @@ int usage_set_quota (op_t *op, const Dfs__OpQuotaSet *request, dfs_error_t *err)
     usage_t usage;
 
     if (!user || user->group || user->owner)
-        return fail (err, DFS_ENOENT, "no user '%.63s'", request->who);
+        return fail_reason (err, DFS_ENOENT, REASON_NO_USER_NAMED, request->who);
     int rc = usage_read (op->view, user->id, &usage, err);
     if (rc < 0)
         return rc;

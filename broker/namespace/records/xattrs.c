@@ -35,12 +35,12 @@ static int apply_change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec,
     bool exists;
     if (to->name.len == 0 || to->name.len > NAME_MAX_LEN ||
         memchr (to->name.data, 0, to->name.len))
-        return fail (err, DFS_EINVAL, "bad name of an attribute");
+        return fail_reason (err, DFS_EINVAL, REASON_XATTR_NAME_INVALID);
     size_t at = find (rec, &to->name, &exists), n_after = rec->n_xattrs - at - exists;
     if (exists && to->if_absent)
-        return fail (err, DFS_EEXIST, "attribute is there");
+        return fail_reason (err, DFS_EEXIST, REASON_XATTR_EXISTS);
     if (!exists && to->if_present)
-        return fail (err, DFS_ENOENT, "no such attribute");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_XATTR);
     if (!to->has_value) {
         memmove (rec->xattrs + at, rec->xattrs + at + exists,
                  n_after * sizeof *rec->xattrs);
@@ -91,7 +91,7 @@ int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode
     for (size_t i = 0; rc == 0 && i < n; i++)
         rc = apply_change (op, changes[i], rec, err);
     if (rc == 0 && bytes_of (rec) > XATTRS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "attributes of more than %d bytes", XATTRS_MAX);
+        rc = fail_reason (err, DFS_ETOOBIG, REASON_XATTR_LIMIT, XATTRS_MAX);
     return rc;
 }
 

@@ -58,8 +58,7 @@ bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
 
 static int refuse_present (dfs_error_t *err)
 {
-    return fail (err, DFS_EEXIST,
-                 "the path exists; name a point in time to restore it to");
+    return fail_reason (err, DFS_EEXIST, REASON_RESTORE_PATH_EXISTS);
 }
 
 static int set_point (restore_t *r, uint64_t at, dfs_error_t *err)
@@ -107,8 +106,7 @@ static int find_target (restore_t *r, const Dfs__OpRestore *request, place_t *to
 
     if (rc == 0 && to->name_len == 0 &&
         (to->type != DFS__FILE_TYPE__FILE_DIRECTORY || to->inode != r->state->source))
-        return fail (err, DFS_EINVAL,
-                     "the root cannot be replaced by another file or directory");
+        return fail_reason (err, DFS_EINVAL, REASON_RESTORE_OVER_ROOT);
     return rc == 0 && to->inode && request->no_replace ? refuse (err, DFS_EEXIST) : rc;
 }
 
@@ -121,6 +119,18 @@ static void set_target (restore_t *r, const place_t *to)
     set_field (r->state, target, to->inode);
 }
 
+/* Refuses the restore because of the first name that cannot be restored. */
+static int refuse_first (const restore_t *r, dfs_error_t *err)
+{
+    const Dfs__RecRestore *state = r->state;
+
+    if (state->first_reason)
+        return reason_fail (err, state->first_code, state->first_reason);
+    if (namespace_level (r->op->ns) >= FEATURE_REASONS) /* begun before the upgrade */
+        return fail_reason (err, state->first_code, REASON_RESTORE_FAILED_EARLIER);
+    return fail (err, state->first_code, "%s", state->first_text);
+}
+
 /* Runs the passes that change nothing. Returns 1 with the target's place if the restore
  * can be done, 0 if the entry is full, or a negative code. */
 static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
@@ -131,8 +141,7 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
 
     if (rc == 0 && (to->inode != state->target ||
                     (to->rest_len ? 0 : to->parent) != r->job->to_base))
-        rc = fail (err, DFS_ECONFLICT,
-                   "the path changed during the restore; nothing was restored");
+        rc = fail_reason (err, DFS_ECONFLICT, REASON_RESTORE_PATH_CHANGED);
     if (rc == 0 && (int)state->pass == FIND) {
         if ((rc = continue_pass (r, err)) <= 0)
             return rc;
@@ -147,7 +156,7 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
     if (!request->at && !state->deleted && !r->report->back && !r->report->failed)
         return refuse_present (err);
     if (state->first_code && !request->partial)
-        return fail (err, state->first_code, "%s", state->first_text);
+        return refuse_first (r, err);
     rc = restore_check_target_key (r, WHERE (request), to, err);
     if (rc == 0)
         rc = restore_check_totals (r, to, err);
@@ -178,9 +187,8 @@ static int modify (restore_t *r, const where_t *path, place_t *to, dfs_error_t *
     op->user = user;
     past_alter (op);
     if (rc >= 0 && r->protected &&
-        audit_write (op, r->state->user,
-                     "restore: made directories private for their private content",
-                     err) < 0)
+        audit_write (op, r->state->user, REASON (REASON_AUDIT_RESTORE_PRIVATE), err) <
+            0)
         rc = err->code;
     op->view->broken |= rc < 0;
     return rc;
@@ -249,14 +257,12 @@ static int finish_entry (restore_t *r, int outcome, const dfs_error_t *why,
     uint8_t key[KEY_MAX];
 
     if (op->view->broken)
-        return fail (err, why->code, "%s", why->text);
+        return fail_from (err, why->code, why);
     reply (r);
     if (outcome == 0)
         return suspend (r, err);
-    if (outcome < 0) {
-        set_field (op->result, code, outcome);
-        op->result->text = arena_dup (op->scratch, why->text, strlen (why->text));
-    }
+    if (outcome < 0)
+        op_set_refusal (op, outcome, why);
     int rc = id ? table_del (op, T_JOB, key, key_id (key, id), err) : 0;
     op->ns->counters[C_JOBS] -= id != 0;
     return rc < 0 ? rc : release (r, err);
@@ -318,8 +324,7 @@ static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
                       job->kind != DFS__JOB_KIND__JOB_COPIED &&
                       job->kind != DFS__JOB_KIND__JOB_RECOUNT &&
                       job->kind != DFS__JOB_KIND__JOB_SNAPSHOT)
-            return fail (err, DFS_EAGAIN,
-                         "the restore waits for other work on the metadata");
+            return fail_reason (err, DFS_EAGAIN, REASON_RESTORE_WAITS);
     }
     return rc;
 }
@@ -434,14 +439,11 @@ static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err
                          key_id (key, decided ? counters[C_RESTORE_JOB] : request->job),
                          &dfs__rec_job__descriptor, op->scratch, &job, err);
     if (rc <= 0)
-        return rc < 0 ? rc
-                      : fail (err, DFS_ESTALE,
-                              "the restore was cancelled after a long pause; nothing "
-                              "was restored");
+        return rc < 0 ? rc : fail_reason (err, DFS_ESTALE, REASON_RESTORE_CANCELED);
     if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* begun before the upgrade */
         return restore_level2 (op, request, err);
     if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
-        return fail (err, DFS_EINVAL, "the restore belongs to another client");
+        return fail_reason (err, DFS_EINVAL, REASON_RESTORE_OF_OTHER);
     rc = attach (r, job, err);
     return rc < 0 ? rc : advance (r, request, err);
 }
@@ -451,8 +453,8 @@ int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
     if (namespace_level (op->ns) < 3)
         return restore_level2 (op, request, err);
     if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
-                     ENTRY_RECORDS);
+        return fail_reason (err, DFS_EINVAL, REASON_STEP_LIMIT_INVALID, STEP_MIN,
+                            ENTRY_RECORDS);
     restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
     op->limit = request->max_records < STEP_MAX ? request->max_records : STEP_MAX;
     int rc = request->job ? resume (&r, request, err) : begin (&r, request, err);

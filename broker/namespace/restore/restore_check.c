@@ -8,6 +8,7 @@
  * around. */
 #include <string.h>
 
+#include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/usage.h"
@@ -19,6 +20,10 @@
 #define count(report, field, by) message_tell (report, field, (report)->field + (by))
 
 /* --- notes --- */
+
+enum {
+    SHOWN_MAX = 159
+}; /* bytes of a path in a refusal, which leaves space for its cause */
 
 /* Returns the length of the prefix of job->after that the user may see. */
 static size_t visible_length (const restore_t *r)
@@ -38,7 +43,7 @@ static size_t visible_length (const restore_t *r)
 }
 
 /* Adds a note about the current name to the result. */
-static void add_note (restore_t *r, int code, const char *text, bool fatal)
+static void add_note (restore_t *r, const dfs_error_t *why, bool fatal)
 {
     arena_t *arena = r->op->scratch;
     Dfs__RestoreNote *row =
@@ -46,21 +51,23 @@ static void add_note (restore_t *r, int code, const char *text, bool fatal)
 
     row->path.len = visible_length (r);
     row->path.data = arena_dup (arena, r->job->after.data, row->path.len);
-    row->text = arena_dup (arena, text, strlen (text));
-    message_tell (row, code, code);
+    stored_reason_set (namespace_level (r->op->ns), arena, why, &row->text,
+                       &row->reason);
+    message_tell (row, code, why->code);
     message_tell (row, failed, fatal);
 }
 
 /* Refuses the restore for a reason that concerns the current name. */
 static int refuse_name (restore_t *r, const dfs_error_t *why, dfs_error_t *err)
 {
-    char shown[160];
-    size_t len = visible_length (r);
+    const size_t len = visible_length (r);
+    Dfs__Reason *cause = reason_of_error (why, arena_allocator (r->op->scratch));
 
-    if (len == 0)
-        return fail (err, why->code, "%s", why->text);
-    return fail (err, why->code, "cannot restore %s: %.300s",
-                 path_escape (r->job->after.data, len, shown, sizeof shown), why->text);
+    if (len == 0 || !cause)
+        return fail_from (err, why->code, why);
+    return fail_reason (
+        err, why->code, REASON_RESTORE_FAILED,
+        reason_path (0, r->job->after.data, len < SHOWN_MAX ? len : SHOWN_MAX), cause);
 }
 
 /* --- quotas --- */
@@ -207,12 +214,12 @@ static void count_pair (restore_t *r, const pair_t *pair)
 static void note_omission (restore_t *r, const pair_t *pair, bool failed)
 {
     count (r->report, failed, failed);
-    add_note (r, pair->why.code, pair->why.text, failed);
+    add_note (r, &pair->why, failed);
     if (failed && !r->state->first_code) {
         dfs_error_t first;
         set_field (r->state, first_code, refuse_name (r, &pair->why, &first));
-        r->state->first_text =
-            arena_dup (r->op->scratch, first.text, strlen (first.text));
+        stored_reason_set (namespace_level (r->op->ns), r->op->scratch, &first,
+                           &r->state->first_text, &r->state->first_reason);
     }
 }
 
@@ -233,9 +240,11 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (pair->incomplete)
         note_omission (r, pair, true);
     const bool keep = pair->decision == DECISION_KEEP;
-    if (keep && (rc = restore_must_protect (r, pair, err)) > 0)
-        add_note (r, 0, "it becomes private, because its restored content was private",
-                  false);
+    if (keep && (rc = restore_must_protect (r, pair, err)) > 0) {
+        dfs_error_t why;
+        fail_reason (&why, DFS_OK, REASON_RESTORE_BECOMES_PRIVATE);
+        add_note (r, &why, false);
+    }
     count_pair (r, pair);
     if (rc >= 0)
         rc = charge_pair (r, pair, err);

@@ -85,7 +85,7 @@ static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (!pair->have.id || pair->top)
         return 0;
     if (pair->have.rec->elsewhere && pair->have.id != pair->want.id) {
-        fail (&pair->why, DFS_EELSEWHERE, "it leads to another cluster");
+        fail_reason (&pair->why, DFS_EELSEWHERE, REASON_RESTORE_REMOTE_LINK);
         return 1;
     }
     int rc = side_is_directory (&pair->have)
@@ -94,7 +94,7 @@ static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
                  : 0;
     if (rc <= 0 || !acl->home)
         return rc < 0 ? rc : 0;
-    fail (&pair->why, DFS_EROFS, "it is a mirror of %.200s", acl->home);
+    fail_reason (&pair->why, DFS_EROFS, REASON_RESTORE_MIRROR, acl->home);
     return 1;
 }
 
@@ -217,8 +217,7 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
         return rc;
     pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
     if (pair->incomplete)
-        fail (&pair->why, DFS_EPRUNED,
-              "only the entries with a longer retention are still in the history");
+        fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);
     return keep_settings (r, pair, err);
 }
 
@@ -231,5 +230,5 @@ int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)
         pair->decision = DECISION_FAIL;
         return 0;
     }
-    return rc < 0 ? fail (err, rc, "%s", pair->why.text) : 0;
+    return rc < 0 ? fail_from (err, rc, &pair->why) : 0;
 }

@@ -39,9 +39,7 @@ static int check_source_key (restore_t *r, const pair_t *pair, dfs_error_t *err)
                            pair->top ? r->state->source_parent : pair->source_dir,
                            err)) <= 0)
         return rc;
-    return fail (err, DFS_EPERM,
-                 "only an administrator can restore a directory with its own managed "
-                 "key to another path: restore its subdirectories inside it instead");
+    return fail_reason (err, DFS_EPERM, REASON_RESTORE_KEY_DENIED);
 }
 
 int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err)
@@ -54,9 +52,7 @@ int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (rc < 0 || !have->id || have->rec->key_id == want->rec->key_id ||
         (rc = is_key_root (r, r->op->view, have->id, have->rec, 0, err)) <= 0)
         return rc;
-    return fail (err, DFS_EXDEV,
-                 "the directory now has an encryption key that its old content did not "
-                 "have: restore to another path, and copy the files");
+    return fail_reason (err, DFS_EXDEV, REASON_RESTORE_NEW_KEY);
 }
 
 /* Checks that inode ID, as it was at the restore point in the directory PARENT (0: see

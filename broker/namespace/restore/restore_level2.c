@@ -245,8 +245,7 @@ static int abandon (restore_t *r, uint64_t id, const dfs_error_t *why, dfs_error
     int rc = restore_level2_abandon (r->op, job, err);
     if (rc == 0)
         rc = write_job (r, id, err);
-    set_field (result, code, why->code);
-    result->text = arena_dup (r->op->scratch, why->text, strlen (why->text));
+    op_set_refusal (r->op, why->code, why);
     result->has_goes_on = result->has_version = result->has_inode = 0;
     return rc;
 }
@@ -275,7 +274,7 @@ static int advance (restore_t *r, uint64_t id, dfs_error_t *err)
     if (rc == 1 && check_quota (r, root, &why) < 0)
         rc = why.code;
     if (op->view->broken)
-        return fail (err, why.code, "%s", why.text);
+        return fail_from (err, why.code, &why);
     if (rc == 1) {
         if (id) {
             op->ns->counters[C_JOBS]--;
@@ -340,7 +339,7 @@ static int find_source (restore_t *r, const Dfs__OpRestore *request, place_t *fr
         int rc = last_name_of_path (op->view, op->scratch, WHERE (request), 0, deep,
                                     &last, err);
         if (rc == 0 && last.at == 0)
-            rc = fail (err, DFS_EEXIST, "is there; name a moment to go back to");
+            rc = fail_reason (err, DFS_EEXIST, REASON_RESTORE2_PATH_EXISTS);
         if (rc < 0)
             return rc;
         at = last.at;
@@ -357,8 +356,7 @@ static int find_target (restore_t *r, const where_t *where, bool no_replace,
 {
     int rc = walk (r->op->view, r->op->scratch, where, WALK_PARENTS, &r->to, err);
     if (rc == 0 && r->to.name_len == 0)
-        rc = fail (err, DFS_EINVAL,
-                   "the root cannot be replaced: restore what was in it, by name");
+        rc = fail_reason (err, DFS_EINVAL, REASON_RESTORE2_OVER_ROOT);
     return rc == 0 && r->to.inode && no_replace ? refuse (err, DFS_EEXIST) : rc;
 }
 
@@ -407,16 +405,16 @@ static int step (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
     int rc = table_read (op->view, T_JOB, key, key_id (key, id),
                          &dfs__rec_job__descriptor, op->scratch, &r->job, err);
     if (rc == 0)
-        return fail (err, DFS_ESTALE, "that restore has ended");
+        return fail_reason (err, DFS_ESTALE, REASON_RESTORE2_ENDED);
     if (rc < 0)
         return rc;
     Dfs__RecJob *job = r->job;
     if (job->session != op->session || job->kind != DFS__JOB_KIND__JOB_RESTORE)
-        return fail (err, DFS_EINVAL, "no restore of this client");
+        return fail_reason (err, DFS_EINVAL, REASON_RESTORE2_OF_OTHER);
     /* The permission check has already covered the target. */
     if (job->to_base != request->to_base || job->to.len != request->to.len ||
         memcmp (job->to.data, request->to.data, request->to.len) != 0)
-        return fail (err, DFS_EINVAL, "that restore goes elsewhere");
+        return fail_reason (err, DFS_EINVAL, REASON_RESTORE2_OTHER_TARGET);
     rc = job_widen (op, job, err);
     if (rc == 0)
         rc = history_view (op->view, job->at, op->index - 1, &r->then, err);
@@ -425,7 +423,7 @@ static int step (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
     dfs_error_t why = {0};
     if (find_target (r, WHERE_TO (request), request->no_replace, &why) < 0 ||
         check_retained (r, &why) < 0)
-        return op->view->broken ? fail (err, why.code, "%s", why.text)
+        return op->view->broken ? fail_from (err, why.code, &why)
                                 : abandon (r, id, &why, err);
     set_field (op->result, version, op->index);
     set_field (op->result, inode, job->root);
@@ -436,8 +434,8 @@ int restore_level2 (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     restore_t r = {.op = op, .leaf = op->ns->leaf};
     if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "a step takes %d to %d records", STEP_MIN,
-                     ENTRY_RECORDS);
+        return fail_reason (err, DFS_EINVAL, REASON_STEP_LIMIT_INVALID, STEP_MIN,
+                            ENTRY_RECORDS);
     op->limit = request->max_records;
     int rc = request->job ? step (&r, request, err) : begin (&r, request, err);
     op->limit = ENTRY_RECORDS;

@@ -268,10 +268,10 @@ static int prune_queues (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
 int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
 {
     if (prune->max_records < PRUNE_MIN || prune->max_records > ENTRY_RECORDS)
-        return fail (err, DFS_EINVAL, "a prune takes %d to %d records", PRUNE_MIN,
-                     ENTRY_RECORDS);
+        return fail_reason (err, DFS_EINVAL, REASON_PRUNE_LIMIT_INVALID, PRUNE_MIN,
+                            ENTRY_RECORDS);
     if (prune->has_from && prune->from.len > sizeof (namespace_place_t){0}.key)
-        return fail (err, DFS_EINVAL, "place in the past is too long");
+        return fail_reason (err, DFS_EINVAL, REASON_PRUNE_START_INVALID);
     if (restore_gate_history (op, err) < 0)
         return DFS_EAGAIN;
     op->limit = prune->max_records;

@@ -154,14 +154,10 @@ int retention_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err)
 int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err)
 {
     const Dfs__Policy *old = catalog_policy (&op->ns->catalog, request->id);
-    char left[32];
     if (!old)
-        return fail (err, DFS_ENOENT, "no policy %u", request->id);
+        return fail_reason (err, DFS_ENOENT, REASON_NO_POLICY, request->id);
     if (old->variant_of)
-        return fail (err, DFS_EINVAL,
-                     "this policy has the history, snapshots and lock of policy %u; "
-                     "change that one",
-                     old->variant_of);
+        return fail_reason (err, DFS_EINVAL, REASON_VARIANT_RETENTION, old->variant_of);
     Dfs__Policy policy = *old;
     if (request->has_history_ns)
         policy.history_ns = request->history_ns;
@@ -172,8 +168,8 @@ int op_policy_past (op_t *op, const Dfs__OpPolicyPast *request, dfs_error_t *err
     if (request->has_lock_ns && lock_change (op, &policy, request->lock_ns, err) < 0)
         return DFS_EPERM;
     if (policy.history_ns < policy.lock_ns)
-        return fail (err, DFS_EPERM, "history must last as long as the lock: it is %s",
-                     units_format_duration (left, sizeof left, policy.history_ns));
+        return fail_reason (err, DFS_EPERM, REASON_RETENTION_BELOW_LOCK,
+                            policy.history_ns);
     int rc = catalog_write (op, T_POLICY, policy.id, &policy.base, err);
     return rc < 0 ? rc : catalog_reload (op, err);
 }

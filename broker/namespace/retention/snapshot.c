@@ -36,11 +36,7 @@ int snapshot_check_name (const char *name, dfs_error_t *err)
     for (size_t i = 0; i < len; i++)
         valid = valid && (isalnum ((unsigned char)name[i]) || strchr ("-_.:", name[i]));
     return valid ? 0
-                 : fail (err, DFS_EINVAL,
-                         "'%.64s': a snapshot's name begins with a letter, and has up "
-                         "to 64 "
-                         "letters, digits and -_.:",
-                         name);
+                 : fail_reason (err, DFS_EINVAL, REASON_SNAPSHOT_NAME_INVALID, name);
 }
 
 /* Counts the reader snapshots into *N if READERS is set, or else the named snapshots.
@@ -101,6 +97,7 @@ static int remove_row (op_t *op, uint64_t at, const char *name, dfs_error_t *err
     return job_add (op, &job, err);
 }
 
+/* The name is stored, so its form must never change. */
 static void reader_name (const op_t *op, uint64_t at, char name[64])
 {
     snprintf (name, 64, "%c%016" PRIx64 "-%" PRIu64, READER_PREFIX, op->session, at);
@@ -140,7 +137,7 @@ static int create_for_reader (op_t *op, uint64_t at, dfs_error_t *err)
                           &value, &len, err);
     if (rc == 0 && (rc = count_snapshots (op->view, true, READERS_MAX, &n, err)) == 0 &&
         n >= READERS_MAX)
-        return fail (err, DFS_ETOOBIG, "%d moments are kept for readers", READERS_MAX);
+        return fail_reason (err, DFS_ETOOBIG, REASON_READER_LIMIT, READERS_MAX);
     if (rc < 0)
         return rc;
     rec.policies =
@@ -176,15 +173,14 @@ int op_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
     if (rc == 0)
         rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     if (rc > 0)
-        return fail (err, DFS_EEXIST, "a snapshot with this name is there");
+        return fail_reason (err, DFS_EEXIST, REASON_SNAPSHOT_NAME_TAKEN);
     if (rc == 0)
         rc = count_snapshots (op->view, false, SNAPSHOTS_MAX, &n, err);
     if (rc == 0 && n >= SNAPSHOTS_MAX)
-        rc = fail (err, DFS_ETOOBIG, "there are %d snapshots, and no more are kept",
-                   SNAPSHOTS_MAX);
+        rc = fail_reason (err, DFS_ETOOBIG, REASON_SNAPSHOT_LIMIT, SNAPSHOTS_MAX);
     for (size_t i = 0; rc == 0 && i < request->n_policies; i++)
         if (!catalog_policy (&op->ns->catalog, request->policies[i]))
-            rc = fail (err, DFS_EINVAL, "no policy %u", request->policies[i]);
+            rc = fail_reason (err, DFS_EINVAL, REASON_NO_POLICY, request->policies[i]);
     if (rc == 0)
         rc = check_complete (op, at, request, err);
     if (rc < 0)
@@ -217,7 +213,7 @@ int op_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
     snapshot_row_t row;
     int rc = snapshot_read (op->view, op->ns->leaf, request->name, &row, err);
     if (rc == 0)
-        return fail (err, DFS_ENOENT, "no such snapshot");
+        return fail_reason (err, DFS_ENOENT, REASON_NO_SNAPSHOT);
     if (rc > 0)
         rc = lock_check_snapshot_remove (op, row.rec, err);
     return rc < 0 ? rc : remove_row (op, row.index, row.name, err);

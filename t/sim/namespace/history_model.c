@@ -294,8 +294,7 @@ history_model_t *history_model_new (uint64_t seed)
     ns_make (&self->fx);
     ns_seed (&self->fx);
     assert_ok (namespace_commit (self->fx.ns, &err));
-    assert_ok (
-        namespace_renew (self->fx.ns, WORLD_FIRST (seed), 2, (char[]){"a test"}, &err));
+    assert_ok (namespace_renew (self->fx.ns, WORLD_FIRST (seed), 2, &err));
     self->files = (world_files_t){self, commit, end_life, needs};
     return self;
 }

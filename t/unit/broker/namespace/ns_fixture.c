@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "broker/namespace/db/state.h"
+#include "broker/namespace/db/tables.h"
 #include "broker/namespace/fsck/fsck.h"
+#include "msgs/features.h"
 #include "msgs/level.h"
 #include "msgs/operation.h"
 #include "t/lib/remove_tree.h"
@@ -103,6 +105,54 @@ void ns_text (ProtobufCBinaryData *out, const char *text)
     out->len = strlen (text);
 }
 
+/* Returns the record of TABLE under the key A, or under A and B, or NULL. */
+static void *stored (ns_fixture_t *fx, arena_t *arena, enum table table, uint64_t a,
+                     uint64_t b, const ProtobufCMessageDescriptor *type)
+{
+    uint8_t key[KEY_MAX];
+    void *rec = NULL;
+    size_t len = table == T_REQUEST ? key_pair (key, a, b) : key_id (key, a);
+    assert_in_range (table_read (&fx->ns->view, table, key, len, type, arena, &rec, NULL),
+                     0, 1);
+    return rec;
+}
+
+/* Each refusal must have a row in msgs/reason_table.h, and below FEATURE_REASONS a
+ * frozen text. From that level, the records that ENTRY wrote must hold no text. */
+static void check_reasons (ns_fixture_t *fx, const Dfs__Entry *entry,
+                           const Dfs__OpResult *result)
+{
+    const bool reasons = namespace_level (fx->ns) >= FEATURE_REASONS;
+    const uint64_t index = namespace_applied (fx->ns);
+    if (ns_code (result) < 0 && !result->reason)
+        print_message ("# this refusal needs fail_reason: %s\n", result->text);
+    assert_true (ns_code (result) == 0 || result->reason);
+    for (size_t i = 0; result->restore && i < result->restore->n_notes; i++)
+        assert_non_null (result->restore->notes[i]->reason);
+    arena_t *arena = arena_new (64 * 1024 * 1024);
+    const Dfs__RecAudit *audit =
+        stored (fx, arena, T_AUDIT, index, 0, &dfs__rec_audit__descriptor);
+    assert_true (!audit || (reasons ? !audit->what : !audit->reason));
+    assert_true (!audit || audit->what || audit->reason);
+    const Dfs__RecSession *session =
+        stored (fx, arena, T_SESSION, entry->session, 0, &dfs__rec_session__descriptor);
+    const Dfs__OpResult *kept = /* a repeated request has the result of an older entry */
+        session && session->index == index
+            ? stored (fx, arena, T_REQUEST, entry->session, entry->request,
+                      &dfs__op_result__descriptor)
+            : NULL;
+    assert_true (!kept || (reasons ? !kept->text : !kept->reason));
+    for (size_t i = 0; kept && kept->restore && i < kept->restore->n_notes; i++) {
+        const Dfs__RestoreNote *note = kept->restore->notes[i];
+        assert_true (reasons ? !note->text : !note->reason);
+    }
+    const Dfs__RecJob *job = stored (fx, arena, T_JOB, fx->ns->counters[C_RESTORE_JOB], 0,
+                                     &dfs__rec_job__descriptor);
+    if (job && job->restore && job->restore->first_text && reasons)
+        assert_true (fx->ns->seed->raised_ns > 0); /* it began before an upgrade */
+    arena_destroy (&arena);
+}
+
 Dfs__OpResult *ns_apply_entry (ns_fixture_t *fx, Dfs__Entry *entry)
 {
     dfs_error_t err = {0};
@@ -121,6 +171,7 @@ Dfs__OpResult *ns_apply_entry (ns_fixture_t *fx, Dfs__Entry *entry)
     if (undeclared)
         print_message ("# the row of %s lacks a lock effect\n", row->name);
     assert_int_equal (undeclared, 0);
+    check_reasons (fx, entry, result);
     return result;
 }
 

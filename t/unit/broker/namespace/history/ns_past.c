@@ -210,7 +210,7 @@ static void pruned_is_not_missing (void **state)
                                     fx->arena, &attr, &err),
                  DFS_EPRUNED);
     char first[64];
-    snprintf (first, sizeof first, "the first that is whole there is %llu (1970-01-01 ",
+    snprintf (first, sizeof first, "the oldest complete version is %llu (1970-01-01 ",
               (unsigned long long)gone);
     assert_non_null (strstr (err.text, first));
     assert_string_equal (content_at (fx, namespace_applied (fx->ns) + 1, "/"),

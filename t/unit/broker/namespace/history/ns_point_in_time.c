@@ -187,7 +187,7 @@ static void run (uint64_t seed, uint64_t steps)
     base = seed % 2 ? 0 : 1ULL << 40; /* as in a restored cluster */
     if (base) {
         assert_ok (namespace_commit (fx.ns, NULL));
-        assert_ok (namespace_renew (fx.ns, base, 2, (char[]){"a test"}, NULL));
+        assert_ok (namespace_renew (fx.ns, base, 2, NULL));
     }
     for (uint64_t i = 0; i < steps; i++) {
         Dfs__Op op = DFS__OP__INIT;

@@ -413,6 +413,48 @@ static void a_partial_restore_names_the_pruned_files (void **state)
         assert_string_equal (ns_content (fx, paths[i]), i ? "B" : "A");
 }
 
+/* The job stores its first failure, and reports it some entries later. */
+static void fail_in_steps (ns_fixture_t *fx, bool upgrade, const char *expected)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpLevel level = DFS__OP_LEVEL__INIT;
+    Dfs__OpSnapshot snapshot = DFS__OP_SNAPSHOT__INIT;
+
+    fx->session = 1;
+    assert_ok (ns_put (fx, "cp", "/t/a", "A"));
+    assert_ok (assign (fx, "/t/a", 2));
+    put_files (fx, "/t/d", "A");
+    op.op_case = DFS__OP__OP_SNAPSHOT;
+    op.snapshot = &snapshot;
+    snapshot.name = (char[]){"s"};
+    snapshot.policies = (uint32_t[]){1};
+    snapshot.n_policies = 1;
+    set (&snapshot, at, now (fx));
+    assert_ok (apply_as (fx, 0, &op));
+    assert_ok (replace (fx, "/t/a", "B"));
+    assert_ok (ns_code (ns_prune (fx, fx->time, 4096)));
+
+    rollback_t r = {.path = "/t", .at = snapshot.at};
+    assert_ok (rollback_step (fx, &r));
+    assert_string_equal (r.notes, "a:DFS_EPRUNED ");
+    op.op_case = DFS__OP__OP_LEVEL;
+    op.level = &level;
+    level.level = upgrade ? 4 : 3;
+    assert_ok (apply_as (fx, 0, &op));
+    assert_code (rollback_run (fx, &r), DFS_EPRUNED);
+    assert_non_null (strstr (r.text, expected));
+}
+
+static void a_failure_is_kept_until_the_last_step (void **state)
+{
+    fail_in_steps (*state, false, "is no longer retained");
+}
+
+static void a_failure_is_kept_across_an_upgrade (void **state)
+{
+    fail_in_steps (*state, true, "some entries cannot be restored");
+}
+
 static void the_root_is_restored_without_the_system_directory (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -445,6 +487,11 @@ int main (void)
         TEST (a_restore_reveals_no_private_content),
         TEST (files_keep_their_current_policy),
         TEST (a_partial_restore_names_the_pruned_files),
+        TEST (a_failure_is_kept_until_the_last_step),
+        cmocka_unit_test_setup_teardown (a_failure_is_kept_until_the_last_step,
+                                         ns_setup_level_3, ns_teardown),
+        cmocka_unit_test_setup_teardown (a_failure_is_kept_across_an_upgrade,
+                                         ns_setup_level_3, ns_teardown),
         TEST (the_root_is_restored_without_the_system_directory),
     };
 

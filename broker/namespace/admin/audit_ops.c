@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the column `audit` of the table of operations: each function chooses the
+ * reason and the arguments of the audit record of one operation. */
+#include <stdio.h>
+
+#include "broker/namespace/admin/audit.h"
+#include "common/units.h"
+#include "msgs/operation_table.h"
+
+/* Expects the variables `op` and `err`. */
+#define RECORD(...) audit_write (op, op->user, REASON (__VA_ARGS__), err)
+#define PATH(message)                                                                  \
+    reason_path ((message)->path_base, (message)->path.data, (message)->path.len)
+
+/* --- users, keys and permissions --- */
+
+static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *err)
+{
+    if (edit->step == DFS__USER_STEP__USER_GUEST)
+        return RECORD (REASON_AUDIT_REMOTE_USER, edit->name, edit->n_keys);
+    if (edit->step == DFS__USER_STEP__USER_FORGET)
+        return RECORD (REASON_AUDIT_USER_FORGET, edit->name, edit->admin, edit->gateway,
+                       edit->label);
+    return RECORD (REASON_AUDIT_USER, edit->step, edit->name, edit->admin,
+                   edit->gateway);
+}
+
+static int audit_user_set (op_t *op, const Dfs__OpUserSet *set, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_USER_KEY, set->user->name);
+}
+
+static int audit_join (op_t *op, const Dfs__OpJoin *join, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_JOIN, join->label);
+}
+
+static int audit_group_edit (op_t *op, const Dfs__OpGroupEdit *edit, dfs_error_t *err)
+{
+    char members[REASON_TEXT_SIZE];
+    size_t at = 0;
+
+    for (size_t i = 0; i < edit->n_members && at < sizeof members; i++)
+        at += snprintf (members + at, sizeof members - at, i ? " %s" : "%s",
+                        edit->members[i]);
+    return RECORD (REASON_AUDIT_GROUP, edit->remove, edit->name,
+                   edit->n_members ? members : NULL);
+}
+
+static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err)
+{
+    const reason_optional_t expires =
+        reason_if (key->has_expires_ns, key->expires_ns / SEC * SEC);
+    const bool s3 = key->access != NULL;
+
+    if (key->update && !key->owner && !key->has_expires_ns)
+        return RECORD (REASON_AUDIT_KEY_EXPIRED, key->name);
+    if (key->update)
+        return RECORD (REASON_AUDIT_KEY_SET, key->name, key->owner, expires);
+    if (key->remove)
+        return RECORD (REASON_AUDIT_KEY_REMOVE, key->name, s3);
+    return RECORD (REASON_AUDIT_KEY_ADD, key->name, s3, PATH (key), key->most,
+                   key->owner, key->mount, key->invite_ns != 0, expires);
+}
+
+static int audit_share (op_t *op, const Dfs__OpShare *share, dfs_error_t *err)
+{
+    const uint32_t right = share->has_right ? share->right : 0;
+    const bool revokes = share->has_closed ? !share->closed : !right;
+
+    if (!share->home)
+        return RECORD (REASON_AUDIT_SHARE, revokes, PATH (share), share->who, right,
+                       share->has_closed);
+    if (!*share->home)
+        return RECORD (REASON_AUDIT_MIRROR_END, revokes, PATH (share), share->who,
+                       right, share->has_closed);
+    return RECORD (REASON_AUDIT_MIRROR_START, revokes, PATH (share), share->who, right,
+                   share->has_closed, share->home);
+}
+
+static int audit_quota_set (op_t *op, const Dfs__OpQuotaSet *quota, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_QUOTA, quota->who, PATH (quota),
+                   reason_if (quota->has_bytes, quota->bytes),
+                   reason_if (quota->has_files, quota->files));
+}
+
+static int audit_limit_set (op_t *op, const Dfs__OpLimitSet *set, dfs_error_t *err)
+{
+    const Dfs__RateLimit *limit = set->limit;
+
+    return RECORD (REASON_AUDIT_LIMIT, set->name,
+                   reason_if (limit->has_read_bytes, limit->read_bytes),
+                   reason_if (limit->has_write_bytes, limit->write_bytes),
+                   reason_if (limit->has_ops, limit->ops),
+                   reason_if (limit->has_priority, limit->priority));
+}
+
+/* --- encryption --- */
+
+static int audit_dir_key (op_t *op, const Dfs__OpDirKey *request, dfs_error_t *err)
+{
+    switch (request->step) {
+    case DFS__DIR_KEY_STEP__DIR_KEY_CREATE:
+        return RECORD (REASON_AUDIT_ENCRYPT,
+                       request->key->kind == DFS__DIR_KEY_KIND__DIR_KEY_MANAGED,
+                       PATH (request));
+    case DFS__DIR_KEY_STEP__DIR_KEY_REKEY:
+        return RECORD (REASON_AUDIT_REKEY, PATH (request));
+    case DFS__DIR_KEY_STEP__DIR_KEY_SHRED:
+        return RECORD (REASON_AUDIT_SHRED, PATH (request));
+    default:
+        return 0;
+    }
+}
+
+/* Only the step that switches to the new key is audited. */
+static int audit_cluster_keys (op_t *op, const Dfs__OpClusterKeys *step,
+                               dfs_error_t *err)
+{
+    if (namespace_cluster_keys (op->ns)->changed == op->index &&
+        (step->keys->rewrapping || !step->keys->n_retired))
+        return RECORD (REASON_AUDIT_MASTER_KEY, step->keys->master);
+    return 0;
+}
+
+/* --- policies and the history --- */
+
+static int audit_policy_set (op_t *op, const Dfs__OpPolicySet *set, dfs_error_t *err)
+{
+    const Dfs__Policy *policy = set->policy;
+
+    if (policy->storage && policy->storage->accepted_replicas > 0)
+        return RECORD (REASON_AUDIT_TOLERANCE, policy->name,
+                       policy->storage->accepted_replicas);
+    return RECORD (REASON_AUDIT_POLICY, policy->name, policy->replicas);
+}
+
+static int audit_policy_remove (op_t *op, const Dfs__OpPolicyRemove *remove,
+                                dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_POLICY_REMOVE, remove->id, (int)remove->step);
+}
+
+static int audit_policy_past (op_t *op, const Dfs__OpPolicyPast *request,
+                              dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_RETENTION, request->id);
+}
+
+static int audit_setattr (op_t *op, const Dfs__OpSetattr *set, dfs_error_t *err)
+{
+    return set->has_policy ? audit_write_assignment (op, set->policy, PATH (set), err)
+                           : 0;
+}
+
+static int audit_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
+{
+    return op->assigned ? audit_write_assignment (op, op->assigned, PATH (commit), err)
+                        : 0;
+}
+
+static int audit_snapshot (op_t *op, const Dfs__OpSnapshot *request, dfs_error_t *err)
+{
+    return op->user && !request->reader ? RECORD (REASON_AUDIT_SNAPSHOT, request->name)
+                                        : 0;
+}
+
+static int audit_snapshot_remove (op_t *op, const Dfs__OpSnapshotRemove *request,
+                                  dfs_error_t *err)
+{
+    return op->user ? RECORD (REASON_AUDIT_SNAPSHOT_REMOVE, request->name) : 0;
+}
+
+static int audit_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_ERASE, PATH (request));
+}
+
+/* --- the cluster --- */
+
+static int audit_member_set (op_t *op, const Dfs__OpMemberSet *set, dfs_error_t *err)
+{
+    const Dfs__Member *m = set->member;
+
+    return RECORD (REASON_AUDIT_NODE, m->role == DFS__MEMBER_ROLE__MEMBER_WORKER,
+                   m->name, m->removed, m->draining);
+}
+
+static int audit_reclaim_hold (op_t *op, const Dfs__OpReclaimHold *hold,
+                               dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_RECLAIM, hold->held);
+}
+
+static int audit_level (op_t *op, const Dfs__OpLevel *request, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_UPGRADE, request->level);
+}
+
+#define not_audited(op, body, err)          0
+#define audited_when_applied(op, body, err) 0 /* it calls audit_write itself */
+
+int audit_record_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+{
+#define AUDIT(NAME, field, level, sender, check, admit, content, cost, need, locks,    \
+              catalog, apply, audit)                                                   \
+    case DFS__OP__OP_##NAME:                                                           \
+        return audit (op, what->field, err);
+    switch (what->op_case) {
+        OPERATION_TABLE (AUDIT)
+    default: /* an unknown operation was not applied */
+        return 0;
+    }
+}
