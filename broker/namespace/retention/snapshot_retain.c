@@ -47,7 +47,7 @@ int snapshot_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
         if (rc == 0)
             rc = prune_record (op, &record,
                                namespace_level (op->ns) >= FEATURE_PATH_RETENTION
-                                   ? AGE_MINIMUM
+                                   ? AGE_MAXIMUM
                                    : AGE_ANY,
                                err);
         if (rc > 0)

@@ -204,7 +204,7 @@ void leader_settle (world_t *w)
     assert_ok (namespace_snapshots (w->fx.ns, &request, w->arena, &snapshots, NULL));
     for (size_t i = 0; i < snapshots.n_rows; i++)
         remove_snapshot (w, LEADER, snapshots.rows[i]->name);
-    idle (w, HOUR);
+    idle (w, 2 * DURATION_MAX); /* running time stood still if nothing was due */
     namespace_totals (w->fx.ns, &totals);
     if (totals.jobs || totals.past_records)
         world_fail (w, "%" PRIu64 " jobs and %" PRIu64 " history records remain",

@@ -46,7 +46,7 @@ typedef struct promise {
     bool current;    /* the version still exists under another name, or none */
     bool redundant;  /* it is locked, and had two replicas */
     bool encrypted;  /* it has a key that was not shredded */
-    bool spared;     /* its lock has resisted an erasure */
+    bool spared;     /* it was locked during an erasure */
     bool incomplete; /* other names of its directories may be gone */
 } promise_t;
 
@@ -376,7 +376,7 @@ static void apply_erasure (world_t *w, erasure_t *erasure)
         const bool locked = p->locked_until > w->running;
         /* A snapshot is exempt from earlier erasures only while it is locked. */
         p->incomplete |= p->snapshot && p->spared && !locked;
-        p->spared |= reached && locked;
+        p->spared |= locked;
         if (!reached || locked || (erasure->up_to && p->at >= erasure->up_to))
             self->list[n++] = p;
     }

@@ -5,11 +5,17 @@
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
 
+static tally_t tally;
+
 static int setup (void **state)
 {
-    static tally_t tally;
-
     *state = world_new (1, LEVEL_MAX, &tally);
+    return 0;
+}
+
+static int setup_level_3 (void **state)
+{
+    *state = world_new (1, 3, &tally);
     return 0;
 }
 
@@ -95,6 +101,37 @@ static void names_outlast_a_version_under_a_former_lock (void **state)
     assert_int_equal (history_records (w), 0);
 }
 
+/* Level 3 lets the name /a expire early, so that only the snapshot keeps it. */
+static void a_removed_snapshot_leaves_the_maximum_retention (void **state)
+{
+    world_t *w = *state;
+    Dfs__OpPolicyPast *retention = message_new (w->arena, op_policy_past);
+    Dfs__OpSnapshot *snapshot = message_new (w->arena, op_snapshot);
+    Dfs__OpSnapshotRemove *removal = message_new (w->arena, op_snapshot_remove);
+    Dfs__OpLevel *upgrade = message_new (w->arena, op_level);
+    Dfs__Op *file = hints_new_file (w, "/a/file");
+
+    retention->id = 2;
+    message_set (retention, history_max_ns, 2 * HOUR);
+    assert_ok (submit (w, retention));
+    message_set (file->commit, policy, 2);
+    assert_ok (submit (w, file->commit));
+    snapshot->name = removal->name = arena_dup (w->arena, "safe", 4);
+    assert_ok (submit (w, snapshot));
+    const uint64_t then = w->index;
+    const node_t *node = tree_find (w->tree, "/a/file");
+    remove_tree (w, "/a");
+    w->fx.time += HOUR;
+    assert_true (leader_work (w));
+
+    upgrade->level = LEVEL_MAX;
+    assert_ok (ns_code (world_apply (w, LEADER, world_op (w, upgrade))));
+    assert_ok (submit (w, removal));
+    while (leader_work (w))
+        continue;
+    assert_null (read_version (w, node, then, false));
+}
+
 static void a_file_without_a_name_cannot_be_replaced (void **state)
 {
     world_t *w = *state;
@@ -128,6 +165,8 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         TEST (names_outlast_a_version_under_a_former_lock),
+        cmocka_unit_test_setup_teardown (
+            a_removed_snapshot_leaves_the_maximum_retention, setup_level_3, teardown),
         TEST (a_file_without_a_name_cannot_be_replaced),
     };
 
