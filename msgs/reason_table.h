@@ -637,7 +637,19 @@
        "too many or too few records") \
     X (259, PAUSE_TEXT_TOO_LONG, (), \
        "the reason for pausing reclaim is longer than 150 bytes", \
-       "a reason of more than 150 bytes")
+       "a reason of more than 150 bytes") \
+    /* Errors that clients raise themselves, and that other code must tell apart. */ \
+    X (260, VAULT_ON_GATEWAY, (), \
+       "the directory is end-to-end encrypted, so a gateway cannot read or write its " \
+       "content: use dfs-client or a mount on a machine that has the key", NOT_FROZEN) \
+    X (261, VAULT_KEY_MISSING, (NUMBER), \
+       "the directory is end-to-end encrypted, and {1:this machine does not have its " \
+       "key|the key on this machine is outdated or wrong}: run 'dfs-client vault " \
+       "export' on a machine that has the key, and then 'dfs-client vault import -' " \
+       "here", NOT_FROZEN) \
+    X (262, VAULT_ARCHIVE, (), \
+       "the folder is end-to-end encrypted: download it with dfs-client on a machine " \
+       "that has the key", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

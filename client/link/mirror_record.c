@@ -46,6 +46,7 @@ static const struct {
     NUMBER ("whole", local_version),
     NUMBER ("check", check_ns),
     NUMBER ("omitted", omitted),
+    NUMBER ("deletions", deletions),
     NUMBER ("inode", inode),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)

@@ -10,15 +10,12 @@
 
 #define MIRROR_RECORD_DIR "/.dfs/trees"
 #define MIRROR_NO_INODE   ((uint64_t)INT64_MAX)
-/* The error of a mirror that waits for "admin tree go" begins with the number of
- * deletions, and contains this text. */
-#define MIRROR_DELETIONS_TEXT " entries no longer exist on the primary"
 
 typedef struct mirror_record {
-    char *path;      /* the local directory */
-    char *cluster;   /* the local name of the remote cluster */
-    char *source;    /* the path in the remote cluster */
-    char *id;        /* the ID of the remote cluster, in hexadecimal */
+    char *path;    /* the local directory */
+    char *cluster; /* the local name of the remote cluster */
+    char *source;  /* the path in the remote cluster */
+    char *id;      /* the ID of the remote cluster, in hexadecimal */
     /* The only directory with content that dfs-link may overwrite at PATH, or
      * MIRROR_NO_INODE. 0 stands for the directory that dfs-link finds there. */
     uint64_t inode;
@@ -45,8 +42,10 @@ typedef struct mirror_record {
     /* The following members hold the last report of dfs-link. */
     uint64_t seen_ns; /* the time of that report; 0 if there was none */
     uint64_t files_left, bytes_left, rate;
-    uint64_t omitted;        /* directories of the primary that dfs-link may not read */
-    char *error;             /* the reason why the mirror makes no progress, or NULL */
+    uint64_t omitted; /* directories of the primary that dfs-link may not read */
+    char *error;      /* the reason why the mirror makes no progress, or NULL */
+    uint64_t
+        deletions; /* with ERROR: the deletions that wait for "admin tree go", or 0 */
     uint64_t record_version; /* the version of the JSON file; 0 if it does not exist */
 } mirror_record_t;
 

@@ -213,7 +213,7 @@ static uint64_t step (mirror_sync_t *self)
     if (rc == DFS_EINUSE) /* another dfs-link updates the mirror */
         return REPORT_INTERVAL;
     bool was_active = rc == 0;
-    self->compare_ns = 0;
+    self->compare_ns = self->deletions = 0;
     if (rc == 0)
         rc = open_remote (self, &err);
     if (rc == 0)

@@ -29,7 +29,7 @@ struct mirror_sync {
     char *cluster;             /* the name of the cluster that REMOTE is connected to */
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
-    uint64_t source_inode;    /* the inode that the source path led to */
+    uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */
     uint64_t full_compare_began;   /* wall-clock start of the last full comparison */
@@ -43,6 +43,7 @@ struct mirror_sync {
     uint64_t local_version; /* the local version at which it matched */
     uint64_t compare_ns;    /* the duration of the last comparison */
     bool obsolete;          /* the record was removed, or no longer needs this thread */
+    uint64_t deletions;     /* those that stopped the last round, or 0 */
     char last_error[400];   /* the error that was logged last */
 };
 

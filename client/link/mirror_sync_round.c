@@ -46,6 +46,7 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
     if (report->self->local_version)
         record->local_version = report->self->local_version;
     mirror_record_set_text (&record->error, report->error);
+    record->deletions = report->error ? report->self->deletions : 0;
     return 0;
 }
 
@@ -127,15 +128,17 @@ static uint64_t removal_max (const mirror_sync_t *self, const link_plan_t *plan)
     return limit > self->record.remove_max ? limit : self->record.remove_max;
 }
 
-static int check_removal (const mirror_sync_t *self, const link_plan_t *plan,
+static int check_removal (mirror_sync_t *self, const link_plan_t *plan,
                           dfs_error_t *err)
 {
     if (plan->removed <= removal_max (self, plan))
         return 0;
+    self->deletions = plan->removed;
+    /* The dfs-client of release 3 reads the number from the start of this text. */
     return fail (err, DFS_ECONFLICT,
-                 "%" PRIu64 " of %" PRIu64 MIRROR_DELETIONS_TEXT
-                 "; to delete them from the "
-                 "mirror too, run: dfs-client admin tree go %.200s",
+                 "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary; "
+                 "to delete them from the mirror too, run: dfs-client admin tree go "
+                 "%.200s",
                  plan->removed, plan->dest_names, self->path);
 }
 

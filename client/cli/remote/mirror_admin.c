@@ -319,8 +319,8 @@ static int confirm_deletion (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = fail (err, DFS_EINVAL,
                    "this directory is the primary; run the command on the cluster that "
                    "has the mirror");
-    else if (!args->dry_run && tree.error && strstr (tree.error, MIRROR_DELETIONS_TEXT))
-        count = strtoull (tree.error, NULL, 10);
+    else if (!args->dry_run && tree.error && tree.deletions > 0)
+        count = tree.deletions;
     else
         rc = count_deletions (dfs, &tree, args->dry_run, &count, err);
     if (rc == 0 && !args->dry_run)

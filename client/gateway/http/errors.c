@@ -2,7 +2,7 @@
 /* The mapping from libdfs error codes to HTTP status codes. */
 #include "client/gateway/http/errors.h"
 
-#include <string.h>
+#include "msgs/reason.h"
 
 unsigned errors_http_status (int code)
 {
@@ -53,7 +53,12 @@ unsigned errors_http_status (int code)
 
 unsigned errors_http_status_of (const dfs_error_t *err)
 {
-    return err->code == DFS_ENOKEY && strstr (err->text, "end-to-end encrypted")
-               ? 403
-               : errors_http_status (err->code);
+    switch (error_reason (err)) {
+    case REASON_VAULT_ON_GATEWAY:
+    case REASON_VAULT_KEY_MISSING:
+    case REASON_VAULT_ARCHIVE:
+        return 403;
+    default:
+        return errors_http_status (err->code);
+    }
 }

@@ -18,6 +18,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "msgs/path.h"
+#include "msgs/reason.h"
 
 #define NAMES_MAX (64 * 1024 * 1024) /* memory for the listing of one archive */
 #define OMISSIONS "NOT-IN-THIS-ARCHIVE.txt"
@@ -103,7 +104,7 @@ static int omit_unreadable (dfs_t *dfs, const char *top, names_t *names,
         if (rc == DFS_EPERM)
             omit (names, name, "you do not have permission to read this folder");
         else if (rc < 0 && rc != DFS_ENOENT && rc != DFS_ENOTDIR)
-            return fail (err, rc, "%s", why.text);
+            return fail_from (err, rc, &why);
     }
     return 0;
 }
@@ -116,13 +117,11 @@ static int check_key (dfs_t *dfs, dfs_at_t at, dfs_error_t *err)
 
     if (rc < 0 || key.kind == DFS_KEY_NONE || key.available)
         return rc == DFS_EPERM || rc == DFS_ESTALE ? 0 : rc;
-    return fail (
-        err, DFS_ENOKEY, "%s",
-        key.kind == DFS_KEY_END_TO_END
-            ? "the folder is end-to-end encrypted: download it with dfs-client "
-              "on a machine that has the key"
-            : "the folder is encrypted, and the cluster cannot supply its key: "
-              "'dfs-client status' shows the reason");
+    if (key.kind == DFS_KEY_END_TO_END)
+        return fail_reason (err, DFS_ENOKEY, REASON_VAULT_ARCHIVE);
+    return fail (err, DFS_ENOKEY,
+                 "the folder is encrypted, and the cluster cannot supply its key: "
+                 "'dfs-client status' shows the reason");
 }
 
 /* Removes the content of FOLDER from the archive. */
@@ -168,7 +167,7 @@ static int omit_encrypted (dfs_t *dfs, const char *top, names_t *names,
             free (omitted);
             omitted = memory_strdup (entry->path);
         } else if (code < 0)
-            rc = fail (err, code, "%s", why.text);
+            rc = fail_from (err, code, &why);
         else
             usable = entry->attr.key_id;
     }

@@ -33,8 +33,8 @@ typedef struct described {
     uint8_t fingerprints[KEY_GENERATIONS_MAX][FINGERPRINT_LEN];
     uint8_t previous[VAULT_OLDER_MAX]
                     [WRAPPED_LEN]; /* of the generations, newest first */
-    dfs_error_t failure;     /* of the lookup */
-    dfs_error_t unavailable; /* the reason unless info.available is set */
+    dfs_error_t failure;           /* of the lookup */
+    dfs_error_t unavailable;       /* the reason unless info.available is set */
 } described_t;
 
 static void describe_result (size_t i, const Dfs__KeyLookupResult *result, void *arg)
@@ -77,7 +77,7 @@ static int describe_with (dfs_t *dfs, dfs_at_t at, unsigned flags, described_t *
     int rc = key_lookup (dfs, &at, 1, flags, describe_result, out, err);
 
     return rc == 0 && out->failure.code < 0
-               ? fail (err, out->failure.code, "%s", out->failure.text)
+               ? fail_from (err, out->failure.code, &out->failure)
                : rc;
 }
 
@@ -168,7 +168,7 @@ static int find_newest (const described_t *key, const char *path, vault_t *out,
     int rc = found ? 0
              : key->info.available
                  ? fail (err, DFS_ENOKEY, "the key file of the vault was removed")
-                 : fail (err, key->unavailable.code, "%s", key->unavailable.text);
+                 : fail_from (err, key->unavailable.code, &key->unavailable);
     if (found) {
         *out = *found;
         out->path = memory_strdup (found->path);
@@ -386,7 +386,7 @@ static int export_vault (dfs_t *dfs, const char *path, char **token, dfs_error_t
     if (rc == 0)
         rc = describe (dfs, (dfs_at_t){0, normal}, &key, err);
     if (rc == 0 && key.info.kind == DFS_KEY_END_TO_END && !key.info.available)
-        rc = fail (err, key.unavailable.code, "%s", key.unavailable.text);
+        rc = fail_from (err, key.unavailable.code, &key.unavailable);
     if (rc == 0)
         rc = find_newest (&key, normal, &vault, err);
     if (rc == 0)

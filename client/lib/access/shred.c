@@ -181,7 +181,7 @@ static int search (dfs_t *dfs, survey_t *self, dfs_error_t *err)
     rc = list_with_extra (dfs, top, &options, visit, self, err);
     free (self->keys);
     return rc == 0 && self->refusal.code < 0
-               ? fail (err, self->refusal.code, "%s", self->refusal.text)
+               ? fail_from (err, self->refusal.code, &self->refusal)
                : rc;
 }
 

@@ -56,7 +56,7 @@ int vault_files_list (dfs_t *dfs, const char *name,
             arg);
     }
     if (rc == 0 && vaults.damage.code < 0)
-        rc = fail (err, DFS_ENOKEY, "%s", vaults.damage.text);
+        rc = fail_from (err, DFS_ENOKEY, &vaults.damage);
     vaults_clear (&vaults);
     cluster_destroy (&cluster);
     free (user);

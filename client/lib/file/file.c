@@ -244,5 +244,5 @@ int dfs_get_memory (dfs_t *dfs, dfs_get_item_t *item, size_t max, void **data,
     dfs_file_t *file = dfs_file_open (dfs, item->source, &item->error);
     item->code = file ? read_whole (file, item, max, data) : item->error.code;
     dfs_file_close (&file);
-    return item->code < 0 ? fail (err, item->code, "%s", item->error.text) : 0;
+    return item->code < 0 ? fail_from (err, item->code, &item->error) : 0;
 }

@@ -222,7 +222,7 @@ static void give_up (get_t *get)
         }
     for (; get->next_item < get->n_items; get->next_item++) {
         dfs_get_item_t *item = &get->items[get->next_item];
-        item->code = fail (&item->error, get->why.code, "%.500s", get->why.text);
+        item->code = fail_from (&item->error, get->why.code, &get->why);
         item_ended (get, item);
     }
     get_end (get);
@@ -289,8 +289,8 @@ static int fail_items (get_t *get, const dfs_error_t *why, dfs_error_t *err)
     for (size_t i = 0; i < get->n_items; i++)
         told = told || get->items[i].code < 0;
     for (size_t i = 0; i < get->n_items && !told; i++)
-        get->items[i].code = fail (&get->items[i].error, why->code, "%s", why->text);
-    return fail (err, why->code, "%s", why->text);
+        get->items[i].code = fail_from (&get->items[i].error, why->code, why);
+    return fail_from (err, why->code, why);
 }
 
 int get_run (get_t *get, call_t *call, dfs_error_t *err)
@@ -419,6 +419,6 @@ int dfs_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
         return rc;
     for (size_t i = 0; i < n; i++)
         if (items[i].code < 0)
-            return fail (err, items[i].code, "%s", items[i].error.text);
+            return fail_from (err, items[i].code, &items[i].error);
     return 0;
 }

@@ -14,6 +14,7 @@
 #include "common/units.h"
 #include "msgs/crypto/keywrap.h"
 #include "msgs/path.h"
+#include "msgs/reason.h"
 
 #define RECALL_NS (1 * SEC)
 
@@ -174,7 +175,7 @@ int dirkeys_check_write (dirkeys_t *self, uint64_t id, dfs_error_t *err)
 {
     const vaults_t *vaults = dirkeys_lock (self);
     int rc = vaults->damage.code < 0 && !newest_vault (vaults, id)
-                 ? fail (err, DFS_ENOKEY, "%s", vaults->damage.text)
+                 ? fail_from (err, DFS_ENOKEY, &vaults->damage)
                  : 0;
 
     dirkeys_unlock (self);
@@ -264,21 +265,11 @@ static known_key_t *find_or_add (dirkeys_t *self, const Dfs__DirKey *reported)
 static int refuse_vault (const dirkeys_t *self, uint64_t id, dfs_error_t *err)
 {
     if (self->vaults.damage.code < 0)
-        return fail (err, DFS_ENOKEY, "%s", self->vaults.damage.text);
+        return fail_from (err, DFS_ENOKEY, &self->vaults.damage);
     if (!self->vaults.dir)
-        return fail (
-            err, DFS_ENOKEY,
-            "the directory is end-to-end encrypted, so a gateway cannot read or "
-            "write its content: use dfs-client or a mount on a machine that has "
-            "the key");
-    return fail (
-        err, DFS_ENOKEY,
-        "the directory is end-to-end encrypted, and %s: run 'dfs-client vault "
-        "export' on a machine that has the key, and then 'dfs-client vault import "
-        "-' here",
-        newest_vault (&self->vaults, id)
-            ? "the key on this machine is outdated or wrong"
-            : "this machine does not have its key");
+        return fail_reason (err, DFS_ENOKEY, REASON_VAULT_ON_GATEWAY);
+    return fail_reason (err, DFS_ENOKEY, REASON_VAULT_KEY_MISSING,
+                        newest_vault (&self->vaults, id) != NULL);
 }
 
 static int accept_key (dirkeys_t *self, const Dfs__KeyInfo *info, dfs_error_t *err)

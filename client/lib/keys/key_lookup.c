@@ -162,5 +162,5 @@ int key_lookup_for_writing (dfs_t *dfs, dfs_at_t at, unsigned flags, write_key_t
         .dfs = dfs, .path = at.inode ? NULL : at.path, .out = out, .err = &why};
     int rc = key_lookup (dfs, &at, 1, flags, accept_single, &single, err);
 
-    return rc == 0 && single.code < 0 ? fail (err, single.code, "%s", why.text) : rc;
+    return rc == 0 && single.code < 0 ? fail_from (err, single.code, &why) : rc;
 }

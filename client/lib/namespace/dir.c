@@ -239,9 +239,8 @@ static int load_xattrs (dfs_dir_t *self, const Dfs__Attr *attr, dfs_error_t *err
         decrypt_xattrs (self, attr);
     if (self->xattrs.lacks_key && rc != DFS_ESTALE)
         self->missing_key = attr->key_id;
-    return rc < 0 && rc != DFS_ENOKEY && rc != DFS_ESTALE
-               ? fail (err, rc, "%s", why.text)
-               : 0;
+    return rc < 0 && rc != DFS_ENOKEY && rc != DFS_ESTALE ? fail_from (err, rc, &why)
+                                                          : 0;
 }
 
 int dfs_dir_read (dfs_dir_t *self, const dfs_entry_t **entry, dfs_error_t *err)

@@ -288,7 +288,7 @@ static int change_here (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t
             changes[i].err = why;
     if (rc == 0 && all.err.code < 0)
         why = all.err;
-    return why.code < 0 ? fail (err, why.code, "%s", why.text) : 0;
+    return why.code < 0 ? fail_from (err, why.code, &why) : 0;
 }
 
 /* CHANGE is about PATH, wherever that leads. */
@@ -471,6 +471,6 @@ int dfs_change_many (dfs_t *dfs, dfs_change_t *changes, size_t n, dfs_error_t *e
             change_alone (dfs, &changes[i]);
     for (size_t i = 0; i < n && rc < 0; i++)
         if (changes[i].err.code < 0)
-            return fail (err, changes[i].err.code, "%s", changes[i].err.text);
-    return n == 0 && rc < 0 ? fail (err, rc, "%s", first.text) : 0;
+            return fail_from (err, changes[i].err.code, &changes[i].err);
+    return n == 0 && rc < 0 ? fail_from (err, rc, &first) : 0;
 }

@@ -164,7 +164,7 @@ int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
     op_start (&self.op, &kind, dfs, &call);
     rc = deliver_events (&self, &call, changed, arg, inodes);
     if (rc == 0)
-        rc = fail (err, self.op.code, "%s", self.op.err.text);
+        rc = fail_from (err, self.op.code, &self.op.err);
     free (self.inodes);
     free (inodes);
     call_end (&call);

@@ -59,7 +59,7 @@ static int lookup_xattrs (dfs_t *dfs, dfs_at_t at, at_lookup_f *use, void *arg,
             return rc;
         rc = plain_xattrs_load_key (dfs, &self.file, &why);
         if (rc < 0 && rc != DFS_ENOKEY && rc != DFS_ESTALE)
-            return fail (err, rc, "%s", why.text);
+            return fail_from (err, rc, &why);
         self.may_load_key = rc == DFS_ESTALE && loads < KEY_LOADS_MAX;
     }
 }

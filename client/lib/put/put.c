@@ -288,7 +288,7 @@ static void give_up (put_t *put)
     }
     for (; put->next_item < put->n_items; put->next_item++) {
         put_task_t *task = put->tasks[put->next_item];
-        task->code = fail (task->error, put->why.code, "%.500s", put->why.text);
+        task->code = fail_from (task->error, put->why.code, &put->why);
         item_ended (put, task);
     }
     put_end (put);

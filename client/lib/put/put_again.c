@@ -44,7 +44,7 @@ int put_first_failure (put_task_t *const *tasks, size_t n, dfs_error_t *err)
 {
     for (size_t i = 0; i < n; i++)
         if (tasks[i]->code < 0)
-            return fail (err, tasks[i]->code, "%s", tasks[i]->error->text);
+            return fail_from (err, tasks[i]->code, tasks[i]->error);
     return 0;
 }
 
@@ -67,8 +67,8 @@ static int run_items (dfs_t *dfs, put_task_t *const *tasks, size_t n,
     }
     if (rc < 0 && put_first_failure (tasks, n, NULL) == 0)
         for (size_t i = 0; i < n; i++)
-            tasks[i]->code = fail (tasks[i]->error, rc, "%s", why.text);
-    return rc < 0 ? fail (err, rc, "%s", why.text) : 0;
+            tasks[i]->code = fail_from (tasks[i]->error, rc, &why);
+    return rc < 0 ? fail_from (err, rc, &why) : 0;
 }
 
 /* Stores once more what is worth it; what is there of it need not be sent. Returns how

@@ -16,7 +16,7 @@ static void open_run (job_t *job, digest_t *digest)
     dfs_error_t *err = task->error;
 
     if (task->refused) {
-        task->code = fail (err, task->refused->code, "%.500s", task->refused->text);
+        task->code = fail_from (err, task->refused->code, task->refused);
         return;
     }
     task->code = put_source_open (&task->source, &file->source, err);

@@ -140,7 +140,7 @@ static int look_up_one (dfs_t *dfs, put_task_t *task, uint64_t base,
     task->placement.policy = assumed_policy (&facts, options);
     int rc = look_up (dfs, &task, 1, base, options, err);
     if (rc == 0 && task->refused)
-        rc = fail (err, task->refused->code, "%s", task->refused->text);
+        rc = fail_from (err, task->refused->code, task->refused);
     free (task->refused);
     return rc;
 }

@@ -59,7 +59,7 @@ static int search_level (dfs_t *dfs, search_t *searches, size_t *n, bool is_dest
                       : code == DFS_ENOENT || code == DFS_ENOTDIR;
         /* The commit reports any other error. */
         if (code < 0 && dfs_error_status (code) == dfs_error_status (DFS_EUNAVAIL))
-            rc = fail (err, code, "%s", why.text);
+            rc = fail_from (err, code, &why);
         if (rc == 0 && goes_up && put_cut_to_parent (searches[i].path))
             searches[left++] = searches[i];
         else

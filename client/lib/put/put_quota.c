@@ -226,7 +226,7 @@ int dfs_quota_fits (dfs_t *dfs, const char *path, uint64_t size, bool dirs_only,
         return rc;
     check_tasks (dfs, &(put_task_t *){&task}, 1, false, dirs_only);
     if (task.refused)
-        rc = fail (err, task.refused->code, "%s", task.refused->text);
+        rc = fail_from (err, task.refused->code, task.refused);
     free (task.refused);
     return rc;
 }

@@ -154,7 +154,7 @@ static void compare_file (transfer_t *file, version_t *dest)
         if (rc == 0)
             rc = version_decrypt (dest, file->to, &err);
         if (rc == DFS_ENOKEY)
-            item->code = fail (&item->error, rc, "%s", err.text);
+            item->code = fail_from (&item->error, rc, &err);
         if (rc < 0)
             return;
     }
@@ -394,9 +394,9 @@ static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace
     for (size_t i = 0; i < n_selected; i++) {
         remote_copy_item_t *item = selected[i]->item;
         if (items[i].code < 0)
-            item->code = fail (&item->error, items[i].code, "%s", items[i].error.text);
+            item->code = fail_from (&item->error, items[i].code, &items[i].error);
         else if (rc < 0 && items[i].version == 0) /* the whole upload has failed */
-            item->code = fail (&item->error, rc, "%s", err.text);
+            item->code = fail_from (&item->error, rc, &err);
     }
     free (items);
     free (requests);
@@ -429,7 +429,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
         items[i].size = versions[i].at.size;
         if (versions[i].code < 0)
             items[i].code =
-                fail (&items[i].error, versions[i].code, "%s", versions[i].error.text);
+                fail_from (&items[i].error, versions[i].code, &versions[i].error);
     }
     if (rc == 0 && !options->compare_only)
         rc = choose_keys (to, files, n, err);
@@ -448,7 +448,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
     }
     for (size_t i = 0; rc == 0 && i < n; i++)
         if (items[i].code < 0)
-            rc = fail (err, items[i].code, "%s", items[i].error.text);
+            rc = fail_from (err, items[i].code, &items[i].error);
     free (files);
     free (versions);
     return rc;

@@ -145,7 +145,7 @@ static bool is_origin (const Dfs__Xattr *xattr)
 int version_decrypt (version_t *self, dfs_t *dfs, dfs_error_t *err)
 {
     if (self->no_key.code < 0)
-        return fail (err, self->no_key.code, "%s", self->no_key.text);
+        return fail_from (err, self->no_key.code, &self->no_key);
     for (size_t i = self->xattrs.n; !self->decrypted && i-- > 0;) {
         Dfs__Xattr *xattr = self->xattrs.list[i];
         ProtobufCBinaryData value;

@@ -308,9 +308,11 @@ void route_prefix_error (const dfs_t *dfs, dfs_error_t *err)
 {
     const dfs_error_t why = *err;
 
-    if (dfs->routes->depth && why.code < 0)
-        fail (err, why.code, "in cluster %.60s: %.400s", dfs->cluster->name,
-              *why.text ? why.text : dfs_error_text (why.code));
+    if (!dfs->routes->depth || why.code >= 0)
+        return;
+    fail (err, why.code, "in cluster %.60s: %.400s", dfs->cluster->name,
+          *why.text ? why.text : dfs_error_text (why.code));
+    error_set_reason (err, error_reason (&why), NULL, 0);
 }
 
 static int find_link (dfs_t *dfs, const char *path, bool last, char **name,
@@ -338,7 +340,7 @@ bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
          * cluster. */
         again = found == 0 || (found > 0 && redirect (self, name, there, &why));
         if (!again)
-            *rc = fail (err, why.code, "%s", why.text);
+            *rc = fail_from (err, why.code, &why);
     } else if (is_unreachable (*rc) && self->name) {
         fail (&why, *rc, "%s", err ? err->text : dfs_error_text (*rc));
         mark_unreachable (self->origin->routes, self->name, &why);

@@ -287,7 +287,7 @@ int call_wait (call_t *call, op_t *op, dfs_error_t *err)
         }
     }
     pthread_mutex_unlock (&dfs->lock);
-    return op->code < 0 ? fail (err, op->code, "%s", op->err.text) : 0;
+    return op->code < 0 ? fail_from (err, op->code, &op->err) : 0;
 }
 
 /* Notes that CALL starts an operation, and logs the number of the call for its first
@@ -328,10 +328,10 @@ static void ask_done (void *arg, int code, const Dfs__Envelope *reply,
     dfs_error_t local = {0};
 
     if (code < 0)
-        op_end (&ask->op, code, err->text, NULL, 0);
+        op_end_with (&ask->op, code, err);
     else {
         code = ask->use (ask->arg, reply, &local);
-        op_end (&ask->op, code, local.text, NULL, 0);
+        op_end_with (&ask->op, code, &local);
     }
 }
 
@@ -424,7 +424,7 @@ static void change_op_done (change_t *change, int code, const Dfs__OpResult *res
     if (result && single->use)
         single->use (single->arg, result);
     single->op.call->unsure = code == DFS_EEXPIRED && !result;
-    op_end (&single->op, code, err->text, NULL, 0);
+    op_end_with (&single->op, code, err);
 }
 
 static void change_op_begin (op_t *op)

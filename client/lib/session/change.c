@@ -423,6 +423,8 @@ bool changes_answer (changes_t *self, const Dfs__Envelope *env, uint64_t now)
             self->busy = BUSY_MIN;
             fail (&err, code, "%.400s",
                   r->result->text ? r->result->text : dfs_error_text (code));
+            if (r->result->reason)
+                error_set_reason (&err, r->result->reason->number, NULL, 0);
             finish (self, change, code, r->result, &err);
         }
         return true;

@@ -140,7 +140,7 @@ int conn_failure (const conn_t *self, dfs_error_t *err)
         return fail (err, DFS_EUNAVAIL, "cannot find a leader among the brokers (%s)",
                      text);
     }
-    return fail (err, self->why.code, "%s", self->why.text);
+    return fail_from (err, self->why.code, &self->why);
 }
 
 /* The next try: of several brokers each is tried at once, and then after a while. */

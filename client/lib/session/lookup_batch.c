@@ -11,8 +11,8 @@
 #include "common/clock.h"
 #include "msgs/path.h"
 
-#define LOOKUPS_MAX  64 /* in one message */
-#define MESSAGES_MAX 2  /* in flight; full messages may exceed the limit */
+#define LOOKUPS_MAX   64         /* in one message */
+#define MESSAGES_MAX  2          /* in flight; full messages may exceed the limit */
 #define PREFETCH_WAIT (250 * MS) /* like the shortest delay of a hedged read */
 
 typedef struct bundle bundle_t;
@@ -82,6 +82,12 @@ static void end_lookup (lookup_t *lookup, int code, const char *text)
 
 /* --- replies --- */
 
+static void end_with (lookup_t *lookup, int code, const dfs_error_t *why)
+{
+    prefetch_end (lookup->prefetch);
+    op_end_with (&lookup->op, code, why);
+}
+
 static void finish_stat (lookup_t *lookup, Dfs__StatResult *const *results)
 {
     const Dfs__StatResult *result = results[0];
@@ -94,7 +100,7 @@ static void finish_stat (lookup_t *lookup, Dfs__StatResult *const *results)
                          result->text ? result->text : dfs_error_text (result->code))
                  : lookup->stat (lookup->arg, result->attr, &err);
 
-    end_lookup (lookup, rc, err.text);
+    end_with (lookup, rc, &err);
 }
 
 static void finish_open (lookup_t *lookup, const Dfs__OpenResult *result)
@@ -106,7 +112,7 @@ static void finish_open (lookup_t *lookup, const Dfs__OpenResult *result)
                  : lookup->open (lookup->arg, result, &err);
 
     if (rc < 0 || !lookup->prefetch || !result->sender) {
-        end_lookup (lookup, rc, err.text);
+        end_with (lookup, rc, &err);
         return;
     }
     lookup->sender = result->sender;

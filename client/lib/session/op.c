@@ -82,6 +82,12 @@ void op_end (op_t *op, int code, const char *text, const char *linger, uint64_t 
     op_finish (op);
 }
 
+void op_end_with (op_t *op, int code, const dfs_error_t *why)
+{
+    op->code = code < 0 ? fail_from (&op->err, code, why) : 0;
+    op_finish (op);
+}
+
 /* --- transfers --- */
 
 /* While only downloads run, the I/O thread needs a core for itself. The exception is a

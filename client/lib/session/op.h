@@ -74,5 +74,7 @@ void op_report (op_t *op, const dfs_progress_t *progress, bool always);
 /* The result is there. OP belongs to who waits for it (or ENDED) from now on. With a
  * trace, STEP not NULL: waits a moment until workers have told about N such steps. */
 void op_end (op_t *op, int code, const char *text, const char *step, uint64_t n);
+/* Ends OP at once. If CODE is negative, OP gets the text and the reason of WHY. */
+void op_end_with (op_t *op, int code, const dfs_error_t *why);
 
 #endif

@@ -150,8 +150,8 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
     free (page);
     /* a partial composition must not be committed */
     if (rc < 0 && self->item.code == 0)
-        self->item.code = fail (&self->item.error, rc, "%s", local.text);
-    return rc < 0 ? fail (err, rc, "%s", local.text) : 0;
+        self->item.code = fail_from (&self->item.error, rc, &local);
+    return rc < 0 ? fail_from (err, rc, &local) : 0;
 }
 
 int compose_commit (dfs_upload_t *self, dfs_error_t *err)

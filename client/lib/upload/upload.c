@@ -55,7 +55,7 @@ static int start_thread (dfs_upload_t *self, dfs_error_t *err)
     if (thread_start (&self->thread, 0, store_thread, self) != 0) {
         stream_pipe_destroy (&self->stream);
         self->item.code = fail (&self->item.error, DFS_ESYS, "cannot start a thread");
-        return fail (err, DFS_ESYS, "%s", self->item.error.text);
+        return fail_from (err, DFS_ESYS, &self->item.error);
     }
     return 0;
 }
@@ -78,7 +78,7 @@ int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
         return fail (err, DFS_EINVAL,
                      "cannot write to an upload that is composed from other files");
     if (!self->stream && self->item.code < 0)
-        return fail (err, self->item.code, "%s", self->item.error.text);
+        return fail_from (err, self->item.code, &self->item.error);
     if (!self->stream && len <= BUFFER_SIZE - self->buffered) {
         if (!self->buffer)
             self->buffer = malloc (BUFFER_SIZE);
@@ -91,7 +91,7 @@ int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
     if (rc < 0 || stream_pipe_write (self->stream, data, len))
         return rc;
     stop_thread (self, false);
-    return fail (err, self->item.code, "%s", self->item.error.text);
+    return fail_from (err, self->item.code, &self->item.error);
 }
 
 int dfs_upload_xattr (dfs_upload_t *self, const char *name, const void *value,
@@ -164,7 +164,7 @@ int dfs_upload_commit_key (dfs_upload_t **self_p, dfs_put_item_t *result,
     }
     int rc = self->item.code;
     if (rc < 0)
-        fail (err, rc, "%s", self->item.error.text);
+        fail_from (err, rc, &self->item.error);
     if (result) {
         const char *dest = result->dest;
         *result = self->item;

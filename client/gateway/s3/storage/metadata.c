@@ -195,7 +195,7 @@ int metadata_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *
     int rc =
         dfs_xattr_set (dfs, at, name, *text ? text : NULL, strlen (text), 0, &set_err);
 
-    return rc == 0 || rc == DFS_ENOATTR ? 0 : fail (err, rc, "%s", set_err.text);
+    return rc == 0 || rc == DFS_ENOATTR ? 0 : fail_from (err, rc, &set_err);
 }
 
 int metadata_write (dfs_t *dfs, dfs_at_t at, const metadata_t *self,

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "msgs/reason.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
 static void get_and_compare (world_t *world, size_t len)
@@ -295,6 +296,7 @@ static void test_names (void **state)
     assert_int_equal (dfs_mkdir (world->dfs, "/d", 0755, false, &err), 0);
     assert_int_equal (dfs_rmdir (world->dfs, "/d", &err), DFS_ENOTEMPTY);
     assert_string_equal (err.text, dfs_error_text (DFS_ENOTEMPTY));
+    assert_int_equal (error_reason (&err), REASON_ENOTEMPTY);
 }
 
 static int add_name (const char *path, const dfs_stat_t *st, void *arg)

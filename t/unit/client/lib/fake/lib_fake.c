@@ -13,6 +13,7 @@
 #include "common/error.h"
 #include "msgs/check.h"
 #include "msgs/level.h"
+#include "msgs/reason.h"
 #include "msgs/transport/sock.h"
 
 void fake_send (fake_t *self, Dfs__Envelope *env)
@@ -340,6 +341,10 @@ static void change (fake_t *self, const Dfs__Envelope *asked)
         }
         if (results[at].code == 0)
             results[at].version = self->done[request->request] - 1;
+        static Dfs__Reason not_empty = {PROTOBUF_C_MESSAGE_INIT (&dfs__reason__descriptor),
+                                        .number = REASON_ENOTEMPTY};
+        if (results[at].code == DFS_ENOTEMPTY)
+            results[at].reason = &not_empty;
         if (attrs[at].inode == 0 || !request->attr) /* not remembered */
             results[at].attr = NULL;
     }
