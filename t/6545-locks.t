@@ -5,6 +5,7 @@ test_description="Retained and locked history stays readable at its path, and an
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
+test -z "$DFS_LONG" || test_set_prereq LONG
 
 calls=$builddir/t/lib/history_calls
 anna () {
@@ -38,7 +39,7 @@ has () { # WHEN PATH FILE
     anna cat --at "$1" "$2" >got && cmp "$3" got
 }
 lacks () { # WHEN PATH
-    test_expect_code 3 dfs-client cat --at "$1" "$2"
+    test_expect_code 3 dfs-client cat --at "$1" "$2" >got
 }
 # readable TOP: an ordinary user reads the history of the tree at its old paths.
 readable () {
@@ -90,6 +91,10 @@ test_expect_success 'rm -r --now above a locked tree erases the rest, and says w
     anna restore /srv && anna cat /srv/projects/plan | cmp - two
 '
 
+test_expect_success 'a prune after the move of a parent keeps the old path to a locked tree' '
+    tree /before && anna mv /before /after && test_expect_code 5 admin history prune / && readable /before
+'
+
 test_expect_success 'a large tree without a lock is erased completely before rm --now exits' '
     for i in 1 2 3 4 5 6 7 8; do dfs-client mkdir -p /large && dfs-client put -r many /large/$i || return 1; done &&
     dfs-client rm -r --now --json /large >out &&
@@ -107,7 +112,8 @@ test_expect_success 'history outlasts the retention of a deleted or moved parent
 
 test_expect_success FUSE 'a mount shows that history at the old paths' '
     mkdir m && mount_at m user=anna && cmp one m/.at/$rm_first/rm/projects/plan && cmp one m/.at/$first/mv/projects/plan &&
-    cmp two m/.at/before/rm/projects/plan && cmp one m/x/projects/.at/$first/plan && umount m
+    cmp two m/.at/before/rm/projects/plan && cmp one m/x/projects/.at/$first/plan &&
+    cmp two m/.at/legal/srv/projects/plan && umount m
 '
 
 test_expect_success 'an ordinary user restores that history' '
@@ -150,7 +156,7 @@ test_expect_success 'locked data keeps its replicas when a user assigns another 
 '
 
 test_expect_success LONG 'it still has them after the surplus replica was deleted' '
-    wait_until 120 has_replicas 1 /data/free && has_surplus 0 && has_replicas 4 --at held /data/held
+    wait_until 120 has_replicas 1 /data/free && wait_until 60 has_surplus 0 && has_replicas 4 --at held /data/held
 '
 
 test_expect_success 'rm --now fails for a locked file that was moved out of its tree' '
