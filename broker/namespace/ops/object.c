@@ -21,7 +21,8 @@
  * exist. *KEY gets the rest of the path, relative to that directory. */
 static int split_path (op_t *op, const where_t *where, where_t *key, dfs_error_t *err)
 {
-    const char *path = where->path, *at = memmem (path, where->len, "//", 2);
+    const char *path = where->path;
+    const char *at = where->len ? memmem (path, where->len, "//", 2) : NULL;
     place_t dir;
 
     if (!at || at + 2 == path + where->len)

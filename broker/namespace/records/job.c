@@ -143,7 +143,8 @@ int job_widen (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
                        job->index);
     memcpy (sources, job->sources, job->n_sources * sizeof *sources);
     memcpy (made, job->made, job->n_made * sizeof *made);
-    memcpy (after, job->after.data, job->after.len);
+    if (job->after.len) /* an empty field has no data */
+        memcpy (after, job->after.data, job->after.len);
     job->sources = sources;
     job->made = made;
     job->after.data = after;

@@ -414,7 +414,8 @@ static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
     const bool same_path =
         request->path_base == request->to_base &&
         request->path.len == request->to.len &&
-        memcmp (request->path.data, request->to.data, request->to.len) == 0;
+        (request->to.len == 0 ||
+         memcmp (request->path.data, request->to.data, request->to.len) == 0);
     message_tell (r->state, in_place, same_path || to.inode == r->state->source);
     rc = start (r, (int)r->state->pass, &why);
     return rc < 0 ? finish_entry (r, rc, &why, err) : advance (r, request, err);
