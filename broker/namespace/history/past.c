@@ -172,6 +172,20 @@ int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err)
                                 &end, err);
 }
 
+int past_has_names (view_t *view, uint64_t dir, dfs_error_t *err)
+{
+    static const enum table tables[] = {T_DENTRY, T_PAST_DENTRY};
+    uint8_t key[KEY_MAX];
+
+    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
+        MDB_val k, v;
+        int rc = table_seek (view, tables[i], key, key_id (key, dir), &k, &v, err);
+        if (rc < 0 || (rc > 0 && get_be64 (k.mv_data) == dir))
+            return rc;
+    }
+    return 0;
+}
+
 bool past_row (const void *key, size_t len, past_row_t *out)
 {
     const uint8_t *bytes = key;

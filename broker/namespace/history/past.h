@@ -30,6 +30,8 @@ int past_last (const view_t *view, enum table table, const void *key, size_t key
 /* Returns 1 if inode ID has a current record or a history record, else 0 or a negative
  * code. */
 int past_inode_has_records (view_t *view, uint64_t id, dfs_error_t *err);
+/* Returns 1 if DIR contains a current or former name, 0 if not, or a negative code. */
+int past_has_names (view_t *view, uint64_t dir, dfs_error_t *err);
 
 /* Writes the key prefix that all past records of KEY share, and returns its length. */
 size_t past_prefix (enum table table, const void *key, size_t key_len,

@@ -62,28 +62,13 @@ static int add_earlier_policies (op_t *op, uint64_t id, past_record_t *record,
     return 0;
 }
 
-/* Returns 1 if DIR contains a current or former name, 0 if not, or a negative code. */
-static int has_names (op_t *op, uint64_t dir, dfs_error_t *err)
-{
-    static const enum table tables[] = {T_DENTRY, T_PAST_DENTRY};
-    uint8_t key[KEY_MAX];
-
-    for (size_t i = 0; i < sizeof tables / sizeof *tables; i++) {
-        MDB_val k, v;
-        int rc = table_seek (op->view, tables[i], key, key_id (key, dir), &k, &v, err);
-        if (rc < 0 || (rc > 0 && get_be64 (k.mv_data) == dir))
-            return rc;
-    }
-    return 0;
-}
-
 int past_record_is_path (op_t *op, const past_record_t *record, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     const void *value;
     size_t len;
     uint64_t end;
-    int rc = record->is_directory ? has_names (op, record->inode, err) : 0;
+    int rc = record->is_directory ? past_has_names (op->view, record->inode, err) : 0;
 
     if (rc != 0 || record->row.key[8] != T_PAST_DENTRY)
         return rc;
@@ -106,7 +91,8 @@ static int add_path_policies (op_t *op, past_record_t *record, dfs_error_t *err)
         if (rc == 0)
             rc = add_earlier_policies (op, get_be64 (record->row.key + 9), record, err);
     }
-    if (rc == 0 && record->is_directory && (rc = has_names (op, id, err)) > 0)
+    if (rc == 0 && record->is_directory &&
+        (rc = past_has_names (op->view, id, err)) > 0)
         rc = policies_below_read (op, id, &record->policies, err);
     return rc;
 }

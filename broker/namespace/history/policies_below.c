@@ -192,7 +192,8 @@ int policies_below_prune (op_t *op, uint64_t dir, dfs_error_t *err)
     uint32_t policy = 0;
     int rc = seek_row (op, dir, &policy, err);
 
-    if (rc <= 0 || (rc = past_inode_has_records (op->view, dir, err)) != 0)
+    if (rc <= 0 || (rc = past_inode_has_records (op->view, dir, err)) != 0 ||
+        (rc = past_has_names (op->view, dir, err)) != 0)
         return rc < 0 ? rc : 0;
     do
         rc = table_del (op, T_POLICY_BELOW, row_key (key, dir, policy), KEY_LEN, err);

@@ -4,10 +4,11 @@
  * policies, so they must be retained as long as that history.
  *
  * A directory needs no row for its own policy, and a policy of a directory is always
- * tracked in its ancestors too. Rows are only added, until the directory's last record
- * is deleted. The root, and directories that are older than FEATURE_PATH_RETENTION,
- * have no rows and count as having had every policy. The functions run on the storage
- * thread, and reset the arena ns->leaf. All policy IDs are those of base policies. */
+ * tracked in its ancestors too. Rows are only added, until the last record of or in the
+ * directory is deleted. The root, and directories that are older than
+ * FEATURE_PATH_RETENTION, have no rows and count as having had every policy. The
+ * functions run on the storage thread, and reset the arena ns->leaf. All policy IDs are
+ * those of base policies. */
 #ifndef BROKER_NAMESPACE_HISTORY_POLICIES_BELOW_H
 #define BROKER_NAMESPACE_HISTORY_POLICIES_BELOW_H
 
@@ -37,7 +38,7 @@ int policies_below_add_name (op_t *op, uint64_t dir, uint64_t id, Dfs__FileType 
  * REC->policy_since. */
 int policies_below_replace (op_t *op, uint64_t id, const Dfs__RecInode *old,
                             Dfs__RecInode *rec, dfs_error_t *err);
-/* Deletes the rows of DIR if it has neither a current record nor a history record. */
+/* Deletes the rows of DIR if it has no record left, and contains no former name. */
 int policies_below_prune (op_t *op, uint64_t dir, dfs_error_t *err);
 
 #endif

@@ -58,7 +58,7 @@ int past_drop (op_t *op, const past_row_t *row, dfs_error_t *err)
     op->ns->counters[C_PAST]--;
     if (rc == 0 && table == T_PAST_INODE)
         rc = dir_settings_prune (op, get_be64 (row->key + 9), err);
-    if (rc == 0 && directory)
+    if (rc == 0 && (directory || table == T_PAST_DENTRY)) /* the key begins with it */
         rc = policies_below_prune (op, get_be64 (row->key + 9), err);
     return rc < 0 ? rc : page_release (op, root, err);
 }

@@ -44,14 +44,14 @@ static void put (world_t *w, const char *path)
     assert_ok (submit (w, op->commit));
 }
 
-/* Gives the default policy a retention and a lock of PERIOD. */
-static void lock_for (world_t *w, uint64_t period)
+/* Changes the default policy. */
+static void retain_for (world_t *w, uint64_t history, uint64_t lock)
 {
     Dfs__OpPolicyPast *body = message_new (w->arena, op_policy_past);
 
     body->id = 1;
-    message_set (body, history_ns, period);
-    message_set (body, lock_ns, period);
+    message_set (body, history_ns, history);
+    message_set (body, lock_ns, lock);
     assert_ok (submit (w, body));
 }
 
@@ -86,10 +86,10 @@ static void names_outlast_a_version_under_a_former_lock (void **state)
 {
     world_t *w = *state;
 
-    lock_for (w, HOUR);
+    retain_for (w, HOUR, HOUR);
     put (w, "/a/b/locked");
     put (w, "/a/c/unlocked");
-    lock_for (w, 0);
+    retain_for (w, 0, 0);
     w->fx.time += 45 * MINUTE;
     put (w, "/a/b/locked"); /* its first version is locked for an hour */
     w->fx.time += 30 * MINUTE;
@@ -132,6 +132,36 @@ static void a_removed_snapshot_leaves_the_maximum_retention (void **state)
     assert_null (read_version (w, node, then, false));
 }
 
+/* The erasure leaves no version of /a, but its name still leads to the file. */
+static void a_directory_without_versions_keeps_its_policies (void **state)
+{
+    world_t *w = *state;
+    Dfs__OpSetattr *chmod = message_new (w->arena, op_setattr);
+    Dfs__OpSnapshot *snapshot = message_new (w->arena, op_snapshot);
+    Dfs__Op *file = hints_new_file (w, "/a/file");
+    uint32_t policy = 2;
+
+    message_set (file->commit, policy, policy);
+    assert_ok (submit (w, file->commit));
+    const uint64_t then = w->index;
+    const node_t *node = tree_find (w->tree, "/a/file");
+    retain_for (w, HOUR, 0);
+    ns_text (&chmod->path, "/a");
+    message_set (chmod, mode, 0700);
+    assert_ok (submit (w, chmod));
+    erase (w, "/a");
+
+    snapshot->name = arena_dup (w->arena, "safe", 4);
+    snapshot->n_policies = 1;
+    snapshot->policies = arena_dup (w->arena, &policy, sizeof policy);
+    message_set (snapshot, at, then);
+    message_set (snapshot, lock_ns, HOUR);
+    assert_ok (submit (w, snapshot));
+    remove_tree (w, "/a");
+    erase (w, "/a");
+    assert_null (read_version (w, node, then, true));
+}
+
 static void a_file_without_a_name_cannot_be_replaced (void **state)
 {
     world_t *w = *state;
@@ -167,6 +197,7 @@ int main (void)
         TEST (names_outlast_a_version_under_a_former_lock),
         cmocka_unit_test_setup_teardown (
             a_removed_snapshot_leaves_the_maximum_retention, setup_level_3, teardown),
+        TEST (a_directory_without_versions_keeps_its_policies),
         TEST (a_file_without_a_name_cannot_be_replaced),
     };
 
