@@ -143,7 +143,7 @@ ns_plantable = \
 # The namespace of t/sim/namespace/lock_sim, which checks all promises after each entry.
 lock_world = \
 	t/sim/namespace/lock_sim.h t/sim/namespace/lock_draw.c t/sim/namespace/lock_leader.c \
-	t/sim/namespace/lock_hints.c t/sim/namespace/lock_promises.c \
+	t/sim/namespace/lock_erasures.c t/sim/namespace/lock_hints.c t/sim/namespace/lock_promises.c \
 	t/sim/namespace/lock_read.c t/sim/namespace/lock_world.c \
 	t/unit/broker/any_message.c t/unit/broker/any_message.h $(ns_fixture)
 ns_libs = $(namespace_libs) $(CMOCKA_LIBS)

@@ -72,8 +72,19 @@ static const node_t *draw_node (world_t *w)
     return node;
 }
 
-/* Returns an existing path, or a name in a directory. A path may begin at an inode if
- * the message has a field for that. */
+/* Sets the field NAME of the same message. Returns false if there is none. */
+static bool put_sibling (const slot_t *s, const char *name, uint64_t value)
+{
+    const ProtobufCFieldDescriptor *field =
+        protobuf_c_message_descriptor_get_field_by_name (s->message->descriptor, name);
+
+    if (field)
+        any_put (s->w->arena, s->message, field, number (value));
+    return field != NULL;
+}
+
+/* Returns an existing path, or a name in a directory. If the message has the fields for
+ * it, the path may begin at an inode or name an S3 object. */
 static any_value_t a_path (const slot_t *s)
 {
     world_t *w = s->w;
@@ -89,16 +100,22 @@ static any_value_t a_path (const slot_t *s)
                   (int)('a' + below (w, 4)), chance (w, 15) ? "/a" : "");
     } else
         snprintf (path, sizeof path, "%s", node->path);
-    snprintf (name, sizeof name, "%s_base", s->field->name);
-    const ProtobufCFieldDescriptor *field =
-        protobuf_c_message_descriptor_get_field_by_name (s->message->descriptor, name);
-    if (!field || !chance (w, 10))
+    if (node->parent && chance (w, 12) && strcmp (s->field->name, "from") != 0 &&
+        put_sibling (s, "object", true)) {
+        char *slash = strchr (path + 1, '/'); /* a second one ends the bucket's path */
+        slash = slash ? slash : path;
+        memmove (slash + 1, slash, strlen (slash) + 1);
+        return text (s, path);
+    }
+    if (!chance (w, 10))
         return text (s, path);
     /* At older levels, some operations on a file without a name stop the broker. */
     if (base->parent &&
         (chance (w, 50) || namespace_level (w->fx.ns) < FEATURE_NAMED_TARGETS))
         base = base->parent;
-    any_put (w->arena, s->message, field, number (base->inode));
+    snprintf (name, sizeof name, "%s_base", s->field->name);
+    if (!put_sibling (s, name, base->inode))
+        return text (s, path);
     const char *rest = path + strlen (base->path);
     return text (s, rest + (*rest == '/'));
 }
@@ -300,6 +317,7 @@ static const rule_t rules[] = {
     {"Forget", "keys", TEXT, 100, a_chunk},
     {"", "items", NESTED, 100, by_type},
     {"", "right", NUMBER, 80, by_type},
+    {"", "object", NUMBER, 1, by_type},
     {"", "create", NUMBER, 90, by_type},
     {"", "replace", NUMBER, 80, by_type},
     {"", "recursive", NUMBER, 60, by_type},

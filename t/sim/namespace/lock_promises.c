@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "broker/namespace/history/snapshot_table.h"
-#include "common/map.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
@@ -50,31 +49,16 @@ typedef struct promise {
     bool incomplete; /* other names of its directories may be gone */
 } promise_t;
 
-/* A name that the directory PARENT has had for INODE. */
-typedef struct edge {
-    uint64_t parent, inode;
-    const char *name;
-} edge_t;
-
-typedef struct erasure {
-    uint64_t job, up_to;
-    edge_t top; /* with an empty name, the erasure begins at top.parent itself */
-} erasure_t;
-
 struct promises {
     promise_t **list;
     size_t n_list;
     policy_t policies[POLICY_IDS];
     snapshot_t **snapshots;
     size_t n_snapshots;
-    edge_t **edges;
-    size_t n_edges;
-    erasure_t **erasures;
-    size_t n_erasures;
     uint64_t observed; /* the log index of w->tree */
-    uint64_t doubtful; /* earlier states may have lost versions without notice */
-    bool missed;       /* some trees were hidden, so EDGES is incomplete */
-    bool binding;      /* the format level keeps the promises */
+    uint64_t erased,
+        upgraded; /* earlier states may have lost versions without notice */
+    bool binding; /* the format level keeps the promises */
 };
 
 promises_t *promises_new (void)
@@ -185,7 +169,7 @@ static const char *find_listing_fault (world_t *w, const promise_t *p)
         if (node->listed == DFS_EPRUNED && complete)
             return "an ancestor refuses its listing";
         if (node->listed < 0 && node->listed != DFS_EPRUNED)
-            return "the listing of an ancestor lacks it";
+            return "the listing of an ancestor fails or lacks it";
     }
     return NULL;
 }
@@ -216,7 +200,8 @@ static void check (world_t *w, const promise_t *p)
 static bool accept_losses (world_t *w, promise_t *p)
 {
     p->encrypted = read_has_key (w, p->node);
-    p->incomplete |= find_listing_fault (w, p) != NULL;
+    p->incomplete |= (p->at < w->promises->erased && !p->spared) ||
+                     find_listing_fault (w, p) != NULL;
     return !read_version (w, p->node, p->at, false);
 }
 
@@ -227,7 +212,8 @@ static void add_promise (world_t *w, promise_t promise)
     promises_t *self = w->promises;
 
     promise.encrypted = read_has_key (w, promise.node);
-    if (!promise.snapshot || promise.at >= self->doubtful || !self->binding ||
+    if (!promise.snapshot || !self->binding ||
+        (promise.at >= self->erased && promise.at >= self->upgraded) ||
         accept_losses (w, &promise))
         message_add (w->arena, self, list,
                      arena_dup (w->arena, &promise, sizeof promise));
@@ -253,23 +239,14 @@ static void observe_tree (world_t *w)
     const tree_t *tree = step->tree =
         step->code < 0 && step[-1].tree ? old : read_tree (w);
 
-    self->missed |= !tree;
     w->tally->hidden += !tree;
+    erasures_observe (w, tree);
     if (!tree)
         return;
     for (size_t i = 0; old && tree != old && i < old->n; i++) {
         const node_t *now = tree_find (tree, old->nodes[i].path);
         if (!now || now->attributes != old->nodes[i].attributes)
             retire (w, &old->nodes[i]);
-    }
-    for (size_t i = 1; old && tree != old && i < tree->n; i++) {
-        const node_t *node = &tree->nodes[i], *before = tree_find (old, node->path);
-        const edge_t edge = {node->parent->inode, node->inode,
-                             strrchr (node->path, '/') + 1};
-        if (!before || before->inode != edge.inode ||
-            before->parent->inode != edge.parent)
-            message_add (w->arena, self, edges,
-                         arena_dup (w->arena, &edge, sizeof edge));
     }
     w->tree = tree;
     self->observed = w->index;
@@ -328,78 +305,27 @@ static void observe_snapshots (world_t *w)
 
 /* --- the end of unlocked promises --- */
 
-static void add_erasure (world_t *w, const Dfs__OpErase *request, uint64_t job)
-{
-    const char *path = arena_dup (w->arena, request->path.data, request->path.len);
-    const char *slash = strrchr (path, '/'), *name = slash ? slash + 1 : path;
-    const where_t where = {request->path_base, path, (size_t)(name - path)};
-    Dfs__Attr *dir;
-
-    assert_ok (namespace_stat (w->fx.ns, &where, *name ? STAT_FOLLOW : 0, w->fx.arena,
-                               &dir, NULL));
-    const erasure_t erasure = {job, request->up_to, {dir->inode, 0, name}};
-    message_add (w->arena, w->promises, erasures,
-                 arena_dup (w->arena, &erasure, sizeof erasure));
-}
-
-/* Returns the inodes that have ever been at or below the name that is erased. */
-static map_t *reach_of (const promises_t *self, edge_t *top)
-{
-    map_t *reach = map_new (0);
-
-    if (!*top->name)
-        map_put (reach, top->parent, top);
-    for (size_t before = SIZE_MAX; before != map_count (reach);) {
-        before = map_count (reach);
-        for (size_t i = 0; i < self->n_edges; i++) {
-            const edge_t *edge = self->edges[i];
-            if (map_get (reach, edge->parent) ||
-                (edge->parent == top->parent && strcmp (edge->name, top->name) == 0))
-                map_put (reach, edge->inode, top);
-        }
-    }
-    return reach;
-}
-
-/* An erasure acts for as long as its job runs. */
-static void apply_erasure (world_t *w, erasure_t *erasure)
+void promises_erase (world_t *w, const erasure_t *erasure)
 {
     promises_t *self = w->promises;
-    map_t *reach = reach_of (self, &erasure->top);
     size_t n = 0;
 
     for (size_t i = 0; i < self->n_list; i++) {
         promise_t *p = self->list[i];
-        bool reached = self->missed;
-        for (const node_t *node = p->node; node; node = node->parent)
-            reached |= map_get (reach, node->inode) != NULL;
+        const bool reached = erasure_reaches (w, erasure, p->node, p->at);
         const bool locked = p->locked_until > w->running;
-        /* A snapshot is exempt from earlier erasures only while it is locked. */
-        p->incomplete |= p->snapshot && p->spared && !locked;
+        /* A directory refuses all listings before the last name that was erased in it.
+         * A snapshot is exempt from that only while it is locked, and a policy locks
+         * the later names of a directory only while the directory has that policy. */
+        p->incomplete |= p->snapshot
+                             ? p->spared && !locked
+                             : reached && erasures_saw_new_policy (w, p->node, p->at);
         p->spared |= locked;
-        if (!reached || locked || (erasure->up_to && p->at >= erasure->up_to))
+        if (!reached || locked)
             self->list[n++] = p;
     }
     self->n_list = n;
-    self->doubtful = w->index;
-    map_destroy (&reach, NULL);
-}
-
-static void apply_erasures (world_t *w)
-{
-    promises_t *self = w->promises;
-    size_t n = 0;
-
-    for (size_t i = 0; i < self->n_erasures; i++) {
-        erasure_t *erasure = self->erasures[i];
-        Dfs__JobStateReply state;
-        apply_erasure (w, erasure);
-        assert_ok (namespace_job_state (w->fx.ns, erasure->job, ADMIN_ID, w->fx.arena,
-                                        &state, NULL));
-        if (state.running)
-            self->erasures[n++] = erasure;
-    }
-    self->n_erasures = n;
+    self->erased = w->index;
 }
 
 static bool is_retained (const world_t *w, const promise_t *p)
@@ -458,16 +384,14 @@ void promises_check (world_t *w, uint64_t job)
     size_t n = 0;
 
     if (upgraded)
-        self->doubtful = w->index;
+        self->upgraded = w->index;
     self->binding |= upgraded;
     observe_policies (w);
     observe_tree (w);
     observe_snapshots (w);
     for (size_t i = 0; i < self->n_list; i++)
         follow_lock (w, self->list[i]);
-    if (job && step->op->op_case == DFS__OP__OP_ERASE)
-        add_erasure (w, step->op->erase, job);
-    apply_erasures (w);
+    erasures_apply (w, job);
     for (size_t i = 0; i < self->n_list; i++) {
         promise_t *p = self->list[i];
         if (update (w, p) && (!upgraded || accept_losses (w, p)))

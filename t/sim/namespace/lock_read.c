@@ -159,7 +159,8 @@ static int list (world_t *w, const char *path, Dfs__List *request, Dfs__Listing 
     assert_ok (namespace_commit (w->fx.ns, NULL));
     ns_text (&request->path, path);
     message_set (request, limit, request->recursive ? LISTED_MAX : 1);
-    return namespace_list (w->reader, request, w->fx.arena, out, NULL);
+    arena_reset (w->listing);
+    return namespace_list (w->reader, request, w->listing, out, NULL);
 }
 
 const tree_t *read_tree (world_t *w)

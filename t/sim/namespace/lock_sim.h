@@ -48,11 +48,13 @@ typedef struct tally {
 } tally_t;
 
 typedef struct promises promises_t;
+typedef struct erasure erasure_t;
 
 typedef struct world {
     ns_fixture_t fx; /* its time is the clock, and its arena lasts for one entry */
     namespace_reader_t *reader;
     arena_t *arena;
+    arena_t *listing; /* of the last one */
     rng_t rng;
     uint64_t seed;
     tally_t *tally;
@@ -67,6 +69,11 @@ typedef struct world {
     uint64_t versions;           /* observed so far */
     bool may_upgrade;
     promises_t *promises;
+    erasure_t **erasures; /* whose jobs are running */
+    size_t n_erasures;
+    struct edge **edges; /* the names of all observed trees, oldest first */
+    size_t n_edges;
+    bool missed_tree;   /* a restore has hidden one, so EDGES may be incomplete */
     char failure[1024]; /* the first one; later entries are not applied */
 } world_t;
 
@@ -132,11 +139,24 @@ bool read_is_current (world_t *w, const node_t *node);
 bool read_has_key (world_t *w, const node_t *node);
 bool read_is_recounting (world_t *w, uint64_t inode, uint64_t at);
 
+/* --- lock_erasures.c: the scope of erasures --- */
+
+/* Records the names of TREE, which is about to replace w->tree and may be NULL. */
+void erasures_observe (world_t *w, const tree_t *tree);
+/* Calls promises_erase for each erasure that was running during the last entry. */
+void erasures_apply (world_t *w, uint64_t job);
+bool erasure_reaches (const world_t *w, const erasure_t *self, const node_t *node,
+                      uint64_t at);
+/* Returns true if an ancestor of NODE has had another policy after log index AT. */
+bool erasures_saw_new_policy (const world_t *w, const node_t *node, uint64_t at);
+
 /* --- lock_promises.c: the oracle --- */
 
 promises_t *promises_new (void);
 void promises_destroy (promises_t **self_p);
 /* Updates the promises after the last entry, whose job is JOB, and checks them. */
 void promises_check (world_t *w, uint64_t job);
+/* Ends the unlocked promises that ERASURE reaches. */
+void promises_erase (world_t *w, const erasure_t *erasure);
 
 #endif

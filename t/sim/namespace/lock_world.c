@@ -42,6 +42,7 @@ world_t *world_new (uint64_t seed, uint32_t level, tally_t *tally)
     ns_seed (&w->fx);
     open_reader (w);
     w->arena = arena_new (1 << 30);
+    w->listing = arena_new (1 << 30);
     rng_seed (&w->rng, seed);
     w->seed = seed;
     w->tally = tally;
@@ -65,6 +66,7 @@ void world_destroy (world_t **self_p)
     ns_unmake (&w->fx);
     promises_destroy (&w->promises);
     arena_destroy (&w->arena);
+    arena_destroy (&w->listing);
     free (w->steps);
     free (w);
     *self_p = NULL;
