@@ -46,7 +46,7 @@ readable () {
     has "$first" "$1/projects/plan" one && has "$second" "$1/projects/plan" two &&
         anna ls --at "$first" "$1/projects" >out && test "$(cat out)" = plan &&
         rm -rf copy && anna get -r --at "$first" "$1/projects" copy && cmp one copy/plan &&
-        dfs-client history "$1/projects/plan" >out && grep "^ *$first .* written" out && grep "^ *$second .* written" out
+        anna history "$1/projects/plan" >out && grep "^ *$first .* written" out && grep "^ *$second .* written" out
 }
 # default_expires: waits until the default policy has lost the history that exists now.
 default_expires () {
@@ -117,7 +117,7 @@ test_expect_success FUSE 'a mount shows that history at the old paths' '
 '
 
 test_expect_success 'an ordinary user restores that history' '
-    anna mkdir /rm /mv && anna restore --at before /rm/projects && anna cat /rm/projects/plan | cmp - two &&
+    anna restore /rm/projects && anna cat /rm/projects/plan | cmp - two &&
     anna restore --at $first /mv/projects && anna cat /mv/projects/plan | cmp - one && anna cat /x/projects/plan | cmp - two
 '
 

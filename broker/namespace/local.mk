@@ -293,6 +293,13 @@ t_unit_broker_namespace_restore_ns_restore_SOURCES = t/unit/broker/namespace/res
 	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
 	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h $(ns_fixture)
 t_unit_broker_namespace_restore_ns_restore_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/broker/namespace/restore/ns_restore_users
+t_unit_broker_namespace_restore_ns_restore_users_SOURCES = \
+	t/unit/broker/namespace/restore/ns_restore_users.c \
+	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_users.c $(ns_fixture)
+t_unit_broker_namespace_restore_ns_restore_users_LDADD = $(ns_libs)
+
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_inherit
 t_unit_broker_namespace_ops_ns_inherit_SOURCES = t/unit/broker/namespace/ops/ns_inherit.c \
 	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \

@@ -16,6 +16,7 @@
 #include "broker/namespace/records/open_files.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 #define RECENT_NS       (24ULL * 3600 * SEC)
@@ -413,8 +414,10 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
 
     if (use == USE_SET_QUOTA && at->inode == ROOT_INODE)
         return 0;
-    /* The permissions of a directory that no longer exists are not consulted. */
-    if ((use == USE_HISTORY || use == USE_RESTORE_FROM) && at->rest_len > 0)
+    /* The caller must check the permissions of a directory that no longer exists. */
+    if (at->rest_len > 0 &&
+        (use == USE_HISTORY ||
+         (use == USE_RESTORE_FROM && view->level < FEATURE_RESTORE_PARENTS)))
         return 0;
     int rc = governing_permission (view, arena, user, at, itself, &right, err);
     if (rc < 0)

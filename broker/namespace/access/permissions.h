@@ -33,8 +33,8 @@ enum use {
     /* Creates the name, which needs add, or replaces an existing file, which needs
      * write. */
     USE_PUT,
-    /* Names the source of a restore. Works like USE_PUT, but the parent directory must
-     * still exist. */
+    /* Names the source of a restore. Works like USE_PUT. Below
+     * FEATURE_RESTORE_PARENTS, the parent directory must still exist. */
     USE_RESTORE_FROM,
     /* Names the target of a restore. Works like USE_PUT, but replacing a directory also
      * needs write on every private directory below it. */
@@ -78,6 +78,10 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err);
  * An administrator has RIGHT_MANAGE. */
 int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                     int *right, dfs_error_t *err);
+/* Returns 1 if USER may read DIR, which may have been deleted, 0 if not, or a negative
+ * code. This is a last_name_filter_f. */
+int permissions_may_read_history (const view_t *view, arena_t *arena, uint32_t user,
+                                  uint64_t dir, dfs_error_t *err);
 /* Works like permissions_at, but finds the lowest permission on DIR and on all
  * directories below it. */
 int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,

@@ -22,6 +22,17 @@ bool namespace_reads_all (namespace_t *self, uint32_t user)
                                    DFS__RIGHT__RIGHT_READ);
 }
 
+int permissions_may_read_history (const view_t *view, arena_t *arena, uint32_t user,
+                                  uint64_t dir, dfs_error_t *err)
+{
+    view_t latest = *view;
+    int right;
+
+    latest.at = INT64_MAX; /* includes deleted directories */
+    int rc = permissions_at (&latest, arena, user, dir, &right, err);
+    return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ;
+}
+
 uint64_t namespace_rights_lost (namespace_t *self)
 {
     uint8_t key[KEY_MAX];

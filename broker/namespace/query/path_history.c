@@ -306,11 +306,43 @@ static int compare (const void *a, const void *b)
     return (int)(*y)->what - (int)(*x)->what;
 }
 
+/* Finds the last entry of the path, up to log index AT, that the user may see. */
+static int find_readable (history_gather_t *g, arena_t *names, const where_t *where,
+                          uint64_t at, last_name_t *out)
+{
+    return last_name_filtered (g->view, names, where, at,
+                               g->restricted ? permissions_may_read_history : NULL,
+                               g->asker, out, g->err);
+}
+
+/* Finds the entry at which the history begins. If the user may not see the path now,
+ * and could not in any former directory, the error is that of the permission check. */
+static int find_newest (history_gather_t *g, arena_t *names, const where_t *where,
+                        last_name_t *out)
+{
+    dfs_error_t denial = {0};
+    const int allowed = g->restricted
+                            ? permissions_check (g->view, names, g->asker, where, 0,
+                                                 USE_HISTORY, &denial)
+                            : 0;
+    int rc = allowed == 0 || allowed == DFS_EPERM
+                 ? find_readable (g, names, where, 0, out)
+                 : allowed;
+
+    if (rc < 0 && allowed < 0 && g->err)
+        *g->err = denial;
+    if (rc < 0 && allowed < 0)
+        return allowed;
+    /* A user may see a shared directory without being able to read its parent. */
+    return rc == DFS_ENOENT && g->restricted
+               ? last_name_of_path (g->view, names, where, 0, false, out, g->err)
+               : rc;
+}
+
 static int gather (history_gather_t *g, arena_t *names, const Dfs__History *asked)
 {
     last_name_t last;
-    int rc = last_name_of_path (g->view, names, WHERE (asked), 0, !g->restricted, &last,
-                                g->err);
+    int rc = find_newest (g, names, WHERE (asked), &last);
     if (rc < 0)
         return rc;
     for (;;) {
@@ -327,10 +359,8 @@ static int gather (history_gather_t *g, arena_t *names, const Dfs__History *aske
         rc = past_last (g->view, T_PAST_DENTRY, key,
                         key_dentry (key, last.dir, last.name, last.name_len), since,
                         &value, &len, &last.end, g->err);
-        if (rc == 0 && !g->restricted &&
-            since > 1) { /* try earlier directories with the same path */
-            rc = last_name_of_path (g->view, names, WHERE (asked), since - 1, true,
-                                    &last, g->err);
+        if (rc == 0 && since > 1) { /* try earlier directories with the same path */
+            rc = find_readable (g, names, WHERE (asked), since - 1, &last);
             if (rc == 0)
                 continue;
         }
@@ -360,19 +390,14 @@ int namespace_history (namespace_reader_t *self, const Dfs__History *asked,
                                       : asked->limit;
     g.out = *out = arena_alloc (arena, sizeof **out);
     /* The file's other names may be in directories that the user may not read. */
-    if (!permissions_everywhere (&snapshot.view, reader_scratch (self),
-                                 reader_asker (self), DFS__RIGHT__RIGHT_READ)) {
-        g.restricted = true;
-        g.asker = reader_asker (self);
-        rc =
-            permissions_check (&snapshot.view, reader_scratch (self),
-                               reader_asker (self), WHERE (asked), 0, USE_HISTORY, err);
-    }
+    g.asker = reader_asker (self);
+    g.restricted = !permissions_everywhere (&snapshot.view, reader_scratch (self),
+                                            g.asker, DFS__RIGHT__RIGHT_READ);
     if (g.out)
         dfs__history_reply__init (g.out);
     if (!g.out || !(g.out->rows = arena_alloc (arena, g.cap * sizeof *g.out->rows)))
         rc = refuse (err, DFS_ENOMEM);
-    else if (rc >= 0)
+    else
         rc = gather (&g, reader_scratch (self), asked);
     if (rc >= 0) {
         qsort (g.out->rows, g.out->n_rows, sizeof *g.out->rows, compare);

@@ -40,8 +40,10 @@ int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t 
 typedef struct search {
     const view_t *view;
     arena_t *arena;
-    const char *end; /* the end of the path */
-    unsigned budget; /* former directories that may still be examined */
+    const char *end;            /* the end of the path */
+    unsigned budget;            /* former directories that may still be examined */
+    last_name_filter_f *filter; /* may be NULL */
+    uint32_t user;
     dfs_error_t *err;
 } path_search_t;
 
@@ -64,7 +66,7 @@ static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *
         own.ended = own.dentry;
         if (!slash) {
             *out = own;
-            return 1;
+            return s->filter ? s->filter (s->view, s->arena, s->user, dir, s->err) : 1;
         }
         rc = find_below (s, own.at, own.dentry->inode, slash + 1, out);
         if (rc > 0 && own.end && (out->end == 0 || out->end >= own.end)) {
@@ -78,20 +80,36 @@ static int find_below (path_search_t *s, uint64_t at, uint64_t dir, const char *
     }
 }
 
+static int search (path_search_t *s, const where_t *where, uint64_t at,
+                   last_name_t *out)
+{
+    char *path = arena_alloc (s->arena, PATH_MAX_LEN + 1);
+    if (!path)
+        return refuse (s->err, DFS_ENOMEM);
+    int n = where->base ? path_below (where->path, where->len, path, s->err)
+                        : path_normalise (where->path, where->len, path, s->err);
+    if (n < 0)
+        return n;
+    if (n <= 1)
+        return fail_reason (s->err, DFS_EINVAL, REASON_ROOT_HISTORY);
+    s->end = path + n;
+    int rc = find_below (s, at, where->base ? where->base : ROOT_INODE, path + 1, out);
+    return rc == 0 ? refuse (s->err, DFS_ENOENT) : rc < 0 ? rc : 0;
+}
+
 int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
                        uint64_t at, bool deep, last_name_t *out, dfs_error_t *err)
 {
-    char *path = arena_alloc (arena, PATH_MAX_LEN + 1);
-    if (!path)
-        return refuse (err, DFS_ENOMEM);
-    int n = where->base ? path_below (where->path, where->len, path, err)
-                        : path_normalise (where->path, where->len, path, err);
-    if (n < 0)
-        return n;
-    path_search_t search = {view, arena, path + n, deep ? OLD_DIRS_MAX : 0, err};
-    if (n <= 1)
-        return fail_reason (err, DFS_EINVAL, REASON_ROOT_HISTORY);
-    int rc =
-        find_below (&search, at, where->base ? where->base : ROOT_INODE, path + 1, out);
-    return rc == 0 ? refuse (err, DFS_ENOENT) : rc < 0 ? rc : 0;
+    path_search_t s = {view, arena, .budget = deep ? OLD_DIRS_MAX : 0, .err = err};
+
+    return search (&s, where, at, out);
+}
+
+int last_name_filtered (const view_t *view, arena_t *arena, const where_t *where,
+                        uint64_t at, last_name_filter_f *filter, uint32_t user,
+                        last_name_t *out, dfs_error_t *err)
+{
+    path_search_t s = {view, arena, NULL, OLD_DIRS_MAX, filter, user, err};
+
+    return search (&s, where, at, out);
 }

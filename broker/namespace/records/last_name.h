@@ -30,4 +30,12 @@ int last_name_in_dir (const view_t *view, arena_t *arena, uint64_t at, uint64_t 
 int last_name_of_path (const view_t *view, arena_t *arena, const where_t *where,
                        uint64_t at, bool deep, last_name_t *out, dfs_error_t *err);
 
+/* Returns 1 if USER may see the names in DIR, 0 if not, or a negative code. */
+typedef int (last_name_filter_f) (const view_t *view, arena_t *arena, uint32_t user,
+                                  uint64_t dir, dfs_error_t *err);
+/* Works like a deep last_name_of_path, but skips the entries that FILTER rejects. */
+int last_name_filtered (const view_t *view, arena_t *arena, const where_t *where,
+                        uint64_t at, last_name_filter_f *filter, uint32_t user,
+                        last_name_t *out, dfs_error_t *err);
+
 #endif

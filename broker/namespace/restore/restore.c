@@ -157,7 +157,9 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
         return refuse_present (err);
     if (state->first_code && !request->partial)
         return refuse_first (r, err);
-    rc = restore_check_target_key (r, WHERE (request), to, err);
+    rc = restore_check_parents (r, WHERE (request), to, err);
+    if (rc == 0)
+        rc = restore_check_target_key (r, WHERE (request), to, err);
     if (rc == 0)
         rc = restore_check_totals (r, to, err);
     return rc < 0 ? rc : 1;
@@ -337,8 +339,12 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *f
     op_t *op = r->op;
     dirstat_t row = {{0}};
     last_name_t last;
-    int rc = last_name_of_path (op->view, op->scratch, WHERE (request), 0, r->reads_all,
-                                &last, err);
+    int rc =
+        r->reads_all || namespace_level (op->ns) < FEATURE_RESTORE_PARENTS
+            ? last_name_of_path (op->view, op->scratch, WHERE (request), 0,
+                                 r->reads_all, &last, err)
+            : last_name_filtered (op->view, op->scratch, WHERE (request), 0,
+                                  permissions_may_read_history, op->user, &last, err);
 
     if (rc < 0)
         return rc;
@@ -356,6 +362,23 @@ static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *f
     return set_point (r, last.at ? last.at : op->ns->applied, err);
 }
 
+/* USE_STAT also permits a directory that only leads to a shared one, but a restore
+ * copies all of it. */
+static int check_readable (restore_t *r, const place_t *from, dfs_error_t *err)
+{
+    op_t *op = r->op;
+
+    if (r->reads_all || from->type != DFS__FILE_TYPE__FILE_DIRECTORY ||
+        namespace_level (op->ns) < FEATURE_RESTORE_PARENTS)
+        return 0;
+    int rc = permissions_may_read_history (op->view, op->scratch, op->user,
+                                           from->parent, err);
+    if (rc == 0)
+        rc = permissions_may_read_history (op->view, op->scratch, op->user, from->inode,
+                                           err);
+    return rc < 0 ? rc : rc == 0 ? refuse (err, DFS_EPERM) : 0;
+}
+
 static int find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -368,6 +391,8 @@ static int find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_t
                                 USE_STAT, err);
     if (rc == 0 && request->at)
         rc = walk_existing (&r->then, op->scratch, WHERE (request), 0, &from, err);
+    if (rc == 0 && request->at)
+        rc = check_readable (r, &from, err);
     if (rc < 0)
         return rc;
     r->state->source = from.inode;

@@ -9,6 +9,7 @@
  * the history shows one atomic change. Neither pass replaces a record twice. */
 #include <string.h>
 
+#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/inherit.h"
@@ -346,6 +347,8 @@ const pass_t restore_add_pass = {visit_to_add, NULL};
 
 /* --- missing parents --- */
 
+enum { CHECKED_PARENTS_MAX = 64 }; /* each check walks up to the root */
+
 uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t *to)
 {
     if (!to->rest_len || !r->state->in_place)
@@ -364,6 +367,46 @@ uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t 
                : 0;
 }
 
+/* Moves TO to its next missing name. Returns the directory that had this name in SOURCE
+ * at the restore point, or 0. */
+static uint64_t next_parent (restore_t *r, uint64_t source, place_t *to)
+{
+    const char *slash = memchr (to->rest, '/', to->rest_len);
+    Dfs__RecDentry *next;
+
+    to->dir = NULL;
+    to->name = to->rest;
+    to->name_len = slash ? (size_t)(slash - to->rest) : to->rest_len;
+    to->rest += to->name_len + (slash != NULL);
+    to->rest_len -= to->name_len + (slash != NULL);
+    return dentry_read (&r->then, r->arena, source, to->name, to->name_len, &next,
+                        NULL) > 0 &&
+                   next->type == DFS__FILE_TYPE__FILE_DIRECTORY
+               ? next->inode
+               : 0;
+}
+
+int restore_check_parents (restore_t *r, const where_t *path, const place_t *to,
+                           dfs_error_t *err)
+{
+    const uint32_t user = r->state->user;
+    place_t at = *to;
+
+    if (namespace_level (r->op->ns) < FEATURE_RESTORE_PARENTS ||
+        permissions_everywhere (r->op->view, r->op->scratch, user,
+                                DFS__RIGHT__RIGHT_ADD))
+        return 0;
+    uint64_t source = restore_first_parent (r, path, to);
+    for (int i = 0; source && at.rest_len; i++, source = next_parent (r, source, &at)) {
+        int right;
+        arena_reset (r->arena);
+        int rc = permissions_at (&r->then, r->arena, user, source, &right, err);
+        if (rc < 0 || right < DFS__RIGHT__RIGHT_ADD || i == CHECKED_PARENTS_MAX)
+            return rc < 0 ? rc : refuse (err, DFS_EPERM);
+    }
+    return 0;
+}
+
 int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t *err)
 {
     uint64_t source = restore_first_parent (r, path, to);
@@ -373,7 +416,6 @@ int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t
                        .name = to->name,
                        .len = to->name_len,
                        .want = {source, DFS__FILE_TYPE__FILE_DIRECTORY, NULL}};
-        Dfs__RecDentry *next;
         arena_reset (r->arena);
         if (inode_read (&r->then, r->arena, source, &pair.want.rec, err) <= 0)
             break;
@@ -381,16 +423,7 @@ int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t
         int rc = add_directory (r, &pair, &to->parent, err);
         if (rc < 0)
             return rc;
-        const char *slash = memchr (to->rest, '/', to->rest_len);
-        to->dir = NULL;
-        to->name = to->rest;
-        to->name_len = slash ? (size_t)(slash - to->rest) : to->rest_len;
-        to->rest += to->name_len + (slash != NULL);
-        to->rest_len -= to->name_len + (slash != NULL);
-        rc = dentry_read (&r->then, r->arena, source, to->name, to->name_len, &next,
-                          err);
-        source =
-            rc > 0 && next->type == DFS__FILE_TYPE__FILE_DIRECTORY ? next->inode : 0;
+        source = next_parent (r, source, to);
     }
     return make_parents (r->op, to, err);
 }

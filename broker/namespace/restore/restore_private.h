@@ -113,6 +113,9 @@ int restore_parents (restore_t *r, const where_t *path, place_t *to, dfs_error_t
 /* Returns the directory that restore_parents will bring back as the first missing
  * parent of TO, or 0. */
 uint64_t restore_first_parent (restore_t *r, const where_t *path, const place_t *to);
+/* Checks that the user may add names to each missing parent that would come back. */
+int restore_check_parents (restore_t *r, const where_t *path, const place_t *to,
+                           dfs_error_t *err);
 
 /* restore_keys.c: Checks that restoring PAIR keeps the rules of records/dirkey.h. */
 int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err);

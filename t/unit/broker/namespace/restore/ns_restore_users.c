@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Tests what an ordinary user can find and restore below a directory that was deleted
+ * or moved. In each case, anna may write everywhere except in the private directory
+ * /hr. */
+#include "t/unit/broker/namespace/ns_rollback.h"
+#include "t/unit/broker/namespace/ns_users.h"
+
+#define restore(fx, ...) rollback_run (fx, &(rollback_t){.user = anna, __VA_ARGS__})
+
+static uint32_t anna;
+
+/* Returns the log index at which the tree is complete. */
+static uint64_t make_tree (ns_fixture_t *fx)
+{
+    anna = add_user (fx, "anna");
+    assert_ok (share (fx, 0, "/", "anna", WRITE));
+    assert_ok (ns_put (fx, "cp", "/srv/projects/plan", "P"));
+    assert_ok (ns_put (fx, "cp", "/hr/staff/salaries", "S"));
+    assert_ok (ns_put (fx, "cp", "/hr/staff/forms/leave", "L"));
+    assert_ok (make_private (fx, "/hr", true));
+    return namespace_applied (fx->ns);
+}
+
+/* Returns the number of rows that anna gets, or the negative code. */
+static int history (ns_fixture_t *fx, const char *path)
+{
+    Dfs__History asked = DFS__HISTORY__INIT;
+    Dfs__HistoryReply *reply;
+    dfs_error_t err;
+
+    assert_ok (namespace_commit (fx->ns, NULL));
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    namespace_reader_ask_as (reader, anna);
+    ns_text (&asked.path, path);
+    const int rc = namespace_history (reader, &asked, fx->arena, &reply, &err);
+    namespace_reader_destroy (&reader);
+    return rc < 0 ? rc : (int)reply->n_rows;
+}
+
+static void a_file_comes_back_with_its_parents (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint64_t at = make_tree (fx);
+
+    assert_ok (ns_code (ns_rm_tree (fx, "/srv")));
+    assert_int_equal (history (fx, "/srv/projects/plan"), 2);
+    assert_ok (restore (fx, .path = "/srv/projects", .to = "/copy", .at = at));
+    assert_string_equal (ns_content (fx, "/copy/plan"), "P");
+    assert_ok (restore (fx, .path = "/srv/projects/plan"));
+    assert_string_equal (ns_content (fx, "/srv/projects/plan"), "P");
+}
+
+static void a_new_parent_hides_nothing (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    make_tree (fx);
+    assert_ok (ns_mv (fx, "/srv", "/x"));
+    assert_ok (ns_mkdir (fx, "/srv"));
+    assert_int_equal (history (fx, "/srv/projects/plan"), 2);
+    assert_ok (restore (fx, .path = "/srv/projects"));
+    assert_string_equal (ns_content (fx, "/srv/projects/plan"), "P");
+}
+
+static void private_names_look_like_missing_names (void **state)
+{
+    static const char *const paths[] = {"/hr/staff", "/hr/staff/salaries"};
+    ns_fixture_t *fx = *state;
+    const uint64_t at = make_tree (fx);
+
+    assert_ok (ns_code (ns_rm_tree (fx, "/hr")));
+    for (int recreated = 0; recreated < 2; recreated++) {
+        for (int i = 0; i < 2; i++) {
+            const char *missing = i ? "/hr/staff/missing" : "/hr/missing";
+            assert_true (history (fx, missing) < 0);
+            assert_code (history (fx, paths[i]), history (fx, missing));
+            assert_code (restore (fx, .path = paths[i]), DFS_ENOENT);
+            assert_code (restore (fx, .path = missing), DFS_ENOENT);
+            assert_code (restore (fx, .path = paths[i], .at = at), DFS_EPERM);
+            assert_code (restore (fx, .path = missing, .at = at), DFS_EPERM);
+        }
+        if (!recreated)
+            assert_ok (ns_mkdir (fx, "/hr"));
+    }
+}
+
+static void a_parent_that_became_private_stays_away (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint64_t at = make_tree (fx);
+
+    assert_ok (share (fx, 0, "/srv/projects", "anna", WRITE));
+    assert_ok (ns_mv (fx, "/srv", "/hr/srv"));
+    assert_ok (ns_code (ns_rm_tree (fx, "/hr/srv")));
+    assert_code (restore (fx, .path = "/srv/projects", .at = at), DFS_EPERM);
+    assert_code (restore (fx, .path = "/srv/projects"), DFS_ENOENT);
+    assert_code (stat_as (fx, anna, "/srv"), DFS_ENOENT);
+    assert_ok (restore (fx, .path = "/srv/projects", .to = "/copy", .at = at));
+}
+
+static void a_directory_that_only_leads_to_a_share_is_not_restored (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint64_t at = make_tree (fx);
+
+    assert_ok (share (fx, 0, "/hr/staff/forms", "anna", READ));
+    assert_ok (ns_mv (fx, "/hr", "/hr.old"));
+    assert_ok (ns_mkdir (fx, "/hr"));
+    assert_code (restore (fx, .path = "/hr/staff", .to = "/copy", .at = at), DFS_EPERM);
+    assert_code (restore (fx, .path = "/hr/staff", .at = at), DFS_EPERM);
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown (f, ns_setup, ns_teardown)
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST (a_file_comes_back_with_its_parents),
+        TEST (a_new_parent_hides_nothing),
+        TEST (private_names_look_like_missing_names),
+        TEST (a_parent_that_became_private_stays_away),
+        TEST (a_directory_that_only_leads_to_a_share_is_not_restored),
+    };
+
+    return cmocka_run_group_tests (tests, NULL, NULL);
+}
