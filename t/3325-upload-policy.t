@@ -128,6 +128,12 @@ test_expect_success 'ordinary users get the policy, also with only the permissio
     as bob put mib /fine/drop/file && stored /fine/drop/file mib 16
 '
 
+test_expect_success 'an ordinary user can choose a replica count that an administrator has used' '
+    as anna put --replicas 3 mib /fine/three && dfs-client stat --json /fine/three >s.json &&
+    test "$(json replicas s.json)" -eq 3 && test_expect_code 5 as anna put --replicas 1 mib /fine/one 2>err &&
+    grep "only administrators" err && test_expect_code 5 as anna admin policy list
+'
+
 test_expect_success 'an upload does not reveal whether an unreadable path exists' '
     dfs-client put tiny /fine/closed/a &&
     test_expect_code 5 as bob put mib /fine/closed/a 2>exists && test_expect_code 5 as bob put mib /fine/closed/b 2>absent &&

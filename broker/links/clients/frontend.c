@@ -101,11 +101,13 @@ static bool can_serve (const links_t *self, const session_t *session,
             (healthy || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
 }
 
-/* The web interface tells every user whether a deletion can be undone. */
-static bool asks_for_retention (const session_t *session, const Dfs__Envelope *env)
+/* The web interface tells every user whether a deletion can be undone, and every user
+ * may search for a variant. */
+static bool asks_for_summary (const session_t *session, const Dfs__Envelope *env)
 {
-    return session->login_expires && env->body_case == DFS__ENVELOPE__BODY_ADMIN &&
-           env->admin->action == DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    return env->body_case == DFS__ENVELOPE__BODY_ADMIN &&
+           env->admin->action == DFS__ADMIN_ACTION__ADMIN_POLICIES &&
+           (session->login_expires || env->admin->policy);
 }
 
 static int check_request (links_t *self, conn_t *conn, job_t *job,
@@ -141,7 +143,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
     if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user) &&
-        !asks_for_retention (session, job->env))
+        !asks_for_summary (session, job->env))
         return fail (&job->err, DFS_EPERM, "only administrators can do this");
     return DFS_OK;
 }

@@ -20,8 +20,8 @@
 #define NAME_MAX_LEN   63
 #define DEFAULT_POLICY 1
 
-/* Returns copies of the N policies in ALL that reveal only their retention. */
-static Dfs__Policy **retention_only (links_t *self, Dfs__Policy *const *all, size_t n)
+/* Returns copies of the N policies in ALL with the fields that every user may see. */
+static Dfs__Policy **summarize (links_t *self, Dfs__Policy *const *all, size_t n)
 {
     Dfs__Policy **copies = links_alloc (self, n * sizeof *copies);
 
@@ -31,6 +31,9 @@ static Dfs__Policy **retention_only (links_t *self, Dfs__Policy *const *all, siz
         copies[i] = links_new_message (self, policy);
         copies[i]->id = all[i]->id;
         copies[i]->history_ns = (base ? base : all[i])->history_ns;
+        copies[i]->replicas = all[i]->replicas;
+        message_tell (copies[i], variant_of, all[i]->variant_of);
+        message_tell (copies[i], removing, all[i]->removing);
     }
     return copies;
 }
@@ -43,7 +46,7 @@ int frontend_policy_list (links_t *self, job_t *job)
     reply.n_policies = self->registry->directory->n_policies;
     message_tell (&reply, running_ns, self->registry->directory->running_ns);
     if (!registry_is_admin (self->registry, job->user))
-        reply.policies = retention_only (self, reply.policies, reply.n_policies);
+        reply.policies = summarize (self, reply.policies, reply.n_policies);
     return reply_with (self, job, &reply.base);
 }
 

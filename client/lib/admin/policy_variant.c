@@ -64,9 +64,11 @@ static int find (dfs_t *dfs, uint32_t policy, uint32_t replicas, bool may_create
                  uint32_t *variant, dfs_error_t *err)
 {
     Dfs__Admin body = DFS__ADMIN__INIT;
+    Dfs__Policy wanted = DFS__POLICY__INIT;
     Dfs__Envelope *reply = NULL;
 
     body.action = DFS__ADMIN_ACTION__ADMIN_POLICIES;
+    body.policy = &wanted; /* marks a search, which ordinary users may send too */
     int rc = admin_request (dfs, &body, &reply, err);
     const Dfs__AdminReply *all = rc == 0 ? reply->admin_reply : NULL;
     const Dfs__Policy *base = all ? policy_list_find (all, policy) : NULL;
