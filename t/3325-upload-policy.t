@@ -79,6 +79,12 @@ test_expect_success 'it also uses the replica count, the inline limit, the compr
     random_file icy $((4 * MiB)) 6 && dfs-client put icy /cold/icy && stored /cold/icy icy 2 && coded /cold/icy
 '
 
+test_expect_success 'a chunk size that prevents erasure coding gets a warning' '
+    for size in 64KiB 32MiB; do
+        dfs-client admin policy set cold --chunk-size $size 2>err && grep "only chunks of 1 to 16 MiB" err || return 1
+    done && dfs-client admin policy set cold --chunk-size 2MiB 2>err && test_must_be_empty err
+'
+
 test_expect_success 'an explicit chunk size wins, and --replicas keeps that of the policy' '
     dfs-client put --chunk-size 512KiB mib /fine/own && stored /fine/own mib 2 fine &&
     dfs-client put --replicas 3 other /fine/own && stored /fine/own other 16 fine-copies-3 &&

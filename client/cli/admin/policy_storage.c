@@ -95,6 +95,20 @@ static unsigned apply_options (dfs_policy_storage_t *storage,
            (options->has_bucket ? DFS_POLICY_BUCKET : 0) | options->tolerance;
 }
 
+static void warn_of_chunk_size (const dfs_policy_t *policy,
+                                const dfs_policy_storage_t *storage)
+{
+    const bool small = policy->chunk_size < STRIPE_BYTES_MIN;
+
+    if (storage->data_shards && (small || policy->chunk_size > STRIPE_BYTES_MAX))
+        tool_error (policy->name,
+                    "warning: only chunks of 1 to 16 MiB are erasure-coded: "
+                    "choose a --chunk-size in that range");
+    else if (storage->bucket && small)
+        tool_error (policy->name, "warning: only chunks of at least 1 MiB move to a "
+                                  "bucket: choose a larger --chunk-size");
+}
+
 int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy, unsigned changes,
                         const storage_options_t *options, bool dry_run,
                         dfs_error_t *err)
@@ -131,6 +145,7 @@ int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy, unsigned changes
                                 err) < 0)
         return err->code;
     code_tolerance_print (policy->name, &verdict, policy->replicas <= accepted);
+    warn_of_chunk_size (policy, &storage);
     return 0;
 }
 
