@@ -26,7 +26,6 @@ enum {
     FEATURE_LOCK_DELAY = 4,       /* a shorter lock takes effect one old period later */
     FEATURE_LOCKED_REPLICAS = 4,  /* locked data keeps its redundancy */
     FEATURE_ERASE_REPORT = 4,     /* an erasure stores its position and its outcome */
-    FEATURE_NAMED_TARGETS = 4,    /* only a name can be replaced, not a bare inode */
     FEATURE_RESTORE_PARENTS = 4,  /* any user restores a path without its parents */
     FEATURE_REASONS = 4,          /* results and audit records store no text */
     FEATURE_ASSIGN_AUDIT = 4,     /* the audit log records policy assignments */

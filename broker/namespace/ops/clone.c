@@ -114,8 +114,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     if (to.inode == from.inode)
         return clone->at ? file_go_back (op, to.inode, rec, err)
                          : fail_reason (err, DFS_EINVAL, REASON_SAME_FILE);
-    if ((rc = check_named (op, &to, err)) < 0 ||
-        (rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
+    if ((rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
         return rc;
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
@@ -125,6 +124,8 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     if (rc == 0)
         rc = old ? quota_check_new_for (op, &to, &growth, usage_owner (old), err)
                  : quota_check_new (op, &to, &growth, err);
+    if (rc == 0)
+        rc = check_named (&to, err);
     if (rc == 0)
         rc = make_parents (op, &to, err);
     if (rc == 0 && rec->root)

@@ -74,7 +74,7 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
     if (c->append)
         return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     plan->old = NULL; /* a symlink is not written through: the file takes its name */
-    return check_named (op, at, err);
+    return check_named (at, err);
 }
 
 int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t *err)

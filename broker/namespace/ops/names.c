@@ -11,7 +11,6 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/open_files.h"
-#include "msgs/features.h"
 #include "msgs/path.h"
 
 void answer (op_t *op, uint64_t id, const Dfs__RecInode *rec)
@@ -96,11 +95,9 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
     return rc;
 }
 
-int check_named (const op_t *op, const place_t *at, dfs_error_t *err)
+int check_named (const place_t *at, dfs_error_t *err)
 {
-    return at->name_len == 0 && namespace_level (op->ns) >= FEATURE_NAMED_TARGETS
-               ? refuse (err, DFS_EINVAL)
-               : 0;
+    return at->name_len == 0 ? refuse (err, DFS_EINVAL) : 0;
 }
 
 int place_inode (op_t *op, const place_t *at, uint64_t id, Dfs__FileType type,
@@ -242,7 +239,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
     if (at.inode && (!symlink->replace || at.type == DFS__FILE_TYPE__FILE_DIRECTORY))
         return refuse (err, DFS_EEXIST);
     uint32_t policy = 0;
-    rc = check_named (op, &at, err);
+    rc = check_named (&at, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)

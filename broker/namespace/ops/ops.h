@@ -34,7 +34,7 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err);
 /* Policy of what is made at AT. */
 int inherited_policy (op_t *op, place_t *at, uint32_t *policy, dfs_error_t *err);
 /* Refuses AT as the place of a new inode if it is only an inode number, without a name. */
-int check_named (const op_t *op, const place_t *at, dfs_error_t *err);
+int check_named (const place_t *at, dfs_error_t *err);
 /* Puts inode ID under the name AT, which is new, or replaces what is there (a name less
  * for that inode); the directory's times follow. */
 int place_inode (op_t *op, const place_t *at, uint64_t id, Dfs__FileType type,

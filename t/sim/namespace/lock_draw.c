@@ -109,9 +109,7 @@ static any_value_t a_path (const slot_t *s)
     }
     if (!chance (w, 10))
         return text (s, path);
-    /* At older levels, some operations on a file without a name stop the broker. */
-    if (base->parent &&
-        (chance (w, 50) || namespace_level (w->fx.ns) < FEATURE_NAMED_TARGETS))
+    if (base->parent && chance (w, 50))
         base = base->parent;
     snprintf (name, sizeof name, "%s_base", s->field->name);
     if (!put_sibling (s, name, base->inode))
