@@ -36,7 +36,6 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
         return CHANGERS;
     case DFS__ENVELOPE__BODY_MOMENT:
     case DFS__ENVELOPE__BODY_SNAPSHOTS:
-    case DFS__ENVELOPE__BODY_JOB_STATE:
     case DFS__ENVELOPE__BODY_USERS:
     case DFS__ENVELOPE__BODY_WATCH:
     case DFS__ENVELOPE__BODY_CANCEL:
@@ -61,6 +60,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_BACKUP:
     case DFS__ENVELOPE__BODY_ADMIN:
     case DFS__ENVELOPE__BODY_SCRUB:
+    case DFS__ENVELOPE__BODY_JOB_STATE:
         return ADMINS;
     case DFS__ENVELOPE__BODY__NOT_SET: /* replies, and messages between nodes */
     case DFS__ENVELOPE__BODY_WELCOME:
