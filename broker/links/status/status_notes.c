@@ -218,9 +218,7 @@ static void note_metadata (links_t *self, Dfs__ClusterStatusReply *out)
                      self->bounds.keys.previous ? "rotate" : "recover");
 }
 
-/* Warns of each history lock that is about to get shorter, or that is not fully
- * enforced.
- */
+/* Warns of each history lock that is about to get shorter, or is not fully enforced. */
 static void note_locks (links_t *self, Dfs__ClusterStatusReply *out)
 {
     const mail_directory_t *directory = self->registry->directory;
@@ -236,14 +234,15 @@ static void note_locks (links_t *self, Dfs__ClusterStatusReply *out)
         if (last && last->until > directory->running_ns)
             status_note (
                 self, out,
-                "the history lock of policy %s changes from %s to %s in %s (cancel "
-                "this with 'dfs-client admin policy set %s --lock %s')",
+                "the history lock of policy %s changes from %s to %s in %s (to cancel "
+                "this, set the old --lock again with 'dfs-client admin policy set')",
                 name, units_format_duration (old, sizeof old, last->lock_ns),
-                units_format_duration (new, sizeof new, policy->lock_ns),
+                policy->lock_ns
+                    ? units_format_duration (new, sizeof new, policy->lock_ns)
+                    : "none",
                 units_format_duration (
                     left, sizeof left,
-                    ((last->until - directory->running_ns) / SEC + 1) * SEC),
-                name, old);
+                    ((last->until - directory->running_ns) / SEC + 1) * SEC));
         if (policy->lock_ns && directory->level < FEATURE_PATH_RETENTION)
             status_note (self, out,
                          "the history lock of policy %s does not protect the parent "
