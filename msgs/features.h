@@ -5,11 +5,23 @@
 #define MSGS_FEATURES_H
 
 enum {
-    FEATURE_HISTORY_QUEUES =
-        2, /* running time, snapshots, and a queue for each policy */
+    FEATURE_HISTORY_QUEUES = 2, /* running time, snapshots, and queues by policy */
+    FEATURE_USERS_IN_LOG = 2,   /* the log defines the users, not the keys directory */
+    FEATURE_TOTALS = 2,         /* sizes of directories, usage of users, and quotas */
+    FEATURE_BY_INODE = 2,       /* operations address a file by its inode number */
 
     FEATURE_ENCRYPTION = 3,        /* directory keys and master keys */
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
+    FEATURE_LISTED_SETTINGS = 3,   /* a listing shows the settings of directories */
+    FEATURE_STORAGE_SETTINGS = 3,  /* compression and erasure coding */
+    FEATURE_BUCKETS = 3,           /* workers that store chunks in an S3 bucket */
+    FEATURE_BROKER_CHANGES = 3,    /* brokers are added and removed while they run */
+    FEATURE_RESTORE_IN_PLACE = 3,  /* a restore keeps inodes and their settings */
+    FEATURE_MODE_RULES = 3,        /* what a replacement inherits from the old file */
+    FEATURE_GENERATIONS = 3,       /* an open file notices that it was replaced */
+    FEATURE_RECOUNT = 3,           /* a large file changes its policy in steps */
+    FEATURE_SNAPSHOT_NAMES = 3,    /* a scheduled snapshot is named after its policy */
+    FEATURE_CHANGE_OWNER = 3,      /* files and program keys can get another owner */
 
     FEATURE_SETID_RULES = 4,      /* a change by another user clears set-ID bits */
     FEATURE_ORPHAN_PARENT = 4,    /* an unlinked open file keeps its permissions */

@@ -188,6 +188,12 @@ test_expect_success 'no file has two jobs (500 lines of code)' '
     sources | grep "\.c$" | xargs wc -l | awk "\$2 != \"total\" && \$1 > 500" | none
 '
 
+test_expect_success 'format levels are compared by the names in msgs/features.h' '
+    sources | grep -vxFf t/lint/old >"$SHARNESS_TRASH_DIRECTORY/new" &&
+    grep -qx broker/namespace/history/lock.c "$SHARNESS_TRASH_DIRECTORY/new" &&
+    xargs grep -nE "level(_max| [(][^()]*[)])? *(>=|<=|==|!=|<|>) *[2-9]" <"$SHARNESS_TRASH_DIRECTORY/new" | none
+'
+
 test_expect_success 'a test has its number for itself' '
     ls t/*.t | sed "s/-.*//" | uniq -d | none
 '

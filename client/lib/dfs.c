@@ -23,6 +23,7 @@
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 #include "msgs/ciphers.h"
+#include "msgs/features.h"
 
 #define TIMEOUT_DEFAULT (30 * SEC)
 #define OPEN_DEFAULT    (15 * SEC)  /* no broker that leads has been found by then */
@@ -248,5 +249,5 @@ const char *client_user (const dfs_t *dfs)
 
 bool client_lists_settings (dfs_t *dfs)
 {
-    return client_facts (dfs).level_max >= 3;
+    return client_facts (dfs).level_max >= FEATURE_LISTED_SETTINGS;
 }

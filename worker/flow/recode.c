@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 #include "worker/flow/recode_private.h"
 
 #define THREADS 2
@@ -164,7 +165,7 @@ static int admit (recoder_t *self, const link_recode_t *order, recode_job_t *job
     const stripe_t stripe = {order->k, order->from.length};
     const recode_ended_t *ended = recode_find_ended (self, order->order, &order->key);
 
-    if (directory_level (self->config.directory) < 3)
+    if (directory_level (self->config.directory) < FEATURE_STORAGE_SETTINGS)
         return fail (err, DFS_EAGAIN,
                      "this worker codes chunks only at format level 3");
     int n_parity = recode_open_grants (self, order, job->grants, err);

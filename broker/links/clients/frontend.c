@@ -18,6 +18,7 @@
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
 #include "msgs/auth/token.h"
+#include "msgs/features.h"
 
 /* Removes a client's connection. The session stays for its grace period, so that the
  * client can reconnect. */
@@ -132,7 +133,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
-    job->old_client = session->level < 3;
+    job->old_client = session->level < FEATURE_CHANGE_OWNER;
     job->session = session->id;
     job->user = session->acts_for ? session->acts_for : session->user;
     session->trace = job->env->trace;

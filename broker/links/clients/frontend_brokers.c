@@ -12,6 +12,7 @@
 #include "common/memory.h"
 #include "msgs/auth/broker_list.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 
 /* A transfer or replacement that is running, or whose outcome has not been reported
  * yet. */
@@ -37,7 +38,7 @@ void frontend_announce_brokers (links_t *self)
         Dfs__Envelope env = DFS__ENVELOPE__INIT;
         env.broker_list = self->broker_list;
         envelope_put (&env, &ping.base);
-        if (session->level >= 3)
+        if (session->level >= FEATURE_BROKER_CHANGES)
             reply_to_session (self, session, &env);
     }
 }

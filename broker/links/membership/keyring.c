@@ -13,6 +13,7 @@
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
+#include "msgs/features.h"
 
 #define NAMES_ARENA (16 * 1024 * 1024)
 
@@ -59,7 +60,7 @@ void keyring_destroy (keyring_t **self_p)
 
 static bool users_in_log (const links_t *links)
 {
-    return links->registry->directory->seeded && links->level >= 2;
+    return links->registry->directory->seeded && links->level >= FEATURE_USERS_IN_LOG;
 }
 
 static bool is_key (const ProtobufCBinaryData *have, const uint8_t *key)

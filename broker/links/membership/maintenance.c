@@ -14,6 +14,7 @@
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/proposals/pending.h"
 #include "common/clock.h"
+#include "msgs/features.h"
 
 #define STEP_RECORDS      4096        /* records in one job step or pruning step */
 #define PRUNE_PAUSE       (10 * SEC)  /* between rescans of long-lived history */
@@ -30,7 +31,8 @@ static void delay_pruning (links_t *links)
 {
     uint64_t last = links->registry->directory->time_ns;
 
-    if (links->level < 2 && last && clock_wall () > last + DOWNTIME_MIN)
+    if (links->level < FEATURE_HISTORY_QUEUES && last &&
+        clock_wall () > last + DOWNTIME_MIN)
         links->registry->prune_at = links->now + DAY;
 }
 
@@ -191,7 +193,7 @@ void maintenance_import_users (links_t *links)
 {
     arena_t *arena = arena_new (SEED_ARENA);
 
-    if (links->level < 2)
+    if (links->level < FEATURE_USERS_IN_LOG)
         propose_users (links, arena, true);
     arena_destroy (&arena);
 }
@@ -288,7 +290,8 @@ void maintenance_directory_received (links_t *links, mail_directory_t *mail)
     if (current && links->pending->internal_members == 0) {
         arena_t *arena = arena_new (SEED_ARENA);
         propose_members (links, arena);
-        if (links->level < 2) /* from level 2 on, only the log defines the users */
+        if (links->level <
+            FEATURE_USERS_IN_LOG) /* from level 2 on, only the log defines the users */
             propose_users (links, arena, false);
         arena_destroy (&arena);
         maintenance_rescue_admin (links);
@@ -311,7 +314,9 @@ void maintenance_scan (links_t *links)
     mail->idle_before = links_log_time (links) - SESSION_TIMEOUT;
     mail->idle_from = self->idle_from;
     mail->prune_now =
-        links->level >= 2 || links->now >= self->prune_at ? links_log_time (links) : 0;
+        links->level >= FEATURE_HISTORY_QUEUES || links->now >= self->prune_at
+            ? links_log_time (links)
+            : 0;
     mail->at = self->prune_from;
     mail->lock_at = self->lock_from;
     mail->room = self->history_space;

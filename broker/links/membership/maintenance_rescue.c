@@ -9,6 +9,7 @@
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "msgs/auth/keys.h"
+#include "msgs/features.h"
 
 #define ROLE "rescue"
 #define NAME "admin"
@@ -47,7 +48,7 @@ void maintenance_rescue_admin (links_t *links)
     char name[] = NAME;
     keypair_t pair;
 
-    if (!links->config.cluster->secure || links->level < 2 ||
+    if (!links->config.cluster->secure || links->level < FEATURE_USERS_IN_LOG ||
         keys_load_public (keys_dir, ROLE, NAME, &pair, NULL) < 0)
         return;
     if (old && registry_is_admin (links->registry, old->id) &&

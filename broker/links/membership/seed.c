@@ -8,6 +8,7 @@
 
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 static char *text (arena_t *arena, const char *s)
@@ -34,7 +35,7 @@ static int put_key (const cluster_t *cluster, const char *role, const char *name
 
 bool seed_allows (const cluster_node_t *node, uint32_t level)
 {
-    return !node->bucket.url || level >= 3;
+    return !node->bucket.url || level >= FEATURE_BUCKETS;
 }
 
 Dfs__Member *seed_member (const cluster_t *cluster, const cluster_node_t *node,
@@ -111,7 +112,7 @@ static Dfs__Policy *default_policy (const cluster_t *cluster, uint32_t level,
     p->min_replicas = cluster->min_replicas;
     p->chunk_size = cluster->chunk_size;
     p->history_ns = cluster->history_ns;
-    if (level >= 3) {
+    if (level >= FEATURE_STORAGE_SETTINGS) {
         p->storage = message_new (arena, policy_storage);
         message_set (p->storage, compress, cluster->compress);
     }
@@ -171,7 +172,7 @@ Dfs__OpSeed *seed_op (const cluster_t *cluster, uint32_t level, arena_t *arena,
         Dfs__User *user = seed_user (cluster, names[i], (uint32_t)i + 1, arena, err);
         if (!user)
             return NULL;
-        if (level >= 2 && is_gateway (cluster, names[i])) {
+        if (level >= FEATURE_USERS_IN_LOG && is_gateway (cluster, names[i])) {
             user->has_admin = user->admin = false;
             user->has_gateway = user->gateway = true;
         }
@@ -190,7 +191,7 @@ int seed_encryption (const cluster_t *cluster, master_keys_t *held, Dfs__OpSeed 
 
     if (rc <= 0)
         return rc;
-    if (seed->feature_level < 3)
+    if (seed->feature_level < FEATURE_ENCRYPTION)
         return fail (err, DFS_EVERSION,
                      "encryption needs dfs 0.3.0 or later on all brokers");
     master_keys_status (held, &source);

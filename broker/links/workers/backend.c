@@ -14,6 +14,7 @@
 #include "broker/links/workers/backend.h"
 #include "common/rng.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 
 /* minimum interval between activity reports to the core */
 #define ALIVE_INTERVAL (250 * MS)
@@ -213,7 +214,8 @@ static int check_worker (links_t *self, const job_t *job, const Dfs__Member **me
     if (rc < 0)
         return rc;
     *member = registry_worker (self->registry, hello->name);
-    if (hello->bucket && self->registry->directory->seeded && self->level < 3)
+    if (hello->bucket && self->registry->directory->seeded &&
+        self->level < FEATURE_BUCKETS)
         return fail (err, DFS_EUNAVAIL,
                      "worker %s has a bucket, which needs format level 3: run "
                      "'dfs-client admin upgrade'",

@@ -63,7 +63,7 @@ static int to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *
     Dfs__RecInode *rec;
     uint64_t end;
     int rc = *dir == ROOT_INODE ? 0
-             : view->at && view->level >= 3
+             : view->at && view->level >= FEATURE_RESTORE_IN_PLACE
                  ? inode_latest (view, arena, *dir, &rec, &end, err)
                  : inode_read (view, arena, *dir, &rec, err);
 

@@ -7,6 +7,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 
 int restore_gate_refuse (dfs_error_t *err)
 {
@@ -55,5 +56,6 @@ int restore_gate_history (const op_t *op, dfs_error_t *err)
 
 bool restore_gate_is_decided (const op_t *op, const Dfs__OpRestore *request)
 {
-    return namespace_level (op->ns) >= 3 && request->job & RESTORE_DECIDED;
+    return namespace_level (op->ns) >= FEATURE_RESTORE_IN_PLACE &&
+           request->job & RESTORE_DECIDED;
 }

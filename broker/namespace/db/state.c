@@ -8,6 +8,7 @@
 #include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
+#include "msgs/features.h"
 #include "msgs/level.h"
 
 int state_begin (namespace_t *self, dfs_error_t *err)
@@ -53,7 +54,7 @@ int state_read (view_t *view, arena_t *arena, Dfs__RecState **out, dfs_error_t *
 /* Returns true if the directory statistics cover the whole namespace. */
 static bool dirstat_is_complete (uint32_t level, const uint64_t *counters)
 {
-    return level >= 2 && counters[C_COUNTING] == 0;
+    return level >= FEATURE_TOTALS && counters[C_COUNTING] == 0;
 }
 
 void view_follow (view_t *view, uint32_t level, const uint64_t *counters, size_t n)

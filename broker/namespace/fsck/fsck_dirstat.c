@@ -14,6 +14,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/usage.h"
+#include "msgs/features.h"
 
 typedef struct level {
     uint8_t name[KEY_MAX]; /* dentry key of the name that was visited last */
@@ -182,7 +183,7 @@ int fsck_dirstat (fsck_t *f)
     int rc = 0;
 
     if (f->counters[C_COUNTING] || !table_exists (&f->view, T_DIRSTAT) ||
-        f->level < 2) {
+        f->level < FEATURE_TOTALS) {
         f->counted[C_QUOTAS] = f->counters[C_QUOTAS];
         return 0;
     }

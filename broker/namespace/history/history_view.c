@@ -13,6 +13,7 @@
 #include "broker/namespace/history/snapshot_table.h"
 #include "broker/namespace/history/time_index.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
 int history_view (const view_t *now, uint64_t at, uint64_t applied, view_t *out,
                   dfs_error_t *err)
@@ -91,7 +92,7 @@ static int find_time (namespace_t *ns, uint64_t time, uint64_t now, uint64_t *in
                       dfs_error_t *err)
 {
     char text[32];
-    if (namespace_level (ns) < 2)
+    if (namespace_level (ns) < FEATURE_HISTORY_QUEUES)
         return fail (
             err, DFS_EVERSION,
             "selecting history by time needs format level 2: give a version number "

@@ -14,6 +14,7 @@
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/records/xattrs.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 /* Looks up the source file in VIEW, and checks the expected version. */
@@ -71,10 +72,11 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
 {
     Dfs__RecInode *rec, restored = *version, *then = &restored;
     int rc = inode_must (op->view, op->scratch, id, &rec, err);
-    if (rc == 0 && namespace_level (op->ns) >= 3)
+    if (rc == 0 && namespace_level (op->ns) >= FEATURE_RESTORE_IN_PLACE)
         rc = xattrs_keep_settings (op->scratch, rec, then, err);
     if (rc == 0 &&
-        namespace_level (op->ns) < 3) { /* level 2 rolls the policy back too */
+        namespace_level (op->ns) <
+            FEATURE_RESTORE_IN_PLACE) { /* level 2 rolls the policy back too */
         rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
@@ -119,7 +121,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR &&
-        namespace_level (op->ns) >= 3)
+        namespace_level (op->ns) >= FEATURE_MODE_RULES)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
     if (rc == 0)
         rc = old ? quota_check_new_for (op, &to, &growth, usage_owner (old), err)

@@ -7,11 +7,12 @@
 
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/setid.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 static bool rules_apply (const op_t *op)
 {
-    return namespace_level (op->ns) >= 3;
+    return namespace_level (op->ns) >= FEATURE_MODE_RULES;
 }
 
 void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid)

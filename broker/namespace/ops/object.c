@@ -168,7 +168,7 @@ static int unlift_if_alone (op_t *op, place_t *at, const Dfs__RecInode *rec,
                             dfs_error_t *err)
 {
     place_t inside;
-    int rc = namespace_level (op->ns) >= 3
+    int rc = namespace_level (op->ns) >= FEATURE_IMPLICIT_SETTINGS
                  ? dentry_only (op->view, at->inode, OBJECT_PLAIN, err)
                  : 0;
 
@@ -194,7 +194,8 @@ static int prune_one (op_t *op, place_t *at, dfs_error_t *err)
         return rc;
     if (rc == 0)
         return (rc = unlift_if_alone (op, at, rec, err)) < 0 ? rc : 0;
-    if (namespace_level (op->ns) >= 3 && (rc = has_settings (op, at, rec, err)) != 0)
+    if (namespace_level (op->ns) >= FEATURE_IMPLICIT_SETTINGS &&
+        (rc = has_settings (op, at, rec, err)) != 0)
         return rc < 0 ? rc : 0;
     return (rc = take_away (op, at, err)) < 0 ? rc : 1;
 }
@@ -295,8 +296,8 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return rc;
     const bool has_data =
         data_file.inode && data_file.type != DFS__FILE_TYPE__FILE_DIRECTORY;
-    const bool level3 = namespace_level (op->ns) >= 3;
-    const int empty = level3 ? dentry_none (op->view, dir, err) : 0;
+    const bool sees_settings = namespace_level (op->ns) >= FEATURE_IMPLICIT_SETTINGS;
+    const int empty = sees_settings ? dentry_none (op->view, dir, err) : 0;
     /* An empty directory counts as a folder object, even if it is marked implicit. */
     const bool passing = inode_is_implicit (rec) && !empty;
     if (empty < 0)
@@ -318,7 +319,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return rc;
     const bool stays = keep || rc == 0; /* or other objects need the directory */
     key.len -= strlen ("/" OBJECT_SLASH);
-    if (stays && !level3)
+    if (stays && !sees_settings)
         return set_implicit (op, dir, true, false, err);
     if ((rc = walk_key (op, &key, &at, err)) < 0)
         return rc;

@@ -12,6 +12,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 typedef struct plan {
@@ -39,7 +40,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
     if (rc < 0)
         return rc;
-    if (w->has_expected_generation && namespace_level (op->ns) >= 3 &&
+    if (w->has_expected_generation && namespace_level (op->ns) >= FEATURE_GENERATIONS &&
         w->expected_generation != plan->rec->generation)
         return fail_reason (err, DFS_ESTALE, REASON_FILE_REPLACED);
     if (w->merge && (!w->has_expected_version || w->append || w->has_size || w->set))

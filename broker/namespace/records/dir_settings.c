@@ -7,6 +7,7 @@
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 /* --- successors --- */
@@ -151,7 +152,7 @@ int dir_settings_retire (op_t *op, uint64_t dir, const dirstat_t *row, dfs_error
     unsigned records = op->records;
     Dfs__RecAcl acl;
 
-    if (namespace_level (op->ns) < 3 ||
+    if (namespace_level (op->ns) < FEATURE_RESTORE_IN_PLACE ||
         (!row->n[D_QUOTA_BYTES] && !row->n[D_QUOTA_FILES]))
         return 0;
     int rc = acl_read (op, dir, &acl, err);
@@ -200,7 +201,7 @@ int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
     dirstat_t row;
     int rc = dir_settings_resolve (op->view, &from, err);
 
-    if (rc == 0 && namespace_level (op->ns) >= 3 &&
+    if (rc == 0 && namespace_level (op->ns) >= FEATURE_RESTORE_IN_PLACE &&
         (rc = dirstat_read (op->view, from, &row, err)) > 0)
         rc = set_quota (op, to, row.n[D_QUOTA_BYTES], row.n[D_QUOTA_FILES], err);
     if (rc == 0)

@@ -4,6 +4,7 @@
 
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
 
 int dirkey_read (view_t *view, arena_t *arena, uint64_t id, Dfs__DirKey **out,
                  dfs_error_t *err)
@@ -122,7 +123,8 @@ int dirkey_check_use (op_t *op, uint64_t id, const Dfs__KeyUse *used, dfs_error_
     Dfs__DirKey *key;
 
     op->generations = 0;
-    if (namespace_level (op->ns) < 3) /* an older broker ignores USED */
+    if (namespace_level (op->ns) <
+        FEATURE_ENCRYPTION) /* an older broker ignores USED */
         return 0;
     if (id && !used)
         return fail_reason (err, DFS_EVERSION, REASON_CLIENT_LACKS_ENCRYPTION);

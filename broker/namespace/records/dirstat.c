@@ -8,6 +8,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
 
 sums_t sums_of (const Dfs__RecInode *rec)
 {
@@ -175,7 +176,7 @@ int dirstat_change (op_t *op, uint64_t dir, const sums_t *by, dfs_error_t *err)
 {
     int rc = 0;
 
-    if (is_zero (by) || namespace_level (op->ns) < 2)
+    if (is_zero (by) || namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     while (rc == 0 && dir)
         rc = change_one (op, &dir, by, err);
@@ -188,7 +189,7 @@ int dirstat_move (op_t *op, uint64_t dir, uint64_t from, uint64_t to, dfs_error_
     dirstat_t row;
 
     op->ns->view.ways_epoch++;
-    if ((from == to && !op->uncounted) || namespace_level (op->ns) < 2)
+    if ((from == to && !op->uncounted) || namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     int rc = dirstat_read (op->view, dir, &row, err);
     if (rc < 0)
@@ -209,7 +210,7 @@ int dirstat_remove (op_t *op, uint64_t dir, uint64_t parent, dfs_error_t *err)
     static const dirstat_t nothing = {.n[D_PARENT] = ROOT_INODE};
     const sums_t negated = {.n[D_DIRECTORIES] = op->uncounted ? 0 : -1ULL};
 
-    if (namespace_level (op->ns) < 2)
+    if (namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     dirstat_t old;
     int rc = dirstat_read (op->view, dir, &old, err);

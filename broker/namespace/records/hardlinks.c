@@ -7,11 +7,12 @@
 
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/dirstat.h"
+#include "msgs/features.h"
 
 void hardlinks_set_parent (const op_t *op, Dfs__RecInode *rec, uint64_t dir)
 {
-    bool has_parent =
-        rec->type == DFS__FILE_TYPE__FILE_DIRECTORY || namespace_level (op->ns) >= 2;
+    bool has_parent = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ||
+                      namespace_level (op->ns) >= FEATURE_TOTALS;
 
     rec->has_parent = has_parent && dir != 0;
     rec->parent = has_parent ? dir : 0;
@@ -73,7 +74,7 @@ int hardlinks_add (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     uint64_t left;
     int rc = 0;
 
-    if (namespace_level (op->ns) < 2)
+    if (namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     if (rec->nlink == 1 && rec->parent)
         rc = adjust_count (op, id, rec->parent, 1, &left, err);
@@ -88,7 +89,7 @@ int hardlinks_remove (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
     uint64_t left = 0, other = rec->parent;
     int rc = 0;
 
-    if (namespace_level (op->ns) < 2)
+    if (namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     if (rec->nlink <= 1)
         return account_in (op, rec, 0, err);
@@ -107,7 +108,7 @@ int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from,
     uint64_t left = 1;
     int rc = 0;
 
-    if (namespace_level (op->ns) < 2 || (from == to && !op->uncounted))
+    if (namespace_level (op->ns) < FEATURE_TOTALS || (from == to && !op->uncounted))
         return 0;
     if (rec->nlink == 1)
         return account_in (op, rec, to, err);

@@ -123,7 +123,7 @@ int recount_share_tree (op_t *op, uint64_t id, const Dfs__RecInode *rec,
     uint64_t end = UINT64_MAX;
     int rc = 0;
 
-    if (namespace_level (op->ns) < 3 || rec->has_recount_from)
+    if (namespace_level (op->ns) < FEATURE_RECOUNT || rec->has_recount_from)
         return 0;
     for (int i = 0; rc == 0 && i < SHARED_MAX; i++) {
         const void *value;

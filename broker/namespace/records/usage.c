@@ -5,6 +5,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/features.h"
 
 enum { FIELDS = 4 };
 
@@ -61,7 +62,7 @@ static int adjust (op_t *op, uint32_t user, uint64_t bytes, uint64_t files,
 {
     usage_t usage;
 
-    if (!user || (!bytes && !files) || namespace_level (op->ns) < 2)
+    if (!user || (!bytes && !files) || namespace_level (op->ns) < FEATURE_TOTALS)
         return 0;
     int rc = usage_read (op->view, user, &usage, err);
     usage.bytes += bytes;

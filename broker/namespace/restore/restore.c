@@ -476,7 +476,7 @@ static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err
 
 int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
 {
-    if (namespace_level (op->ns) < 3)
+    if (namespace_level (op->ns) < FEATURE_RESTORE_IN_PLACE)
         return restore_level2 (op, request, err);
     if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
         return fail_reason (err, DFS_EINVAL, REASON_STEP_LIMIT_INVALID, STEP_MIN,

@@ -15,6 +15,7 @@
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/retention/snapshot.h"
 #include "common/units.h"
+#include "msgs/features.h"
 
 enum { HOUR = 3600, DAY = 24 * HOUR, WEEK = 7 * DAY, MONDAY = 4 * DAY, CLASSES = 5 };
 
@@ -105,7 +106,8 @@ static bool choose_name (namespace_t *self, const Dfs__Policy *policy, uint64_t 
               date);
     /* An older leader would not recognize the name, and would take a second snapshot.
      */
-    if (namespace_level (self) >= 3 && snapshot_check_name (out->name, NULL) == 0 &&
+    if (namespace_level (self) >= FEATURE_SNAPSHOT_NAMES &&
+        snapshot_check_name (out->name, NULL) == 0 &&
         snapshot_find (&self->view, self->leaf, out->name, &index, NULL) == 0)
         return true;
     snprintf (out->name, sizeof out->name, "policy%u-%s", policy->id, date);
@@ -115,7 +117,7 @@ static bool choose_name (namespace_t *self, const Dfs__Policy *policy, uint64_t 
 void namespace_boundary (namespace_t *self, uint64_t now, namespace_boundary_t *out)
 {
     *out = (namespace_boundary_t){.index = 0};
-    if (namespace_level (self) < 2 || state_begin (self, NULL) < 0)
+    if (namespace_level (self) < FEATURE_HISTORY_QUEUES || state_begin (self, NULL) < 0)
         return;
     for (size_t i = 0; i < self->catalog.n_policies; i++) {
         const Dfs__Policy *policy = self->catalog.policies[i];

@@ -20,6 +20,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "msgs/auth/keys.h"
+#include "msgs/features.h"
 
 #define RETRY_TIME (60 * SEC)
 enum { RETRY_MS = 300, BROKER_PORTS = 5, BROKERS_MAX = 15 };
@@ -340,7 +341,7 @@ static int check_versions (dfs_t *dfs, dfs_error_t *err)
     int rc = node_versions_query (dfs, &versions, err);
 
     for (size_t i = 0; rc == 0 && i < versions.n; i++)
-        if (versions.all[i].level > 0 && versions.all[i].level < 3)
+        if (versions.all[i].level > 0 && versions.all[i].level < FEATURE_BROKER_CHANGES)
             rc = fail (
                 err, DFS_EVERSION,
                 "%s runs an older version of dfs: run 'dfs-cluster upgrade' first",

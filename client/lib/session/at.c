@@ -6,6 +6,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
 #include "client/lib/util/attr.h"
+#include "msgs/features.h"
 
 ProtobufCBinaryData at_path (dfs_at_t at)
 {
@@ -19,7 +20,7 @@ int at_check (dfs_t *dfs, dfs_error_t *err)
 {
     int rc = client_check (dfs, err);
 
-    if (rc == 0 && client_facts (dfs).level_max < 2)
+    if (rc == 0 && client_facts (dfs).level_max < FEATURE_BY_INODE)
         rc = fail (err, DFS_EVERSION,
                    "the brokers run dfs 0.1, which does not support this operation: "
                    "upgrade the brokers");
