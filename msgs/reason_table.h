@@ -605,7 +605,7 @@
     X (247, RESTORE_MIRROR, (TEXT), "the directory is a mirror of {1.200}", \
        "it is a mirror of {1.200}") \
     X (248, RESTORE_INCOMPLETE, (), \
-       "only the entries with a longer retention are still in the history", \
+       "some entries of the directory have expired or were erased", \
        NOT_FROZEN) \
     X (249, RESTORE_KEY_DENIED, (), \
        "only an administrator can restore a directory with its own managed key to " \

@@ -7,6 +7,7 @@
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/past.h"
 #include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -118,12 +119,13 @@ static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
     return rc < 0 || right >= DFS__RIGHT__RIGHT_READ ? rc : refuse (err, DFS_EPERM);
 }
 
-/* Returns 1 if the source directory, whose own history has expired, may still lead to
- * the history of another policy. Only a missing directory qualifies, because a restore
- * cannot tell which names of an existing one are new. */
+/* Returns 1 if the source directory, some of whose names have expired or were erased,
+ * may still lead to retained history. Only a missing directory qualifies, because a
+ * restore cannot tell which names of an existing one are new. */
 static int leads_to_history (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
-    policy_list_t below = {0};
+    policy_list_t below = {1,
+                           {past_policy (&r->op->ns->catalog, pair->want.rec->policy)}};
     size_t position = 0;
     uint32_t policy;
 

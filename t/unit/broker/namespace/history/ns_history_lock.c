@@ -346,6 +346,24 @@ static void a_shorter_lock_takes_effect_one_period_later (void **state)
     assert_false (is_referenced (fx, 'Q'));
 }
 
+static void locked_files_come_back_from_a_directory_with_erased_names (void **state)
+{
+    ns_fixture_t *fx = *state;
+    rollback_t restore = {.path = "/srv/projects", .to = "/saved", .partial = true};
+
+    restore.at = make_tree (fx, 14 * DAY);
+    assert_ok (set_retention (fx, LONG, 30 * DAY, 0));
+    idle (fx, 13 * DAY);
+    assert_ok (ns_rm (fx, "/srv/projects/a/plan"));
+    idle (fx, 2 * DAY);
+    assert_ok (put (fx, "/srv/projects/a/decoy", "D", 0));
+    assert_ok (ns_rm (fx, "/srv/projects/a/decoy"));
+    assert_true (erase (fx, "/srv/projects")->erased > 0);
+    assert_ok (rollback_run (fx, &restore));
+    assert_string_equal (restore.notes, "a:DFS_EPRUNED ");
+    assert_string_equal (ns_content (fx, "/saved/a/plan"), "P");
+}
+
 static void a_jump_of_the_clock_ends_no_lock (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -484,6 +502,7 @@ int main (void)
         TEST (a_tree_with_one_policy_expires_with_that_policy),
         TEST (every_name_of_a_reassigned_file_is_protected),
         TEST_BOTH (a_shorter_lock_takes_effect_one_period_later),
+        TEST (locked_files_come_back_from_a_directory_with_erased_names),
         TEST (a_jump_of_the_clock_ends_no_lock),
         TEST (many_shorter_locks_lower_no_deadline),
         TEST (a_locked_snapshot_keeps_its_replicas),
