@@ -200,7 +200,9 @@ static void check (world_t *w, const promise_t *p)
 static bool accept_losses (world_t *w, promise_t *p)
 {
     p->encrypted = read_has_key (w, p->node);
-    p->incomplete |= (p->at < w->promises->erased && !p->spared) ||
+    /* After an erasure, the listing may depend on another snapshot of the same index.
+     */
+    p->incomplete |= (p->at < w->promises->erased && !(p->snapshot && p->spared)) ||
                      find_listing_fault (w, p) != NULL;
     return !read_version (w, p->node, p->at, false);
 }
