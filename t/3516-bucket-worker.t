@@ -12,7 +12,9 @@ start_worker () {
     { dfs-worker --node "$1" >>"c/logs/$1.log" 2>&1 & } && wait_until 30 worker_is "$1" up
 }
 stop_worker () {
-    stop_pid=$(sed -n "s/^pid //p" "c/run/$1.ready") && kill "$stop_pid" && wait_until 30 test ! -e "c/run/$1.ready" &&
+    # A worker can reach the broker before it has written this file.
+    wait_until 30 test -s "c/run/$1.ready" &&
+        stop_pid=$(sed -n "s/^pid //p" "c/run/$1.ready") && kill "$stop_pid" && wait_until 30 test ! -e "c/run/$1.ready" &&
         { wait "$stop_pid" 2>/dev/null || :; }
 }
 # replace_disk NAME: starts a stopped worker with an empty data directory.
