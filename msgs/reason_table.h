@@ -721,6 +721,9 @@
        "admin upgrade to level {1}") \
     X (10031, AUDIT_ASSIGN, (NUMBER, TEXT, PATH, NUMBER, PATH), \
        "policy {2?{2}|{1}} assigned to {3}{4? and {4} more, ending with {5}}", \
+       NOT_FROZEN) \
+    X (10032, AUDIT_RETENTION_VALUES, (NUMBER, TEXT, DURATION, DURATION), \
+       "policy {2?{2}|{1}}: history of {3}, {4:without a lock|with a lock of {4}}", \
        NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */

@@ -128,6 +128,8 @@ test_expect_success 'a shorter lock is shown as pending, and the old one stays i
     test "$(json projects.lock_seconds out) $(json projects.former_lock_seconds out)" = "3600 1209600" &&
     test "$(json projects.lock_delay_seconds out)" -gt 1200000 && admin policy set projects --lock 0s --history 1s &&
     dfs-client status >out && grep "lock of policy projects changes from 14d00h to none in 1[34]d" out &&
+    admin audit >out && grep "policy projects: history of 30d00h, with a lock of 1h00m" out &&
+    grep "policy projects: history of .*, without a lock" out &&
     test_expect_code 5 admin history prune /pending/projects 2>err && grep 14d00h err &&
     test_expect_code 5 admin history prune --dry-run /pending/projects 2>dry && test_cmp err dry &&
     default_expires && readable /pending &&

@@ -4,7 +4,9 @@
 #include <stdio.h>
 
 #include "broker/namespace/admin/audit.h"
+#include "broker/namespace/db/catalog.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/operation_table.h"
 
 /* Expects the variables `op` and `err`. */
@@ -145,7 +147,13 @@ static int audit_policy_remove (op_t *op, const Dfs__OpPolicyRemove *remove,
 static int audit_policy_past (op_t *op, const Dfs__OpPolicyPast *request,
                               dfs_error_t *err)
 {
-    return RECORD (REASON_AUDIT_RETENTION, request->id);
+    const Dfs__Policy *policy = catalog_policy (&op->ns->catalog, request->id);
+
+    if (!policy || namespace_level (op->ns) < FEATURE_REASONS)
+        return RECORD (REASON_AUDIT_RETENTION, request->id);
+    return RECORD (REASON_AUDIT_RETENTION_VALUES, request->id, policy->name,
+                   request->has_history_ns ? request->history_ns : policy->history_ns,
+                   request->has_lock_ns ? request->lock_ns : policy->lock_ns);
 }
 
 static int audit_setattr (op_t *op, const Dfs__OpSetattr *set, dfs_error_t *err)
