@@ -7,14 +7,14 @@ away () {
     DFS_CONFIG=$PWD/away/cluster.cfg "$@"
 }
 # Where "away" listens, also after a restart: below the ports that the kernel picks, and where no other
-# test does that runs now.
+# test does that runs now. A slot has 100 ports, because gateways begin at the base port plus 80.
 away_slot=$$
-until ln -s $$ "${TMPDIR:-/tmp}/dfs-ports-$((away_slot % 400))" 2>/dev/null || test $away_slot -gt $(($$ + 400)); do
+until ln -s $$ "${TMPDIR:-/tmp}/dfs-ports-$((away_slot % 120))" 2>/dev/null || test $away_slot -gt $(($$ + 120)); do
     away_slot=$((away_slot + 1))
 done
-away_port=$((20000 + away_slot % 400 * 30))
+away_port=$((20000 + away_slot % 120 * 100))
 away_free () {
-    rm -f "${TMPDIR:-/tmp}/dfs-ports-$((away_slot % 400))"
+    rm -f "${TMPDIR:-/tmp}/dfs-ports-$((away_slot % 120))"
 }
 cleanup away_free
 # Prints the tree DIR: types, modes, times, sizes, names and targets.
