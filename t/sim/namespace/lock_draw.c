@@ -55,7 +55,7 @@ static uint64_t draw_index (world_t *w)
     return w->index - below (w, chance (w, 70) && w->index > 40 ? 40 : w->index);
 }
 
-/* Returns a file or directory of the present, or sometimes of the past. */
+/* Returns a file or directory of the current tree, or sometimes of an earlier one. */
 static const node_t *draw_node (world_t *w)
 {
     const tree_t *tree = chance (w, 15) ? w->steps[draw_index (w)].tree : NULL;

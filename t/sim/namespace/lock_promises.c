@@ -19,7 +19,7 @@
 
 enum { POLICY_IDS = 256 };
 
-/* A lock that was shortened still applies to what is replaced before UNTIL. */
+/* A shortened lock still applies to the versions that are replaced before UNTIL. */
 typedef struct notice {
     uint64_t lock, until;
 } notice_t;

@@ -130,7 +130,7 @@ void leader_settle (world_t *w);
 /* Returns the visible tree, which is w->tree if nothing has changed, or NULL. */
 const tree_t *read_tree (world_t *w);
 node_t *tree_find (const tree_t *tree, const char *path);
-/* Returns NULL if NODE is intact at log index AT, or else what is wrong with it. If
+/* Returns NULL if NODE is intact at log index AT, or a description of the fault. If
  * REDUNDANT, its chunks need two replicas. */
 const char *read_version (world_t *w, const node_t *node, uint64_t at, bool redundant);
 /* Returns 0 if the listing of its directory at AT shows NODE, or else the error. */
