@@ -72,11 +72,22 @@ no_byte_free () {
 refused () {
     echo x >x && test_expect_code 1 dfs-client put --timeout 5 x /refused 2>err && cat err && grep "no space left" err
 }
+# Succeeds if the worker holds the chunks of the files in `there` and has freed all others, which belong to
+# removed files and refused uploads. The volumes' own records take less than 4 MiB.
+only_files_use_space () {
+    bytes=0 chunks=0
+    for i in $(cat there); do
+        size=$(wc -c <f$i) && bytes=$((bytes + size)) && chunks=$((chunks + (size + 1048575) / 1048576)) || return 1
+    done
+    dfs-client status --json >s.json && test "$(json workers.0.chunks s.json)" -eq $chunks &&
+    test "$(json workers.0.bytes_used s.json)" -lt $((bytes + 4194304))
+}
 
 test_expect_success MOUNTS 'others take the very last byte: reads and removals go on, and what is removed gives its room back' '
+    wait_until 60 only_files_use_space &&
     wait_until 60 no_byte_free && all_there && last=$(tail -n 1 there) && dfs-client rm /f$last && sed -i \$d there &&
     test_expect_code 3 dfs-client stat /f$last && dfs-client ls / && all_there &&
-    wait_until 60 eval "test \$(free_kib) -gt 10000" && wait_until 60 no_byte_free
+    wait_until 60 only_files_use_space && wait_until 60 eval "test \$(free_kib) -gt 10000" && wait_until 60 no_byte_free
 '
 
 # Small files lie in the namespace: it takes them for as long as it has room of its own.
