@@ -344,7 +344,7 @@ static int by_line (const void *a, const void *b)
 
 static int check_line (const lines_t *lines, int client, uint64_t n)
 {
-    char line[LINE + 1];
+    char line[2 * LINE];
 
     snprintf (line, sizeof line, "%5d %25llu\n", client, (unsigned long long)n);
     return bsearch (line, lines->text, lines->n, LINE, by_line)

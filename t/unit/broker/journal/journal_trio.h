@@ -21,7 +21,7 @@ typedef struct state {
 } state_t;
 
 typedef struct node {
-    char name[16];
+    char name[24];
     char dir[4200];
     uint64_t id;
     uint8_t level;       /* highest that its program knows; 0: 1... */

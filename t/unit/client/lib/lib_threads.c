@@ -279,7 +279,7 @@ static void test_interrupted (void **state)
 typedef struct pipe_put {
     world_t *world;
     int fds[2];
-    char dest[16];
+    char dest[32];
     pthread_t thread;
 } pipe_put_t;
 
