@@ -1,11 +1,6 @@
 noinst_LIBRARIES += client/cluster/libcluster.a
 client_cluster_libcluster_a_SOURCES = \
-	client/cluster/membership/brokers.c client/cluster/membership/brokers.h \
-	client/cluster/membership/host_files.c client/cluster/membership/host_files.h \
-	client/cluster/membership/mark.c \
-	client/cluster/membership/reconfigure.c client/cluster/membership/reconfigure.h \
-	client/cluster/membership/replace.c \
-	client/cluster/workers.c \
+	client/cluster/config_edit.c client/cluster/config_edit.h \
 	client/cluster/control.c \
 	client/cluster/deploy.c client/cluster/deploy.h client/cluster/export.c \
 	client/cluster/hosts.c client/cluster/hosts.h \
@@ -16,9 +11,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/process.c client/cluster/process.h \
 	client/cluster/program.c client/cluster/program.h \
 	client/cluster/remote.c client/cluster/remote.h \
-	client/cluster/resurrect_keys.c \
-	client/cluster/resurrect.c client/cluster/resurrect_local.c \
-	client/cluster/resurrect.h client/cluster/rescue.c client/cluster/rolling.c \
+	client/cluster/rolling.c \
 	client/cluster/seed.c client/cluster/seed.h \
 	client/cluster/serving.c \
 	client/cluster/start.c \
@@ -26,7 +19,8 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/stop.c \
 	client/cluster/upgrade.c \
 	client/cluster/verbs.c client/cluster/verbs.h
-
+include client/cluster/membership/local.mk
+include client/cluster/recovery/local.mk
 
 bin_PROGRAMS += client/dfs-cluster
 client_dfs_cluster_SOURCES = client/cluster/main.c

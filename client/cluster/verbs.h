@@ -6,6 +6,7 @@
 #include "client/tool/tool.h"
 
 extern const tool_info_t cluster_info;
+extern const tool_verb_t maintenance_verbs[], recovery_verbs[];
 extern const tool_option_t init_options[], add_options[], remove_options[],
     start_options[], restart_options[], here_options[], mark_options[], log_options[],
     deploy_options[], upgrade_options[], resurrect_options[], add_broker_options[],

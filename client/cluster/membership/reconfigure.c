@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/cluster/config_edit.h"
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/process.h"
@@ -33,54 +34,13 @@ int reconfigure_lock (const cluster_t *cluster, dfs_error_t *err)
 
 /* --- editing cluster.cfg --- */
 
-static int last_line (const zpl_node_t *node)
-{
-    int line = node->line;
-
-    for (const zpl_node_t *child = node->child; child; child = child->next)
-        line = last_line (child);
-    return line;
-}
-
-static const char *skip_lines (const char *text, int n)
-{
-    for (; n > 0 && *text; n--) {
-        text += strcspn (text, "\n");
-        text += *text == '\n';
-    }
-    return text;
-}
-
-/* Replaces the entry that the NULL-terminated KEYS lead to with LINES, or adds LINES to
- * its parent. Takes TEXT, and returns the new text. Both are NULL after a failure. */
-static char *edit (char *text, const char *const *keys, const char *lines,
-                   dfs_error_t *err)
-{
-    zpl_t *zpl = text ? zpl_parse (text, "cluster.cfg", err) : NULL;
-    char *result = NULL;
-
-    if (zpl) {
-        const zpl_node_t *parent = zpl_root (zpl), *node;
-        while ((node = zpl_child (parent, *keys)) && *++keys)
-            parent = node;
-        const char *end = skip_lines (text, last_line (node ? node : parent));
-        const char *start = node ? skip_lines (text, node->line - 1) : end;
-        result =
-            memory_printf ("%.*s%s%s%s", (int)(start - text), text,
-                           start > text && start[-1] != '\n' ? "\n" : "", lines, end);
-    }
-    zpl_destroy (&zpl);
-    free (text);
-    return result;
-}
-
 static char *edit_node (const cluster_t *cluster, const char *role, const char *name,
                         const char *lines, dfs_error_t *err)
 {
     const char *keys[] = {strcmp (role, "broker") == 0 ? "brokers" : "workers", name,
                           NULL};
 
-    return edit (zpl_text (cluster->path, err), keys, lines, err);
+    return config_edit (zpl_text (cluster->path, err), keys, lines, err);
 }
 
 static int seed_node (const cluster_t *cluster, const char *role, const char *name,
@@ -142,7 +102,7 @@ static char *set_worker_key (char *text, const char *name, const char *key,
 {
     char *line = memory_printf ("        %s = %s\n", key, value);
 
-    text = edit (text, (const char *[]){"workers", name, key, NULL}, line, err);
+    text = config_edit (text, (const char *[]){"workers", name, key, NULL}, line, err);
     free (line);
     return text;
 }

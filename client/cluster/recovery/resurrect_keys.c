@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Handles the recovery key during "resurrect", on the main thread. The key goes only to
  * brokers: first to the one that restores the backup, and then to the leader. */
-#include "client/cluster/resurrect.h"
+#include "client/cluster/recovery/resurrect.h"
 
 #include <string.h>
 #include <sys/mman.h>

@@ -3,7 +3,7 @@
  * from the metadata backups on its workers. The main thread runs the steps of
  * resurrect.h on the hosts of the nodes. Each step checks whether it is already done,
  * so the command can be repeated after an interruption. */
-#include "client/cluster/resurrect.h"
+#include "client/cluster/recovery/resurrect.h"
 
 #include <getopt.h>
 #include <inttypes.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads the data directories of the local nodes directly, and runs dfs-broker to check
  * or restore a backup. */
-#include "client/cluster/resurrect.h"
+#include "client/cluster/recovery/resurrect.h"
 
 #include <errno.h>
 #include <fcntl.h>
