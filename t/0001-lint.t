@@ -246,6 +246,10 @@ test_expect_success 'doc/protocol has a row for each body of an envelope and eac
         undescribed 70 "\n[|] \`NAME\` [|]" "no row" | none
 '
 
+test_expect_success 'no log line has a key twice' '
+    sources | xargs python3 t/lint/log_keys.py 2>&1 | none
+'
+
 test_expect_success 'every place names the same version' '
     version=$(sed -n "s/^AC_INIT(\[dfs\], \[\(.*\)\], \[\], .*/\1/p" configure.ac) && test -n "$version" &&
     test "$(sed -n "s/^## //p" doc/NEWS.md | head -n 1)" = "$version" &&

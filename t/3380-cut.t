@@ -102,7 +102,7 @@ fault_ends () {
 }
 # The states that NODE went through, from line $mark of the broker's log on.
 went () {
-    tail -n +$mark h1/logs/b1.log | sed -n "s/.*worker_state .*node=$1 state=\([a-z]*\) .*/\1/p" | tr "\n" " "
+    tail -n +$mark h1/logs/b1.log | sed -n "s/.*worker_state .*worker=$1 state=\([a-z]*\) .*/\1/p" | tr "\n" " "
 }
 noted () {
     case $(went $1) in *"suspect dead "*) ;; *) return 1 ;; esac

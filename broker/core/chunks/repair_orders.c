@@ -189,7 +189,7 @@ static void note_failed_shards (core_t *core, repair_order_t *order,
     if (!order->check || !wrong)
         return;
     job->retire = job->unsound = true;
-    core_log (core, LOG_WARN, "stripe_check_failed", "chunk=%s node=%u",
+    core_log (core, LOG_WARN, "stripe_check_failed", "chunk=%s worker=%u",
               copykey_text (&job->chunk->key, text), event->worker);
 }
 
@@ -231,7 +231,7 @@ bool repair_result (core_t *core, const event_order_t *event)
     /* The source has only sent the chunk. The target's report ends the order. */
     if (event->code == DFS_OK && !order->check)
         return true;
-    core_log (core, LOG_WARN, "replicate_failed", "node=%u target=%u code=%d",
+    core_log (core, LOG_WARN, "replicate_failed", "worker=%u target=%u code=%d",
               event->worker, order->target, event->code);
     /* A missing or damaged replica is the source's fault. Any other failure may be the
      * fault of either worker. */

@@ -175,7 +175,7 @@ static size_t scan_page (core_t *core, size_t max)
     if (code == WALK_END)
         end_sweep (core, true);
     else if (code < 0) {
-        core_log (core, LOG_WARN, "scan_failed", "node=%u code=%d", self->walk.worker,
+        core_log (core, LOG_WARN, "scan_failed", "worker=%u code=%d", self->walk.worker,
                   code);
         self->retry_at = core->now + RETRY_DELAY;
         core_timer (core, self->retry_at, TIMER_SWEEP, 0);

@@ -79,7 +79,7 @@ static void count_gap (core_t *core, const worker_t *worker, store_state_t *stor
 
     store->gaps++;
     if (!behind && worker_behind (core, worker))
-        core_log (core, LOG_WARN, "worker_behind", "node=%s gaps=%u mark=%llu",
+        core_log (core, LOG_WARN, "worker_behind", "worker=%s gaps=%u mark=%llu",
                   worker->member.name, store->gaps, (unsigned long long)store->mark);
 }
 
@@ -91,7 +91,7 @@ static void handle_gap (core_t *core, worker_t *worker, store_state_t *store)
         store->gap_since = core->now;
         count_gap (core, worker, store);
         acknowledge (core, worker, store);
-        core_log (core, LOG_WARN, "changes_gap", "node=%s sent=%llu mark=%llu",
+        core_log (core, LOG_WARN, "changes_gap", "worker=%s sent=%llu mark=%llu",
                   worker->member.name, (unsigned long long)store->sent,
                   (unsigned long long)store->mark);
     } else if (core->now > store->gap_since + GAP_TIMEOUT) {
@@ -108,7 +108,7 @@ static void fail_inventory (core_t *core, const worker_t *worker, store_state_t 
         return;
     store->broken = true;
     count_gap (core, worker, store);
-    core_log (core, LOG_WARN, "inventory_failed", "node=%s pages=%llu",
+    core_log (core, LOG_WARN, "inventory_failed", "worker=%s pages=%llu",
               worker->member.name, (unsigned long long)store->pages);
     members_close (core, worker->member.id, worker->conn);
 }
@@ -295,7 +295,7 @@ void changes_event (core_t *core, const event_t *event)
         return;
     store = worker_store (worker, changes->store, changes->incarnation);
     if (!store) {
-        core_log (core, LOG_WARN, "changes_unknown_store", "node=%s",
+        core_log (core, LOG_WARN, "changes_unknown_store", "worker=%s",
                   worker->member.name);
         return;
     }

@@ -79,7 +79,7 @@ static void update_stores (core_t *core, worker_t *worker, const event_hello_t *
     /* A store from the previous hello is missing or has lost its content. */
     if (kept < worker->n_stores) {
         core->any_lost = true;
-        core_log (core, LOG_WARN, "worker_lost_store", "node=%s", worker->member.name);
+        core_log (core, LOG_WARN, "worker_lost_store", "worker=%s", worker->member.name);
     }
     memcpy (worker->stores, stores, sizeof stores);
     worker->n_stores = hello->n_stores;

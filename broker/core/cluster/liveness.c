@@ -134,7 +134,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
     if (state == WORKER_DEAD && worker->restart_deadline <= core->now)
         clear_restart_deadlines (self);
     core_log (core, state == WORKER_DEAD ? LOG_WARN : LOG_INFO, "worker_state",
-              "node=%s state=%s before=%s", worker->member.name,
+              "worker=%s state=%s before=%s", worker->member.name,
               worker_state_name (state), worker_state_name (before));
     if (state == WORKER_SUSPECT) {
         worker->refused_since = 0;
@@ -152,7 +152,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
 
             worker->damped_until =
                 core->now + (wait < FLAP_PENALTY_MAX ? wait : FLAP_PENALTY_MAX);
-            core_log (core, LOG_WARN, "worker_flaps", "node=%s times=%u",
+            core_log (core, LOG_WARN, "worker_flaps", "worker=%s times=%u",
                       worker->member.name, worker->flaps);
         }
     }
@@ -288,7 +288,7 @@ void members_heartbeat (core_t *core, const event_t *event)
             beat->away_ns < RESTART_WAIT_MAX ? beat->away_ns : RESTART_WAIT_MAX;
 
         worker->restart_deadline = core->now + away;
-        core_log (core, LOG_INFO, "worker_stops", "node=%s back_within=%llus",
+        core_log (core, LOG_INFO, "worker_stops", "worker=%s back_within=%llus",
                   worker->member.name, (unsigned long long)(away / SEC));
     }
     worker->has_beat = true;

@@ -328,7 +328,7 @@ void members_set_condition (core_t *core, worker_t *worker, int condition)
         condition = CONDITION_FULL;
     bool changed = worker->condition != condition;
     if (changed) {
-        core_log (core, LOG_WARN, "worker_condition", "node=%s condition=%s",
+        core_log (core, LOG_WARN, "worker_condition", "worker=%s condition=%s",
                   worker->member.name, worker_condition_name (condition));
         worker->condition_since = core->now;
     }

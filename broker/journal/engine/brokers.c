@@ -118,7 +118,7 @@ static void note_founding (known_t *known, uint64_t its, uint64_t own)
     bool foreign = its && own && its != own;
     if (foreign && !known->foreign)
         log_error ("foreign_log",
-                   "node=%s founding=%016llx here=%016llx err=\"the metadata log of "
+                   "peer=%s founding=%016llx here=%016llx err=\"the metadata log of "
                    "that broker was created by a different set of brokers\"",
                    known->name, (unsigned long long)its, (unsigned long long)own);
     known->foreign = foreign;
@@ -271,7 +271,7 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
     note_program (known, flags, note);
     check_level (self, known);
     if (id != known->id && id != self->id) {
-        log_info ("broker_heard", "node=%s id=%016llx empty=%d", known->name,
+        log_info ("broker_heard", "peer=%s id=%016llx empty=%d", known->name,
                   (unsigned long long)id, (int)(flags & HELLO_EMPTY));
         known->id = id;
     }

@@ -56,9 +56,9 @@ static void take_packet (journal_t *self, note_t *note, uint64_t now)
                                    &err)
             : fail (&err, DFS_EPROTO, "the packet carries the ID of another broker");
     if (rc == DFS_EDAMAGED)
-        log_error ("two_leaders", "node=%s err=\"%s\"", note->name, err.text);
+        log_error ("two_leaders", "peer=%s err=\"%s\"", note->name, err.text);
     else if (rc != DFS_OK)
-        log_debug ("packet_refused", "node=%s err=\"%s\"", note->name, err.text);
+        log_debug ("packet_refused", "peer=%s err=\"%s\"", note->name, err.text);
 }
 
 void engine_take (journal_t *self, note_t *note, uint64_t now)

@@ -174,7 +174,7 @@ static bool step (journal_t *self, uint64_t now, uint64_t id, const char *name,
     brokers_address (name, id, address);
     int rc = raft_driver_change (self->driver, now, id, address, role, &err);
     if (rc == DFS_OK)
-        log_info ("broker_change", "node=%s id=%016llx role=%s", name,
+        log_info ("broker_change", "peer=%s id=%016llx role=%s", name,
                   (unsigned long long)id,
                   role == MEMBER_VOTER     ? "voter"
                   : role == MEMBER_STANDBY ? "standby"

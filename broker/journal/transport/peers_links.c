@@ -46,7 +46,7 @@ static void connect_now (peer_t *self, const peer_env_t *env)
     if (self->monitor && sock_connect (self->sock, env->secret, self->host, self->port,
                                        self->key, &err) == DFS_OK)
         return;
-    log_warn ("peer_connect", "node=%s err=\"%s\"", self->name, err.text);
+    log_warn ("peer_connect", "peer=%s err=\"%s\"", self->name, err.text);
     if (self->sock && self->monitor)
         sock_monitor_close (self->sock, &self->monitor);
     sock_close (&self->sock);
@@ -126,7 +126,7 @@ void peer_watch (peer_t *self, uint64_t now_ms)
             event.event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
             self->retry_at = now_ms + RETRY_MS;
         if (was != self->up) {
-            log_info (self->up ? "peer_up" : "peer_down", "node=%s", self->name);
+            log_info (self->up ? "peer_up" : "peer_down", "peer=%s", self->name);
             drop_all (self);
         }
     }
