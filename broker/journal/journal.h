@@ -194,6 +194,7 @@ typedef struct journal_member {
     bool self;
     bool connected;    /* something was heard within an election timeout */
     uint64_t match;    /* at the leader: what is known to be durable there */
+    bool stalled;      /* at the leader: it lacks entries, and makes no progress */
     uint64_t heard_ns; /* since the last packet; UINT64_MAX: never */
     enum journal_trouble trouble;
     uint64_t sent;    /* bytes of a state on its way there... */

@@ -10,6 +10,7 @@
 #include "broker/journal/engine/journal_private.h"
 
 #define CLOCK_MS 5000 /* how long a reported clock offset stays valid */
+#define STALL_MS 10000 /* without progress, after which a follower is reported */
 
 enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t cap)
 {
@@ -66,6 +67,20 @@ static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
         lane_given (self->lane, out->name, &out->sent, &out->to_send);
 }
 
+static bool is_stalled (journal_t *self, uint64_t now, const journal_member_t *m)
+{
+    known_t *known = brokers_known (self, m->name);
+
+    if (!known || known->id != m->id)
+        return false;
+    if (self->role != JOURNAL_LEADER || !m->connected || !known->progress_at ||
+        m->match >= raft_driver_last (self->driver) ||
+        known->progress != m->match + m->sent)
+        known->progress_at = now;
+    known->progress = m->match + m->sent;
+    return now > known->progress_at + STALL_MS;
+}
+
 void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
 {
     raft_server_info_t s[JOURNAL_MEMBERS];
@@ -80,6 +95,7 @@ void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
         m->match = s[i].match;
         snprintf (m->name, sizeof m->name, "%.63s", s[i].address);
         fill_member (self, now, m);
+        m->stalled = is_stalled (self, now, m);
         if (m->self)
             out->part = m->part;
     }

@@ -65,6 +65,8 @@ typedef struct known {
     char version[JOURNAL_VERSION];
     journal_word_t word;
     int64_t clock_off; /* ns: its wall clock less ours, at its last hello */
+    uint64_t progress;    /* changes when it receives entries or parts of a snapshot */
+    uint64_t progress_at; /* ms: when it last did so, or lacked nothing */
 } known_t;
 
 enum note_kind {

@@ -238,6 +238,8 @@ static void receive_part (raft_driver_t *self, uint64_t now, struct raft_message
         driver_step (self, &bump, &request);
         self->mute = false;
     }
+    if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+        driver_resend (self, now, m->server_id, &m->append_entries_result);
     guard_rejection (&self->r, m);
     if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         driver_landed (self, m->server_id, &m->append_entries_result);
@@ -273,11 +275,22 @@ static void follow_log (raft_driver_t *self, const wire_packet_t *packet)
 }
 
 /* The term and the round of a ping or pong make it valid in any order. It may overtake
- * other packets, and must not make them count as late. */
-static bool is_in_order (raft_peer_t *peer, const wire_packet_t *packet)
+ * other packets, and must not make them count as late.
+ *
+ * A peer that was rolled back uses its numbers again, so they are forgotten after an
+ * election timeout without an accepted packet. The other guards cope with a late packet
+ * that passes then. */
+static bool is_in_order (const raft_driver_t *self, uint64_t now, raft_peer_t *peer,
+                         const wire_packet_t *packet)
 {
-    return packet->kind == WIRE_PING || packet->kind == WIRE_PONG ||
-           guard_fresh (&peer->in, packet->boot, packet->seq);
+    if (packet->kind == WIRE_PING || packet->kind == WIRE_PONG)
+        return true;
+    if (now > peer->accepted_at + self->config.election_ms)
+        peer->in = (guard_peer_t){0};
+    if (!guard_fresh (&peer->in, packet->boot, packet->seq))
+        return false;
+    peer->accepted_at = now;
+    return true;
 }
 
 int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
@@ -306,7 +319,7 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
                    "the metadata log of broker %" PRIu64
                    " was created by a different set of brokers",
                    from);
-    } else if (self->failed.code || !is_in_order (peer, &packet)) {
+    } else if (self->failed.code || !is_in_order (self, now, peer, &packet)) {
         rc = DFS_OK; /* late or twice */
     } else if (guard_second_leader (&self->r, m)) {
         rc = fail (err, DFS_EDAMAGED,

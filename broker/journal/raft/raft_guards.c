@@ -64,7 +64,7 @@ bool guard_rejection (const struct raft *r, struct raft_message *m)
         return false;
     if (a->rejected > match) {
         /* One that has lost what it had confirmed says where its log ends now: that
-         * would do the same. It needs another leader, or to be replaced. */
+         * would do the same. driver_resend sends it the lost entries. */
         bool lost = a->last_log_index < match;
         if (lost)
             a->last_log_index = match;

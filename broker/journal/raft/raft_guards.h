@@ -11,8 +11,7 @@
 #include "common/error.h"
 
 /* G1: the link to a peer gives each packet once and in order. BOOT grows with each run
- * of the peer: one that has forgotten its past is not heard again under its old name.
- */
+ * of the peer, unless its disk was rolled back. */
 typedef struct guard_peer {
     uint64_t boot;
     uint64_t seq;

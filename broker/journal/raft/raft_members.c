@@ -86,6 +86,9 @@ size_t raft_driver_servers (const raft_driver_t *self, raft_server_info_t *out,
         if (self->role != JOURNAL_LEADER ||
             raft_match_index (&self->r, s->id, &match) != 0)
             match = 0;
+        for (size_t k = 0; k < self->n_peers; k++)
+            if (self->peers[k].id == s->id && self->peers[k].resend.active)
+                match = self->peers[k].resend.has;
         out[i] = (raft_server_info_t){.id = s->id,
                                       .role = s->role == RAFT_VOTER ? MEMBER_VOTER
                                                                     : MEMBER_STANDBY,

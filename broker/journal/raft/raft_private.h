@@ -33,6 +33,13 @@ typedef struct raft_peer {
     uint64_t flight_at; /* when the last one was sent */
     bool gap;           /* entries behind... */
     uint64_t gap_after; /* ...this one were not sent; the core counts them as sent */
+    uint64_t accepted_at; /* when G1 last accepted a packet */
+    struct {
+        bool active;        /* it lacks entries that it had confirmed */
+        uint64_t has;       /* the index that it has confirmed since */
+        uint64_t prev, end; /* of the packet in flight */
+        uint64_t due;       /* when that packet counts as lost */
+    } resend;
 } raft_peer_t;
 
 /* A proposal made here. */
@@ -139,6 +146,9 @@ void driver_forget_handed (raft_driver_t *self, uint64_t index);
 void driver_send_message (raft_driver_t *self, const struct raft_message *m);
 /* What RESULT says of the entries on their way to its sender. */
 void driver_landed (raft_driver_t *self, uint64_t from,
+                    const struct raft_append_entries_result *result);
+/* Resends entries that the sender of RESULT had confirmed and has lost. */
+void driver_resend (raft_driver_t *self, uint64_t now, uint64_t from,
                     const struct raft_append_entries_result *result);
 /* Nothing is on its way any more. */
 void driver_ground (raft_driver_t *self);

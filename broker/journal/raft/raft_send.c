@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/journal/raft/raft_private.h"
 
@@ -89,8 +90,10 @@ static void ground (raft_peer_t *peer)
 
 void driver_ground (raft_driver_t *self)
 {
-    for (size_t i = 0; i < self->n_peers; i++)
+    for (size_t i = 0; i < self->n_peers; i++) {
         ground (&self->peers[i]);
+        self->peers[i].resend.active = false;
+    }
 }
 
 void driver_landed (raft_driver_t *self, uint64_t from,
@@ -208,6 +211,78 @@ void driver_send_message (raft_driver_t *self, const struct raft_message *m)
         packet.conf = (struct raft_buffer){self->point.conf, self->point.conf_len};
     }
     send_packet (self, &packet);
+}
+
+/* --- followers that were rolled back ---
+ * The core never lowers a match index within a term, so the driver sends the entries up
+ * to that index itself, one packet at a time. A new term would reset the index too, but
+ * in its election the follower could vote for a broker that lacks committed entries. */
+
+/* Sends entries after PREV, or the snapshot. Returns the last index that was sent. */
+static uint64_t resend_after (raft_driver_t *self, uint64_t to, uint64_t prev,
+                              uint64_t match)
+{
+    wire_packet_t packet = {.to = to, .kind = RAFT_APPEND_ENTRIES};
+    struct raft_message *m = &packet.message;
+    struct raft_entry *entries = NULL;
+    const uint64_t prev_term = driver_term_of (self, prev);
+    wal_entries_t read;
+
+    m->server_id = to;
+    if (prev < self->r.trail.offset || (prev && !prev_term) ||
+        (!prev && self->point.index)) {
+        m->type = RAFT_INSTALL_SNAPSHOT;
+        m->install_snapshot =
+            (struct raft_install_snapshot){.term = self->r.current_term,
+                                           .last_index = self->point.index,
+                                           .last_term = self->point.term};
+        driver_send_message (self, m);
+        return self->point.index;
+    }
+    const unsigned n = gather (
+        self, prev + 1, (unsigned)MIN (match - prev, WIRE_ENTRIES_MAX), &entries, &read);
+    m->type = RAFT_APPEND_ENTRIES;
+    m->append_entries = (struct raft_append_entries){
+        .term = self->r.current_term,
+        .prev_log_index = prev,
+        .prev_log_term = prev_term,
+        .leader_commit = MIN (self->r.commit_index, prev + n),
+        .entries = entries,
+        .n_entries = n};
+    send_packet (self, &packet);
+    wal_entries_free (&read);
+    free (entries);
+    return prev + n;
+}
+
+void driver_resend (raft_driver_t *self, uint64_t now, uint64_t from,
+                    const struct raft_append_entries_result *result)
+{
+    raft_peer_t *peer = driver_peer (self, from);
+    const uint64_t last = result->last_log_index;
+    raft_index match;
+
+    if (self->r.state != RAFT_LEADER || result->term != self->r.current_term ||
+        raft_match_index (&self->r, from, &match) != 0)
+        return;
+    if (last >= match) {
+        peer->resend.active &= result->rejected != 0;
+        return;
+    }
+    if (!peer->resend.active && !result->rejected)
+        return;
+    if (!peer->resend.active)
+        memset (&peer->resend, 0, sizeof peer->resend);
+    peer->resend.active = true;
+    if (!result->rejected)
+        peer->resend.has = MAX (peer->resend.has, last);
+    const bool answered = result->rejected ? result->rejected == peer->resend.prev
+                                           : last >= peer->resend.end;
+    if (!answered && (!result->rejected || now < peer->resend.due))
+        return;
+    peer->resend.prev = last;
+    peer->resend.end = resend_after (self, from, last, match);
+    peer->resend.due = now + self->config.election_ms;
 }
 
 void driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t term,

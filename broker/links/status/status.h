@@ -24,8 +24,8 @@ void status_notes (links_t *self, const mail_totals_t *mail,
  * this process in bytes. */
 void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t memory,
                           Dfs__ClusterStatusReply *out);
-/* Adds the notes about brokers. Returns false if a broker is down, faulty or not a
- * voter, or if there is no leader. */
-bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out);
+/* Adds the notes about brokers, and returns their health. It is critical without a
+ * quorum, and degraded without a leader or if a broker is down, faulty or no voter. */
+enum core_health status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out);
 
 #endif

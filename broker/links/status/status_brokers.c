@@ -130,7 +130,12 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 
         char *lacks_key = key_check_broker_note (self, m);
         status_add_note (self, out, lacks_key);
-        healthy &= !lacks_key;
+        healthy &= !lacks_key && !m->stalled;
+        if (m->stalled)
+            status_note (self, out,
+                         "broker %s is reachable, but makes no progress in storing the "
+                         "metadata log (check its log file, its disk and the network)",
+                         m->name);
         if (m->self || m->trouble == JOURNAL_WELL || m->heard_ns > DOWN_NS)
             continue;
         status_note (
@@ -146,7 +151,7 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
     return healthy;
 }
 
-bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
+enum core_health status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
 {
     size_t voters = self->voters, up = 0;
     bool healthy = note_troubles (self, out);
@@ -169,10 +174,11 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
             continue;
         healthy = false;
     }
+    const bool no_quorum = up < voters && up <= voters / 2;
     if (out->n_brokers == 1)
         status_note (self, out,
                      "the metadata is not replicated: the cluster has only one broker");
-    else if (up < voters && up <= voters / 2)
+    else if (no_quorum)
         status_note (self, out,
                      "no quorum: only %zu of %zu voting brokers are reachable, and a "
                      "majority is needed",
@@ -196,5 +202,5 @@ bool status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out)
                    : "; there is no leader, so the cluster accepts no changes");
         healthy &= leader != NULL;
     }
-    return healthy;
+    return no_quorum ? HEALTH_CRITICAL : healthy ? HEALTH_OK : HEALTH_DEGRADED;
 }

@@ -180,7 +180,7 @@ static void note_broker (links_t *self, const core_status_t *core,
 
     status_add_note (self, out, stall_note (self));
     status_add_note (self, out, clock);
-    if (clock)
+    if (clock && strcmp (out->health, core_health_name (HEALTH_OK)) == 0)
         out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
     if (self->time.jump)
         status_note (
@@ -280,8 +280,9 @@ void status_notes (links_t *self, const mail_totals_t *mail,
     const core_status_t *core = &mail->core;
     char left[32];
 
-    if (!status_broker_notes (self, out) && core->health == HEALTH_OK)
-        out->health = links_strdup (self, core_health_name (HEALTH_DEGRADED));
+    const enum core_health brokers = status_broker_notes (self, out);
+    if (brokers > core->health)
+        out->health = links_strdup (self, core_health_name (brokers));
     note_broker (self, core, out);
     note_troubles (self, out);
     note_metadata (self, out);

@@ -91,6 +91,33 @@ void exchange (broker_t *b)
     raft_driver_change (b->driver, time_of (b), id, address, role, NULL);
 }
 
+/* --- disks that return to an earlier state --- */
+
+void copy_disk (broker_t *to, const broker_t *from)
+{
+    cut_log (to, 0);
+    to->first = from->first;
+    store (to, from->first, from->log, from->n);
+    to->boot = from->boot;
+    to->term = from->term;
+    to->vote = from->vote;
+    to->point = from->point;
+    to->saved_applied = from->saved_applied;
+    to->saved_hash = from->saved_hash;
+}
+
+void roll_back (void)
+{
+    broker_t *b;
+    do
+        b = &world.brokers[between (1, world.config->brokers)];
+    while (raft_driver_role (b->driver) == JOURNAL_LEADER);
+    crash (b);
+    b->rolls_back = true;
+    b->applied = 0;
+    later (between (200, 600), RESTART, b);
+}
+
 /* --- all the rest --- */
 
 /* A disk, a clock or a whole process; false: this world has no such faults. */
@@ -157,6 +184,8 @@ void fault (void)
     if (!world.faulty)
         return;
     broker_t *b = &world.brokers[between (1, world.config->brokers)];
+    if (world.config->rollback)
+        copy_disk (&world.copies[b->id], b);
     if (!chance (400) || !more_faults (b))
         usual_fault (b);
     later (between (50, 1200), FAULT, NULL);

@@ -129,6 +129,15 @@ static void test_replace (void **state)
     assert_int_equal (play ("five replaced", config, 40), 0);
 }
 
+/* The follower needs log entries or a snapshot, and may have conflicting entries. */
+static void test_rollback (void **state)
+{
+    (void)state;
+    world_config_t config = {
+        .brokers = 3, .voters = 3, .commits = 400, .rollback = true};
+    assert_int_equal (play ("rolled back", config, 60), 0);
+}
+
 /* Brokers join, become voters and leave: always safe. The library may leave a broker
  * behind in rare cases, which are counted. */
 static void test_churn (void **state)
@@ -210,6 +219,7 @@ int main (void)
         cmocka_unit_test (test_five),
         cmocka_unit_test (test_trouble),
         cmocka_unit_test (test_replace),
+        cmocka_unit_test (test_rollback),
         cmocka_unit_test (test_churn),
         cmocka_unit_test (test_growth),
         cmocka_unit_test (test_finds_a_lying_disk),

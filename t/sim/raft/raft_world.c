@@ -71,7 +71,7 @@ void start_broker (broker_t *b)
     raft_driver_config_t config = {
         .id = b->id,
         .address = address,
-        .boot = b->run,
+        .boot = ++b->boot,
         .seed = (unsigned)rng_next (&world.rng),
         .install_ms = 1000,
         .hang_ms = 1000,
@@ -187,7 +187,8 @@ static void save (broker_t *b)
     b->saved_applied = b->applied;
     b->saved_hash = b->hash;
     raft_driver_applied (b->driver, time_of (b), b->applied);
-    if (b->saved_applied > raft_driver_point (b->driver) + 40)
+    bool keeps_log = world.config->rollback && world.config->seed % 3 == 0;
+    if (!keeps_log && b->saved_applied > raft_driver_point (b->driver) + 40)
         raft_driver_snapshot (b->driver, time_of (b), b->saved_applied,
                               between (0, TRAILING));
     later (between (10, 60), SAVE, b);
@@ -260,6 +261,8 @@ static void restart (broker_t *b)
 {
     if (b->up || b->lost)
         return;
+    if (b->rolls_back)
+        copy_disk (b, &world.copies[b->id]);
     if (has_flipped (b))
         lose (b); /* it refuses to start */
     else
@@ -352,8 +355,10 @@ static void begin (void)
             store (b, 1, &entry, 1);
         }
     }
-    for (unsigned i = 1; i <= c->brokers; i++)
+    for (unsigned i = 1; i <= c->brokers; i++) {
+        copy_disk (&world.copies[i], &world.brokers[i]);
         start_broker (&world.brokers[i]);
+    }
     world.fresh = c->voters + 1;
     free (conf);
     later (10, CLIENT, NULL);
@@ -377,7 +382,7 @@ static bool converged (uint64_t at_heal)
     unsigned behind = 0, members = 0;
     for (unsigned i = 1; i <= world.config->brokers; i++) {
         const broker_t *b = &world.brokers[i];
-        bool late = b->applied + 100 < world.last;
+        bool late = b->applied + (world.config->rollback ? 2 : 100) < world.last;
         behind += late;
         members += b->member && (late || b->lost);
     }
@@ -405,6 +410,7 @@ static void describe (void)
 static int play (void)
 {
     uint64_t healed = 0, at_heal = 0;
+    bool rolls_back = world.config->rollback;
     begin ();
     while (!world.bad) {
         broker_t *due = NULL;
@@ -439,8 +445,12 @@ static int play (void)
             healed = world.now;
             at_heal = world.last;
         }
-        if (healed && world.now > healed + 1000 && converged (at_heal))
-            return 0;
+        if (healed && world.now > healed + 1000 && converged (at_heal)) {
+            if (!rolls_back)
+                return 0;
+            rolls_back = false;
+            roll_back ();
+        }
         if (healed && world.now > healed + HEAL_MS) {
             world.count->stalls++;
             describe ();
@@ -462,6 +472,8 @@ static void clean_up (void)
         }
         cut_log (b, 0);
         free (b->log);
+        cut_log (&world.copies[i], 0);
+        free (world.copies[i].log);
     }
     for (size_t i = 0; i < world.n; i++)
         if (world.heap[i].kind == PACKET)

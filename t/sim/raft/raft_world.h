@@ -39,6 +39,7 @@ typedef struct world_config {
     bool clocks;      /* they jump; processes stand still */
     bool restored;    /* the log goes on where that of a restored cluster does */
     bool replace; /* brokers lose data and are replaced, while there are spare ones */
+    bool rollback; /* finally, a follower starts from an old copy of its disk */
     /* Faults that the checks must notice. */
     enum plant plant;
     bool lying_disk; /* says "durable" before it is so */

@@ -44,7 +44,7 @@ typedef struct broker {
     unsigned run; /* events of an earlier one are void */
     raft_driver_t *driver;
     /* Durable: */
-    uint64_t term, vote;
+    uint64_t boot, term, vote;
     raft_point_t point;
     uint64_t first;
     stored_t *log; /* first … first + n - 1 */
@@ -59,6 +59,7 @@ typedef struct broker {
     uint64_t full_until;   /* its disk has no room */
     uint64_t hangs_until;  /* its state machine does not go on */
     bool member;           /* one of the voters that are to be */
+    bool rolls_back;       /* at its next start */
     bool lost;             /* its data is; it does not come back */
 } broker_t;
 
@@ -88,6 +89,7 @@ typedef struct world {
     unsigned lose, twice, slow, disk_ms;        /* per 1000 */
     uint64_t value;                             /* of the last proposal */
     broker_t brokers[BROKERS + 1];
+    broker_t copies[BROKERS + 1]; /* earlier states of their disks */
     /* What is committed. */
     uint64_t base; /* the log goes on from there, as that of a restored cluster */
     uint64_t last;
@@ -130,6 +132,10 @@ void crash (broker_t *b);
 void fault (void);
 void lose (broker_t *b);
 void exchange (broker_t *b);
+/* Copies the durable state of a broker. */
+void copy_disk (broker_t *to, const broker_t *from);
+/* Stops a follower, which later starts from the copy of its disk. */
+void roll_back (void);
 /* The callbacks of broker B. */
 raft_driver_ops_t orders_of (broker_t *b);
 
