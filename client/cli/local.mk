@@ -9,7 +9,6 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/preview.c client/cli/util/preview.h \
 	client/cli/util/settings_scan.c client/cli/util/settings_scan.h \
 	client/cli/util/stat_batch.c client/cli/util/stat_batch.h \
-	client/cli/util/token_input.c client/cli/util/token_input.h \
 	client/cli/util/status_query.c client/cli/util/status_query.h \
 	client/cli/history/diff.c client/cli/history/diff.h \
 	client/cli/history/erasure.c client/cli/history/erasure.h \

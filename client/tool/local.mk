@@ -15,7 +15,9 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/paths.c client/tool/paths.h \
 	client/tool/progress.c client/tool/progress.h \
 	client/tool/table.c client/tool/table.h \
+	client/tool/token_input.c client/tool/token_input.h \
 	client/tool/tool.c client/tool/tool.h \
+	client/tool/token_input.c client/tool/token_input.h \
 	client/tool/tool_commands.c \
 	client/tool/tool_help.c \
 	client/tool/tool_open.c \

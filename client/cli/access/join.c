@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/util/token_input.h"
+#include "client/tool/token_input.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/memory.h"

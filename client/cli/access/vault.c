@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/util/token_input.h"
+#include "client/tool/token_input.h"
 #include "client/cli/verbs.h"
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"

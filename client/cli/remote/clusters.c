@@ -12,7 +12,7 @@
 #include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/mirror_admin.h"
 #include "client/cli/util/preview.h"
-#include "client/cli/util/token_input.h"
+#include "client/tool/token_input.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"

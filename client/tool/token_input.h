@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads a text that contains tokens, such as a saved email, on the main thread. */
-#ifndef CLIENT_CLI_UTIL_TOKEN_INPUT_H
-#define CLIENT_CLI_UTIL_TOKEN_INPUT_H
+#ifndef CLIENT_TOOL_TOKEN_INPUT_H
+#define CLIENT_TOOL_TOKEN_INPUT_H
 
 #include "common/error.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tokens are ASCII, so dropping NUL bytes decodes them from UTF-16, in which Windows
  * tools save text. */
-#include "client/cli/util/token_input.h"
+#include "client/tool/token_input.h"
 
 #include <stdio.h>
 #include <stdlib.h>
