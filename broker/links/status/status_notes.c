@@ -281,7 +281,7 @@ void status_notes (links_t *self, const mail_totals_t *mail,
     char left[32];
 
     const enum core_health brokers = status_broker_notes (self, out);
-    if (brokers > core->health)
+    if ((int)brokers > core->health)
         out->health = links_strdup (self, core_health_name (brokers));
     note_broker (self, core, out);
     note_troubles (self, out);
