@@ -170,7 +170,7 @@ EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/skip.h t/li
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
 EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
 EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
-EXTRA_DIST += t/upgrade
+EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy

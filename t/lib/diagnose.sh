@@ -85,6 +85,7 @@ diagnose () {
             echo "--- ${diagnose_log#"$SHARNESS_TRASH_DIRECTORY/"}"
             tail -n 5 "$diagnose_log"
         done
+        ! command -v diagnose_more >/dev/null || diagnose_more
         # A test on hosts names its own client.
         echo "--- status" && ${verifier:-timeout 20 dfs-client} status --timeout 5 2>&1 | head -n 20
         for diagnose_log in "$SHARNESS_TRASH_DIRECTORY"/*/logs/*.log; do

@@ -33,11 +33,13 @@ run_page () (
         test -z "$(grep -rlsE --include="*.log" "Sanitizer|runtime error" h?)"
 )
 
-# test_pages PAGE…: one case for each page that has commands. MANUAL_PAGE selects one page.
+# test_pages PAGE…: one case for each page that has commands for simulated hosts.
+# MANUAL_PAGE selects one page.
 test_pages () {
     for page in "$@"; do
         page=${page#"$srcdir"/}
-        grep -q '^ *```console' "$srcdir/$page" && test "${MANUAL_PAGE:-$page}" = "$page" || continue
+        awk '/<!-- on: / { real = $3 != "simulated" } /^ *```console/ && !real { found = 1 } END { exit !found }' \
+            "$srcdir/$page" && test "${MANUAL_PAGE:-$page}" = "$page" || continue
         needs=$(sed -n 's/^<!-- needs: \(.*\) -->$/,\1/p' "$srcdir/$page")
         test_expect_success "HOSTS,SRV$needs" "$page" "run_page $page"
     done

@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MPL-2.0
-"""Runs the commands of one manual page and checks their output: page.py PAGE
+"""Runs the commands of one manual page and checks their output: page.py PAGE [FUNCTIONS]
 
-doc/testing.md describes the markup. All commands of a page run in one shell, in a PID
-namespace, so no process outlives the page. The transcript goes to standard output.
+doc/testing.md describes the markup. The commands for simulated hosts run in one shell, in a PID
+namespace, so no process outlives the page. With FUNCTIONS, a file with the functions of
+t/hosts/lib.sh, the commands for real hosts run instead, in one shell on each host.
+The transcript goes to standard output.
 """
 from __future__ import annotations
 
@@ -19,12 +21,15 @@ import time
 
 SHOWN_HOME = "/home/me"
 EVENTUALLY_SECONDS = 300
+SIMULATED, HARNESS = "simulated", "harness"  # the places that are not real hosts
+TESTS = Path(__file__).resolve().parent.parent
 UNIT = r"(?:[KMGTP]i?B(?:/s)?|B(?:/s)?|[mµun]?s)"
 
 
 @dataclass
 class Step:
     line: int
+    place: str
     command: str
     eventually: bool = False
     output: list[str] = field(default_factory=list)
@@ -35,17 +40,28 @@ class Step:
         return int(stated[1]) if stated else 0
 
 
+def next_block(lines: list[str]) -> str:
+    start, end = [i for i, line in enumerate(lines) if line.lstrip().startswith("```")][:2]
+    return "\n".join(line[lines[start].index("`"):] for line in lines[start + 1:end])
+
+
 def parse(text: str) -> list[Step]:
     steps: list[Step] = []
     indent: int | None = None  # of the console block that is open
-    eventually = False
-    for number, line in enumerate(text.splitlines(), 1):
+    eventually, place = False, SIMULATED
+    lines = text.splitlines()
+    for number, line in enumerate(lines, 1):
         if indent is None:
-            hidden = re.fullmatch(r"\s*<!-- test: (.*) -->", line)
-            if hidden and hidden[1] == "eventually":
+            markup = re.fullmatch(r"\s*<!-- (test|on|hosts|input): (.*) -->", line)
+            kind, argument = markup.groups() if markup else ("", "")
+            if kind == "on":
+                place = argument
+            elif (kind, argument) == ("test", "eventually"):
                 eventually = True
-            elif hidden:
-                steps.append(Step(number, hidden[1]))
+            elif kind == "input":
+                steps.append(Step(number, place, f"{{ {argument}; }} <<'BLOCK'\n{next_block(lines[number:])}\nBLOCK"))
+            elif kind:
+                steps.append(Step(number, HARNESS if kind == "hosts" else place, argument))
             elif line.strip() == "```console":
                 indent, first = line.index("`"), len(steps)
             continue
@@ -53,7 +69,7 @@ def parse(text: str) -> list[Step]:
         if line == "```":
             indent, eventually = None, False
         elif line.startswith("$ "):
-            steps.append(Step(number, line[2:], eventually))
+            steps.append(Step(number, place, line[2:], eventually))
         elif len(steps) == first:
             sys.exit(f"line {number}: a console block must begin with a command")
         elif not steps[-1].output and (line == ">" or line.startswith("> ")):
@@ -82,28 +98,42 @@ def first_missing(shown: list[str], printed: str) -> str | None:
 
 
 class Shell:
-    def __init__(self, scratch: Path) -> None:
-        self.script, self.output = scratch / "step", scratch / "output"
-        self.process = subprocess.Popen(
-            ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-o", "pipefail"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, cwd=os.environ["HOME"])
+    """A bash process in one place. It exchanges commands and output through files in SCRATCH."""
+
+    def __init__(self, place: str, scratch: Path) -> None:
+        self.scratch = self.scratch_inside = scratch
+        self.home = SHOWN_HOME
+        if place == SIMULATED:
+            self.home = os.environ["HOME"]
+            enter, functions = ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"], TESTS / "manual/fixtures.sh"
+        elif place == HARNESS:
+            enter, functions = [], Path(sys.argv[2])
+        else:
+            scratch.chmod(0o777)
+            self.scratch_inside = Path("/shared", scratch.name)
+            enter, functions = [str(TESTS / "hosts/lib/enter"), "me", place], TESTS / "lib/wait.sh"
+        self.process = subprocess.Popen([*enter, "bash", "-o", "pipefail"], stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, text=True, cwd=os.environ["HOME"])
+        status, printed = self.run(functions.read_text())
+        if status:
+            sys.exit(f"cannot start a shell ({place}): {printed}")
 
     def run(self, command: str) -> tuple[int, str]:
         assert self.process.stdin and self.process.stdout
-        self.script.write_text(command + "\n")
-        self.output.unlink(missing_ok=True)  # a background job may still write to it
-        script, output = shlex.quote(str(self.script)), shlex.quote(str(self.output))
-        print(f". {script} >{output} 2>&1 </dev/null; echo $?", file=self.process.stdin, flush=True)
+        output = self.scratch / "output"
+        (self.scratch / "step").write_text(command.replace(SHOWN_HOME, self.home) + "\n")
+        output.unlink(missing_ok=True)  # a background job may still write to it
+        inside = shlex.quote(str(self.scratch_inside))
+        print(f". {inside}/step >{inside}/output 2>&1 </dev/null; echo $?", file=self.process.stdin, flush=True)
         status = self.process.stdout.readline()
-        printed = self.output.read_text(errors="replace").replace(os.environ["HOME"], SHOWN_HOME)
-        return int(status or -1), printed
+        return int(status or -1), output.read_text(errors="replace").replace(self.home, SHOWN_HOME)
 
 
 def check(shell: Shell, step: Step) -> str | None:
     """Runs STEP, and returns the reason if it does not behave as the page shows."""
     deadline, pause = time.monotonic() + EVENTUALLY_SECONDS, 0.1
     while True:
-        status, printed = shell.run(step.command.replace(SHOWN_HOME, os.environ["HOME"]))
+        status, printed = shell.run(step.command)
         missing = first_missing(step.output, printed)
         fault = (f"the exit status is {status}, not {step.status}" if status != step.status
                  else f"the output lacks this line: {missing}" if missing else None)
@@ -116,18 +146,23 @@ def check(shell: Shell, step: Step) -> str | None:
 
 def main() -> int:
     page = Path(sys.argv[1])
-    fixtures = Step(0, f". {shlex.quote(str(Path(__file__).resolve().with_name('fixtures.sh')))}")
+    real = len(sys.argv) > 2
+    shells: dict[str, Shell] = {}
     faults = 0
-    with tempfile.TemporaryDirectory() as scratch:
-        shell = Shell(Path(scratch))
-        for step in [fixtures, *parse(page.read_text())]:
-            fault = check(shell, step)
+    with tempfile.TemporaryDirectory(dir="/run/shared" if real else None) as scratch:
+        for step in parse(page.read_text()):
+            if real == (step.place == SIMULATED):
+                continue
+            if step.place not in shells or shells[step.place].process.poll() is not None:  # after a reboot
+                shells[step.place] = Shell(step.place, Path(scratch))
+            fault = check(shells[step.place], step)
             if fault:
                 faults += 1
                 print(f"FAULT {page}:{step.line}: {fault}", flush=True)
             if fault and fault.startswith("the exit status"):
                 break  # the later commands depend on this one
-        shell.process.communicate()
+        for shell in shells.values():
+            shell.process.communicate()
     return int(faults > 0)
 
 

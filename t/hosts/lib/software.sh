@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: MPL-2.0
+# Installs dfs on test hosts: the Debian packages, the build tree if DFS_HOSTS_BUILD is set, or release 3.
+# shellcheck shell=bash
+
+software_prepare () {
+    if test -n "${DFS_HOSTS_BUILD-}"; then
+        stage_build /run/shared/build
+    elif mkdir /run/shared/packages && cp "$builddir/packages/$DFS_HOSTS_SUITE"/*.deb /run/shared/packages; then
+        test_set_prereq PACKAGES
+    else
+        error "there are no packages for $DFS_HOSTS_SUITE: run make check-hosts, or set DFS_HOSTS_BUILD=1"
+    fi
+}
+
+# Copies the files that hosts need to the paths of the packages, which is much faster than make install.
+stage_build () { # DIRECTORY
+    local file
+    grep -qx 'prefix = /usr' "$builddir/Makefile" && grep -qx 'sysconfdir = /etc' "$builddir/Makefile" ||
+        error "DFS_HOSTS_BUILD needs a build with --prefix=/usr --sysconfdir=/etc"
+    mkdir -p "$1"/usr/{bin,sbin,lib/systemd/system,lib/sysusers.d,share/dfs} "$1/etc/logrotate.d" || return
+    for file in broker/dfs-broker worker/dfs-worker client/dfs-{client,cluster,gateway,link,mount}; do
+        objcopy --strip-debug "$builddir/$file" "$1/usr/bin/${file#*/}" || return
+    done
+    for file in "$srcdir"/etc/systemd/dfs*; do
+        sed 's|@bindir@|/usr/bin|g; s|@sysconfdir@|/etc|g' "$file" >"$1/usr/lib/systemd/system/$(basename "$file" .in)" || return
+    done
+    ln -s ../bin/dfs-mount "$1/usr/sbin/mount.dfs" && cp "$(libraft)" "$1/usr/lib" &&
+        cp "$srcdir/etc/systemd/sysusers.conf" "$1/usr/lib/sysusers.d/dfs.conf" &&
+        cp "$srcdir"/etc/alarm/* "$1/usr/share/dfs" && cp "$srcdir/etc/logrotate/dfs" "$1/etc/logrotate.d"
+}
+libraft () {
+    echo "$(pkg-config --variable=libdir raft)/libraft.so.0"
+}
+
+# host_install HOST: installs or upgrades dfs.
+host_install () {
+    if test -n "${DFS_HOSTS_BUILD-}"; then
+        root_on "$1" 'cp -dR --remove-destination /shared/build/* / && systemd-sysusers && systemctl daemon-reload && sync -f /'
+    else
+        root_on "$1" 'dpkg -i /shared/packages/dfs-*.deb >/dev/null && sync -f /'
+    fi
+}
+
+# host_install_release_3 HOST: installs release 3 at the paths of its packages, so host_install replaces it.
+host_install_release_3 () {
+    root_on "$1" 'cat >/usr/lib/libraft.so.0' <"$(libraft)" &&
+        xz -dc "$srcdir/t/data/release-3-root.tar.xz" | root_on "$1" 'tar -x --no-same-owner --strip-components=2 -C /usr &&
+            sed -i "s|/usr/local/etc|/etc|g; s|/usr/local|/usr|g" /usr/lib/systemd/system/dfs-* &&
+            systemd-sysusers && systemctl daemon-reload && sync -f /'
+}
