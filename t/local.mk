@@ -114,6 +114,7 @@ SHELL_TESTS += \
 	t/5150-sharing.t \
 	t/5160-mount-model.t \
 	t/5170-mount-security.t \
+	t/5180-mount-permanent.t \
 	t/5450-vault.t \
 	t/5460-key-safety.t \
 	t/5465-markers.t \

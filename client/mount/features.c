@@ -7,6 +7,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "client/mount/early_requests.h"
+
 #define WANTED (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 
 /* The kernel's first message lists its features, and the kernel sends no other message
@@ -18,7 +20,8 @@ static ssize_t read_request (int fd, void *buf, size_t size, void *arg)
 {
     const size_t min_size =
         sizeof (struct fuse_in_header) + offsetof (struct fuse_init_in, flags2);
-    ssize_t n = read (fd, buf, size);
+    size_t early = early_requests_take (buf);
+    ssize_t n = early ? (ssize_t)early : read (fd, buf, size);
 
     (void)arg;
     if (!replied && n >= (ssize_t)min_size) {

@@ -38,23 +38,31 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/handlers/readdir.c \
 	client/mount/handlers/stats.c client/mount/handlers/stats.h \
 	client/mount/handlers/xattr.c \
+	client/mount/system/fstab.c client/mount/system/fstab.h \
+	client/mount/system/install.c client/mount/system/install.h \
+	client/mount/system/mount_point.c client/mount/system/mount_point.h \
+	client/mount/system/service_manager.c client/mount/system/service_manager.h \
 	client/mount/change_feed.c client/mount/change_feed.h \
+	client/mount/connector.c client/mount/connector.h \
+	client/mount/early_requests.c client/mount/early_requests.h \
 	client/mount/features.c client/mount/features.h \
 	client/mount/main.c \
 	client/mount/mount.h \
 	client/mount/options.c client/mount/options.h \
 	client/mount/readahead.c client/mount/readahead.h
 client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
-client_dfs_mount_LDADD = client/libdfs-internal.la $(FUSE_LIBS)
+client_dfs_mount_LDADD = client/tool/libdfstool.a client/libdfs-internal.la $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8
 
-# mount(8) finds the helper mount.dfs if sbindir is /sbin.
+# mount(8) finds the helper mount.dfs if sbindir is /sbin. To remount a file system that is not
+# in fstab, it uses the type that the kernel reports, fuse.dfs.
 install-exec-hook:
 	$(MKDIR_P) "$(DESTDIR)$(sbindir)"
 	ln -sfr "$(DESTDIR)$(bindir)/dfs-mount" "$(DESTDIR)$(sbindir)/mount.dfs"
+	ln -sf mount.dfs "$(DESTDIR)$(sbindir)/mount.fuse.dfs"
 endif
 
 .PHONY: uninstall-mount-helper
 uninstall-local: uninstall-mount-helper
 uninstall-mount-helper:
-	rm -f "$(DESTDIR)$(sbindir)/mount.dfs"
+	rm -f "$(DESTDIR)$(sbindir)/mount.dfs" "$(DESTDIR)$(sbindir)/mount.fuse.dfs"

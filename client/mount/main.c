@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The entry point of dfs-mount. The main thread connects to the cluster, creates the
- * shared state, mounts the file system and reports readiness. It then runs the FUSE
- * loop until the file system is unmounted or a signal arrives. */
+/* The entry point of dfs-mount. The main thread mounts the file system and reports
+ * readiness. Once the cluster is connected, it creates the shared state, and runs the
+ * FUSE loop until the file system is unmounted or a signal arrives. */
 #include <errno.h>
 #include <malloc.h>
 #include <poll.h>
@@ -13,7 +13,11 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "client/lib/dfs_admin.h"
+#include "client/mount/connector.h"
+#include "client/mount/early_requests.h"
+#include "client/mount/system/install.h"
+#include "client/mount/system/mount_point.h"
+#include "client/mount/system/service_manager.h"
 #include "client/mount/change_feed.h"
 #include "client/mount/features.h"
 #include "client/mount/handlers/handlers.h"
@@ -25,14 +29,16 @@
 #include "client/mount/request/watchdog.h"
 #include "common/daemon/daemon.h"
 #include "common/memory.h"
-#include "msgs/features.h"
+#include "common/units.h"
 
 #define THREADS 64
+/* How long a mount that may connect later waits for the cluster to accept or refuse it.
+ */
+#define FIRST_REPLY_TIMEOUT (3 * SEC)
 
-static int fail_with (const char *path, const dfs_error_t *err)
+static int fail_with (const dfs_error_t *err)
 {
-    fprintf (stderr, "dfs-mount: %s%s%s\n", path ? path : "", path ? ": " : "",
-             err->text);
+    fprintf (stderr, "dfs-mount: %s\n", err->text);
     return dfs_error_status (err->code);
 }
 
@@ -128,22 +134,14 @@ static void finish_tasks (mount_t *mount)
     free (request.mem);
 }
 
-static int run (mount_t *mount, int ready)
+static int run (mount_t *mount)
 {
-    int rc = features_negotiate (mount->session);
-
-    if (rc < 0) {
-        fprintf (stderr, "dfs-mount: cannot set up the FUSE session: %s\n",
-                 strerror (-rc));
-        return 1;
-    }
     struct fuse_loop_config *config = fuse_loop_cfg_create ();
     fuse_loop_cfg_set_max_threads (config, THREADS);
     fuse_loop_cfg_set_idle_threads (config, THREADS);
     mount->waiters = lock_waiters_new (mount);
     mount->change_feed = change_feed_start (mount);
-    notify_ready (ready);
-    rc = fuse_session_loop_mt (mount->session, config) < 0;
+    int rc = fuse_session_loop_mt (mount->session, config) < 0;
     fuse_loop_cfg_destroy (config);
     periodic_task_destroy (&mount->change_feed);
     finish_tasks (mount);
@@ -151,12 +149,12 @@ static int run (mount_t *mount, int ready)
     return rc;
 }
 
-static int serve (mount_t *mount, const options_t *options, int ready)
+/* libfuse prints the reason if it rejects an option. */
+static struct fuse_session *new_session (mount_t *mount, const options_t *options)
 {
     static struct fuse_lowlevel_ops ops = {.init = do_init};
     struct fuse_args args = FUSE_ARGS_INIT (0, NULL);
     char line[sizeof options->fuse + 2];
-    int rc = 1;
     lookup_register (&ops);
     attr_register (&ops);
     namespace_register (&ops);
@@ -171,50 +169,131 @@ static int serve (mount_t *mount, const options_t *options, int ready)
     fuse_opt_add_arg (&args, "dfs-mount");
     fuse_opt_add_arg (&args, line);
     struct fuse_session *session = fuse_session_new (&args, &ops, sizeof ops, mount);
-    mount->session = session;
-    if (session && fuse_set_signal_handlers (session) == 0 &&
-        fuse_session_mount (session, options->target) == 0) {
-        readahead_init (&mount->readahead, options->target);
-        rc = run (mount, ready);
-        fuse_session_unmount (session);
-    }
-    if (session) {
-        fuse_remove_signal_handlers (session);
-        fuse_session_destroy (session);
-    }
     fuse_opt_free_args (&args);
+    return session;
+}
+
+static void close_session (const mount_t *mount)
+{
+    fuse_session_unmount (mount->session);
+    fuse_remove_signal_handlers (mount->session);
+    fuse_session_destroy (mount->session);
+}
+
+static int serve (mount_t *mount, const options_t *options, connector_t *connector)
+{
+    dfs_attr_t attr;
+
+    mount->dfs = connector_finish (&connector, &attr);
+    mount->nodes = node_table_new (&attr, mount->cache_ns);
+    mount->walk_retry = walk_retry_new ();
+    mount->name_cache = name_cache_new (mount->cache_ns);
+    mount->open_files = open_files_new (mount->dfs, mount->nodes, mount->name_cache);
+    mount->statfs_cache = statfs_cache_new (mount->dfs);
+    mount->tasks = async_tasks_new (mount->dfs);
+    mount->dir_attr_cache = dir_attr_cache_new ();
+    mount->history = history_reader_new (mount->dfs_options);
+    mount->merge = extent_merge_new (mount->dfs, mount->nodes, mount->open_files,
+                                     options->merge_ns);
+    mount->writeback = writeback_start (mount->dfs, mount->open_files);
+    if (options->close_behind)
+        mount->close_behind = close_behind_new (mount->dfs, mount->open_files);
+    mount->watchdog = watchdog_new (mount);
+    int rc = run (mount);
+    close_session (mount);
+    watchdog_destroy (&mount->watchdog);
+    close_behind_destroy (&mount->close_behind);
+    periodic_task_destroy (&mount->writeback);
+    extent_merge_destroy (&mount->merge);
+    history_reader_destroy (&mount->history);
+    dir_attr_cache_destroy (&mount->dir_attr_cache);
+    statfs_cache_destroy (&mount->statfs_cache);
+    open_files_destroy (&mount->open_files);
+    async_tasks_destroy (&mount->tasks);
+    name_cache_destroy (&mount->name_cache);
+    walk_retry_destroy (&mount->walk_retry);
+    node_table_destroy (&mount->nodes);
+    dfs_close (&mount->dfs);
     return rc;
 }
 
-/* Below FEATURE_SETID_RULES, a user with the write permission can change a set-ID
- * program or a device node of root. The options of earlier releases still work there.
- */
-static int check_privileges (dfs_t *dfs, const options_t *options, dfs_error_t *err)
+/* Mounts the file system, unless CONNECTOR reports a reason not to. Returns an exit
+ * status. */
+static int attach (mount_t *mount, const options_t *options, connector_t *connector)
 {
-    dfs_level_t level;
+    const bool waits = options->connect == CONNECT_WAIT;
+    dfs_error_t err;
+    int rc = connector_wait (connector, waits ? UINT64_MAX : FIRST_REPLY_TIMEOUT, &err);
 
-    if (!options->privileged)
-        return 0;
-    int rc = dfs_programs (dfs, &level, NULL, NULL, err);
-    if (rc < 0 || level.now >= FEATURE_SETID_RULES)
-        return rc;
-    rc = fail (err, DFS_EVERSION,
-               "set-ID programs and devices are safe only from format level %d on: run "
-               "'dfs-client admin upgrade'",
-               FEATURE_SETID_RULES);
-    if (options->suid.own || options->dev.own)
-        return rc;
-    fprintf (stderr, "dfs-mount: warning: %s\n", err->text);
-    return 0;
+    /* Another process may have mounted the directory during the wait. */
+    if ((waits && rc < 0) ||
+        (connector_is_refusal (rc) && options->connect != CONNECT_UNATTENDED) ||
+        mount_point_check (options->target, &err) < 0)
+        return fail_with (&err);
+    if (rc <= 0)
+        fprintf (stderr,
+                 "dfs-mount: warning: the cluster is not available yet, so the mount "
+                 "on %s connects in the background\n",
+                 options->target);
+    /* A service that runs dfs-mount itself supervises the process. */
+    if (!options->foreground && (options->helper || !getenv ("INVOCATION_ID")) &&
+        service_manager_detach (options->target, &err) < 0)
+        fprintf (stderr, "dfs-mount: warning: %s\n", err.text);
+    if (fuse_set_signal_handlers (mount->session) < 0 ||
+        fuse_session_mount (mount->session, options->target) < 0)
+        return 1;
+    readahead_init (&mount->readahead, options->target);
+    rc = features_negotiate (mount->session);
+    if (rc < 0)
+        fprintf (stderr, "dfs-mount: cannot set up the FUSE session: %s\n",
+                 strerror (-rc));
+    return rc < 0;
+}
+
+/* Runs an action that starts no mount in this process. */
+static int administer (const options_t *options, dfs_error_t *err)
+{
+    if (geteuid () != 0)
+        return fail (err, DFS_EPERM,
+                     "only root can do this: run the command with sudo");
+    if (options->action == ACTION_REMOUNT)
+        return mount_point_remount (options, err);
+    if (options->action == ACTION_PROTECT)
+        return mount_point_protect_all (err);
+    if (options->action == ACTION_UNINSTALL)
+        return install_remove (options, err);
+    struct fuse_session *session = new_session (NULL, options);
+    if (!session)
+        return fail (err, DFS_EUSAGE, "the mount options are invalid");
+    fuse_session_destroy (session);
+    return install_add (options, err);
+}
+
+/* Anchors a relative path of the configuration, which the mount reads again after it
+ * has left its working directory. Symbolic links stay, because the keys are next to
+ * them. */
+static void anchor_config (options_t *options)
+{
+    const char *path = options->config ? options->config : getenv ("DFS_CONFIG");
+    char cwd[PATH_MAX];
+
+    if (path && *path && *path != '/' && getcwd (cwd, sizeof cwd))
+        options->config = memory_printf ("%s/%s", cwd, path);
 }
 
 int main (int argc, char **argv)
 {
-    options_t options;
+    static options_t options;
     dfs_error_t err = {0};
-    dfs_attr_t attr;
     memory_disable_core_dumps ();
     options_parse (&options, argc, argv);
+    if (options.action != ACTION_MOUNT)
+        return administer (&options, &err) < 0 ? fail_with (&err) : 0;
+    if (mount_point_check (options.target, &err) < 0)
+        return fail_with (&err);
+    if (options.permanent && geteuid () == 0)
+        mount_point_protect (options.target);
+    anchor_config (&options);
     /* Write buffers are as large as a chunk, and the mmap threshold returns each of
      * them to the kernel when it is freed. The threshold is above 1 MiB, because
      * mapping memory for each incoming MiB takes longer than copying the data. Arenas
@@ -229,61 +308,21 @@ int main (int argc, char **argv)
                                  .log = write_log,
                                  .log_arg = &options.foreground,
                                  .timeout_ms = options.wait_ms};
-    mount_t mount = {.dfs = dfs_open (&dfs_options, &err),
-                     .dfs_options = &dfs_options,
+    mount_t mount = {.dfs_options = &dfs_options,
                      .source = options.source,
                      .shared = options.shared,
+                     .indexed = options.indexed,
                      .cache_ns = options.cache_ns};
-    if (!mount.dfs)
-        return fail_with (NULL, &err);
-    /* Other clusters do not know the users of the mount, so do not follow remote
-     * links. */
-    dfs_confine (mount.dfs);
-    const char *source = options.source;
-    int rc = dfs_at_stat (mount.dfs, (dfs_at_t){.path = source}, true, &attr, &err);
-    if (rc == 0 && !S_ISDIR (attr.mode)) {
-        err.code = DFS_ENOTDIR;
-        snprintf (err.text, sizeof err.text, "%s", dfs_error_text (err.code));
-        rc = err.code;
+    mount.session = new_session (&mount, &options);
+    if (!mount.session)
+        return 1;
+    connector_t *connector = connector_start (&options, &dfs_options);
+    int status = attach (&mount, &options, connector);
+    if (status == 0) {
+        notify_ready (ready);
+        if (early_requests_serve (&mount, connector))
+            return serve (&mount, &options, connector);
     }
-    /* All later requests address files by inode. Fail now if the cluster does not
-     * support that. */
-    if (rc == 0)
-        rc = dfs_at_stat (mount.dfs, (dfs_at_t){.inode = attr.inode, .path = ""}, false,
-                          &attr, &err);
-    if (rc == 0)
-        rc = check_privileges (mount.dfs, &options, &err);
-    if (rc < 0) {
-        dfs_close (&mount.dfs);
-        return fail_with (source, &err);
-    }
-    mount.nodes = node_table_new (&attr, mount.cache_ns);
-    mount.walk_retry = walk_retry_new ();
-    mount.name_cache = name_cache_new (mount.cache_ns);
-    mount.open_files = open_files_new (mount.dfs, mount.nodes, mount.name_cache);
-    mount.statfs_cache = statfs_cache_new (mount.dfs);
-    mount.tasks = async_tasks_new (mount.dfs);
-    mount.dir_attr_cache = dir_attr_cache_new ();
-    mount.history = history_reader_new (&dfs_options);
-    mount.merge =
-        extent_merge_new (mount.dfs, mount.nodes, mount.open_files, options.merge_ns);
-    mount.writeback = writeback_start (mount.dfs, mount.open_files);
-    if (options.close_behind)
-        mount.close_behind = close_behind_new (mount.dfs, mount.open_files);
-    mount.watchdog = watchdog_new (&mount);
-    rc = serve (&mount, &options, ready);
-    watchdog_destroy (&mount.watchdog);
-    close_behind_destroy (&mount.close_behind);
-    periodic_task_destroy (&mount.writeback);
-    extent_merge_destroy (&mount.merge);
-    history_reader_destroy (&mount.history);
-    dir_attr_cache_destroy (&mount.dir_attr_cache);
-    statfs_cache_destroy (&mount.statfs_cache);
-    open_files_destroy (&mount.open_files);
-    async_tasks_destroy (&mount.tasks);
-    name_cache_destroy (&mount.name_cache);
-    walk_retry_destroy (&mount.walk_retry);
-    node_table_destroy (&mount.nodes);
-    dfs_close (&mount.dfs);
-    return rc;
+    fuse_session_unmount (mount.session);
+    _exit (status); /* exit handlers must not run while the connector uses libdfs */
 }

@@ -41,6 +41,7 @@ typedef struct mount {
     struct fuse_session *session;
     uint64_t cache_ns; /* how long the kernel may cache names and attributes */
     bool shared;       /* other local users can access the mount */
+    bool indexed;      /* updatedb may list the mount */
     node_table_t *nodes;
     walk_retry_t *walk_retry;
     open_files_t *open_files;

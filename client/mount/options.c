@@ -11,10 +11,14 @@
 #include <unistd.h>
 
 #include "client/lib/dfs.h"
+#include "client/mount/system/fstab.h"
+#include "client/mount/system/service_manager.h"
 #include "common/units.h"
 
 static const char help[] =
     "Usage: dfs-mount [OPTION…] [PATH] DIR\n"
+    "       dfs-mount --install TOKEN [--dry-run] [-o OPTIONS] [PATH] DIR\n"
+    "       dfs-mount --uninstall [--dry-run] DIR\n"
     "Mount the directory PATH of a dfs cluster (default: /) on the local directory\n"
     "DIR. To unmount it, run 'umount DIR'.\n"
     "\n"
@@ -25,6 +29,11 @@ static const char help[] =
     "                     in the configuration, then admin)\n"
     "  -o OPTIONS         set mount options, separated by commas\n"
     "  -f, --foreground   stay in the foreground and log to standard error\n"
+    "  --install TOKEN    join with an invitation token ('-': standard input), and\n"
+    "                     mount the directory of its key now and at each boot\n"
+    "  --uninstall        unmount DIR, and remove its fstab entry and its key\n"
+    "  --dry-run          show the steps of these two commands, and change nothing\n"
+    "  --protect          make all dfs mount points in /etc/fstab immutable\n"
     "  -h, --help         print this help\n"
     "  -V, --version      print the version\n"
     "\n"
@@ -34,6 +43,9 @@ static const char help[] =
     "  dfs-suid      let set-ID programs run as their owner or group\n"
     "  dfs-dev       allow access to devices through device nodes\n"
     "  ro            mount read-only\n"
+    "  connect=MODE  mount only once the cluster replies ('wait'), or also before\n"
+    "                ('background', the default for /etc/fstab and systemd)\n"
+    "  updatedb      let updatedb(8) index the mount\n"
     "  wait=TIME     fail a call with EIO if the cluster is unavailable for TIME\n"
     "                (default: 2m); 'forever' keeps waiting\n"
     "  cache=TIME    cache directory entries and attributes for TIME (default: 1s)\n"
@@ -107,13 +119,18 @@ static bool match_option (char *option, const char *name, char **value)
     return strncmp (option, name, len) == 0 && option[len] == '=';
 }
 
+static void append (char *list, size_t size, const char *option)
+{
+    size_t len = strlen (list);
+
+    if (len + strlen (option) + 2 > size)
+        usage_error ("the mount options are too long");
+    snprintf (list + len, size - len, ",%s", option);
+}
+
 static void add_fuse_option (options_t *self, const char *option)
 {
-    size_t len = strlen (self->fuse);
-
-    if (len + strlen (option) + 2 > sizeof self->fuse)
-        usage_error ("the mount options are too long");
-    snprintf (self->fuse + len, sizeof self->fuse - len, ",%s", option);
+    append (self->fuse, sizeof self->fuse, option);
     self->shared |= strcmp (option, "allow_other") == 0;
 }
 
@@ -154,17 +171,12 @@ static bool parse_privilege (privilege_t *privilege, const char *name,
     return true;
 }
 
-static bool fstab_has_option (const char *target, const char *name)
+static bool entry_has_option (const char *target, const char *name)
 {
-    FILE *file = setmntent (_PATH_MNTTAB, "re");
-    bool found = false;
+    fstab_entry_t entry;
 
-    if (!file)
-        return false;
-    for (const struct mntent *line; !found && (line = getmntent (file));)
-        found = strcmp (line->mnt_dir, target) == 0 && hasmntopt (line, name);
-    endmntent (file);
-    return found;
+    return fstab_find (FSTAB, target, &entry) &&
+           fstab_has_option (entry.fields.mnt_opts, name);
 }
 
 static bool parent_has_option (const char *name)
@@ -199,7 +211,7 @@ static void add_privilege (options_t *self, const privilege_t *privilege,
         add_fuse_option (self, name);
         self->privileged = true;
     } else if (helper &&
-               (parent_has_option (name) || fstab_has_option (self->target, name)))
+               (parent_has_option (name) || entry_has_option (self->target, name)))
         fprintf (stderr,
                  "dfs-mount: warning: the option %s has no effect through mount(8): "
                  "use dfs-%s\n",
@@ -208,11 +220,34 @@ static void add_privilege (options_t *self, const privilege_t *privilege,
 
 /* --- the command line --- */
 
+enum { KEY_INSTALL = 256, KEY_UNINSTALL, KEY_PROTECT, KEY_DRY_RUN };
+
+static void set_action (options_t *self, enum action action)
+{
+    if (self->action != ACTION_MOUNT && self->action != action)
+        usage_error ("give only one of --install, --uninstall, --protect and remount");
+    self->action = action;
+}
+
+static void parse_connect (options_t *self, const char *text)
+{
+    self->connect = strcmp (text, "wait") == 0 ? CONNECT_WAIT : CONNECT_BACKGROUND;
+    if (self->connect != CONNECT_WAIT && strcmp (text, "background") != 0)
+        usage_error ("connect=%s: must be wait or background", text);
+}
+
 static void parse_mount_option (options_t *self, char *option)
 {
     char *value;
 
-    if (match_option (option, "config", &value))
+    append (self->list, sizeof self->list, option);
+    if (strcmp (option, "remount") == 0)
+        set_action (self, ACTION_REMOUNT);
+    else if (strcmp (option, "updatedb") == 0)
+        self->indexed = true;
+    else if (match_option (option, "connect", &value))
+        parse_connect (self, value);
+    else if (match_option (option, "config", &value))
         self->config = value;
     else if (match_option (option, "dfs-user", &value))
         self->user = value;
@@ -241,7 +276,7 @@ static bool parse_helper_flag (options_t *self, int key)
         exit (0);
     if (key == 'r')
         parse_mount_option (self, (char[]){"ro"});
-    return strchr ("vnswrNt", key) != NULL;
+    return key < KEY_INSTALL && strchr ("vnswrNt", key) != NULL;
 }
 
 static void parse_flag (options_t *self, int key)
@@ -261,6 +296,19 @@ static void parse_flag (options_t *self, int key)
     case 'f':
         self->foreground = true;
         break;
+    case KEY_INSTALL:
+        set_action (self, ACTION_INSTALL);
+        self->token = optarg;
+        break;
+    case KEY_UNINSTALL:
+        set_action (self, ACTION_UNINSTALL);
+        break;
+    case KEY_PROTECT:
+        set_action (self, ACTION_PROTECT);
+        break;
+    case KEY_DRY_RUN:
+        self->dry_run = true;
+        break;
     case 'h':
         fputs (help, stdout);
         exit (0);
@@ -272,17 +320,62 @@ static void parse_flag (options_t *self, int key)
     }
 }
 
+static void check_action (const options_t *self, int operands)
+{
+    static const char *const fixed[] = {"cache", "close",    "merge",
+                                        "wait",  "updatedb", NULL};
+    const bool installs =
+        self->action == ACTION_INSTALL || self->action == ACTION_UNINSTALL;
+
+    if (self->dry_run && !installs)
+        usage_error ("--dry-run needs --install or --uninstall");
+    if (installs &&
+        (self->config || self->user || self->plain_user || self->foreground))
+        usage_error (
+            "--config, --user and --foreground do not apply to an installed mount");
+    if (self->action == ACTION_UNINSTALL && operands > 1)
+        usage_error ("--uninstall takes only the mount point DIR");
+    if (self->action == ACTION_PROTECT && operands > 0)
+        usage_error ("--protect takes no argument");
+    /* mount(8) also passes the unchanged options from /etc/fstab. */
+    for (size_t i = 0; self->action == ACTION_REMOUNT && fixed[i]; i++)
+        if (self->helper ? parent_has_option (fixed[i])
+                         : !!strstr (self->list, fixed[i]))
+            fprintf (stderr,
+                     "dfs-mount: warning: a remount does not change the option %s\n",
+                     fixed[i]);
+}
+
+static void choose_connect (options_t *self)
+{
+    const bool in_unit = self->helper && service_manager_in_mount_unit ();
+    fstab_entry_t entry;
+
+    self->permanent =
+        in_unit || (self->helper && fstab_find (FSTAB, self->target, &entry) &&
+                    fstab_is_dfs (&entry.fields));
+    if (self->connect == CONNECT_BACKGROUND && in_unit)
+        self->connect = CONNECT_UNATTENDED;
+    if (self->connect == CONNECT_DEFAULT)
+        self->connect = self->permanent || getenv ("NOTIFY_SOCKET") ? CONNECT_BACKGROUND
+                                                                    : CONNECT_WAIT;
+}
+
 void options_parse (options_t *self, int argc, char **argv)
 {
     static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'},
         {"user", required_argument, NULL, 'u'},
         {"foreground", no_argument, NULL, 'f'},
+        {"install", required_argument, NULL, KEY_INSTALL},
+        {"uninstall", no_argument, NULL, KEY_UNINSTALL},
+        {"protect", no_argument, NULL, KEY_PROTECT},
+        {"dry-run", no_argument, NULL, KEY_DRY_RUN},
         {"help", no_argument, NULL, 'h'},
         {"version", no_argument, NULL, 'V'},
         {NULL, 0, NULL, 0}};
     const char *name = strrchr (argv[0], '/');
-    bool helper = strcmp (name ? name + 1 : argv[0], "mount.dfs") == 0;
+    bool helper = strncmp (name ? name + 1 : argv[0], "mount.", strlen ("mount.")) == 0;
     int key;
 
     argv[0] = (char[]){"dfs-mount"};
@@ -291,17 +384,23 @@ void options_parse (options_t *self, int argc, char **argv)
                                long_options, NULL)) != -1)
         if (!helper || !parse_helper_flag (self, key))
             parse_flag (self, key);
-    if (optind == argc)
+    self->helper = helper;
+    check_action (self, argc - optind);
+    if (self->action == ACTION_PROTECT)
+        return;
+    if (optind == argc || !*argv[argc - 1])
         usage_error ("the mount point DIR is missing");
     if (argc - optind > 2)
         usage_error ("unexpected argument '%s': give at most one PATH and one DIR",
                      argv[optind + 2]);
-    self->target = argv[argc - 1];
+    self->target = fstab_resolve (argv[argc - 1]);
+    self->has_source = argc - optind == 2;
+    choose_connect (self);
     if (!self->user)
         self->user = self->plain_user;
     add_privilege (self, &self->suid, "suid", helper);
     add_privilege (self, &self->dev, "dev", helper);
-    const char *source = argc - optind == 2 ? argv[optind] : "/";
+    const char *source = self->has_source ? argv[optind] : "/";
     bool prefixed = strncmp (source, PREFIX, strlen (PREFIX)) == 0;
     self->source = prefixed ? source + strlen (PREFIX) : source;
     if (self->source[0] != '/')

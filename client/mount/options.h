@@ -14,19 +14,43 @@ typedef struct privilege {
     bool refused;  /* nosuid or nodev */
 } privilege_t;
 
+enum action {
+    ACTION_MOUNT,
+    ACTION_REMOUNT,
+    ACTION_INSTALL,
+    ACTION_UNINSTALL,
+    ACTION_PROTECT
+};
+
+enum connect {
+    CONNECT_DEFAULT,
+    CONNECT_WAIT,       /* mount only after the connection is ready */
+    CONNECT_BACKGROUND, /* mount even if the cluster is unavailable */
+    CONNECT_UNATTENDED, /* mount even if the cluster refuses, and retry */
+};
+
 typedef struct options {
+    enum action action;
+    const char *token; /* of --install; "-" for standard input */
+    bool dry_run;
+    enum connect connect;
+    bool helper;     /* mount(8) runs the program */
+    bool permanent;  /* the mount comes from /etc/fstab or a mount unit */
+    bool indexed;    /* updatedb may list the mount */
+    bool has_source; /* the command line has a PATH */
     const char *config, *user;
     const char *plain_user; /* of user=, which mount(8) may add itself */
     privilege_t suid, dev;
     bool privileged;    /* the mount has suid or dev */
     bool shared;        /* other local users can access the mount */
     const char *source; /* a directory of the cluster */
-    const char *target; /* the local mount point */
+    const char *target; /* the resolved local mount point */
     uint32_t wait_ms;   /* timeout while the cluster is unavailable */
     uint64_t cache_ns;  /* how long the kernel may cache names and attributes */
     bool foreground;
     uint64_t merge_ns; /* idle time before extents are merged; 0: never */
     bool close_behind; /* close(2) returns before the data is committed */
+    char list[8192];   /* all options of -o, each preceded by a comma */
     char fuse[8192];   /* options for libfuse, each preceded by a comma */
 } options_t;
 

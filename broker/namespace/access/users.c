@@ -436,7 +436,8 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
             user.has_key = 0;
             user.n_keys = 0;
         }
-        if (!admin && user.owner != asker) { /* hide the details of others' keys */
+        /* Hide the details of other users' keys. */
+        if (!admin && user.owner != asker && user.id != asker) {
             user.has_dir = user.has_most = 0;
             user.access = NULL;
         }

@@ -190,6 +190,10 @@ static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *op
     int rc = dfs_program_invite (dfs, name, options, &token, err);
 
     users_show_invitation (name, token, 0);
+    if (token && options->mount && !tool_common.json && !tool_common.quiet)
+        fputs ("For a permanent mount, run this there instead: sudo dfs-mount "
+               "--install TOKEN DIR\n",
+               stderr);
     free (token);
     return rc;
 }

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "client/mount/handlers/handlers.h"
+#include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/history_reader.h"
@@ -142,6 +143,11 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
 
     request_begin (&request, req, id);
     int rc = history_access_check (&request, S_IROTH);
+    /* The list of network file systems in updatedb.conf lacks dfs, and belongs to
+     * another package. updatedb skips a directory that it cannot open. */
+    if (id == FUSE_ROOT_ID && !request.mount->indexed &&
+        caller_is_updatedb (request.caller))
+        rc = DFS_EPERM;
     pthread_mutex_init (&self->lock, NULL);
     self->name_index = readdir_index_new ();
     if (request.node->origin.time_id == TIME_ID_AT_DIR &&

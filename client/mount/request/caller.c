@@ -49,6 +49,20 @@ bool caller_is_dying (pid_t thread)
             ~(masks[BLOCKED] | masks[IGNORED] | masks[CAUGHT] | harmless)) != 0;
 }
 
+bool caller_is_updatedb (pid_t thread)
+{
+    char path[64], name[sizeof "updatedb."];
+
+    snprintf (path, sizeof path, "/proc/%d/comm", (int)thread);
+    FILE *file = fopen (path, "re");
+    if (!file)
+        return false;
+    bool found = fgets (name, sizeof name, file) &&
+                 (strcmp (name, "updatedb\n") == 0 || strcmp (name, "updatedb.") == 0);
+    fclose (file);
+    return found;
+}
+
 bool caller_has (fuse_req_t req, int capability)
 {
     const struct fuse_ctx *caller = fuse_req_ctx (req);

@@ -10,6 +10,8 @@
 /* Returns true if a pending signal will end THREAD as soon as its system call returns.
  */
 bool caller_is_dying (pid_t thread);
+/* Returns true if THREAD belongs to updatedb(8), which indexes files for locate. */
+bool caller_is_updatedb (pid_t thread);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
 /* Returns true if the mode and owner of FILE give the caller the permissions NEEDED, a

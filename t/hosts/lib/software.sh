@@ -24,7 +24,8 @@ stage_build () { # DIRECTORY
     for file in "$srcdir"/etc/systemd/dfs*; do
         sed 's|@bindir@|/usr/bin|g; s|@sysconfdir@|/etc|g' "$file" >"$1/usr/lib/systemd/system/$(basename "$file" .in)" || return
     done
-    ln -s ../bin/dfs-mount "$1/usr/sbin/mount.dfs" && cp "$(libraft)" "$1/usr/lib" &&
+    ln -s ../bin/dfs-mount "$1/usr/sbin/mount.dfs" && ln -s mount.dfs "$1/usr/sbin/mount.fuse.dfs" &&
+        cp "$(libraft)" "$1/usr/lib" &&
         cp "$srcdir/etc/systemd/sysusers.conf" "$1/usr/lib/sysusers.d/dfs.conf" &&
         cp "$srcdir"/etc/alarm/* "$1/usr/share/dfs" && cp "$srcdir/etc/logrotate/dfs" "$1/etc/logrotate.d"
 }

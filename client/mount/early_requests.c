@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The kernel knows only the root directory at this stage, so every request is small and
+ * has a blocked caller. */
+#include "client/mount/early_requests.h"
+
+#include <errno.h>
+#include <linux/fuse.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#include "client/mount/request/caller.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+enum { QUEUE_MAX = 1024, TICK_MS = 200 };
+
+static struct {
+    struct fuse_in_header *request;
+    uint64_t deadline;
+} queue[QUEUE_MAX];
+static int queued;          /* belongs to the main thread */
+static atomic_int released; /* the number of requests left for the FUSE threads */
+
+static void reply (const mount_t *mount, const struct fuse_in_header *request,
+                   int errnum, void *body, size_t size)
+{
+    struct fuse_out_header header = {.len = (uint32_t)(sizeof header + size),
+                                     .error = -errnum,
+                                     .unique = request->unique};
+    const struct iovec parts[] = {{&header, sizeof header}, {body, size}};
+
+    if (writev (fuse_session_fd (mount->session), parts, 2) < 0 && errno != ENOENT)
+        fuse_session_exit (mount->session);
+}
+
+/* "chmod g+w" would derive the new mode from the provisional one. */
+static bool changes_mode (const struct fuse_in_header *request)
+{
+    const struct fuse_setattr_in *change = (const void *)(request + 1);
+
+    return request->opcode == FUSE_SETATTR && change->valid & FATTR_MODE;
+}
+
+static void receive (const mount_t *mount, const struct fuse_buf *buf)
+{
+    const struct fuse_in_header *request = buf->mem;
+
+    if (request->opcode == FUSE_INTERRUPT)
+        return;
+    if (request->opcode == FUSE_INIT)
+        fuse_session_process_buf (mount->session, buf);
+    else if (request->opcode == FUSE_STATFS) {
+        struct fuse_statfs_out empty = {
+            .st = {.bsize = 4096, .frsize = 4096, .namelen = 255}};
+        reply (mount, request, 0, &empty, sizeof empty);
+    } else if (request->opcode == FUSE_GETATTR && request->uid == getuid ()) {
+        /* systemd and umount(8) must not block when they inspect the mount point. Other
+         * users wait for the real mode, because it decides on their access. */
+        struct fuse_attr_out root = {.attr = {.ino = FUSE_ROOT_ID,
+                                              .mode = S_IFDIR | 0700,
+                                              .nlink = 1,
+                                              .uid = getuid (),
+                                              .gid = getgid ()}};
+        reply (mount, request, 0, &root, sizeof root);
+    } else if (queued == QUEUE_MAX || changes_mode (request))
+        reply (mount, request, EIO, NULL, 0);
+    else {
+        queue[queued].request =
+            memcpy (memory_zalloc (request->len), request, request->len);
+        queue[queued++].deadline = clock_mono () + mount->dfs_options->timeout_ms * MS;
+    }
+}
+
+/* Fails the requests whose deadline is before NOW, or whose caller is being killed. */
+static void expire (const mount_t *mount, uint64_t now)
+{
+    for (int i = queued; i-- > 0;) {
+        struct fuse_in_header *request = queue[i].request;
+        bool late = queue[i].deadline < now;
+
+        if (!late && !caller_is_dying ((pid_t)request->pid))
+            continue;
+        reply (mount, request, late ? EIO : EINTR, NULL, 0);
+        free (request);
+        queue[i] = queue[--queued];
+    }
+}
+
+static void log_failure (const mount_t *mount, const dfs_error_t *err)
+{
+    char path[512], text[600];
+    char *line = memory_printf ("mount_not_connected path=%s err=%s",
+                                log_quote (path, sizeof path, mount->source),
+                                log_quote (text, sizeof text, err->text));
+
+    mount->dfs_options->log (LOG_WARN, line, mount->dfs_options->log_arg);
+    free (line);
+}
+
+bool early_requests_serve (const mount_t *mount, connector_t *connector)
+{
+    struct pollfd device = {.fd = fuse_session_fd (mount->session), .events = POLLIN};
+    const int flags = fcntl (device.fd, F_GETFL);
+    struct fuse_buf buf = {0};
+    dfs_error_t err;
+    int result, logged = 0;
+
+    /* The request of a killed program can vanish between the poll and the read. */
+    fcntl (device.fd, F_SETFL, flags | O_NONBLOCK);
+    while ((result = connector_wait (connector, 0, &err)) <= 0 &&
+           !fuse_session_exited (mount->session)) {
+        if (result != logged)
+            log_failure (mount, &err);
+        logged = result;
+        expire (mount, connector_is_refusal (result) ? UINT64_MAX : clock_mono ());
+        if (poll (&device, 1, TICK_MS) > 0 &&
+            fuse_session_receive_buf (mount->session, &buf) > 0)
+            receive (mount, &buf);
+    }
+    fcntl (device.fd, F_SETFL, flags);
+    free (buf.mem);
+    released = queued;
+    return result > 0;
+}
+
+size_t early_requests_take (void *buf)
+{
+    int i = released > 0 ? --released : -1;
+
+    if (i < 0)
+        return 0;
+    size_t size = queue[i].request->len;
+    memcpy (buf, queue[i].request, size);
+    free (queue[i].request);
+    return size;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Serves the kernel between the mount and the first connection to the cluster. Requests
+ * wait in a bounded queue, as they would during an outage, and the FUSE threads take
+ * them over afterward. No handler runs before the connection is ready. */
+#ifndef CLIENT_MOUNT_EARLY_REQUESTS_H
+#define CLIENT_MOUNT_EARLY_REQUESTS_H
+
+#include "client/mount/connector.h"
+#include "client/mount/mount.h"
+
+/* Runs in the main thread until CONNECTOR is ready. Returns false if the file system is
+ * unmounted or a signal arrives first. */
+bool early_requests_serve (const mount_t *mount, connector_t *connector);
+/* Moves a waiting request into BUF, a receive buffer of libfuse. Returns its size, or 0
+ * if no request waits. Any thread may call this function. */
+size_t early_requests_take (void *buf);
+
+#endif
