@@ -132,9 +132,8 @@ SHELL_TESTS += \
 	t/6020-requests.t \
 	t/6030-manual-start.t \
 	t/6031-manual-guide.t \
-	t/6040-sshd.t \
 	t/6050-grow.t \
-	t/6060-systemd.t \
+	t/6060-reload.t \
 	t/6070-racks.t \
 	t/6200-clusters.t \
 	t/6220-take.t \
@@ -236,7 +235,7 @@ check-core:
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-encrypted check-sanitizers check-packages; do \
+	@status=0; for part in check-full-counts check-encrypted check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
@@ -254,3 +253,4 @@ check-sanitizers:
 # One file runs at a time, so that the container image reuses the packages of the first file.
 check-packages:
 	$(MAKE) $(AM_MAKEFLAGS) -j1 check TESTS='$(PACKAGE_TESTS)' TEST_SUITE_LOG=packages.log
+include t/hosts/local.mk

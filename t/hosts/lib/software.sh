@@ -5,10 +5,10 @@
 software_prepare () {
     if test -n "${DFS_HOSTS_BUILD-}"; then
         stage_build /run/shared/build
-    elif mkdir /run/shared/packages && cp "$builddir/packages/$DFS_HOSTS_SUITE"/*.deb /run/shared/packages; then
+    elif mkdir /run/shared/packages && cp "$builddir/t/debian/$DFS_HOSTS_SUITE/packages"/*.deb /run/shared/packages; then
         test_set_prereq PACKAGES
     else
-        error "there are no packages for $DFS_HOSTS_SUITE: run make check-hosts, or set DFS_HOSTS_BUILD=1"
+        error "there are no packages for $DFS_HOSTS_SUITE: run make hosts-packages, or set DFS_HOSTS_BUILD=1"
     fi
 }
 
