@@ -18,7 +18,7 @@ test_expect_success HOSTS 'three hosts and a client host' '
 
 test_expect_success HOSTS 'init writes the hosts, deploy gives each its own keys only' '
     on 4 dfs-cluster init "$S" --host 10.88.0.1 --workers-on 10.88.0.1,10.88.0.2,10.88.0.3 --chunk-size 1MiB >out &&
-    grep -q "dfs-cluster deploy" out && test ! -e h4/data &&
+    grep -q "dfs-cluster apply" out && test ! -e h4/data &&
     on 4 dfs-cluster deploy "$S" &&
     ls h2/keys >keys && grep -q "^worker-w2_secret$" keys && grep -q "^broker-b1$" keys &&
     grep _secret keys >secret && test $(wc -l <secret) -eq 1 && test_must_fail grep hmac keys &&

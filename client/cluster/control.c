@@ -132,7 +132,8 @@ static int kill_here (const nodes_t *nodes, const node_t *node, int number)
         tool_error (name, "the node is not running");
         return TOOL_EXIT_FAILED;
     }
-    if (process_signal (&p, number, &err) < 0)
+    if ((number == SIGHUP ? process_reload (nodes->cluster, node, &p, &err)
+                          : process_signal (&p, number, &err)) < 0)
         status = tool_fail (name, &err);
     else if (number == SIGKILL) {
         /* The next command must not find it half there. */

@@ -45,10 +45,7 @@ const tool_option_t deploy_options[] = {
  * elsewhere. */
 static const char *keys_name (const cluster_t *cluster)
 {
-    size_t len = strlen (cluster->dir);
-    if (strncmp (cluster->keys_dir, cluster->dir, len) || cluster->keys_dir[len] != '/')
-        return NULL;
-    return cluster->keys_dir + len + 1;
+    return node_path_below (cluster->dir, cluster->keys_dir);
 }
 
 static bool ends_with (const char *text, const char *end)
@@ -136,6 +133,11 @@ bool deploy_needs_key (const cluster_t *cluster, const node_t *node, const char 
 
     if (strcmp (name, KEY_SOURCE_SEED) == 0 || deploy_is_master_key (cluster, name))
         return strcmp (node->role, "broker") == 0;
+    const char *files[NODE_FILES], *file;
+    for (size_t i = node_files (cluster, node, files); i-- > 0;)
+        if ((file = node_path_below (cluster->keys_dir, files[i])) &&
+            strcmp (file, name) == 0)
+            return true;
     if (!deploy_is_secret (cluster, name))
         return strncmp (name, "broker-", 7) == 0 || strncmp (name, "worker-", 7) == 0 ||
                strncmp (name, "user-", 5) == 0;
@@ -231,36 +233,34 @@ static const char take_keys[] =
     "sync \"${old%/*}/\"; fi; rm \"$new\"; fi; done; "
     "find \".deploy/$keys\" ! -type d -exec mv -f -t \"$keys\" {} +; ";
 
-/* Takes SCRIPT, and makes it the command of R, whatever the login shell is. */
-static void set_script (remote_t *r, char *script)
-{
-    char *quoted = tool_quoted (script);
+/* Under systemd, each file has its owner before a node can see it. */
+static const char take_owner[] =
+    "case $mode in service | new) mkdir -p \"$keys\"; "
+    "chown -hR dfs:dfs .deploy/* \"$keys\" ;; esac; "
+    "test -z \"$why\" || echo \"warning: the nodes on $(uname -n) will not start at "
+    "boot, because $why\" >&2; ";
 
-    free (r->command);
-    r->command = memory_printf ("exec sh -c %s", quoted);
-    free (quoted);
-    free (script);
-}
-
-/* Returns the script that installs each file atomically, unless the host's files have
+/* Returns the command that installs each file atomically, unless the host's files have
  * changed since they were checked. */
 static char *unpack (const host_files_t *files)
 {
     const cluster_t *cluster = files->nodes->cluster;
-    char *dir = tool_quoted (cluster->dir), *enter = host_files_enter (cluster);
+    char *enter = host_files_enter (cluster);
     char *script = memory_printf (
-        "umask 077; mkdir -p %s; %stest \"$state\" = '%s' || { "
+        "test $mode != new || (umask 022; mkdir -p \"$dir\"); "
+        "umask 077; mkdir -p \"$dir\"; %stest \"$state\" = '%s' || { "
         "echo \"$(pwd) has changed meanwhile: run the command again\" >&2; exit 4; }; "
         "rm -rf .deploy; mkdir .deploy; trap 'rm -rf .deploy' EXIT; "
-        "tar -C .deploy -x -p -o -f -; find .deploy -type f -exec sync {} +; %s%s"
+        "tar -C .deploy -x -p -o -f -; find .deploy -type f -exec sync {} +; %s%s%s"
         "test ! -e \"$config\" || cmp -s \".deploy/$config\" \"$config\" || "
         "cp -fp \"$config\" \"$config.previous\"; "
         "mv -f \".deploy/$config\" \"$config\"; sync \"$keys\" .",
-        dir, enter, files->state, take_keys, take_clusters);
+        enter, files->state, take_owner, take_keys, take_clusters);
+    char *command = remote_script (cluster, script);
 
     free (enter);
-    free (dir);
-    return script;
+    free (script);
+    return command;
 }
 
 /* The programs: TREE/PREFIX here is PREFIX there, and DIR/bin leads to them. */
@@ -276,7 +276,7 @@ static void plan_programs (const nodes_t *nodes, const char *prefix, const char 
                   "ln -sfn %s/bin %s/bin",
                   p, dir, p, p, dir) < 0)
         abort ();
-    set_script (r, script);
+    r->command = remote_sh (script);
     free (dir);
     free (p);
     free (quoted);
@@ -317,11 +317,11 @@ static int check_hosts (nodes_t *nodes, const deploy_plan_t *plan, host_files_t 
                         int *status)
 {
     size_t n;
-    remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
+    char *list = keys_name (nodes->cluster) ? host_files_list (nodes->cluster) : NULL;
+    remote_t *all = hosts_script (nodes, list, &n);
     int refused = 0;
 
-    for (size_t k = 0; k < n; k++)
-        set_script (&all[k], host_files_list (nodes->cluster));
+    free (list);
     if (n > 0)
         remote_run (all, n, LIST_MS);
     for (size_t k = 0; k < n && !refused; k++) {
@@ -367,13 +367,14 @@ static int copy (nodes_t *nodes, const deploy_plan_t *plan, const host_files_t *
     remote_t *all = hosts_plan (nodes, NULL, "", "", "", &n);
 
     for (size_t k = 0; k < n; k++) {
+        free (all[k].command);
         if (!files) {
             plan_programs (nodes, plan->prefix, plan->tree ? plan->tree : "", &all[k]);
             continue;
         }
         while (strcmp (files->host, all[k].host) != 0)
             files++;
-        set_script (&all[k], unpack (files));
+        all[k].command = unpack (files);
         if (!(all[k].input = pack (files, &err)))
             exit (tool_fail (NULL, &err));
     }
@@ -390,9 +391,9 @@ static int mark_here (const nodes_t *nodes, bool again)
         dfs_error_t err = {0};
         if (!node->chosen || !node->local)
             continue;
-        io_mkdir (nodes->cluster->log_dir, 0755, NULL);
         if (seed_marks (nodes->cluster, node->role, node->config, again, &err) < 0)
             tool_worst (&status, tool_fail (node->config->name, &err));
+        io_mkdir (nodes->cluster->log_dir, 0755, NULL);
     }
     return status;
 }

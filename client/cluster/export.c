@@ -32,16 +32,11 @@ static int copy_file (const char *from, const char *dir, const char *name, mode_
     return rc;
 }
 
-static bool is_needed (const nodes_t *nodes, const char *name, const char *path)
+static bool is_needed (const nodes_t *nodes, const char *name)
 {
-    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
-        const cluster_gateway_t *gateway = &node->config->gateway;
-        if (node->chosen &&
-            (deploy_needs_key (nodes->cluster, node, name) ||
-             (gateway->certificate && (strcmp (path, gateway->certificate) == 0 ||
-                                       strcmp (path, gateway->certificate_key) == 0))))
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        if (node->chosen && deploy_needs_key (nodes->cluster, node, name))
             return true;
-    }
     return false;
 }
 
@@ -53,7 +48,7 @@ static int copy_keys (const nodes_t *nodes, const char *dir, dfs_error_t *err)
 
     for (const struct dirent *entry; rc == 0 && keys && (entry = readdir (keys));) {
         char *path = node_path (cluster->keys_dir, entry->d_name, "");
-        if (is_needed (nodes, entry->d_name, path))
+        if (is_needed (nodes, entry->d_name))
             rc = copy_file (path, dir, entry->d_name, 0600, err);
         free (path);
     }
@@ -70,7 +65,7 @@ static int check_leftovers (const nodes_t *nodes, const char *dir, dfs_error_t *
 
     for (const struct dirent *entry; rc == 0 && (entry = readdir (keys));)
         if (deploy_is_secret (nodes->cluster, entry->d_name) &&
-            !is_needed (nodes, entry->d_name, ""))
+            !is_needed (nodes, entry->d_name))
             rc = fail (err, DFS_EEXIST,
                        "%s contains the secret key %s, which these nodes must not "
                        "have: export to a new directory",
@@ -84,7 +79,7 @@ static int check_leftovers (const nodes_t *nodes, const char *dir, dfs_error_t *
 static int check_master_key (const nodes_t *nodes, const char *dir, dfs_error_t *err)
 {
     char *name = deploy_master_key (nodes->cluster);
-    char *path = name && is_needed (nodes, name, "") ? node_path (dir, name, "") : NULL;
+    char *path = name && is_needed (nodes, name) ? node_path (dir, name, "") : NULL;
     key_list_t theirs = {0};
     int rc = path ? key_list_read (&theirs, path, err) : DFS_ENOENT;
 

@@ -34,12 +34,13 @@ bool hosts_any (const nodes_t *nodes)
 static char *command_for (const nodes_t *nodes, const char *host, const char *role,
                           const char *verb, const char *options, const char *tail)
 {
-    char *args = NULL, *path = tool_quoted (nodes->cluster->path);
+    char *args = NULL, *path = tool_quoted (strrchr (nodes->cluster->path, '/'));
     size_t len;
     FILE *file = open_memstream (&args, &len);
     assert (file);
-    fprintf (file, "%s --here%s%s %s %s", verb, tool_common.quiet ? " -q" : "",
-             tool_common.verbose ? " -v" : "", options, path);
+    fprintf (file, "exec dfs-cluster %s --here%s%s %s \"$dir\"%s", verb,
+             tool_common.quiet ? " -q" : "", tool_common.verbose ? " -v" : "", options,
+             path);
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
         if (is_there (node, host, role))
@@ -47,7 +48,7 @@ static char *command_for (const nodes_t *nodes, const char *host, const char *ro
     }
     fprintf (file, " %s", tail);
     fclose (file);
-    char *command = remote_command (nodes->cluster->dir, args);
+    char *command = remote_script (nodes->cluster, args);
     free (args);
     free (path);
     return command;
@@ -79,6 +80,17 @@ remote_t *hosts_plan (const nodes_t *nodes, const char *role, const char *verb,
         all[k].host = host;
         all[k].command = command_for (nodes, host, role, verb, options, tail);
         (*n)++;
+    }
+    return all;
+}
+
+remote_t *hosts_script (const nodes_t *nodes, const char *script, size_t *n)
+{
+    remote_t *all = hosts_plan (nodes, NULL, "", "", "", n);
+
+    for (size_t k = 0; k < *n; k++) {
+        free (all[k].command);
+        all[k].command = remote_script (nodes->cluster, script);
     }
     return all;
 }

@@ -16,6 +16,8 @@ remote_t *hosts_plan (const nodes_t *nodes, const char *role, const char *verb,
 /* The same for the chosen nodes of this machine, as another process of it; NULL when
  * there are none. */
 char *hosts_local_command (const nodes_t *nodes, const char *verb, const char *options);
+/* Works like hosts_plan, but each host runs SCRIPT through remote_script. */
+remote_t *hosts_script (const nodes_t *nodes, const char *script, size_t *n);
 void hosts_free (remote_t **all_p, size_t n);
 /* Runs them and passes on what they say; returns the first failure, a host that does
  * not answer being TOOL_EXIT_FAILED. */

@@ -11,6 +11,8 @@
 
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/layout.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/tool.h"
 #include "common/config/zpl.h"
@@ -24,9 +26,6 @@
 #define BROKERS_DEFAULT (BROKERS_MAX + 1)
 #define WORKERS_MAX     1000
 #define WORKERS_DEFAULT (WORKERS_MAX + 1)
-#define BROKER_PORTS    5
-#define GATEWAY_PORTS   2
-#define GATEWAY_FIRST   80 /* above the base, where workers leave room */
 
 enum {
     KEY_NAME = 256,
@@ -42,6 +41,11 @@ enum {
     KEY_WORKERS_ON,
     KEY_BROKERS_ON,
     KEY_GATEWAYS,
+    KEY_GATEWAYS_ON,
+    KEY_HOSTS,
+    KEY_DISKS,
+    KEY_SERVICE_DIR,
+    KEY_DRY_RUN,
     KEY_FROM,
     KEY_ENCRYPT,
     KEY_MASTER_KEY
@@ -53,11 +57,22 @@ const tool_option_t init_options[] = {
     {KEY_FROM, "from", "FILE",
      "copy the configuration from FILE with a new cluster ID, ignoring the other "
      "options except for those of encryption"},
+    {KEY_HOSTS, "hosts", "HOST,…",
+     "run a worker on each of these hosts, and a broker on the first three"},
+    {KEY_DISKS, "disks", "PATH,…",
+     "store each worker's chunks below these mount points (default: data)"},
+    {KEY_SERVICE_DIR, "service-directory", "PATH",
+     "run the nodes from PATH on hosts with systemd, or never use systemd with 'none' "
+     "(default: " HOST_SERVICE_DIR ", or DIR if a service can use it)"},
+    {KEY_DRY_RUN, "dry-run", NULL, "only print the configuration"},
     {KEY_HOST, "host", "HOST", "run all nodes on HOST (default: 127.0.0.1)"},
     {KEY_WORKERS_ON, "workers-on", "HOST,…",
      "assign the workers to these hosts, round-robin (default: --host)"},
     {KEY_BROKERS_ON, "brokers-on", "HOST,…",
      "assign the brokers to these hosts, round-robin (default: --host)"},
+    {KEY_GATEWAYS_ON, "gateways-on", "HOST,…",
+     "assign the gateways to these hosts, round-robin (default: --host, or the hosts "
+     "of the brokers)"},
     {KEY_BROKERS, "brokers", "N",
      "create 1, 3 or 5 brokers (default: 1, or one per --brokers-on host)"},
     {KEY_WORKERS, "workers", "N",
@@ -88,29 +103,10 @@ const tool_option_t init_options[] = {
 
 typedef struct plan {
     const char *from, *name, *host, *workers_on, *brokers_on, *chunk_size, *security,
-        *inline_max, *history;
+        *inline_max, *history, *gateways_on, *hosts, *disks, *service_dir;
     unsigned brokers, workers, gateways, replicas, base_port;
-    bool master_key, encrypt;
+    bool master_key, encrypt, dry_run;
 } plan_t;
-
-/* The hosts between the commas of TEXT. */
-static unsigned count_hosts (const char *text)
-{
-    unsigned n = text ? 1 : 0;
-    for (const char *p = text; p && *p; p++)
-        n += *p == ',';
-    return n;
-}
-
-/* Host I of TEXT. Returns owned. */
-static char *pick_host (const char *text, unsigned i)
-{
-    for (; i; i--)
-        text += strcspn (text, ",") + 1;
-    char *host = strndup (text, strcspn (text, ","));
-    assert (host);
-    return host;
-}
 
 static void read_options (plan_t *plan, int argc, char **argv)
 {
@@ -159,6 +155,21 @@ static void read_options (plan_t *plan, int argc, char **argv)
         case KEY_BROKERS_ON:
             plan->brokers_on = value;
             break;
+        case KEY_GATEWAYS_ON:
+            plan->gateways_on = value;
+            break;
+        case KEY_HOSTS:
+            plan->hosts = value;
+            break;
+        case KEY_DISKS:
+            plan->disks = value;
+            break;
+        case KEY_SERVICE_DIR:
+            plan->service_dir = value;
+            break;
+        case KEY_DRY_RUN:
+            plan->dry_run = true;
+            break;
         case KEY_HISTORY:
             plan->history = value;
             break;
@@ -171,11 +182,24 @@ static void read_options (plan_t *plan, int argc, char **argv)
             break;
         }
     tool_operands (argc, 1, 1);
-    unsigned n_hosts = count_hosts (plan->workers_on);
+    if (plan->hosts && !plan->workers_on)
+        plan->workers_on = plan->hosts;
+    if (plan->hosts && !plan->brokers_on) {
+        plan->brokers_on = plan->hosts;
+        if (plan->brokers == BROKERS_DEFAULT)
+            plan->brokers = layout_count_hosts (plan->hosts) < 3 ? 1 : 3;
+    }
+    if (plan->gateways_on && plan->gateways == 0)
+        plan->gateways = layout_count_hosts (plan->gateways_on);
+    if (!plan->gateways_on && !plan->host)
+        plan->gateways_on = plan->brokers_on;
+    if (!plan->host)
+        plan->host = "127.0.0.1";
+    unsigned n_hosts = plan->workers_on ? layout_count_hosts (plan->workers_on) : 0;
     if (plan->workers == WORKERS_DEFAULT)
         plan->workers = n_hosts ? n_hosts : 3;
     if (plan->brokers == BROKERS_DEFAULT)
-        plan->brokers = plan->brokers_on ? count_hosts (plan->brokers_on) : 1;
+        plan->brokers = plan->brokers_on ? layout_count_hosts (plan->brokers_on) : 1;
     if (plan->base_port == 0 && (n_hosts || plan->brokers_on))
         tool_usage ("--base-port 0 cannot be combined with --workers-on or "
                     "--brokers-on: other hosts need fixed ports to reach the brokers");
@@ -201,10 +225,40 @@ static void check_name (const char *name)
                 "--name: must not contain tabs, newlines or other control characters");
 }
 
-/* Returns owned text of cluster.cfg. */
-static char *compose (const plan_t *plan)
+static bool is_network_host (const char *host)
 {
-    char *text = NULL, id[33], node[16], data[32];
+    return !cluster_is_loopback (host);
+}
+
+/* A cluster on 127.0.0.1 is a trial that installs no services, unless it is in their
+ * directory. */
+static const char *service_directory (const plan_t *plan, const layout_t *layout,
+                                      const char *dir)
+{
+    if (plan->service_dir)
+        return strcmp (plan->service_dir, "none") == 0 ? NULL : plan->service_dir;
+    if (strcmp (dir, HOST_SERVICE_DIR) == 0)
+        return dir;
+    if (plan->base_port == 0 || !layout_any_host (layout, is_network_host))
+        return NULL;
+    return seed_service_directory (dir, layout_any_host (layout, node_is_local));
+}
+
+/* Returns owned text of cluster.cfg. */
+static char *compose (const plan_t *plan, const char *dir)
+{
+    const layout_t layout = {
+        .brokers = {plan->brokers_on ? plan->brokers_on : plan->host, plan->brokers},
+        .workers = {plan->workers_on ? plan->workers_on : plan->host, plan->workers},
+        .gateways = {plan->gateways_on ? plan->gateways_on : plan->host,
+                     plan->gateways},
+        .base_port = plan->base_port,
+        .one_location = !plan->workers_on,
+        /* Without keys there are only administrators. */
+        .gateway_user = strcmp (plan->security, "curve") ? "admin" : "gateway",
+        .worker_data = plan->disks};
+    const char *service_dir = service_directory (plan, &layout, dir);
+    char *text = NULL, id[33];
     uint8_t raw[16];
     size_t len;
     check_name (plan->name);
@@ -215,62 +269,19 @@ static char *compose (const plan_t *plan)
     fprintf (file, "#   Configuration of a dfs cluster. Every host uses this file. See "
                    "cluster.cfg(5).\n\ncluster\n    name = ");
     zpl_print (file, plan->name);
-    fprintf (file, "\n    id = %s\n    security = %s\n    keys = keys\n\n", id,
+    fprintf (file, "\n    id = %s\n    security = %s\n    keys = keys\n", id,
              plan->security);
+    if (service_dir) {
+        fputs ("    service-directory = ", file);
+        zpl_print (file, service_dir);
+        fputc ('\n', file);
+    }
     fprintf (file,
-             "policy\n    replicas = %u\n    chunk-size = %s\n    history = %s\n"
+             "\npolicy\n    replicas = %u\n    chunk-size = %s\n    history = %s\n"
              "    inline-max = %s\n\n",
              plan->replicas, plan->chunk_size, plan->history, plan->inline_max);
-    fprintf (file,
-             "heartbeat\n    interval = 500ms\n    timeout = 2500ms\n\nbrokers\n");
-    unsigned port = plan->base_port;
-    for (unsigned i = 1; i <= plan->brokers; i++) {
-        snprintf (node, sizeof node, "b%u", i);
-        snprintf (data, sizeof data, "data/%s", node);
-        char *host =
-            plan->brokers_on
-                ? pick_host (plan->brokers_on, (i - 1) % count_hosts (plan->brokers_on))
-                : NULL;
-        seed_node_text (file, node, host ? host : plan->host, port, data, NULL);
-        free (host);
-        port += port ? BROKER_PORTS : 0;
-    }
-    /* Workers begin at the next round number: 9010, or 9020 above three brokers. */
-    if (port)
-        port = plan->base_port + (port - plan->base_port + 9) / 10 * 10;
-    fprintf (file, "\nworkers\n");
-    for (unsigned i = 1; i <= plan->workers; i++) {
-        unsigned n_hosts = count_hosts (plan->workers_on);
-        char *host = n_hosts ? pick_host (plan->workers_on, (i - 1) % n_hosts) : NULL;
-        snprintf (node, sizeof node, "w%u", i);
-        snprintf (data, sizeof data, "data/%s", node);
-        /* Copies go to different hosts first. */
-        char *location = node_path (host ? host : "local", node, "");
-        if (port > 65535) {
-            fclose (file);
-            free (text);
-            free (location);
-            free (host);
-            tool_usage ("--base-port: %u is too high: the ports of the nodes would "
-                        "exceed 65535",
-                        plan->base_port);
-        }
-        seed_node_text (file, node, host ? host : plan->host, port, data, location);
-        free (location);
-        free (host);
-        port += port ? 1 : 0;
-    }
-    /* Without keys there are only administrators. */
-    const char *user = strcmp (plan->security, "curve") ? "admin" : "gateway";
-    if (plan->gateways)
-        fprintf (file, "\ngateways\n");
-    if (port)
-        port = port > plan->base_port + GATEWAY_FIRST ? (port + 9) / 10 * 10
-                                                      : plan->base_port + GATEWAY_FIRST;
-    for (unsigned i = 1; i <= plan->gateways; i++, port += port ? GATEWAY_PORTS : 0)
-        fprintf (file,
-                 "    g%u\n        host = %s\n        port = %u\n        user = %s\n",
-                 i, plan->host, port, user);
+    fprintf (file, "heartbeat\n    interval = 500ms\n    timeout = 2500ms\n\n");
+    layout_print (&layout, file);
     fclose (file);
     return text;
 }
@@ -370,10 +381,10 @@ static int make_all (const cluster_t *cluster, const char *text, dfs_error_t *er
     int rc = make_keys (cluster, err);
     /* Other hosts mark theirs when they are deployed to. */
     for (size_t i = 0; rc == 0 && i < cluster->n_brokers; i++)
-        if (node_is_local (cluster->brokers[i].host))
+        if (node_runs_here (cluster, cluster->brokers[i].host))
             rc = seed_marks (cluster, "broker", &cluster->brokers[i], false, err);
     for (size_t i = 0; rc == 0 && i < cluster->n_workers; i++)
-        if (node_is_local (cluster->workers[i].host))
+        if (node_runs_here (cluster, cluster->workers[i].host))
             rc = seed_marks (cluster, "worker", &cluster->workers[i], false, err);
     if (rc == 0)
         rc = make_directory (cluster->run_dir, 0755, err);
@@ -387,43 +398,39 @@ static int make_all (const cluster_t *cluster, const char *text, dfs_error_t *er
 
 static void say_made (const cluster_t *cluster, const char *dir)
 {
-    char *quoted = tool_quoted (dir), *deploy = NULL;
-    const char *end = *dir == '-' ? "-- " : "";
-    bool elsewhere = false;
-    for (size_t i = 0; i < cluster->n_brokers + cluster->n_workers; i++)
-        elsewhere =
-            elsewhere ||
-            !node_is_local (i < cluster->n_brokers
-                                ? cluster->brokers[i].host
-                                : cluster->workers[i - cluster->n_brokers].host);
-    if (elsewhere && asprintf (&deploy,
-                               "copy the configuration and keys to the hosts with: "
-                               "dfs-cluster deploy %s%s\n",
-                               end, quoted) < 0)
-        abort ();
-    tool_say ("created cluster '%s' with %zu broker%s and %zu worker%s: %s\n%sstart "
-              "the cluster with: dfs-cluster start %s%s\n",
+    char *quoted = tool_quoted (dir);
+    const cluster_node_t *node;
+    bool network = false;
+    for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
+        network |= is_network_host (node->host);
+    tool_say ("created cluster '%s' with %zu broker%s and %zu worker%s: %s\n",
               cluster->name, cluster->n_brokers, cluster->n_brokers == 1 ? "" : "s",
-              cluster->n_workers, cluster->n_workers == 1 ? "" : "s", cluster->path,
-              deploy ? deploy : "", end, quoted);
-    free (deploy);
+              cluster->n_workers, cluster->n_workers == 1 ? "" : "s", cluster->path);
+    if (cluster->service_dir)
+        tool_say ("hosts with systemd will run their nodes from %s\n",
+                  cluster->service_dir);
+    if (network && cluster->brokers[0].port)
+        layout_say_firewall (cluster);
+    tool_say ("start the cluster with: dfs-cluster %s %s%s\n",
+              network || cluster->service_dir ? "apply" : "start",
+              *dir == '-' ? "-- " : "", quoted);
     free (quoted);
 }
 
 int verb_init (int argc, char **argv)
 {
-    plan_t plan = {.host = "127.0.0.1",
-                   .chunk_size = "4MiB",
+    plan_t plan = {.chunk_size = "4MiB",
                    .security = "curve",
                    .inline_max = "4KiB",
                    .history = "24h",
                    .brokers = BROKERS_DEFAULT,
                    .workers = WORKERS_DEFAULT,
-                   .base_port = 9000};
+                   .base_port = LAYOUT_BASE_PORT};
     dfs_error_t err = {0};
     char dir[PATH_MAX];
     read_options (&plan, argc, argv);
     const char *given = argv[optind];
+    const bool existed = access (given, F_OK) == 0;
     if (make_path (given, &err) < 0)
         return tool_fail (given, &err);
     if (!realpath (given, dir))
@@ -440,19 +447,23 @@ int verb_init (int argc, char **argv)
         free (path);
         return dfs_error_status (DFS_EEXIST);
     }
-    char *text = plan.from ? adopt (plan.from, &err) : compose (&plan);
+    char *text = plan.from ? adopt (plan.from, &err) : compose (&plan, dir);
     cluster_t *cluster = text ? seed_try (path, text, plan.from, &err) : NULL;
     if (cluster)
         text = seed_note_encryption (text, plan.master_key);
     if (!cluster)
         status = tool_fail (
             plan.from && strstr (err.text, plan.from) ? NULL : plan.from, &err);
+    else if (plan.dry_run)
+        fputs (text, stdout);
     else if (seed_check_unused (cluster, &err) < 0 ||
              seed_encryption_keys (cluster, plan.master_key, plan.encrypt, &err) < 0 ||
              make_all (cluster, text, &err) < 0)
         status = tool_fail (given, &err);
     else
         say_made (cluster, given);
+    if (plan.dry_run && !existed)
+        rmdir (dir);
     cluster_destroy (&cluster);
     free (text);
     free (path);

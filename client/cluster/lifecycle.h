@@ -17,6 +17,8 @@ int lifecycle_start (nodes_t *nodes, unsigned timeout_ms);
 int lifecycle_ensure (nodes_t *nodes);
 /* SIGTERM, and SIGKILL after TIMEOUT_MS. */
 int lifecycle_stop (nodes_t *nodes, unsigned timeout_ms);
+/* Stops the chosen nodes, and keeps them from starting at boot. */
+int lifecycle_retire (nodes_t *nodes);
 /* Restarts the chosen nodes one after the other, workers first; goes on only when the
  * cluster is healthy, and stops at the first failure. */
 int lifecycle_roll (nodes_t *nodes, unsigned stop_ms, unsigned start_ms);

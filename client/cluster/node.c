@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "client/cluster/node.h"
+#include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
 #include "common/net/resolve.h"
 
@@ -116,6 +117,36 @@ bool node_is_local (const char *host)
     return rc == 0 && is_own_address (address);
 }
 
+bool node_runs_here (const cluster_t *cluster, const char *host)
+{
+    return node_is_local (host) && host_mode_is_own_directory (cluster);
+}
+
+const char *node_path_below (const char *dir, const char *path)
+{
+    const size_t len = strlen (dir);
+
+    return strncmp (path, dir, len) == 0 && path[len] == '/' && !strstr (path, "/../")
+               ? path + len + 1
+               : NULL;
+}
+
+size_t node_files (const cluster_t *cluster, const node_t *node,
+                   const char *files[NODE_FILES])
+{
+    const cluster_node_t *config = node->config;
+    const char *const named[NODE_FILES] = {
+        config->gateway.certificate, config->gateway.certificate_key,
+        config->bucket.credentials, config->bucket.ca,
+        strcmp (node->role, "broker") == 0 ? cluster->master_key_file : NULL};
+    size_t n = 0;
+
+    for (size_t i = 0; i < NODE_FILES; i++)
+        if (named[i])
+            files[n++] = named[i];
+    return n;
+}
+
 static void add (nodes_t *self, const cluster_node_t *config, const char *role)
 {
     node_t *node = &self->all[self->n];
@@ -128,21 +159,33 @@ static void add (nodes_t *self, const cluster_node_t *config, const char *role)
     else if (self->n && strcmp (node[-1].config->host, config->host) == 0)
         node->local = node[-1].local;
     else
-        node->local = node_is_local (config->host);
+        node->local = node_runs_here (self->cluster, config->host);
     self->n++;
 }
 
-nodes_t *nodes_new (const char *dir, char **names, int n, bool here)
+static nodes_t *list_nodes (cluster_t *c, bool here)
 {
     nodes_t *self = calloc (1, sizeof *self);
     assert (self);
     self->here = here;
-    cluster_t *c = self->cluster = node_cluster (dir);
+    self->cluster = c;
     self->all = calloc (cluster_members (c), sizeof *self->all);
     assert (self->all);
     const char *role;
     for (const cluster_node_t *at; (at = cluster_member (c, self->n, &role));)
         add (self, at, role);
+    return self;
+}
+
+nodes_t *nodes_of (cluster_t *cluster)
+{
+    return list_nodes (cluster, false);
+}
+
+nodes_t *nodes_new (const char *dir, char **names, int n, bool here)
+{
+    cluster_t *c = node_cluster (dir);
+    nodes_t *self = list_nodes (c, here);
     self->named = n > 0;
     for (size_t i = 0; i < self->n && self->named; i++)
         self->all[i].chosen = false;

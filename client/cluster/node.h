@@ -12,11 +12,11 @@
 typedef struct node {
     const cluster_node_t *config; /* borrowed from the cluster */
     const char *role;             /* as cluster_member has it */
-    bool local;                   /* its host is this machine */
+    bool local;                   /* see node_runs_here */
     bool chosen;                  /* named by the user, or all were meant */
     pid_t child;                  /* started by this run of the program, else 0 */
     off_t log_start;              /* where its log stood then */
-    bool started;                 /* on another host, by this run of the program */
+    bool started;                 /* by this run, on another host or under systemd */
     bool missing;                 /* started, and no broker counts it as up */
 } node_t;
 
@@ -42,9 +42,22 @@ cluster_t *node_cluster (const char *dir);
 /* NAMES (N of them; none: all) choose. Unknown names end the program with 2. HERE:
  * whatever their `host` says, they are on this machine. */
 nodes_t *nodes_new (const char *dir, char **names, int n, bool here);
+/* Takes CLUSTER, which may be a draft from seed_try, and chooses all of its nodes. */
+nodes_t *nodes_of (cluster_t *cluster);
 void nodes_destroy (nodes_t **self_p);
 /* Whether HOST is this machine. */
 bool node_is_local (const char *host);
+/* Returns true if the nodes of HOST run on this machine, and from the directory of
+ * CLUSTER. Nodes in a separate service directory are reached like those of other hosts.
+ */
+bool node_runs_here (const cluster_t *cluster, const char *host);
+/* Lists the files that cluster.cfg names for NODE, such as a certificate. Returns their
+ * number. */
+enum { NODE_FILES = 5 };
+size_t node_files (const cluster_t *cluster, const node_t *node,
+                   const char *files[NODE_FILES]);
+/* Returns the part of PATH after DIR and a slash, or NULL if PATH is not below DIR. */
+const char *node_path_below (const char *dir, const char *path);
 /* "127.0.0.1:9000": the port from the config or the ready file, "?" when it is not
  * known; of a link its host alone. Returns BUF. */
 char *node_endpoint (const cluster_t *cluster, const node_t *node, char *buf,

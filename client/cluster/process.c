@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "client/cluster/process.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/unit.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/units.h"
@@ -154,6 +156,9 @@ bool process_find (const cluster_t *cluster, const node_t *node, process_t *p)
         p->ready = true;
         return true;
     }
+    if (host_mode_is_service (cluster) && (pid = unit_pid (node)) &&
+        try_pid (cluster, node, pid, p))
+        return true;
     pid = remembered (cluster, node);
     return pid && try_pid (cluster, node, pid, p);
 }
@@ -173,6 +178,15 @@ int process_signal (const process_t *p, int number, dfs_error_t *err)
         return fail_errno (err, "cannot send signal %d to process %d", number,
                            (int)p->pid);
     return 0;
+}
+
+int process_reload (const cluster_t *cluster, const node_t *node, const process_t *p,
+                    dfs_error_t *err)
+{
+    if (!p->ready || strcmp (node->role, "link") == 0 ||
+        !host_mode_is_service (cluster) || unit_pid (node) != p->pid)
+        return process_signal (p, SIGHUP, err);
+    return unit_control (node, "reload", err);
 }
 
 bool process_wait_gone (const cluster_t *cluster, const node_t *node,

@@ -21,6 +21,9 @@ bool process_find (const cluster_t *cluster, const node_t *node, process_t *p);
 bool process_is (const cluster_t *cluster, const node_t *node, pid_t pid);
 void process_close (process_t *p);
 int process_signal (const process_t *p, int number, dfs_error_t *err);
+/* Sends SIGHUP, through the unit if systemd runs the node. */
+int process_reload (const cluster_t *cluster, const node_t *node, const process_t *p,
+                    dfs_error_t *err);
 /* Waits until it is gone; false at the deadline. */
 bool process_wait_gone (const cluster_t *cluster, const node_t *node,
                         const process_t *p, unsigned ms);

@@ -176,8 +176,7 @@ int program_start (const cluster_t *cluster, node_t *node, dfs_error_t *err)
     return rc;
 }
 
-/* Takes the value of err="…" out of a log line, in place. */
-static char *reason (char *line)
+char *program_reason (char *line)
 {
     char *p = strstr (line, " err=\"");
     if (!p)
@@ -213,7 +212,7 @@ char *program_last_words (const cluster_t *cluster, const node_t *node)
     while (len && text[len - 1] == '\n')
         text[--len] = 0;
     char *line = strrchr (text, '\n');
-    char *words = strdup (reason (line ? line + 1 : text));
+    char *words = strdup (program_reason (line ? line + 1 : text));
     assert (words);
     free (text);
     return words;

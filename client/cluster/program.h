@@ -16,5 +16,7 @@ int program_start (const cluster_t *cluster, node_t *node, dfs_error_t *err);
 /* What the log has said last since the start: its err= when it has one, else the whole
  * line. Returns owned; "" when nothing. */
 char *program_last_words (const cluster_t *cluster, const node_t *node);
+/* Takes the value of err="…" out of a log line, in place. */
+char *program_reason (char *line);
 
 #endif

@@ -13,8 +13,10 @@
 
 #include "client/cluster/program.h"
 #include "client/cluster/remote.h"
+#include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define OUTPUT_MAX    (256 * 1024 * 1024)
@@ -27,30 +29,26 @@
 
 extern char **environ;
 
-char *remote_command (const char *dir, const char *args)
+char *remote_sh (char *script)
 {
-    char *own = program_directory (), *script = NULL, *command = NULL;
-    char *d = tool_quoted (dir), *o = tool_quoted (own);
-    if (asprintf (&script, "PATH=%s/bin:\"$PATH\":%s; exec dfs-cluster %s", d, o,
-                  args) < 0)
-        abort ();
     char *quoted = tool_quoted (script);
-    /* Whatever the login shell is. */
-    if (asprintf (&command, "exec sh -c %s", quoted) < 0)
-        abort ();
+    char *command = memory_printf ("exec sh -c %s", quoted);
+
     free (quoted);
     free (script);
-    free (d);
-    free (o);
-    free (own);
     return command;
+}
+
+char *remote_script (const cluster_t *cluster, const char *script)
+{
+    return remote_sh (host_mode_script (cluster, script, false));
 }
 
 char *remote_shell (const char *host, const char *command)
 {
     const char *ssh = getenv ("DFS_SSH");
     char bare[256];
-    if (!host) {
+    if (!host || node_is_local (host)) {
         char *copy = strdup (command);
         assert (copy);
         return copy;
@@ -243,7 +241,7 @@ static const char *last_line (char *text)
     return line ? line + 1 : text;
 }
 
-void remote_run (remote_t *all, size_t n, unsigned timeout_ms)
+static void run_all (remote_t *all, size_t n, unsigned timeout_ms)
 {
     uint64_t end = clock_mono () + timeout_ms * MS;
     signal (SIGPIPE, SIG_IGN);
@@ -261,8 +259,30 @@ void remote_run (remote_t *all, size_t n, unsigned timeout_ms)
         if (step (all, n, timeout_ms ? (int)((end - now) / MS) + 1 : -1) == 0)
             break;
     }
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n; i++)
         give_up (&all[i]);
+}
+
+int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *err)
+{
+    remote_t r = {.command = command};
+    int rc = 0;
+
+    run_all (&r, 1, timeout_ms);
+    if (!r.answered)
+        rc = fail (err, DFS_ETIMEOUT, "timed out waiting for '%.100s'", command);
+    else if (r.status)
+        rc = fail (err, DFS_ESYS, "'%.100s' failed: %s", command, last_line (r.err));
+    if (out)
+        *out = memory_strdup (r.out ? r.out : "");
+    remote_clear (&r);
+    return rc;
+}
+
+void remote_run (remote_t *all, size_t n, unsigned timeout_ms)
+{
+    run_all (all, n, timeout_ms);
+    for (size_t i = 0; i < n; i++) {
         if (all[i].answered)
             continue;
         const char *words = last_line (all[i].err);

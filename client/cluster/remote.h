@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "common/error.h"
+#include "msgs/config/cluster.h"
 
 typedef struct remote {
     const char *host; /* borrowed; NULL: this machine, without ssh */
@@ -29,9 +29,13 @@ void remote_clear (remote_t *self);
 /* COMMAND for the shell of HOST (NULL: this machine) as one for that of this machine.
  * Returns owned. */
 char *remote_shell (const char *host, const char *command);
-/* `dfs-cluster ARGS` as a command for the shell of a host that has the cluster in DIR:
- * from DIR/bin, from PATH, or where this program is. ARGS are quoted already. Returns
- * owned. */
-char *remote_command (const char *dir, const char *args);
+/* Returns a command for any login shell that runs SCRIPT as host_mode_script describes.
+ * The caller frees it. */
+char *remote_script (const cluster_t *cluster, const char *script);
+/* Takes SCRIPT, and returns a command that runs it in sh, whatever the login shell is. */
+char *remote_sh (char *script);
+/* Takes COMMAND, and runs it on this machine. Unless OUT is NULL, *OUT always receives
+ * the output, which the caller frees. */
+int remote_here (char *command, unsigned timeout_ms, char **out, dfs_error_t *err);
 
 #endif

@@ -9,6 +9,8 @@
 
 #include "client/cluster/node.h"
 #include "client/cluster/seed.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/unit.h"
 #include "client/tool/master_key.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -34,6 +36,14 @@ void seed_node_text (FILE *file, const char *name, const char *host, unsigned po
         fprintf (file, "        bind = %s\n", seed_bind (host));
     if (location)
         fprintf (file, "        location = %s\n", location);
+}
+
+const char *seed_service_directory (const char *dir, bool has_local_nodes)
+{
+    /* The files of a service belong to the user dfs, so only root can share them. */
+    return host_mode_is_hidden (dir) || (has_local_nodes && geteuid () != 0)
+               ? HOST_SERVICE_DIR
+               : dir;
 }
 
 int seed_keys (const cluster_t *cluster, const char *role, const char *name,
@@ -83,6 +93,19 @@ static bool is_empty (const char *path)
     return empty;
 }
 
+bool seed_was_marked (const cluster_t *cluster, const cluster_node_t *node, size_t i)
+{
+    char *path = node_path (cluster->run_dir, node->name, ".marks");
+    void *list = NULL;
+    size_t len;
+    const bool marked = io_slurp (path, LIST_MAX, &list, &len, NULL) == 0 &&
+                        was_marked (list, node->data[i]);
+
+    free (list);
+    free (path);
+    return marked;
+}
+
 static int mark_one (const char *dir, const mark_t *mark, bool before, bool again,
                      dfs_error_t *err)
 {
@@ -115,6 +138,19 @@ int seed_has_mark (const cluster_t *cluster, const char *role,
                        node->data[i]);
 }
 
+/* Root creates the parents of a data directory, and the user dfs must pass them. */
+static void make_parents (const char *dir)
+{
+    char *path = memory_strdup (dir);
+
+    for (char *slash = path; (slash = strchr (slash + 1, '/')); *slash = '/') {
+        *slash = 0;
+        if (mkdir (path, 0755) == 0)
+            chmod (path, 0755);
+    }
+    free (path);
+}
+
 int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t *node,
                 bool again, dfs_error_t *err)
 {
@@ -125,7 +161,10 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
     char *path = node_path (cluster->run_dir, node->name, ".marks"), *fresh = NULL;
     void *list = NULL;
     size_t len = 0;
-    int rc = io_mkdir (cluster->run_dir, 0755, err);
+    int rc = host_mode_claim (cluster, err);
+    const bool service = host_mode_is_service (cluster);
+    if (rc == 0)
+        rc = io_mkdir (cluster->run_dir, 0755, err);
     rc = rc == DFS_EEXIST ? 0 : rc;
     if (rc == 0 && access (path, F_OK) == 0)
         rc = io_slurp (path, LIST_MAX, &list, &len, err);
@@ -133,13 +172,20 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
     assert (file);
     for (size_t i = 0; rc == 0 && i < node->n_data; i++) {
         rng_secret (mark.disk_id, sizeof mark.disk_id);
-        rc = mark_one (node->data[i], &mark, was_marked (list, node->data[i]), again,
-                       err);
+        /* The user dfs would become the owner of the other files in the directory. */
+        if (service && (rc = seed_has_mark (cluster, role, node, i, err)) < 0)
+            break;
+        const bool before = was_marked (list, node->data[i]);
+        if (service && (again || !before))
+            make_parents (node->data[i]);
+        rc = mark_one (node->data[i], &mark, before, again, err);
         fprintf (file, "%s\n", node->data[i]);
     }
     fclose (file);
     if (rc == 0 && (!list || strcmp (list, fresh)))
         rc = io_replace (path, fresh, len, 0644, err);
+    if (service)
+        unit_own_files (cluster, &(node_t){.config = node, .role = role});
     free (fresh);
     free (list);
     free (path);

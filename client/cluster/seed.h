@@ -14,6 +14,8 @@ void seed_node_text (FILE *file, const char *name, const char *host, unsigned po
                      const char *data, const char *location);
 /* Returns the address on which a new node at HOST listens. */
 const char *seed_bind (const char *host);
+/* Returns the default of cluster/service-directory for the absolute path DIR. */
+const char *seed_service_directory (const char *dir, bool has_local_nodes);
 /* Keys of NODE in the cluster's directory; existing ones are an error (DFS_EEXIST). */
 int seed_keys (const cluster_t *cluster, const char *role, const char *name,
                dfs_error_t *err);
@@ -26,6 +28,8 @@ int seed_marks (const cluster_t *cluster, const char *role, const cluster_node_t
  * an error. */
 int seed_has_mark (const cluster_t *cluster, const char *role,
                    const cluster_node_t *node, size_t i, dfs_error_t *err);
+/* Returns true if data directory I of NODE has had a label on this host. */
+bool seed_was_marked (const cluster_t *cluster, const cluster_node_t *node, size_t i);
 /* Loads TEXT as if it were PATH, without leaving anything. Errors name the line of
  * SOURCE, where TEXT comes from; when that is NULL the text is ours, and a bad value came
  * from an option. Returns owned. */

@@ -10,6 +10,8 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
 #include "client/cluster/program.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/unit.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -94,14 +96,22 @@ static int check_key (const cluster_t *cluster, const node_t *node, dfs_error_t 
 }
 
 /* Starts one; *STARTED counts. */
-static int start_node (nodes_t *nodes, node_t *node, size_t *started)
+static int start_node (nodes_t *nodes, node_t *node, unsigned timeout_ms,
+                       size_t *started)
 {
     dfs_error_t err = {0};
     process_t p;
     if (!node->local)
         return 0;
-    if (process_find (nodes->cluster, node, &p)) {
-        process_close (&p);
+    if (host_mode_claim (nodes->cluster, &err) < 0)
+        return tool_fail (node->config->name, &err);
+    const bool service = host_mode_is_service (nodes->cluster);
+    if (service && unit_install (nodes->cluster, node, &err) < 0)
+        return tool_fail (node->config->name, &err);
+    const bool found = process_find (nodes->cluster, node, &p);
+    process_close (&p);
+    /* A unit that is not ready may be failing repeatedly, so its result is awaited. */
+    if (found && (p.ready || !service)) {
         if (nodes->named) {
             tool_error (node->config->name, "the node is already running (process %d)",
                         (int)p.pid);
@@ -119,8 +129,10 @@ static int start_node (nodes_t *nodes, node_t *node, size_t *started)
                     "delete its 'bind' line in cluster.cfg",
                     node->config->bind, node->config->host);
     if (check_key (nodes->cluster, node, &err) < 0 ||
-        program_start (nodes->cluster, node, &err) < 0)
+        (service ? unit_start (node, timeout_ms, &err)
+                 : program_start (nodes->cluster, node, &err)) < 0)
         return tool_fail (node->config->name, &err);
+    node->started = service;
     (*started)++;
     return 0;
 }
@@ -151,7 +163,8 @@ static int start_role (nodes_t *nodes, const char *role, unsigned timeout_ms,
     int status = 0;
     for (size_t i = 0; i < nodes->n; i++)
         if (nodes->all[i].chosen && strcmp (nodes->all[i].role, role) == 0)
-            tool_worst (&status, start_node (nodes, &nodes->all[i], started));
+            tool_worst (&status,
+                        start_node (nodes, &nodes->all[i], timeout_ms, started));
     tool_worst (&status, start_elsewhere (nodes, role, timeout_ms));
     tool_worst (&status, wait_ready (nodes, role, deadline));
     return status;
@@ -162,11 +175,12 @@ static void report (const nodes_t *nodes)
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
         char endpoint[320];
-        if (node->child && !node->missing)
+        const pid_t pid = node->local && node->started ? unit_pid (node) : node->child;
+        if (pid && !node->missing)
             tool_say ("%s %s: %s %s (process %d)\n", node->role, node->config->name,
                       node->config->bind ? "serving on" : "running on",
                       node_endpoint (nodes->cluster, node, endpoint, sizeof endpoint),
-                      (int)node->child);
+                      (int)pid);
     }
 }
 

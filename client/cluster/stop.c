@@ -9,6 +9,8 @@
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/unit.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -46,6 +48,7 @@ static int stop_here (nodes_t *nodes, unsigned timeout_ms)
     assert (all);
     int status = 0;
     size_t n = 0;
+    const bool service = host_mode_is_service (nodes->cluster);
     /* Brokers come first: they would take the workers' leaving for deaths. */
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
@@ -55,13 +58,20 @@ static int stop_here (nodes_t *nodes, unsigned timeout_ms)
             continue;
         if (!node->local)
             continue;
-        if (!process_find (nodes->cluster, node, &all[i])) {
+        const bool found = process_find (nodes->cluster, node, &all[i]);
+        const bool in_unit = service && found && unit_pid (node) == all[i].pid;
+        if (service &&
+            unit_control (node, in_unit ? "stop --no-block" : "stop", &err) < 0)
+            tool_worst (&status, tool_fail (node->config->name, &err));
+        if (!found) {
             if (nodes->named)
                 tool_say ("%s %s: was not running\n", node->role, node->config->name);
             process_forget (nodes->cluster, node);
             continue;
         }
         n++;
+        if (in_unit)
+            continue;
         /* One that is frozen takes its SIGTERM when it goes on. */
         if (process_signal (&all[i], SIGTERM, &err) < 0 ||
             process_signal (&all[i], SIGCONT, &err) < 0) {
@@ -74,6 +84,8 @@ static int stop_here (nodes_t *nodes, unsigned timeout_ms)
         if (all[i].pid) {
             await (nodes->cluster, &nodes->all[i], &all[i], deadline, &status);
             process_close (&all[i]);
+            if (service) /* waits for systemd to finish */
+                unit_control (&nodes->all[i], "stop", NULL);
         }
     free (all);
     if (n == 0 && !nodes->named && !nodes->here && !hosts_any (nodes))
@@ -97,5 +109,23 @@ int lifecycle_stop (nodes_t *nodes, unsigned timeout_ms)
     tool_worst (&status, stop_elsewhere (nodes, "broker", timeout_ms));
     tool_worst (&status, stop_here (nodes, timeout_ms));
     tool_worst (&status, stop_elsewhere (nodes, "worker", timeout_ms));
+    return status;
+}
+
+int lifecycle_retire (nodes_t *nodes)
+{
+    int status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        if (!node->chosen || status ||
+            (node->local && !host_mode_is_service (nodes->cluster)))
+            continue;
+        char *script = unit_removal (node);
+        remote_t host = {.host = node->local ? NULL : node->config->host,
+                         .command = remote_script (nodes->cluster, script)};
+        status = hosts_run (&host, 1, LIFECYCLE_STOP_MS);
+        remote_clear (&host);
+        free (script);
+    }
     return status;
 }

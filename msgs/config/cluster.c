@@ -35,6 +35,8 @@ static const schema_key_t cluster_keys[] = {
      "none|curve"},
     {"keys", SCHEMA_TEXT, offsetof (draft_t, c.keys_dir), "keys", 0, 0, NULL},
     {"user", SCHEMA_TEXT, offsetof (draft_t, c.user), "admin", 0, 0, NULL},
+    {"service-directory", SCHEMA_TEXT, offsetof (draft_t, c.service_dir), NULL, 0, 0,
+     NULL},
     {"master-key-file", SCHEMA_TEXT, offsetof (draft_t, c.master_key_file), NULL, 0, 0,
      NULL},
     {"master-key-command", SCHEMA_TEXT, offsetof (draft_t, c.master_key_command), NULL,
@@ -182,6 +184,7 @@ static void cluster_clear (cluster_t *self)
     free (self->alarm_command);
     free (self->run_dir);
     free (self->log_dir);
+    free (self->service_dir);
 }
 
 void cluster_destroy (cluster_t **self_p)
@@ -326,6 +329,10 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
     if ((rc = schema_read (cluster_keys, COUNT (cluster_keys), zpl,
                            zpl_child (root, "cluster"), draft, err)) < 0)
         return rc;
+    if (c->service_dir && (*c->service_dir != '/' || !c->service_dir[1]))
+        return zpl_fail (zpl, zpl_child (root, "cluster")->line, err,
+                         "service-directory: '%s' is not an absolute path below /",
+                         c->service_dir);
     if (c->master_key_file && c->master_key_command)
         return zpl_fail (zpl, zpl_child (root, "cluster")->line, err,
                          "set either 'master-key-file' or 'master-key-command', but "

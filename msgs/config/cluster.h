@@ -63,6 +63,7 @@ typedef struct cluster {
     char *keys_dir; /* absolute */
     char *run_dir;  /* absolute: ready files, pids */
     char *log_dir;
+    char *service_dir; /* the cluster's directory on hosts with systemd, or NULL */
     /* The source of the master key, for brokers. All three are unset by default. */
     char *master_key_file; /* absolute */
     char *master_key_command;

@@ -36,20 +36,19 @@ char *host_files_enter (const cluster_t *cluster)
     char id[2 * sizeof cluster->id + 1];
     char *name = deploy_master_key (cluster);
     char *path = name ? node_path (cluster->keys_dir, name, "") : NULL;
-    char *words[] = {tool_quoted (cluster->dir),
-                     tool_quoted (strrchr (cluster->path, '/') + 1),
+    char *words[] = {tool_quoted (strrchr (cluster->path, '/') + 1),
                      tool_quoted (relative (cluster, cluster->keys_dir)),
-                     tool_quoted (path ? path : "/dev/null")};
+                     tool_quoted (path ? relative (cluster, path) : "/dev/null")};
 
     digest_hex (cluster->id, sizeof cluster->id, id);
     char *script = memory_printf (
-        "set -e; cd %s; config=%s keys=%s master=%s; "
+        "set -e; cd \"$dir\"; config=%s keys=%s master=%s; "
         "if test -e \"$config\" && ! grep -qi '^ *id *= *\"*%s' \"$config\"; then "
         "echo \"$(pwd) already holds another cluster\" >&2; exit 4; fi; "
         "show () { test ! -e \"$1\" || tr -d '\\0' <\"$1\"; }; "
         "state=$({ show \"$config\"; show \"$master\"; } | sha256sum); "
         "state=${state%%%% *}; ",
-        words[0], words[1], words[2], words[3], id);
+        words[0], words[1], words[2], id);
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         free (words[i]);
     free (path);
@@ -59,7 +58,7 @@ char *host_files_enter (const cluster_t *cluster)
 
 char *host_files_list (const cluster_t *cluster)
 {
-    char *dir = tool_quoted (cluster->dir), *enter = host_files_enter (cluster);
+    char *enter = host_files_enter (cluster);
     char *master = deploy_master_key (cluster);
 
     if (master)
@@ -67,17 +66,17 @@ char *host_files_list (const cluster_t *cluster)
     free (master);
     char *script = memory_printf (
         "end () { printf '\\0'; }; end; "
-        "test -e %s || { sha256sum </dev/null; end; end; end; end; end; exit; }; %s"
+        "test -e \"$dir\" || { sha256sum </dev/null; "
+        "end; end; end; end; end; exit; }; %s"
         "for f in \"$config\" \"$keys\"/* " HOST_CLUSTERS "/*/keys/* " HOST_CLUSTERS
         "/*/cluster.cfg " HOST_CLUSTERS "/*/" HOST_DEPLOYED "; do "
         "test ! -f \"$f\" || set -- \"$@\" \"$f\"; done; echo $state; end; "
         "test $# = 0 || stat -L -c '%%Y %%n' -- \"$@\"; end; "
         "sha256sum -- /dev/null \"$@\" 2>/dev/null || :; end; "
         "show \"$config\"; end; show \"$master\"; end",
-        dir, enter);
+        enter);
 
     free (enter);
-    free (dir);
     return script;
 }
 

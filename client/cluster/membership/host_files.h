@@ -23,7 +23,7 @@ typedef struct host_files {
     bool has_master_key;
 } host_files_t;
 
-/* These return shell code, which the caller frees. The first enters the cluster's
+/* These return code for remote_script, which the caller frees. The first enters the cluster's
  * directory, and exits if another cluster is there. It sets $config, $keys, $master and
  * $state. The second does the same, and prints the input of host_files_check. */
 char *host_files_enter (const cluster_t *cluster);

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Decides whether a host runs its nodes under systemd, and from which directory. The
+ * decision is shell code, because the host may not have dfs yet, and because it
+ * determines whether commands run through sudo. doc/design/0069-services.md gives the
+ * reasons. The functions run on the main thread. */
+#ifndef CLIENT_CLUSTER_SERVICE_HOST_MODE_H
+#define CLIENT_CLUSTER_SERVICE_HOST_MODE_H
+
+#include "msgs/config/cluster.h"
+
+#define HOST_SERVICE_DIR "/var/lib/dfs"
+/* This shell code makes $want the service directory of the host. It needs root. */
+#define HOST_CLAIM                                                                     \
+    "umask 022; mkdir -p \"$want\" \"${link%/*}\" && chown dfs:dfs \"$want\" && "      \
+    "{ test \"$link\" -ef \"$want\" || { rmdir \"$link\" 2>/dev/null; "                \
+    "ln -sT \"$want\" \"$link\"; }; } && sync \"$want\" \"${link%/*}\""
+
+/* Returns shell code that runs SCRIPT, which the caller frees. SCRIPT finds the
+ * cluster's directory on the host in $dir, and one of these words in $mode:
+ *
+ *   service  The nodes run under systemd.
+ *   new      The host has no nodes yet, and will run them under systemd.
+ *   move     The nodes are plain processes, and "apply" will move them to $want.
+ *   plain    The nodes are plain processes. If cluster.cfg asks for systemd and the
+ *            host has it, $why names the obstacle.
+ *
+ * SCRIPT runs as root in the first two modes, and also in the third if MOVING is true.
+ */
+char *host_mode_script (const cluster_t *cluster, const char *script, bool moving);
+/* Returns true if the nodes of this machine run from the directory of CLUSTER. */
+bool host_mode_is_own_directory (const cluster_t *cluster);
+/* Makes the directory of CLUSTER the service directory, if this machine is new. */
+int host_mode_claim (const cluster_t *cluster, dfs_error_t *err);
+/* Returns true if systemd runs the nodes in the directory of CLUSTER on this machine.
+ */
+bool host_mode_is_service (const cluster_t *cluster);
+/* Returns true if the sandbox of the units hides PATH, or a reboot deletes it. */
+bool host_mode_is_hidden (const char *path);
+
+#endif

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The installed units are the same for every cluster. A drop-in for each node adds the
+ * paths that follow from cluster.cfg. Node names need no quoting. */
+#include "client/cluster/service/unit.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client/cluster/membership/host_files.h"
+#include "client/cluster/program.h"
+#include "client/cluster/remote.h"
+#include "client/cluster/seed.h"
+#include "client/tool/tool.h"
+#include "common/io.h"
+#include "common/memory.h"
+
+#define UNIT          "dfs-%s@%s.service"
+#define UNIT_OF(node) (node)->role, (node)->config->name
+#define DROP_INS      "/etc/systemd/system/" UNIT ".d"
+#define DROP_IN       DROP_INS "/10-dfs-cluster.conf"
+
+enum { CONTROL_MS = 120000, TEXT_MAX = 1024 * 1024 };
+
+int unit_control (const node_t *node, const char *action, dfs_error_t *err)
+{
+    return remote_here (memory_printf ("systemctl --no-ask-password -q %s " UNIT,
+                                       action, UNIT_OF (node)),
+                        CONTROL_MS, NULL, err);
+}
+
+pid_t unit_pid (const node_t *node)
+{
+    char *text = NULL;
+
+    remote_here (memory_printf ("systemctl show -P MainPID " UNIT, UNIT_OF (node)),
+                 CONTROL_MS, &text, NULL);
+    const pid_t pid = (pid_t)strtol (text, NULL, 10);
+    free (text);
+    return pid;
+}
+
+bool unit_supervises (const node_t *node, pid_t pid)
+{
+    return unit_pid (node) == pid && unit_control (node, "is-enabled", NULL) == 0;
+}
+
+int unit_start (const node_t *node, unsigned timeout_ms, dfs_error_t *err)
+{
+    const long long since = time (NULL);
+    char *log = NULL;
+    const int rc = remote_here (
+        memory_printf ("systemctl --no-ask-password -q start " UNIT, UNIT_OF (node)),
+        timeout_ms, NULL, err);
+
+    if (rc == 0)
+        return DFS_OK;
+    remote_here (memory_printf ("journalctl --sync; journalctl -q -o cat -n 1 -S @%lld "
+                                "_SYSTEMD_UNIT=" UNIT,
+                                since, UNIT_OF (node)),
+                 CONTROL_MS, &log, NULL);
+    log[strcspn (log, "\n")] = 0;
+    fail (err, rc, UNIT " has not started%s%.350s", UNIT_OF (node),
+          *log ? ": " : "; see 'systemctl status' on its host", program_reason (log));
+    free (log);
+    return rc;
+}
+
+/* --- ownership --- */
+
+/* A failed or read-only disk must not keep a worker from starting with its other disks,
+ * so the result is ignored. A node reports each file that it cannot open. */
+static void give (const char *options, const char *path)
+{
+    char *quoted = tool_quoted (path);
+
+    remote_here (memory_printf ("chown %s dfs:dfs -- %s", options, quoted), CONTROL_MS,
+                 NULL, NULL);
+    free (quoted);
+}
+
+/* Gives away PATH and its parents, if it is in the cluster's directory. */
+static void give_inside (const cluster_t *cluster, const char *path)
+{
+    if (!node_path_below (cluster->dir, path) || access (path, F_OK) < 0)
+        return;
+    char *parent = memory_strdup (path);
+    give ("-hR", path);
+    for (*strrchr (parent, '/') = 0; node_path_below (cluster->dir, parent);
+         *strrchr (parent, '/') = 0)
+        give ("-h", parent);
+    free (parent);
+}
+
+void unit_own_files (const cluster_t *cluster, const node_t *node)
+{
+    const cluster_node_t *config = node->config;
+    char *clusters = node_path (cluster->dir, HOST_CLUSTERS, "");
+    const char *files[NODE_FILES];
+
+    io_mkdir (cluster->run_dir, 0755, NULL);
+    if (strcmp (node->role, "link") == 0)
+        io_mkdir (clusters, 0700, NULL);
+    give_inside (cluster, cluster->path);
+    give_inside (cluster, cluster->keys_dir);
+    give_inside (cluster, cluster->run_dir);
+    give_inside (cluster, clusters);
+    for (size_t i = node_files (cluster, node, files); i-- > 0;)
+        give_inside (cluster, files[i]);
+    for (size_t i = 0; i < config->n_data; i++) {
+        char *real = realpath (config->data[i], NULL);
+        if (real && seed_has_mark (cluster, node->role, config, i, NULL) == 1) {
+            give_inside (cluster, config->data[i]);
+            if (!node_path_below (cluster->dir, real))
+                give ("-hR", real);
+        }
+        free (real);
+    }
+    free (clusters);
+}
+
+/* --- the drop-in --- */
+
+static void print_path (FILE *file, const char *setting, const char *path)
+{
+    fprintf (file, "%s=\"-", setting);
+    for (; *path; path++)
+        fprintf (file, "%s%c",
+                 *path == '%'             ? "%"
+                 : strchr ("\"\\", *path) ? "\\"
+                                          : "",
+                 *path);
+    fputs ("\"\n", file);
+}
+
+/* Orders the node after every mount unit that could hold PATH. RequiresMountsFor= would
+ * keep a worker from starting when one of its disks is dead. */
+static void print_mounts (FILE *file, const char *path)
+{
+    char unit[240];
+    size_t len = 0;
+
+    for (const char *at = path + 1; at[-1] && len + 5 < sizeof unit; at++)
+        if (*at == '/' || !*at) {
+            fprintf (file, "After=%.*s.mount\n", (int)len, unit);
+            unit[len++] = '-';
+        } else if (isalnum ((unsigned char)*at) || strchr (len ? ":_." : ":_", *at))
+            unit[len++] = *at;
+        else
+            len += (size_t)snprintf (unit + len, 5, "\\x%02x", (unsigned char)*at);
+}
+
+/* A gateway serves the network, so it must not see the other nodes' data or secrets. */
+static void print_hidden (FILE *file, const cluster_t *cluster, const node_t *gateway)
+{
+    const cluster_node_t *other;
+
+    if (cluster->master_key_file)
+        print_path (file, "InaccessiblePaths", cluster->master_key_file);
+    for (size_t i = 0; (other = cluster_member (cluster, i, NULL)); i++) {
+        if (strcasecmp (other->host, gateway->config->host) != 0)
+            continue;
+        for (size_t k = 0; k < other->n_data; k++)
+            print_path (file, "InaccessiblePaths", other->data[k]);
+        if (other->bucket.credentials)
+            print_path (file, "InaccessiblePaths", other->bucket.credentials);
+    }
+}
+
+/* Root acts on cluster.cfg, so the drop-in keeps the nodes from changing that file. */
+static char *drop_in_text (const cluster_t *cluster, const node_t *node)
+{
+    const cluster_node_t *config = node->config;
+    char *text = NULL, *clusters = node_path (cluster->dir, HOST_CLUSTERS, "");
+    size_t len;
+    FILE *file = open_memstream (&text, &len);
+
+    if (!file)
+        abort ();
+    fputs ("# dfs-cluster writes this file. Add your settings with 'systemctl edit'.\n"
+           "[Unit]\n",
+           file);
+    print_mounts (file, cluster->dir);
+    for (size_t i = 0; i < config->n_data; i++)
+        print_mounts (file, config->data[i]);
+    fputs ("[Service]\nStateDirectory=\nConfigurationDirectory=\n", file);
+    print_path (file, "ReadWritePaths", cluster->run_dir);
+    for (size_t i = 0; i < config->n_data; i++)
+        print_path (file, "ReadWritePaths", config->data[i]);
+    if (strcmp (node->role, "broker") == 0) {
+        print_path (file, "ReadWritePaths", cluster->keys_dir);
+        print_path (file, "ReadWritePaths", cluster->log_dir); /* for the alarm */
+    } else if (strcmp (node->role, "link") == 0)
+        print_path (file, "ReadWritePaths", clusters);
+    else if (strcmp (node->role, "gateway") == 0)
+        print_hidden (file, cluster, node);
+    fclose (file);
+    free (clusters);
+    return text;
+}
+
+int unit_install (const cluster_t *cluster, const node_t *node, dfs_error_t *err)
+{
+    char *dir = memory_printf (DROP_INS, UNIT_OF (node));
+    char *path = memory_printf (DROP_IN, UNIT_OF (node));
+    char *text = drop_in_text (cluster, node);
+    void *old = NULL;
+    size_t len;
+    int rc = DFS_OK;
+
+    unit_own_files (cluster, node);
+    mkdir (dir, 0755);
+    if (io_slurp (path, TEXT_MAX, &old, &len, NULL) < 0 || strcmp (old, text) != 0)
+        rc = io_replace (path, text, strlen (text), 0644, err);
+    if (rc == 0) /* this also makes systemd read the drop-in */
+        rc = unit_control (node, "enable", err);
+    if (rc == 0)
+        io_sync_dir ("/etc/systemd/system/multi-user.target.wants", NULL);
+    free (old);
+    free (text);
+    free (path);
+    free (dir);
+    return rc;
+}
+
+char *unit_removal (const node_t *node)
+{
+    return memory_printf ("test $mode = service || exit 0; unit=" UNIT " file=" DROP_IN
+                          "; rm -f $file; { rmdir ${file%%/*}; systemctl reset-failed "
+                          "$unit; } 2>/dev/null; systemctl -q disable $unit",
+                          UNIT_OF (node), UNIT_OF (node));
+}
