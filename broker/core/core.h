@@ -169,6 +169,8 @@ const core_store_t *core_worker_disk (const core_t *self, uint32_t id, size_t po
 size_t core_lost (const core_t *core, copykey_t *out, size_t max);
 /* State of a worker (enum worker_state), WORKER_REMOVED when not known. */
 int core_worker_state (const core_t *self, uint32_t worker);
+/* Returns the location that placement uses, or "". It is valid until the next step. */
+const char *core_worker_location (const core_t *core, uint32_t id);
 const char *core_health_name (int health);
 /* May WORKER be removed? DFS_OK; DFS_ENOENT; DFS_EINUSE: data still depends on it. */
 int core_may_remove (const core_t *core, uint32_t worker);

@@ -9,6 +9,7 @@ core_sources = \
 	broker/core/cluster/credit.h broker/core/cluster/directory.c broker/core/cluster/domains.c \
 	broker/core/cluster/domains.h broker/core/cluster/hello.c broker/core/cluster/liveness.c \
 	broker/core/cluster/members.c broker/core/cluster/members.h \
+	broker/core/cluster/members_location.c \
 	broker/core/cluster/members_private.h broker/core/cluster/placement.c \
 	broker/core/cluster/placement.h broker/core/cluster/policies.c \
 	broker/core/cluster/policies.h broker/core/cluster/sessions.c \

@@ -103,6 +103,7 @@ size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
 
         memset (to, 0, sizeof *to);
         to->member = worker->member;
+        memcpy (to->member.location, worker->location, sizeof to->member.location);
         to->state = worker->state;
         to->condition = worker->condition;
         to->beat = worker->beat;
@@ -134,6 +135,13 @@ const core_store_t *core_worker_disk (const core_t *core, uint32_t id, size_t po
 
     return worker && position < worker->n_stores ? &worker->stores[position].store
                                                  : NULL;
+}
+
+const char *core_worker_location (const core_t *core, uint32_t id)
+{
+    const worker_t *worker = members_find (core, id);
+
+    return worker ? worker->location : "";
 }
 
 int core_worker_state (const core_t *core, uint32_t id)

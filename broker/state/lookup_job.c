@@ -343,6 +343,8 @@ static Dfs__LocatedChunk *located (tables_t *tables, arena_t *arena,
             r->stripe->length = found[i].stripe.length;
         }
         message_set (r, state, (uint32_t)core_worker_state (tables->core, r->worker));
+        const char *location = core_worker_location (tables->core, r->worker);
+        r->location = arena_dup (arena, location, strlen (location));
     }
     return c;
 }

@@ -22,8 +22,7 @@ void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
 
     for (size_t i = 0; i < self->n_all; i++) {
         const worker_t *worker = self->all[i];
-        uint32_t depth = worker->path.depth;
-        uint64_t domain = depth > 0 ? worker->path.nodes[depth - 1] : 0;
+        uint64_t domain = worker->site.domain[TOLERANCE_WORKERS - 1];
 
         status = worker->state != WORKER_DEAD                   ? ALIVE
                  : worker->since >= since && !worker->long_dead ? DEAD_SINCE

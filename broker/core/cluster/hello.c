@@ -42,10 +42,9 @@ static void update_address (core_t *core, worker_t *worker, const event_hello_t 
     worker->member.sealed_port = hello->sealed_port;
     worker->member.cipher = hello->cipher;
     worker->located = hello->location[0] != 0;
-    if (worker->located) {
+    if (worker->located)
         memcpy (worker->member.location, hello->location, sizeof hello->location);
-        members_set_location (core, worker);
-    }
+    members_set_location (core, worker);
     if (strcmp (before.host, worker->member.host) == 0 &&
         before.port == worker->member.port &&
         before.sealed_port == hello->sealed_port && before.cipher == hello->cipher &&

@@ -304,22 +304,6 @@ bool members_update_eligible (core_t *core, worker_t *worker)
     return true;
 }
 
-void members_set_location (core_t *core, worker_t *worker)
-{
-    const tolerance_site_t site =
-        tolerance_site (worker->member.location, worker->member.id);
-    bool was_eligible = worker->eligible;
-
-    core->members->stale = true;
-    core->domains_changed |= memcmp (&site, &worker->site, sizeof site) != 0;
-    if (was_eligible)
-        eligible_remove (core, worker);
-    worker->path = domains_path (worker->member.location);
-    worker->site = site;
-    if (was_eligible)
-        eligible_add (core, worker);
-}
-
 void members_set_condition (core_t *core, worker_t *worker, int condition)
 {
     /* A worker that gets no new chunks for lack of space counts as full, even if it
@@ -393,6 +377,7 @@ static void remove_worker (core_t *core, worker_t *worker)
         }
     worker->next_removed = self->removed;
     self->removed = worker;
+    members_derive_domains (core);
 }
 
 void members_free_removed (members_t *self)

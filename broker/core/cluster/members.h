@@ -34,6 +34,9 @@ typedef struct store_state {
 
 typedef struct worker {
     core_member_t member; /* host, port and location are from the last hello */
+    domain_path_t configured; /* the path of MEMBER's location */
+    uint64_t host_hash;
+    const char *location; /* its own, or that of another worker on its host */
     domain_path_t path;
     tolerance_site_t site;
     int state; /* enum worker_state; draining counts as up */

@@ -50,9 +50,11 @@ bool members_update_eligible (core_t *core, worker_t *worker);
  * change between the two calls. */
 void eligible_add (core_t *core, worker_t *worker);
 void eligible_remove (core_t *core, worker_t *worker);
-/* Updates WORKER's path from the location in its member record. The eligible workers
- * are sorted and counted by path, so only this function may change a path. */
+/* These update the paths of all workers: the first after a change to WORKER's member
+ * record, and the second after a removal. The eligible workers are sorted and counted
+ * by path, so no other function may change a path. */
 void members_set_location (core_t *core, worker_t *worker);
+void members_derive_domains (core_t *core);
 /* Makes WORKER count as synced only after all changes that it has announced so far are
  * applied. */
 void worker_must_sync (worker_t *worker);

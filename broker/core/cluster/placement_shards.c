@@ -15,8 +15,8 @@
 
 static bool same_domain (const worker_t *a, const worker_t *b)
 {
-    return a->path.depth == b->path.depth &&
-           domains_common (&a->path, &b->path) == a->path.depth;
+    return a->site.domain[TOLERANCE_WORKERS - 1] ==
+           b->site.domain[TOLERANCE_WORKERS - 1];
 }
 
 uint32_t placement_domain_load (const worker_t *worker,

@@ -303,7 +303,6 @@ static void name_replicas (links_t *self, job_t *job)
                 continue; /* the worker was removed */
             chunk->replicas[n++] = r;
             r->name = m->name;
-            r->location = m->location;
             message_tell (r, bucket, m->bucket);
         }
         chunk->n_replicas = n;

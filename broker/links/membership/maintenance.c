@@ -114,6 +114,20 @@ static uint32_t next_member_id (const registry_t *self)
     return id + 1;
 }
 
+/* The record describes a worker while it is disconnected, so it must not keep the
+ * loopback address after the cluster has grown to several hosts. */
+static void propose_move (links_t *links, Dfs__Member member,
+                          const cluster_node_t *node)
+{
+    Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+
+    member.host = node->host;
+    member.port = node->port;
+    member.location = node->location;
+    set.member = &member;
+    pending_propose_internal (links, &set.base, NULL, false);
+}
+
 static void propose_members (links_t *links, arena_t *arena)
 {
     const cluster_t *cluster = links->config.cluster;
@@ -124,8 +138,11 @@ static void propose_members (links_t *links, arena_t *arena)
         Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
         dfs_error_t err;
 
-        if (registry_worker (links->registry, node->name) ||
-            !seed_allows (node, links->level))
+        const Dfs__Member *known = registry_worker (links->registry, node->name);
+        if (known && cluster_is_loopback (known->host) &&
+            !cluster_is_loopback (node->host))
+            propose_move (links, *known, node);
+        if (known || !seed_allows (node, links->level))
             continue;
         set.member = seed_member (cluster, node, DFS__MEMBER_ROLE__MEMBER_WORKER, id,
                                   arena, &err);

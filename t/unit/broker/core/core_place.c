@@ -828,11 +828,48 @@ static void test_bounds (void **state)
     cluster_free (&c);
 }
 
+/* w1 and w2 share a host, and their locations do not say so. */
+static void test_one_host_is_one_domain (void **state)
+{
+    static const char *const locations[][4] = {
+        {"local/w1", "host1/w2", "host3/w3", "host4/w4"},
+        {"local/w1", "local/w2", "local/w3", "local/w4"},
+        {"rack1/w1", "rack2/w2", "rack1/w3", "rack2/w4"},
+        {"rack", "rack", "rack", "rack"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof locations / sizeof *locations; i++) {
+        event_t moved = {.type = EVENT_MEMBER,
+                         .u.member = {.id = 2, .name = "w2", .host = "HOST1"}};
+        cluster_core_t c;
+        uint64_t used = 0;
+
+        cluster_make (&c, NULL, 1, 2, 2, locations[i]);
+        snprintf (moved.u.member.location, CORE_LOCATION_MAX, "%s", locations[i][1]);
+        cluster_step (&c, moved);
+        for (uint32_t id = 2; id <= 4; id++) {
+            if (id > 2)
+                cluster_member (&c, id, locations[i][id - 1], false, false);
+            cluster_join (&c, id, 0);
+        }
+        for (uint64_t chunk = 1; chunk <= 100; chunk++) {
+            const grant_t *grant = &cluster_put (&c, chunk, 1000)->grant;
+            assert_int_equal (grant->n_targets, 2);
+            assert_true (grant->targets[0] > 2 || grant->targets[1] > 2);
+            used |= 1U << grant->targets[0] | 1U << grant->targets[1];
+        }
+        assert_int_equal (used, 0x1e);
+        cluster_free (&c);
+    }
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_have_is_a_secret),
         cmocka_unit_test (test_have_or_send),
+        cmocka_unit_test (test_one_host_is_one_domain),
         cmocka_unit_test (test_looking_takes_no_credit),
         cmocka_unit_test (test_grant),
         cmocka_unit_test (test_bad_items),
