@@ -48,7 +48,7 @@ static const struct argp_option option_table[] = {
 
 static int failure (const dfs_error_t *err)
 {
-    fprintf (stderr, "dfs-broker: %s\n", err->text);
+    fprintf (stderr, "%sdfs-broker: %s\n", log_priority (LOG_ERROR), err->text);
     return dfs_error_status (err->code);
 }
 

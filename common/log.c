@@ -4,15 +4,20 @@
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/log_queue.h"
 #include "common/units.h"
 
-#define ERROR_WAIT (100 * MS)
+#define ERROR_WAIT      (100 * MS)
+#define REPEAT_INTERVAL (60 * SEC)
+#define REPEAT_LINES    32
 
 static struct {
     pthread_mutex_t lock;
@@ -63,6 +68,30 @@ void log_set_sink (log_sink_f *sink, void *arg)
     pthread_mutex_unlock (&log_state.lock);
 }
 
+static bool stderr_is_journal;
+
+/* A child process inherits the variable even if its stderr is redirected. */
+static void detect_journal (void)
+{
+    const char *stream = getenv ("JOURNAL_STREAM");
+    struct stat st;
+    char own[48];
+
+    if (!stream || fstat (STDERR_FILENO, &st) < 0)
+        return;
+    snprintf (own, sizeof own, "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
+    stderr_is_journal = strcmp (stream, own) == 0;
+}
+
+const char *log_priority (enum log_level level)
+{
+    static const char *const prefixes[] = {"<3>", "<4>", "<6>", "<7>"};
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    pthread_once (&once, detect_journal);
+    return stderr_is_journal ? prefixes[level] : "";
+}
+
 void log_event (enum log_level level, const char *event, const char *fmt, ...)
 {
     if ((int)level > log_state.level)
@@ -74,7 +103,8 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
     pthread_mutex_lock (&log_state.lock);
     clock_gettime (CLOCK_REALTIME, &ts);
     gmtime_r (&ts.tv_sec, &tm);
-    size_t n = strftime (line, sizeof line, "%Y-%m-%dT%H:%M:%S", &tm);
+    size_t n = (size_t)sprintf (line, "%s", log_state.sink ? "" : log_priority (level));
+    n += strftime (line + n, sizeof line - n, "%Y-%m-%dT%H:%M:%S", &tm);
     n += (size_t)snprintf (line + n, sizeof line - n, ".%03ldZ %s %s",
                            ts.tv_nsec / 1000000, level_names[level], event);
     if (log_state.node[0])
@@ -102,6 +132,36 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
     pthread_mutex_unlock (&log_state.lock);
     if (level == LOG_ERROR) /* the next thing may be the end of the process */
         log_queue_flush (ERROR_WAIT);
+}
+
+void log_warn_limited (const char *event, const char *fmt, ...)
+{
+    static struct {
+        const char *event;
+        char fields[1024];
+        uint64_t until;
+    } recent[REPEAT_LINES];
+    static size_t next;
+    char fields[sizeof recent->fields];
+    const uint64_t now = clock_mono ();
+    bool repeated = false;
+    va_list ap;
+
+    va_start (ap, fmt);
+    vsnprintf (fields, sizeof fields, fmt, ap);
+    va_end (ap);
+    pthread_mutex_lock (&log_state.lock);
+    for (size_t i = 0; i < REPEAT_LINES; i++)
+        repeated |= now < recent[i].until && strcmp (recent[i].event, event) == 0 &&
+                    strcmp (recent[i].fields, fields) == 0;
+    if (!repeated) {
+        recent[next].event = event;
+        strcpy (recent[next].fields, fields);
+        recent[next].until = now + REPEAT_INTERVAL;
+        next = (next + 1) % REPEAT_LINES;
+    }
+    pthread_mutex_unlock (&log_state.lock);
+    log_event (repeated ? LOG_DEBUG : LOG_WARN, event, "%s", fields);
 }
 
 /* Length of the valid UTF-8 sequence at P, 0 when there is none. */

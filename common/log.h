@@ -25,6 +25,10 @@ bool log_is_slow (uint64_t ns);
 typedef void (log_sink_f) (enum log_level level, const char *line, void *arg);
 void log_set_sink (log_sink_f *sink, void *arg);
 
+/* Returns the text that must precede a line of LEVEL on stderr: a priority such as
+ * "<4>" if stderr is the systemd journal, which removes it again, and otherwise "". */
+const char *log_priority (enum log_level level);
+
 /* EVENT is a word such as worker_up; FMT gives "key=value key=value". Values that may
  * hold spaces or bytes from a peer go through log_quote. */
 void log_event (enum log_level level, const char *event, const char *fmt, ...)
@@ -32,6 +36,9 @@ void log_event (enum log_level level, const char *event, const char *fmt, ...)
 #define log_error(...) log_event (LOG_ERROR, __VA_ARGS__)
 #define log_warn(...)  log_event (LOG_WARN, __VA_ARGS__)
 #define log_info(...)  log_event (LOG_INFO, __VA_ARGS__)
+/* Logs a warning from a retry loop. The same line appears at most once a minute. */
+void log_warn_limited (const char *event, const char *fmt, ...)
+    __attribute__ ((format (printf, 2, 3)));
 #define log_debug(...)                                                                 \
     do {                                                                               \
         if (log_get_level () >= LOG_DEBUG)                                             \

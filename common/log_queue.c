@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/log.h"
 #include "common/log_queue.h"
 #include "common/units.h"
 
@@ -64,7 +65,8 @@ static void write_dropped (uint64_t count)
     time_t now = time (NULL);
     struct tm tm;
     gmtime_r (&now, &tm);
-    size_t n = strftime (line, sizeof line, "%Y-%m-%dT%H:%M:%S.000Z", &tm);
+    size_t n = (size_t)snprintf (line, sizeof line, "%s", log_priority (LOG_WARN));
+    n += strftime (line + n, sizeof line - n, "%Y-%m-%dT%H:%M:%S.000Z", &tm);
     n += (size_t)snprintf (
         line + n, sizeof line - n,
         " warn log_dropped lines=%llu why=\"the log output was blocked\"\n",

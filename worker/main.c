@@ -122,7 +122,7 @@ static void tune_memory (void)
 
 static int failure (const dfs_error_t *err)
 {
-    fprintf (stderr, "dfs-worker: %s\n", err->text);
+    fprintf (stderr, "%sdfs-worker: %s\n", log_priority (LOG_ERROR), err->text);
     return dfs_error_status (err->code);
 }
 

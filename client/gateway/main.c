@@ -168,7 +168,7 @@ static const char *ready_text (void *ctx)
 
 static int failure (const dfs_error_t *err)
 {
-    fprintf (stderr, "dfs-gateway: %s\n", err->text);
+    fprintf (stderr, "%sdfs-gateway: %s\n", log_priority (LOG_ERROR), err->text);
     return dfs_error_status (err->code);
 }
 

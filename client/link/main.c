@@ -235,7 +235,7 @@ int main (int argc, char **argv)
     else if (rc == 0)
         rc = serve (cluster, &options, signal_fd, &err);
     if (rc < 0)
-        fprintf (stderr, "dfs-link: %s\n", err.text);
+        fprintf (stderr, "%sdfs-link: %s\n", log_priority (LOG_ERROR), err.text);
     free (path);
     cluster_destroy (&cluster);
     close (signal_fd);

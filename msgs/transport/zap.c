@@ -152,9 +152,10 @@ static void decide (zap_t *self, const request_t *r)
     pthread_mutex_unlock (&self->lock);
     if (!allowed) {
         char peer[280], domain[280];
-        log_warn ("handshake_refused", "domain=%s peer=%s key=%s",
-                  log_quote (domain, sizeof domain, (const char *)r->data[2]),
-                  log_quote (peer, sizeof peer, (const char *)r->data[3]), text);
+        log_warn_limited ("handshake_refused", "domain=%s peer=%s key=%s",
+                          log_quote (domain, sizeof domain, (const char *)r->data[2]),
+                          log_quote (peer, sizeof peer, (const char *)r->data[3]),
+                          text);
         reply (self->rep, r, "400", "key is not allowed here", "");
         return;
     }

@@ -8,7 +8,7 @@ import sys
 
 STRING = r'"(?:[^"\\\n]|\\.)*"'
 STATEMENT = re.compile(
-    rf'\b(?:log_(?:error|warn|info|debug|event)|\w+_log) \(((?:{STRING}|[^";{{])*);'
+    rf'\b(?:log_(?:error|warn\w*|info|debug|event)|\w+_log) \(((?:{STRING}|[^";{{])*);'
 )
 
 for path in sys.argv[1:]:
