@@ -47,6 +47,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/status/status_brokers.c \
 	broker/links/status/status_notes.c \
 	broker/links/clients/feed.c broker/links/clients/feed.h \
+	broker/links/clients/frontend_flush.c \
 	broker/links/clients/frontend.c broker/links/clients/frontend.h \
 	broker/links/clients/frontend_admin.c \
 	broker/links/clients/frontend_brokers.c \

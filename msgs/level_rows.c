@@ -280,6 +280,12 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "job_state", LEVEL_PROGRAM | 4},
     {&dfs__envelope__descriptor, "job_state_reply", LEVEL_FIRST},
 
+    /* Flushing the mounts. */
+    {&dfs__envelope__descriptor, "mount_state", LEVEL_PROGRAM | 4},
+    {&dfs__envelope__descriptor, "flush_order", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "flush", LEVEL_PROGRAM | 4},
+    {&dfs__envelope__descriptor, "flush_reply", LEVEL_FIRST},
+
     /* The policy of a destination. An older broker omits it. */
     {&dfs__key_lookup__descriptor, "policy", LEVEL_FIRST},
     {&dfs__key_lookup__descriptor, "append", LEVEL_FIRST},

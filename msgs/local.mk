@@ -18,7 +18,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/copykey.c msgs/copykey.h \
 	msgs/counters.c msgs/counters.h \
 	msgs/ciphers.c msgs/ciphers.h \
-	msgs/features.h \
+	msgs/features.h msgs/flush.h \
 	msgs/level.c msgs/level.h \
 	msgs/level_rows.c \
 	msgs/listing_entry.c msgs/listing_entry.h \

@@ -92,6 +92,8 @@ struct links {
     Dfs__BrokerList *broker_list; /* for clients; may be NULL */
     arena_t *broker_list_arena;
 
+    uint64_t flush_round; /* the latest round of frontend_flush.c, or 0 */
+
     uint64_t log_tokens; /* remaining log lines about dropped messages */
     uint64_t log_filled; /* when log_tokens was last refilled */
     uint64_t log_muted;

@@ -24,6 +24,7 @@
 #include "msgs/auth/keys.h"
 #include "msgs/ciphers.h"
 #include "msgs/features.h"
+#include "msgs/flush.h"
 
 #define TIMEOUT_DEFAULT (30 * SEC)
 #define OPEN_DEFAULT    (15 * SEC)  /* no broker that leads has been found by then */
@@ -34,6 +35,27 @@
 const char *dfs_version (void)
 {
     return PACKAGE_VERSION;
+}
+
+/* Loads the secret key of any broker or worker on this host. */
+static int load_node_key (dfs_t *self, dfs_error_t *err)
+{
+    const cluster_t *cluster = self->cluster;
+
+    self->keys = dirkeys_new (NULL, self->user);
+    self->id.secure = cluster->secure;
+    for (size_t i = 0; i < cluster->n_brokers + cluster->n_workers; i++) {
+        const bool broker = i < cluster->n_brokers;
+        const cluster_node_t *node =
+            broker ? &cluster->brokers[i] : &cluster->workers[i - cluster->n_brokers];
+
+        if (!cluster->secure ||
+            keys_load_secret (cluster->keys_dir, broker ? "broker" : "worker",
+                              node->name, &self->id.keys, NULL) == 0)
+            return 0;
+    }
+    return fail (err, DFS_ECONFIG, "cannot read the secret key of any node in %s",
+                 cluster->keys_dir);
 }
 
 static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
@@ -52,6 +74,8 @@ static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
         user = getenv ("DFS_USER");
     self->user = strdup (user && user[0] ? user : self->cluster->user);
     assert (self->user);
+    if (strcmp (self->user, FLUSH_NODE_USER) == 0)
+        return load_node_key (self, err);
     if (strlen (self->user) > 63)
         return fail (err, DFS_EUSAGE, "user name is too long");
     if (strchr (self->user, '/'))
@@ -240,6 +264,18 @@ void dfs_close (dfs_t **dfs_p)
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
 {
     atomic_store (&dfs->bandwidth.rate, rate);
+}
+
+bool client_was_stalled (dfs_t *dfs)
+{
+    return atomic_exchange (&dfs->stalled, false);
+}
+
+void client_fail_fast (dfs_t *dfs, uint64_t ns)
+{
+    if (dfs->timeout_ns > ns)
+        dfs->timeout_ns = ns;
+    dfs->fail_fast = true;
 }
 
 const char *client_user (const dfs_t *dfs)

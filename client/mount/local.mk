@@ -13,6 +13,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/background/close_behind.c client/mount/background/close_behind.h \
 	client/mount/background/extent_merge.c client/mount/background/extent_merge.h \
 	client/mount/background/periodic_task.c client/mount/background/periodic_task.h \
+	client/mount/background/shutdown.c client/mount/background/shutdown.h \
 	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
 	client/mount/background/writeback.c client/mount/background/writeback.h \
 	client/mount/request/caller.c client/mount/request/caller.h \

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <syslog.h>
 #include <unistd.h>
 
 #include "client/mount/connector.h"
@@ -18,6 +17,7 @@
 #include "client/mount/system/install.h"
 #include "client/mount/system/mount_point.h"
 #include "client/mount/system/service_manager.h"
+#include "client/mount/background/shutdown.h"
 #include "client/mount/change_feed.h"
 #include "client/mount/features.h"
 #include "client/mount/handlers/handlers.h"
@@ -28,7 +28,11 @@
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/watchdog.h"
 #include "common/daemon/daemon.h"
+#include "common/log.h"
 #include "common/memory.h"
+
+/* Its macros would replace the names in common/log.h. */
+#include <syslog.h>
 #include "common/units.h"
 
 #define THREADS 64
@@ -49,7 +53,7 @@ static void write_log (int level, const char *line, void *arg)
     if (level > 1)
         return;
     if (*foreground)
-        fprintf (stderr, "%s\n", line);
+        fprintf (stderr, "%s%s\n", log_priority ((enum log_level)level), line);
     else
         syslog (level == 0 ? LOG_ERR : LOG_WARNING, "%s", line);
 }
@@ -199,8 +203,11 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     if (options->close_behind)
         mount->close_behind = close_behind_new (mount->dfs, mount->open_files);
     mount->watchdog = watchdog_new (mount);
+    shutdown_t *shutdown = shutdown_new (mount->dfs, mount->open_files,
+                                         mount->close_behind, options->target);
     int rc = run (mount);
     close_session (mount);
+    shutdown_detach (shutdown);
     watchdog_destroy (&mount->watchdog);
     close_behind_destroy (&mount->close_behind);
     periodic_task_destroy (&mount->writeback);
@@ -213,6 +220,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     name_cache_destroy (&mount->name_cache);
     walk_retry_destroy (&mount->walk_retry);
     node_table_destroy (&mount->nodes);
+    shutdown_destroy (&shutdown);
     dfs_close (&mount->dfs);
     return rc;
 }

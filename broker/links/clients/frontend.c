@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "msgs/auth/token.h"
 #include "msgs/features.h"
+#include "msgs/flush.h"
 
 /* Removes a client's connection. The session stays for its grace period, so that the
  * client can reconnect. */
@@ -81,6 +82,9 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_ADMIN] = {frontend_admin, LINK_ADMINS, false},
     [DFS__ENVELOPE__BODY_SCRUB] = {frontend_scrub, LINK_ADMINS, false},
     [DFS__ENVELOPE__BODY_MASTER_KEY] = {frontend_master_key, LINK_ADMINS, false},
+    [DFS__ENVELOPE__BODY_MOUNT_STATE] = {frontend_mount_state, LINK_AUTHENTICATED,
+                                         false},
+    [DFS__ENVELOPE__BODY_FLUSH] = {frontend_flush, LINK_ADMINS, false},
 };
 
 const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
@@ -130,6 +134,10 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
         return reply_not_leader (self, job);
     if (session->invited && body != DFS__ENVELOPE__BODY_CHANGE)
         return fail (&job->err, DFS_EPERM, ONLY_JOIN_TEXT);
+    if (session->node && body != DFS__ENVELOPE__BODY_FLUSH &&
+        body != DFS__ENVELOPE__BODY_CLUSTER_STATUS)
+        return fail (&job->err, DFS_EPERM,
+                     "the key of a node can only read the status and flush the mounts");
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
@@ -144,7 +152,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (upgrade_check_request (self, job->env, &job->err) < 0)
         return job->err.code;
     if (row->access == LINK_ADMINS && !registry_is_admin (self->registry, job->user) &&
-        !asks_for_summary (session, job->env))
+        !session->node && !asks_for_summary (session, job->env))
         return fail (&job->err, DFS_EPERM, "only administrators can do this");
     return DFS_OK;
 }
@@ -280,14 +288,18 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
         links_log_dropped (self, "front", &job->from, job->err.text);
     if (rc < 0)
         return rc;
-    const Dfs__User *user = registry_user (self->registry, hello->name);
+    static const Dfs__User no_user = DFS__USER__INIT;
+    const bool node = strcmp (hello->name, FLUSH_NODE_USER) == 0 && !hello->as;
+    const Dfs__User *user =
+        node ? &no_user : registry_user (self->registry, hello->name);
     job->answer.broker_list = self->broker_list;
     bool stale = hello->stale && self->registry->directory->seeded;
     if (!links_is_serving (self) && !stale)
         return reply_not_leader (self, job);
     if (!user)
         return fail (&job->err, DFS_EAUTH, "no such user");
-    enum keyring_status use = keyring_status (self, user, job->from.key);
+    enum keyring_status use =
+        node ? KEYRING_VALID : keyring_status (self, user, job->from.key);
     if (user->expires_ns && user->expires_ns <= links_log_time (self))
         return fail (&job->err, DFS_EAUTH, "key %s has expired", user->name);
     if (use == KEYRING_DISABLED)
@@ -318,6 +330,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
                    : fail (&job->err, DFS_EAUTH,
                            "cannot open or resume the requested session");
     }
+    session->node = node;
     session->invited = use == KEYRING_INVITED;
     memcpy (session->login_key, machine, sizeof machine);
     if (target && !target->owner)

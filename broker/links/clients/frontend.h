@@ -19,7 +19,7 @@ const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
 link_handler_f frontend_hello, frontend_ping, frontend_query, frontend_lookup,
     frontend_list, frontend_fetch, frontend_cancel, frontend_change, frontend_place,
     frontend_status, frontend_admin, frontend_scrub, frontend_watch,
-    frontend_master_key;
+    frontend_master_key, frontend_mount_state, frontend_flush;
 /* Checks a request again that was held by a rate limit, and calls its handler. */
 link_handler_f frontend_serve_held;
 /* These functions continue a request when the storage thread returns a lookup, a

@@ -14,6 +14,7 @@
 #include "common/memory.h"
 #include "msgs/auth/keys.h"
 #include "msgs/features.h"
+#include "msgs/flush.h"
 
 #define NAMES_ARENA (16 * 1024 * 1024)
 
@@ -27,6 +28,7 @@ struct keyring {
     /* Every existing key file was readable. An unreadable file may be in the middle of
      * an update, so no key from that directory is revoked while this is false. */
     bool complete;
+    ring_t nodes;            /* brokers and workers, as clients that flush the mounts */
     ring_t front;            /* all keys of the users in the log */
     ring_t senders;          /* the valid machine keys among them */
     uint64_t published_term; /* term in which workers got `senders`; 0: not yet */
@@ -50,6 +52,7 @@ void keyring_destroy (keyring_t **self_p)
         return;
     free (self->workers.keys);
     free (self->files.keys);
+    free (self->nodes.keys);
     free (self->front.keys);
     free (self->senders.keys);
     free (self);
@@ -173,6 +176,9 @@ static void revoke_sessions (links_t *links)
         enum keyring_status status =
             user ? keyring_status (links, user, session->key) : KEYRING_UNKNOWN;
 
+        if (session->node &&
+            zap_lookup (links->config.zap, "front", session->key, NULL, 0))
+            continue;
         if (status == (session->invited ? KEYRING_INVITED : KEYRING_VALID) &&
             (!session->acts_for || may_still_act (links, user, session)))
             continue;
@@ -213,10 +219,10 @@ void keyring_update_users (links_t *links)
         return;
     if (users_in_log (links)) {
         load_users (links);
-        allow_keys (links, "front", true, &self->front, NULL);
+        allow_keys (links, "front", true, &self->front, &self->nodes);
         allow_keys (links, "announce", self->complete, &self->workers, &self->senders);
     } else {
-        allow_keys (links, "front", self->complete, &self->files, NULL);
+        allow_keys (links, "front", self->complete, &self->files, &self->nodes);
         allow_keys (links, "announce", self->complete, &self->workers, &self->files);
     }
     revoke_sessions (links);
@@ -263,8 +269,12 @@ static void read_key (keyring_t *self, const cluster_t *cluster, const char *rol
         self->complete &= rc == DFS_ENOENT;
         return;
     }
-    add (as == DFS__ROLE__ROLE_WORKER ? &self->workers : &self->files, pair.public_key,
-         as, name);
+    if (as == DFS__ROLE__ROLE_CLIENT)
+        add (&self->files, pair.public_key, as, name);
+    else
+        add (&self->nodes, pair.public_key, DFS__ROLE__ROLE_CLIENT, FLUSH_NODE_USER);
+    if (as == DFS__ROLE__ROLE_WORKER)
+        add (&self->workers, pair.public_key, as, name);
 }
 
 void keyring_reload (links_t *links)
@@ -284,7 +294,10 @@ void keyring_reload (links_t *links)
     if (n_users < 0)
         log_warn ("users_unreadable", "err=\"%s\"", err.text);
     self->complete = n_users >= 0;
-    self->workers.n = self->files.n = 0;
+    self->workers.n = self->files.n = self->nodes.n = 0;
+    for (size_t i = 0; i < cluster->n_brokers; i++)
+        read_key (self, cluster, "broker", cluster->brokers[i].name,
+                  DFS__ROLE__ROLE_BROKER);
     for (size_t i = 0; i < cluster->n_workers; i++)
         read_key (self, cluster, "worker", cluster->workers[i].name,
                   DFS__ROLE__ROLE_WORKER);

@@ -30,6 +30,7 @@ void link_clear (link_t *link)
         return;
     while ((conn = map_next (link->by_number, &pos))) {
         outbox_clear (conn);
+        dfs__mount_state__free_unpacked (conn->mount, NULL);
         free (conn);
     }
     map_destroy (&link->by_route, NULL);
@@ -124,6 +125,7 @@ void link_remove_conn (link_t *link, conn_t **conn_p)
         map_remove (link->by_fd, (uint64_t)conn->fd);
     map_remove (link->by_number, conn->number);
     outbox_clear (conn);
+    dfs__mount_state__free_unpacked (conn->mount, NULL);
     free (conn);
     *conn_p = NULL;
 }

@@ -39,6 +39,10 @@ typedef struct conn {
     session_t *session; /* set only for clients */
     bool watches;       /* subscribes to the change feed */
     bool missed;        /* the last feed message could not be sent */
+    /* The state of frontend_flush.c. */
+    Dfs__MountState *mount; /* owned; the last report, if the client is a mount */
+    uint32_t flush_number;  /* of this client's last Flush */
+    uint64_t flush_round, flush_started;
     /* Messages that did not fit into the ZeroMQ queue (outbox.h). */
     list_t queue;
     size_t n_queued;
@@ -87,6 +91,7 @@ struct session {
     uint8_t login_key[32];            /* the machine key that requested the token */
     bool stale;                       /* the client accepts stale reads */
     bool invited;    /* uses an invitation token, so it may only join */
+    bool node;       /* uses the key of a node, which allows only two requests */
     bool decompresses; /* the client accepts whole chunks in their stored form */
     uint32_t cipher; /* best frame cipher of the client; 0: none */
     uint32_t level;  /* highest format level that the client's program supports */

@@ -12,6 +12,7 @@
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
+#include "client/lib/internal.h"
 #include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/at.h"
@@ -262,7 +263,26 @@ void dfs_file_discard (dfs_file_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
+static void report_loss (const dfs_file_t *self, const char *path,
+                         const dfs_error_t *err)
+{
+    char quoted[400];
+    call_t call; /* its end delivers the line, even if no other call follows */
+
+    if (call_begin (&call, self->dfs, NULL) < 0)
+        return;
+    client_log (self->dfs, LOG_ERROR, "not_committed inode=%llu%s%s err=\"%s\"",
+                (unsigned long long)self->inode, path ? " path=" : "",
+                path ? log_quote (quoted, sizeof quoted, path) : "", err->text);
+    call_end (&call);
+}
+
 void dfs_file_close (dfs_file_t **self_p)
+{
+    file_close_named (self_p, NULL);
+}
+
+void file_close_named (dfs_file_t **self_p, const char *path)
 {
     dfs_file_t *self = self_p ? *self_p : NULL;
     dfs_error_t err;
@@ -277,8 +297,7 @@ void dfs_file_close (dfs_file_t **self_p)
         return;
     }
     if (file_commit (self, false, &err) < 0) {
-        client_log (self->dfs, LOG_ERROR, "not_committed inode=%llu err=\"%s\"",
-                    (unsigned long long)self->inode, err.text);
+        report_loss (self, path, &err);
         dfs_file_discard (self);
     }
     file_unref (self_p);

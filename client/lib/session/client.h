@@ -76,7 +76,6 @@ struct dfs {
     char *user;
     char *as; /* whom the user speaks for (dfs_open_as); NULL: nobody */
     sock_identity_t id;
-    uint64_t timeout_ns;
     uint32_t timeout_ms; /* as it was asked for */
     bool stale;
     void (*log) (int level, const char *line, void *arg);
@@ -85,12 +84,15 @@ struct dfs {
     void *trace_arg;
     const client_hooks_t *hooks;
 
+    atomic_uint_fast64_t timeout_ns;
+    atomic_bool stalled, fail_fast; /* see client_was_stalled and client_fail_fast */
     atomic_uint_fast64_t at; /* version that is read; 0: now */
     pthread_mutex_t lock;    /* guards the members that calls and operations share */
 
     /* the I/O thread's */
     conn_t *conn;
     uint64_t session; /* last seen */
+    uint64_t down_since; /* of CONN; 0 while it is up */
     requests_t *requests;
     changes_t *changes;
     streams_t *streams;

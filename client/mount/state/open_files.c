@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "client/lib/internal.h"
 #include "common/clock.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -31,11 +32,19 @@ open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *nam
     return self;
 }
 
+static void close_file (open_files_t *self, open_file_t *file)
+{
+    char *path =
+        file->dirty_since ? node_table_path (self->nodes, file->node, ".") : NULL;
+
+    file_close_named (&file->file, path);
+    free (path);
+}
+
 static void free_file (void *arg)
 {
     open_file_t *file = arg;
 
-    dfs_file_close (&file->file);
     lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
     free (file);
@@ -44,9 +53,13 @@ static void free_file (void *arg)
 void open_files_destroy (open_files_t **self_p)
 {
     open_files_t *self = *self_p;
+    open_file_t *file;
+    size_t cursor = 0;
 
     if (!self)
         return;
+    while ((file = map_next (self->files, &cursor)))
+        close_file (self, file);
     map_destroy (&self->files, free_file);
     pthread_mutex_destroy (&self->lock);
     free (self);
@@ -126,7 +139,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
     pthread_mutex_unlock (&self->lock);
     if (!last)
         return;
-    dfs_file_close (&file->file);
+    close_file (self, file);
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
     lock_owner_t *abandoned = lock_owners_take_abandoned (&file->owners, &n);
@@ -221,6 +234,27 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
     if (rc < 0)
         open_files_mark_dirty (file, NULL);
     return committed < 0 ? committed : rc;
+}
+
+unsigned open_files_flush (open_files_t *self)
+{
+    unsigned left = 0;
+    size_t n;
+
+    pthread_mutex_lock (&self->lock);
+    void **all = map_all (self->files, &n);
+    for (size_t i = 0; i < n; i++)
+        ((open_file_t *)all[i])->refs++;
+    pthread_mutex_unlock (&self->lock);
+    for (size_t i = 0; i < n; i++) {
+        open_file_t *file = all[i];
+
+        if (file->written || file->dirty_since)
+            left += file->rewriting || open_files_commit (file, NULL) < 0;
+        open_files_put (self, file);
+    }
+    free (all);
+    return left;
 }
 
 open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)

@@ -86,6 +86,9 @@ int open_files_commit (open_file_t *file, dfs_error_t *err);
  * data. */
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
                               dfs_error_t *err);
+/* Commits all files, and waits for the commits in flight. Returns the number of files
+ * that still have changes, because their commit failed or they are being rewritten. */
+unsigned open_files_flush (open_files_t *self);
 /* Returns, with a reference, a file whose changes or abandoned locks have been waiting
  * for more than AGE ns, or NULL. */
 open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age);

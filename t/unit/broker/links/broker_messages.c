@@ -38,6 +38,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_SNAPSHOTS:
     case DFS__ENVELOPE__BODY_USERS:
     case DFS__ENVELOPE__BODY_WATCH:
+    case DFS__ENVELOPE__BODY_MOUNT_STATE:
     case DFS__ENVELOPE__BODY_CANCEL:
     case DFS__ENVELOPE__BODY_PLACE:
     case DFS__ENVELOPE__BODY_CLUSTER_STATUS:
@@ -61,6 +62,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_ADMIN:
     case DFS__ENVELOPE__BODY_SCRUB:
     case DFS__ENVELOPE__BODY_JOB_STATE:
+    case DFS__ENVELOPE__BODY_FLUSH:
         return ADMINS;
     case DFS__ENVELOPE__BODY__NOT_SET: /* replies, and messages between nodes */
     case DFS__ENVELOPE__BODY_WELCOME:
@@ -99,6 +101,8 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_YIELDED:
     case DFS__ENVELOPE__BODY_TRACED_STEPS:
     case DFS__ENVELOPE__BODY_TOUCHED:
+    case DFS__ENVELOPE__BODY_FLUSH_ORDER:
+    case DFS__ENVELOPE__BODY_FLUSH_REPLY:
     case DFS__ENVELOPE__BODY_MOMENT_REPLY:
     case DFS__ENVELOPE__BODY_HISTORY_REPLY:
     case DFS__ENVELOPE__BODY_SNAPSHOTS_REPLY:
@@ -238,6 +242,13 @@ static void each_message_has_its_senders (void **state)
     peer_hello (admin, 0);
     peer_t *anna = add_user (rig, admin, name, false);
     peer_t *invited = add_user (rig, admin, guest, true);
+    peer_t *node = peer_new (rig, "broker", "b1");
+    assert_int_equal (peer_hello_code (node, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, "admin", 0),
+                      DFS_EAUTH);
+    assert_int_equal (peer_hello_code (node, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, "/node", 0),
+                      0);
     fields.handle = make_file (admin, handle);
     make_vault (admin);
     for (int shared = 0; shared < 2; shared++) {
@@ -249,6 +260,12 @@ static void each_message_has_its_senders (void **state)
                 continue;
             enum who who = may_send (body);
             assert_int_equal (frontend_find_handler (body) != NULL, who != NOBODY);
+            if (who > ANYBODY)
+                assert_int_equal (send_one (node, field, &fields, true),
+                                  body == DFS__ENVELOPE__BODY_FLUSH ||
+                                          body == DFS__ENVELOPE__BODY_CLUSTER_STATUS
+                                      ? 0
+                                      : DFS_EPERM);
             if (who <= ANYBODY || who == CHANGERS)
                 continue;
             fields.path =
@@ -272,6 +289,7 @@ static void each_message_has_its_senders (void **state)
         share.right = DFS__RIGHT__RIGHT_MANAGE;
         change (admin, DFS__OP__OP_SHARE, &share);
     }
+    peer_destroy (&node);
     peer_destroy (&invited);
     peer_destroy (&anna);
     peer_destroy (&admin);

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements both sides of a flush: the request of an administrator or a node, and the
+ * operation with which a mount waits for such a request. Any thread may call them. */
+#include "msgs/flush.h"
+#include "client/lib/internal.h"
+#include "client/lib/session/client.h"
+
+#define FOREVER (UINT64_C (1) << 62)
+
+static int check_support (dfs_t *dfs, dfs_error_t *err)
+{
+    return client_facts (dfs).level_max >= FLUSH_PROGRAM_LEVEL
+               ? 0
+               : fail (
+                     err, DFS_EVERSION,
+                     "the leader is too old to flush the mounts: upgrade the brokers");
+}
+
+int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
+                   dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *answer = NULL;
+    Dfs__Flush body = DFS__FLUSH__INIT;
+    int rc = check_support (dfs, err);
+
+    body.number = number;
+    env.body_case = DFS__ENVELOPE__BODY_FLUSH;
+    env.flush = &body;
+    if (rc == 0)
+        rc = client_query (dfs, &env, &answer, err);
+    if (rc == 0 && answer->body_case != DFS__ENVELOPE__BODY_FLUSH_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc == 0) {
+        *reply = answer->flush_reply;
+        answer->body_case = DFS__ENVELOPE__BODY__NOT_SET;
+    }
+    dfs__envelope__free_unpacked (answer, NULL);
+    return rc;
+}
+
+/* --- the side of a mount, in the I/O thread --- */
+
+typedef struct listener {
+    op_t op;
+    Dfs__MountState *state;
+    uint64_t round;
+} listener_t;
+
+static void finish (op_t *op, int code, const char *text)
+{
+    requests_forget (op->dfs->requests, op);
+    op_end (op, code, text, NULL, 0);
+}
+
+static void on_message (op_t *op, const Dfs__Envelope *env)
+{
+    listener_t *self = (listener_t *)op;
+
+    if (env->body_case == DFS__ENVELOPE__BODY_FLUSH_ORDER &&
+        env->flush_order->round != self->state->flushed)
+        self->round = env->flush_order->round;
+}
+
+static void on_reply (void *arg, int code, const Dfs__Envelope *reply,
+                      const dfs_error_t *err)
+{
+    if (code < 0)
+        op_end (arg, code, err->text, NULL, 0);
+    else
+        on_message (arg, reply);
+}
+
+static void report (op_t *op)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    env.body_case = DFS__ENVELOPE__BODY_MOUNT_STATE;
+    env.mount_state = ((listener_t *)op)->state;
+    if (check_support (op->dfs, NULL) == 0)
+        requests_send (op->dfs->requests, op, &env, 0, on_reply, op);
+}
+
+static void on_reconnect (op_t *op, bool new_session)
+{
+    (void)new_session;
+    requests_forget (op->dfs->requests, op);
+    report (op);
+}
+
+static void on_turn (op_t *op, uint64_t now)
+{
+    (void)now;
+    if (((listener_t *)op)->round)
+        finish (op, 0, NULL);
+}
+
+int flush_await (dfs_t *dfs, Dfs__MountState *state, uint64_t *round, dfs_error_t *err)
+{
+    static const op_kind_t kind = {.begin = report,
+                                   .turn = on_turn,
+                                   .abort = finish,
+                                   .message = on_message,
+                                   .reconnected = on_reconnect};
+    listener_t self = {.op.patience_ns = FOREVER, .state = state};
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_run (&call, &self.op, &kind, err);
+    call_end (&call);
+    *round = self.round;
+    return rc;
+}

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* systemd has no signal for the start of a shutdown, so the tasks query its state. They
+ * do so only during a flush, or while the cluster does not respond. */
+#include "client/mount/background/shutdown.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "client/lib/internal.h"
+#include "client/mount/background/periodic_task.h"
+#include "common/memory.h"
+#include "common/shell.h"
+#include "common/units.h"
+#include "msgs/flush.h"
+
+#define STOPPING_TIMEOUT (15 * SEC) /* longer than a failover */
+#define CHECK_INTERVAL   (3 * SEC)
+
+struct shutdown {
+    dfs_t *dfs;
+    pthread_mutex_t lock;     /* held while the next two members are in use */
+    open_files_t *open_files; /* NULL after shutdown_detach */
+    close_behind_t *close_behind;
+    char host[FLUSH_HOST_MAX + 1], path[FLUSH_PATH_MAX + 1];
+    Dfs__MountState state;
+    atomic_bool stopping;
+    unsigned idle_checks;
+    periodic_task_t *listener, *stall_check;
+};
+
+/* Runs systemctl, and returns the verdict of the filter at the end of PIPELINE. The
+ * user's PATH is not searched, because it could lead into this mount. */
+static bool query_systemd (const char *pipeline)
+{
+    char *command = memory_printf (
+        "PATH=/usr/bin:/bin; unset NOTIFY_SOCKET; 2>&1 timeout 5 systemctl %s",
+        pipeline);
+    int status = -1;
+    pid_t pid;
+
+    if (access ("/run/systemd/system", F_OK) == 0 &&
+        shell_spawn (command, "/", -1, STDERR_FILENO, STDERR_FILENO, &pid) == 0)
+        waitpid (pid, &status, 0);
+    free (command);
+    return status == 0;
+}
+
+static bool machine_is_stopping (shutdown_t *self)
+{
+    if (!self->stopping && query_systemd ("is-system-running | grep -qx stopping"))
+        self->stopping = true;
+    return self->stopping;
+}
+
+/* A mount without _netdev ends after the nodes of its own host. It must release them
+ * when systemd waits for nothing else. One check could fall between two jobs. */
+static bool programs_may_write (shutdown_t *self)
+{
+    if (!machine_is_stopping (self))
+        return false;
+    if (query_systemd (
+            "list-jobs | grep -v ' dfs-shutdown.service' | grep -q ' running *$'"))
+        self->idle_checks = 0;
+    else
+        self->idle_checks++;
+    return self->idle_checks < 2;
+}
+
+static uint64_t serve_flush (void *arg)
+{
+    shutdown_t *self = arg;
+    uint64_t round;
+
+    gethostname (self->host, FLUSH_HOST_MAX);
+    self->state.host =
+        (ProtobufCBinaryData){strlen (self->host), (uint8_t *)self->host};
+    if (flush_await (self->dfs, &self->state, &round, NULL) < 0)
+        return SEC;
+    const bool busy = programs_may_write (self);
+    pthread_mutex_lock (&self->lock);
+    const bool exiting = !self->open_files;
+    if (!exiting && self->close_behind)
+        close_behind_drain (self->close_behind);
+    if (!exiting)
+        self->state.uncommitted = open_files_flush (self->open_files);
+    pthread_mutex_unlock (&self->lock);
+    if (exiting || busy)
+        return SEC;
+    self->state.flushed = round;
+    return 0;
+}
+
+static uint64_t check_stall (void *arg)
+{
+    shutdown_t *self = arg;
+
+    if (client_was_stalled (self->dfs) && machine_is_stopping (self))
+        client_fail_fast (self->dfs, STOPPING_TIMEOUT);
+    return CHECK_INTERVAL;
+}
+
+shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
+                          close_behind_t *close_behind, const char *target)
+{
+    shutdown_t *self = memory_zalloc (sizeof *self);
+
+    self->dfs = dfs;
+    pthread_mutex_init (&self->lock, NULL);
+    self->open_files = open_files;
+    self->close_behind = close_behind;
+    snprintf (self->path, sizeof self->path, "%s", target);
+    dfs__mount_state__init (&self->state);
+    self->state.path =
+        (ProtobufCBinaryData){strlen (self->path), (uint8_t *)self->path};
+    self->listener = periodic_task_new (dfs, serve_flush, self);
+    self->stall_check = periodic_task_new (dfs, check_stall, self);
+    return self;
+}
+
+void shutdown_detach (shutdown_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->open_files = NULL;
+    pthread_mutex_unlock (&self->lock);
+}
+
+void shutdown_destroy (shutdown_t **self_p)
+{
+    shutdown_t *self = *self_p;
+
+    if (!self)
+        return;
+    periodic_task_destroy (&self->listener);
+    periodic_task_destroy (&self->stall_check);
+    pthread_mutex_destroy (&self->lock);
+    free (self);
+    *self_p = NULL;
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Lets the mount take part in an orderly shutdown. One task commits all files when the
+ * leader asks for a flush. While this machine shuts down, programs may still write, so
+ * the task delays its reply, and the servers wait until those programs have ended. A
+ * second task shortens the timeout if the cluster does not respond during that time.
+ * The main thread calls these functions. */
+#ifndef CLIENT_MOUNT_BACKGROUND_SHUTDOWN_H
+#define CLIENT_MOUNT_BACKGROUND_SHUTDOWN_H
+
+#include "client/mount/background/close_behind.h"
+
+typedef struct shutdown shutdown_t;
+
+/* TARGET is the absolute path of the mount point. CLOSE_BEHIND may be NULL. */
+shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
+                          close_behind_t *close_behind, const char *target);
+/* Stops using the open files, because the mount is about to commit them and exit. */
+void shutdown_detach (shutdown_t *self);
+void shutdown_destroy (shutdown_t **self_p);
+
+#endif
