@@ -9,7 +9,6 @@
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 
-#define RESOLVE_MS 1000
 #define PORT_PEERS 4
 
 struct peerlist {
@@ -109,8 +108,9 @@ int peerlist_address (peerlist_t *self, const char *name, char *host, size_t cap
         advertised = strdup (node->host);
     pthread_mutex_unlock (&self->lock);
     if (rc >= 0)
-        rc = advertised ? resolve_host (advertised, host, cap, RESOLVE_MS, err)
-                        : fail (err, DFS_ENOMEM, "out of memory");
+        rc = advertised
+                 ? resolve_peer (advertised, *port, host, cap, RESOLVE_BRIEF_MS, err)
+                 : fail (err, DFS_ENOMEM, "out of memory");
     free (advertised);
     return rc;
 }

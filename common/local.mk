@@ -28,10 +28,12 @@ common_libcommon_la_SOURCES = \
 	common/hash/sha256_private.h \
 	common/hash/sha256_sha_ni.c \
 	common/hash/sha256_vector.c \
+	common/net/addresses.c common/net/addresses.h \
 	common/net/listen.c common/net/listen.h \
 	common/net/peername.c common/net/peername.h \
 	common/net/resolve.c common/net/resolve.h \
 	common/net/tcp_conn.c common/net/tcp_conn.h \
+	common/net/tcp_probe.c common/net/tcp_probe.h \
 	common/config/schema.c common/config/schema.h \
 	common/config/text.c common/config/text.h \
 	common/config/zpl.c common/config/zpl.h \
@@ -60,6 +62,9 @@ t_unit_common_map_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/thread_pool
 t_unit_common_thread_pool_SOURCES = t/unit/common/thread_pool.c
 t_unit_common_thread_pool_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/common/resolve
+t_unit_common_resolve_SOURCES = t/unit/common/resolve.c
+t_unit_common_resolve_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_common_kv_SOURCES = t/unit/common/kv.c
 t_unit_common_kv_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_common_daemon_SOURCES = t/unit/common/daemon.c

@@ -22,6 +22,7 @@
 #include "common/io.h"
 #include "common/log.h"
 #include "common/log_queue.h"
+#include "common/net/resolve.h"
 
 #define END_MOST 10 /* s, for what is done after daemon_run */
 
@@ -204,6 +205,7 @@ int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fa
     struct stat written = {0}; /* the ready file */
     size_t n = 0;
     log_queue_start ();
+    resolve_enable_log ();
     for (; modules[n].name && rc == 0; n++) {
         rc = modules[n].start (ctx, err);
         if (rc < 0) {

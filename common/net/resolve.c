@@ -1,143 +1,240 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <arpa/inet.h>
-#include <assert.h>
-#include <errno.h>
-#include <netdb.h>
-#include <pthread.h>
-#include <stdbool.h>
+/* Implements the cache of host names. One lock guards all entries. A name has at most
+ * one lookup thread, which stores its result even if no caller waits any longer. */
+#include "common/net/resolve.h"
+
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "common/net/resolve.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/memory.h"
+#include "common/net/addresses.h"
 #include "common/thread/thread.h"
+#include "common/units.h"
 
-/* One look-up, shared by the caller and its thread; the later of the two frees it, so
- * that a name server that never answers holds only the thread. */
-typedef struct lookup {
-    pthread_mutex_t lock;
-    pthread_cond_t done;
+#define NAMES_MAX  4096
+#define FRESH_NS   SEC
+#define SLOW_NS    (2 * SEC)
+#define REFRESH_MS 50 /* the longest wait for a new result if there is an old one */
+
+typedef struct name {
+    struct name *next;
     char host[256];
-    char address[INET6_ADDRSTRLEN + 2];
-    int rc;
-    bool answered;
-    int users;
-} lookup_t;
+    addresses_t addresses; /* the last good result, with the best address first */
+    const char *failure;   /* of the last lookup, or NULL */
+    uint16_t port;         /* that the last lookup probes, or 0 */
+    uint64_t started_at, ended_at;
+    unsigned waiters;
+    bool in_flight, slow;
+} name_t;
 
-static void lookup_release (lookup_t *l)
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_cond_t ended;
+static name_t *names;
+static atomic_bool logging;
+
+static void lock_names (void)
 {
-    pthread_mutex_lock (&l->lock);
-    bool last = --l->users == 0;
-    pthread_mutex_unlock (&l->lock);
-    if (last) {
-        pthread_cond_destroy (&l->done);
-        pthread_mutex_destroy (&l->lock);
-        free (l);
-    }
+    pthread_mutex_lock (&lock);
 }
 
-/* Prefers IPv4 only when the name has no IPv6 order of its own: getaddrinfo sorts by
- * RFC 6724 and the first answer is taken. */
-static void *lookup_run (void *arg)
+static void unlock_names (void)
 {
-    lookup_t *l = arg;
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    hints.ai_flags = AI_ADDRCONFIG;
-    struct addrinfo *list = NULL;
-    int rc = getaddrinfo (l->host, NULL, &hints, &list);
-    char text[INET6_ADDRSTRLEN] = "";
-    char address[sizeof l->address] = "";
-    if (rc == 0)
-        rc = getnameinfo (list->ai_addr, list->ai_addrlen, text, sizeof text, NULL, 0,
-                          NI_NUMERICHOST);
-    if (rc == 0)
-        snprintf (address, sizeof address, strchr (text, ':') ? "[%s]" : "%s", text);
-    if (list)
-        freeaddrinfo (list);
-    pthread_mutex_lock (&l->lock);
-    l->rc = rc;
-    memcpy (l->address, address, sizeof address);
-    l->answered = true;
-    pthread_cond_signal (&l->done);
-    pthread_mutex_unlock (&l->lock);
-    lookup_release (l);
+    pthread_mutex_unlock (&lock);
+}
+
+/* The child of a fork has none of the threads. */
+static void forget_threads (void)
+{
+    for (name_t *name = names; name; name = name->next) {
+        name->in_flight = false;
+        name->waiters = 0;
+    }
+    thread_cond_init (&ended);
+    unlock_names ();
+}
+
+static void initialize (void)
+{
+    thread_cond_init (&ended);
+    pthread_atfork (lock_names, unlock_names, forget_threads);
+}
+
+/* Logs how the result of a lookup differs from the previous one. */
+static void log_changes (const name_t *name, const char *failure, const char *address,
+                         bool slow)
+{
+    const char *last = name->addresses.n ? name->addresses.all[0] : NULL;
+    char buffer[300];
+    const char *host = log_quote (buffer, sizeof buffer, name->host);
+
+    if (failure && !name->failure)
+        log_warn ("name_unresolved", "host=%s last_address=%s err=\"%s\"", host,
+                  last ? last : "-", failure);
+    if (!failure && (name->failure || (last && strcmp (last, address) != 0)))
+        log_info ("name_resolved", "host=%s address=%s", host, address);
+    if (!failure && slow && !name->slow)
+        log_warn ("name_slow",
+                  "host=%s err=\"the lookup took several seconds: check the name "
+                  "servers in /etc/resolv.conf\"",
+                  host);
+}
+
+/* Only this thread changes the result of NAME, so it reads without the lock. */
+static void *look_up (void *arg)
+{
+    name_t *name = arg;
+    addresses_t found;
+    const char *failure = addresses_look_up (name->host, &found);
+    bool slow = clock_mono () - name->started_at > SLOW_NS;
+
+    if (failure)
+        found = name->addresses;
+    /* A name server may rotate its records, which must not move any connection. */
+    addresses_prefer (&found, name->addresses.all[0]);
+    if (name->port)
+        addresses_prefer_reachable (&found, name->port);
+    if (logging)
+        log_changes (name, failure, found.all[0], slow);
+    lock_names ();
+    name->addresses = found;
+    name->failure = failure;
+    name->slow = slow;
+    name->ended_at = clock_mono ();
+    name->in_flight = false;
+    pthread_cond_broadcast (&ended);
+    unlock_names ();
     return NULL;
 }
 
-/* 1 when HOST is a literal address and OUT is filled. */
-static int literal (const char *host, char *out, size_t cap)
+/* Returns the entry of HOST. A full cache reuses its oldest idle entry, or returns
+ * NULL. */
+static name_t *find_or_add (const char *host)
 {
-    struct in_addr v4;
-    struct in6_addr v6;
-    char bare[INET6_ADDRSTRLEN + 2];
-    size_t len = strlen (host);
-    if (inet_pton (AF_INET, host, &v4) == 1)
-        return snprintf (out, cap, "%s", host) < (int)cap;
-    if (len > 2 && host[0] == '[' && host[len - 1] == ']' && len < sizeof bare) {
-        memcpy (bare, host + 1, len - 2);
-        bare[len - 2] = 0;
-        host = bare;
+    name_t *name, *oldest = NULL;
+    size_t n = 0;
+
+    for (name = names; name; name = name->next, n++) {
+        if (strcmp (name->host, host) == 0)
+            return name;
+        if (!name->in_flight && !name->waiters &&
+            (!oldest || name->ended_at < oldest->ended_at))
+            oldest = name;
     }
-    if (inet_pton (AF_INET6, host, &v6) == 1)
-        return snprintf (out, cap, "[%s]", host) < (int)cap;
-    return 0;
+    if (n < NAMES_MAX) {
+        name = memory_zalloc (sizeof *name);
+        name->next = names;
+        names = name;
+    } else if (oldest) {
+        name = oldest;
+        *name = (name_t){.next = name->next};
+    } else
+        return NULL;
+    snprintf (name->host, sizeof name->host, "%s", host);
+    return name;
+}
+
+/* Starts a lookup if one is due, and waits for it. The caller holds the lock. */
+static void refresh (name_t *name, uint16_t port, int timeout_ms)
+{
+    const uint64_t previous = name->ended_at;
+    uint64_t now = clock_mono ();
+    bool unprobed = port && !name->port && name->addresses.n > 1, started = false;
+    pthread_t thread;
+
+    if (!name->in_flight && (!previous || unprobed || now - previous > FRESH_NS)) {
+        name->port = port;
+        name->started_at = now;
+        name->in_flight = started = thread_start (&thread, 0, look_up, name) == 0;
+    }
+    if (previous && !unprobed && timeout_ms > REFRESH_MS)
+        timeout_ms = REFRESH_MS;
+    const uint64_t end = name->started_at + (uint64_t)timeout_ms * MS;
+    name->waiters++;
+    while (name->in_flight && name->ended_at == previous && (now = clock_mono ()) < end)
+        thread_cond_wait (&ended, &lock, end - now);
+    name->waiters--;
+    /* The thread frees the resolver's state as it ends, which should precede exit. */
+    if (started && name->ended_at != previous)
+        pthread_join (thread, NULL);
+    else if (started)
+        pthread_detach (thread);
+}
+
+static int explain (const name_t *name, dfs_error_t *err)
+{
+    bool pending = name->in_flight && !name->failure &&
+                   clock_mono () - name->started_at < RESOLVE_FULL_MS * MS;
+
+    return fail (err, pending ? DFS_ETIMEOUT : DFS_EUNAVAIL, "cannot resolve %s: %s",
+                 name->host,
+                 name->failure     ? name->failure
+                 : name->in_flight ? "the name server does not respond"
+                                   : "cannot start a thread");
+}
+
+static int resolve_all (const char *host, uint16_t port, int timeout_ms,
+                        addresses_t *out, dfs_error_t *err)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    int rc;
+
+    if (addresses_parse (host, out))
+        return DFS_OK;
+    if (strlen (host) >= sizeof names->host)
+        return fail (err, DFS_EINVAL, "host name is too long");
+    pthread_once (&once, initialize);
+    lock_names ();
+    name_t *name = find_or_add (host);
+    if (name) {
+        refresh (name, port, timeout_ms);
+        *out = name->addresses;
+        rc = out->n ? DFS_OK : explain (name, err);
+    } else
+        rc = fail (err, DFS_EUNAVAIL, "cannot resolve %s: too many lookups", host);
+    unlock_names ();
+    return rc;
+}
+
+static int copy_address (const char *address, char *out, size_t cap, dfs_error_t *err)
+{
+    return snprintf (out, cap, "%s", address) < (int)cap
+               ? DFS_OK
+               : fail (err, DFS_EINTERNAL, "the address %s is too long", address);
+}
+
+int resolve_peer (const char *host, uint16_t port, char *out, size_t cap,
+                  int timeout_ms, dfs_error_t *err)
+{
+    addresses_t found;
+    int rc = resolve_all (host, port, timeout_ms, &found, err);
+
+    return rc < 0 ? rc : copy_address (found.all[0], out, cap, err);
 }
 
 int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
                   dfs_error_t *err)
 {
-    if (literal (host, out, cap))
-        return DFS_OK;
-    if (strlen (host) >= sizeof ((lookup_t *)0)->host)
-        return fail (err, DFS_EINVAL, "host name is too long");
-    lookup_t *l = calloc (1, sizeof *l);
-    assert (l);
-    pthread_mutex_init (&l->lock, NULL);
-    pthread_condattr_t attr;
-    pthread_condattr_init (&attr);
-    pthread_condattr_setclock (&attr, CLOCK_MONOTONIC);
-    pthread_cond_init (&l->done, &attr);
-    pthread_condattr_destroy (&attr);
-    snprintf (l->host, sizeof l->host, "%s", host);
-    l->users = 2;
-    pthread_t thread;
-    if (thread_start (&thread, 0, lookup_run, l) != 0) {
-        l->users = 1;
-        lookup_release (l);
-        return fail (err, DFS_ESYS, "cannot resolve %s: cannot start a thread", host);
-    }
+    return resolve_peer (host, 0, out, cap, timeout_ms, err);
+}
 
-    struct timespec until;
-    clock_gettime (CLOCK_MONOTONIC, &until);
-    until.tv_sec += timeout_ms / 1000;
-    until.tv_nsec += (long)(timeout_ms % 1000) * 1000000;
-    if (until.tv_nsec >= 1000000000) {
-        until.tv_sec++;
-        until.tv_nsec -= 1000000000;
-    }
-    pthread_mutex_lock (&l->lock);
-    int waited = 0;
-    while (!l->answered && waited == 0)
-        waited = pthread_cond_timedwait (&l->done, &l->lock, &until);
-    bool answered = l->answered;
-    int rc = l->rc;
-    char address[sizeof l->address];
-    memcpy (address, l->address, sizeof address);
-    pthread_mutex_unlock (&l->lock);
-    lookup_release (l);
-    if (!answered) {
-        pthread_detach (thread);
-        return fail (err, DFS_ETIMEOUT,
-                     "cannot resolve %s: the name server does not respond", host);
-    }
-    /* It frees the resolver's state as it ends: the program must not end before. */
-    pthread_join (thread, NULL);
-    if (rc != 0)
-        return fail (err, DFS_EUNAVAIL, "cannot resolve %s: %s", host,
-                     gai_strerror (rc));
-    if (snprintf (out, cap, "%s", address) >= (int)cap)
-        return fail (err, DFS_EINTERNAL, "cannot resolve %s: the address is too long",
-                     host);
-    return DFS_OK;
+int resolve_local (const char *host, char *out, size_t cap, int timeout_ms,
+                   dfs_error_t *err)
+{
+    addresses_t found;
+    int rc = resolve_all (host, 0, timeout_ms, &found, err);
+
+    if (rc < 0)
+        return rc;
+    const char *local = addresses_find_local (&found);
+    return local ? copy_address (local, out, cap, err)
+                 : fail (err, DFS_ENOENT, "%s is not an address of this machine", host);
+}
+
+void resolve_enable_log (void)
+{
+    logging = true;
 }

@@ -6,6 +6,8 @@
 #include <time.h>
 
 #include "common/clock.h"
+#include "common/net/addresses.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 #include "msgs/frames/frame.h"
 #include "msgs/transport/envelope.h"
@@ -90,31 +92,41 @@ static int set_int (void *s, int option, int value)
     return zmq_setsockopt (s, option, &value, sizeof value);
 }
 
-/* Dead peers behind a silent network: the kernel finds them in about 20 s. ZMTP
- * heartbeats are never used: a socket that is stopped by its high-water mark loses its
- * connection by them, or aborts. */
-static int set_keepalive (void *s)
+/* The kernel closes a connection whose peer has acknowledged nothing for this many
+ * seconds. */
+static int silence_limit (enum sock_kind kind)
 {
-    return set_int (s, ZMQ_TCP_KEEPALIVE, 1) < 0 ||
-                   set_int (s, ZMQ_TCP_KEEPALIVE_IDLE, 10) < 0 ||
-                   set_int (s, ZMQ_TCP_KEEPALIVE_INTVL, 3) < 0 ||
-                   set_int (s, ZMQ_TCP_KEEPALIVE_CNT, 3) < 0
-               ? -1
-               : 0;
+    switch (kind) {
+    case SOCK_PEER:
+        return 3;
+    case SOCK_WORKER:
+    case SOCK_WORKER_PULSE:
+    case SOCK_LISTEN:
+        return 5;
+    case SOCK_FRONT:
+    case SOCK_INGEST:
+    case SOCK_SEALED_INGEST:
+    case SOCK_STREAM:
+    case SOCK_SEALED_STREAM:
+        return 20;
+    default:
+        return 8;
+    }
 }
 
-/* A connection through a network that has gone silent is given up soon. Among brokers
- * because the kernel's next attempt may come long after the network is back; by a
- * client because what it sends to a worker has to go to another one. (A worker that
- * lives and takes nothing for as long is no better.) */
-static int set_impatient (void *s, enum sock_kind kind)
+/* Keepalive covers an idle connection, and ZMQ_TCP_MAXRT covers unacknowledged data.
+ * The latter would also disconnect a client that pauses its download, so the worker's
+ * session limits a stream instead. */
+static int set_deadlines (void *s, enum sock_kind kind)
 {
-    if (kind == SOCK_UPLINK || kind == SOCK_SEALED_PUSH)
-        return set_int (s, ZMQ_TCP_MAXRT, 8000);
-    if (kind != SOCK_PEER)
-        return 0;
-    return set_int (s, ZMQ_TCP_MAXRT, 3000) < 0 ||
-                   set_int (s, ZMQ_CONNECT_TIMEOUT, 1000) < 0
+    int limit = silence_limit (kind), idle = limit / 2;
+    bool stream = kind == SOCK_STREAM || kind == SOCK_SEALED_STREAM;
+
+    return set_int (s, ZMQ_TCP_KEEPALIVE, 1) < 0 ||
+                   set_int (s, ZMQ_TCP_KEEPALIVE_IDLE, idle) < 0 ||
+                   set_int (s, ZMQ_TCP_KEEPALIVE_INTVL, 1) < 0 ||
+                   set_int (s, ZMQ_TCP_KEEPALIVE_CNT, limit - idle) < 0 ||
+                   set_int (s, ZMQ_TCP_MAXRT, stream ? 0 : limit * 1000) < 0
                ? -1
                : 0;
 }
@@ -173,7 +185,7 @@ void *sock_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
     if (rc == 0)
         rc = set_int (s, ZMQ_HANDSHAKE_IVL, 3000);
     if (rc == 0 && !row->server)
-        rc = set_int (s, ZMQ_CONNECT_TIMEOUT, CONNECT_MS);
+        rc = set_int (s, ZMQ_CONNECT_TIMEOUT, kind == SOCK_PEER ? 1000 : CONNECT_MS);
     if (rc == 0)
         rc = set_int (s, ZMQ_BACKLOG, 512);
     if (rc == 0)
@@ -190,9 +202,7 @@ void *sock_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
     if (rc == 0 && row->type == ZMQ_SUB)
         rc = zmq_setsockopt (s, ZMQ_SUBSCRIBE, "", 0);
     if (rc == 0)
-        rc = set_keepalive (s);
-    if (rc == 0)
-        rc = set_impatient (s, kind);
+        rc = set_deadlines (s, kind);
     if (rc == 0)
         rc = set_security (s, row, id, domain);
     if (rc < 0) {
@@ -206,7 +216,13 @@ void *sock_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
 int sock_bind (void *sock, const char *host, uint16_t port, uint16_t *bound,
                dfs_error_t *err)
 {
-    char endpoint[256];
+    char endpoint[256], address[64];
+    /* ZeroMQ accepts the name of an interface, but not the name of a host. */
+    if (addresses_is_host_name (host)) {
+        if (resolve_local (host, address, sizeof address, RESOLVE_FULL_MS, err) < 0)
+            return err ? wrap (err, "cannot bind") : DFS_EUNAVAIL;
+        host = address;
+    }
     if (port)
         snprintf (endpoint, sizeof endpoint, "tcp://%s:%u", host, port);
     else

@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/net/resolve.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
 #include "worker/flow/target.h"
@@ -17,7 +18,7 @@
 #define IDLE_NS       (60 * SEC)
 #define REFUSED_NS    (1 * SEC) /* after a handshake that was refused */
 #define UNACKED       (32 * MIB)
-enum { KEEP_SMALL = 256, TRIES = 4 };
+enum { KEEP_SMALL = 256, TRIES = 4, RESOLVE_MS = 10 };
 
 typedef struct list {
     forward_item_t *head;
@@ -34,7 +35,9 @@ struct target {
     uint32_t id;
     member_t member;    /* as connected to */
     frame_link_t *link; /* NULL: none */
+    char address[64];
     bool connected;
+    bool resolving;    /* the first lookup of its name is in flight */
     uint64_t dial_at;  /* not before */
     list_t waiting;    /* the head may be partly sent */
     list_t flying;     /* sent, not known to be consumed */
@@ -176,11 +179,22 @@ static void send_again (target_t *self)
 static void connect_to (target_t *self, uint64_t now)
 {
     member_t member;
+    char address[sizeof self->address];
+    int rc = DFS_OK;
     if (now < self->dial_at ||
-        !directory_member (self->config->directory, self->id, &member) ||
-        !member.address[0])
+        !directory_member (self->config->directory, self->id, &member))
         return;
-    if (self->link && strcmp (member.address, self->member.address) == 0 &&
+    memcpy (address, self->address, sizeof address);
+    if (!self->connected || strcmp (member.host, self->member.host) != 0)
+        rc = resolve_peer (member.host, member.port, address, sizeof address,
+                           RESOLVE_MS, NULL);
+    if (self->resolving && rc == DFS_OK)
+        self->progress = now;
+    self->resolving = rc == DFS_ETIMEOUT;
+    if (rc < 0)
+        return;
+    if (self->link && strcmp (address, self->address) == 0 &&
+        strcmp (member.host, self->member.host) == 0 &&
         member.port == self->member.port &&
         member.sealed_port == self->member.sealed_port &&
         memcmp (member.key, self->member.key, sizeof member.key) == 0)
@@ -191,7 +205,8 @@ static void connect_to (target_t *self, uint64_t now)
     }
     dfs_error_t err = {0};
     self->member = member;
-    const frame_peer_t peer = {.host = member.address,
+    memcpy (self->address, address, sizeof address);
+    const frame_peer_t peer = {.host = address,
                                .port = member.port,
                                .key = member.has_key ? member.key : NULL,
                                .sealed_port = member.sealed_port,
@@ -455,7 +470,7 @@ bool target_watch (target_t *self, uint64_t now)
     forget_old (self, now);
     uint64_t patience =
         self->config->patience_ns ? self->config->patience_ns : PATIENCE_NS;
-    if (self->connected)
+    if (self->connected || self->resolving)
         patience = SLOW_NS;
     if (self->waiting.head && !writable (self, now) && now > self->progress &&
         now - self->progress > patience) {
@@ -464,9 +479,6 @@ bool target_watch (target_t *self, uint64_t now)
         while (self->waiting.head)
             give_up (self, &self->waiting, &self->waiting.head, DFS_EUNAVAIL,
                      "the next worker is unreachable");
-        /* Its host may have another address now. */
-        directory_forget_address (self->config->directory, self->id,
-                                  self->member.address);
     }
     return !self->waiting.head && !self->flying.head && now > self->progress &&
            now - self->progress > IDLE_NS;

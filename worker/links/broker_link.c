@@ -68,12 +68,6 @@ static void take_results (broker_link_t *self)
             peer_address (self, &self->peers[result->peer], result);
         else if (result->kind == RESULT_PAGE)
             changes_page (self, result);
-        else if (result->kind == RESULT_MEMBER) {
-            self->names_asked--;
-            if (result->code == DFS_OK)
-                directory_set_address (self->config.directory, result->host,
-                                       result->address);
-        }
         free (result);
     }
 }
@@ -102,7 +96,6 @@ static void tick (broker_link_t *self)
     for (size_t i = 0; i < self->n; i++)
         peer_tick (self, &self->peers[i]);
     beat (self);
-    dial_members (self);
     if (self->now >= self->access_at) {
         self->access_at = self->now + ACCESS_NS;
         access_refresh (self->config.access);

@@ -101,11 +101,6 @@ void directory_set_members (directory_t *self, const member_t *members, size_t n
     assert (next);
     memcpy (next, members, n * sizeof *next);
     pthread_mutex_lock (&self->lock);
-    for (size_t i = 0; i < n; i++)
-        for (size_t k = 0; k < self->n_members && !next[i].address[0]; k++)
-            if (strcmp (self->members[k].host, next[i].host) == 0)
-                memcpy (next[i].address, self->members[k].address,
-                        sizeof next[i].address);
     member_t *old = self->members;
     self->members = next;
     self->n_members = n;
@@ -135,39 +130,6 @@ member_t *directory_members (directory_t *self, size_t *n)
         memcpy (out, self->members, *n * sizeof *out);
     pthread_mutex_unlock (&self->lock);
     return out;
-}
-
-void directory_set_address (directory_t *self, const char *host, const char *address)
-{
-    pthread_mutex_lock (&self->lock);
-    for (size_t i = 0; i < self->n_members; i++)
-        if (strcmp (self->members[i].host, host) == 0)
-            snprintf (self->members[i].address, sizeof self->members[i].address, "%s",
-                      address);
-    pthread_mutex_unlock (&self->lock);
-}
-
-void directory_forget_address (directory_t *self, uint32_t id, const char *address)
-{
-    pthread_mutex_lock (&self->lock);
-    for (size_t i = 0; i < self->n_members; i++)
-        if (self->members[i].id == id &&
-            strcmp (self->members[i].address, address) == 0)
-            self->members[i].address[0] = 0;
-    pthread_mutex_unlock (&self->lock);
-}
-
-int directory_unresolved (directory_t *self, size_t from, char host[256])
-{
-    int place = -1;
-    pthread_mutex_lock (&self->lock);
-    for (size_t i = from; i < self->n_members && place < 0; i++)
-        if (!self->members[i].address[0]) {
-            memcpy (host, self->members[i].host, sizeof self->members[i].host);
-            place = (int)i;
-        }
-    pthread_mutex_unlock (&self->lock);
-    return place;
 }
 
 /* Under the lock. NOW may be a little older than the last message. */

@@ -17,7 +17,6 @@ typedef struct member {
     uint32_t id;
     char name[64];
     char host[256];       /* as advertised */
-    char address[64];     /* numeric; empty until it is resolved */
     uint16_t port;        /* ingest */
     uint16_t sealed_port; /* ingest for sealed frames; 0: none */
     uint32_t cipher;      /* its best for them */
@@ -44,18 +43,11 @@ void directory_set_keys (directory_t *self, const grant_key_t *keys, size_t n);
 bool directory_key (directory_t *self, uint32_t id, uint8_t key[32]);
 size_t directory_n_keys (directory_t *self);
 
-/* Replaces all members; addresses known for the same host are kept. */
+/* Replaces all members. */
 void directory_set_members (directory_t *self, const member_t *members, size_t n);
 bool directory_member (directory_t *self, uint32_t id, member_t *out);
 /* A copy of all members, returned owned; *N is their number. */
 member_t *directory_members (directory_t *self, size_t *n);
-/* HOST was found to be ADDRESS. */
-void directory_set_address (directory_t *self, const char *host, const char *address);
-/* Member ID cannot be reached at ADDRESS: its name is to be looked up again. */
-void directory_forget_address (directory_t *self, uint32_t id, const char *address);
-/* The first member from place FROM on that has no address: its place, and its host in
- * HOST; -1 when there is none. */
-int directory_unresolved (directory_t *self, size_t from, char host[256]);
 
 /* Log time as last heard, going on with the monotonic clock NOW; 0 when never heard. It
  * never goes back. */

@@ -13,19 +13,19 @@
 #define HELLO_SOON_NS (20 * MS) /* the connection is there, its pipe not yet */
 #define PING_NS       (2 * SEC)
 #define REFUSED_NS    (3 * SEC) /* after a failed handshake */
-#define NAMES_NS      (2 * SEC) /* between two rounds of look-ups of members */
 #define REFUSALS      2         /* in a row: a new key may take a moment to be known */
-enum { RESOLVE_MS = 3000, NAMES_AT_ONCE = 4 };
 
 /* --- on the dial thread --- */
 
 static int look_up_broker (result_t *job, const cluster_t *cluster, dfs_error_t *err)
 {
-    int rc = resolve_host (job->node->host, job->address, sizeof job->address,
-                           RESOLVE_MS, err);
+    int rc = DFS_OK;
     for (int i = 0; rc == DFS_OK && i < 3; i++)
         rc = cluster_broker_port (cluster, job->node, i + 1, &job->ports[i], err);
-    return rc;
+    return rc < 0 ? rc
+                  : resolve_peer (job->node->host, job->ports[LINK_DEALER],
+                                  job->address, sizeof job->address, RESOLVE_BRIEF_MS,
+                                  err);
 }
 
 /* Says in run/ how we stand. */
@@ -62,15 +62,10 @@ void dial_work (void *arg, void *link)
         mailbox_push (self->results, job);
         return;
     }
-    if (job->kind == RESULT_ADDRESS)
-        job->code = look_up_broker (job, self->config.cluster, &err);
-    else
-        job->code = resolve_host (job->host, job->address, sizeof job->address,
-                                  RESOLVE_MS, &err);
+    job->code = look_up_broker (job, self->config.cluster, &err);
     if (job->code < 0)
-        log_debug ("address_unknown", "host=%s err=%d text=\"%s\"",
-                   job->kind == RESULT_ADDRESS ? job->node->host : job->host, job->code,
-                   err.text);
+        log_debug ("address_unknown", "host=%s err=%d text=\"%s\"", job->node->host,
+                   job->code, err.text);
     mailbox_push (self->results, job);
 }
 
@@ -82,29 +77,6 @@ static result_t *job_new (enum result_kind kind)
     assert (job);
     job->kind = kind;
     return job;
-}
-
-/* A few at a time, so that the thread has time for brokers too. Those whose name cannot
- * be looked up now are asked for again in the next round. */
-void dial_members (broker_link_t *self)
-{
-    char host[256];
-    int place;
-    if (self->now < self->names_at)
-        return;
-    while (self->names_asked < NAMES_AT_ONCE &&
-           (place = directory_unresolved (self->config.directory, self->names_from,
-                                          host)) >= 0) {
-        result_t *job = job_new (RESULT_MEMBER);
-        memcpy (job->host, host, sizeof host);
-        self->names_from = (size_t)place + 1;
-        self->names_asked++;
-        thread_pool_submit (self->dial, job);
-    }
-    if (self->names_asked == 0) {
-        self->names_from = 0;
-        self->names_at = self->now + NAMES_NS;
-    }
 }
 
 static void lost (broker_link_t *self, peer_t *peer)

@@ -55,6 +55,8 @@ typedef struct peer {
     uint64_t here_at;  /* when it was last welcome */
     uint64_t dial_at;  /* look it up (again) then */
     uint64_t hello_at; /* say hello (again) then; 0: not due */
+    int last_error;    /* the broker's last error since its welcome, or 0 */
+    uint64_t warn_at;  /* the same error is not logged again before this time */
     uint64_t session;
     uint32_t incarnation; /* epoch, as last heard from it */
     uint64_t term;
@@ -89,9 +91,6 @@ struct broker_link {
     uint64_t beat;    /* its number */
     uint64_t away_ns; /* this one is the last: back so soon; 0: it is not */
     uint64_t access_at;
-    uint64_t names_at;  /* next round of look-ups of members */
-    size_t names_from;  /* place in the directory that the round has come to */
-    size_t names_asked; /* look-ups under way */
     uint64_t trim_at;
     uint64_t scrub_passed;           /* passes that had ended at the last heartbeat */
     uint64_t scrub_told[LINK_DISKS]; /* change that a broker has when it knows all that
@@ -102,19 +101,12 @@ struct broker_link {
 };
 
 /* Answer of a helper thread. */
-enum result_kind {
-    RESULT_ADDRESS,
-    RESULT_MEMBER,
-    RESULT_REFUSED,
-    RESULT_LEVEL,
-    RESULT_PAGE
-};
+enum result_kind { RESULT_ADDRESS, RESULT_REFUSED, RESULT_LEVEL, RESULT_PAGE };
 typedef struct result {
     enum result_kind kind;
     int code;
     int peer;
-    /* ADDRESS, MEMBER */
-    char host[256];
+    /* ADDRESS */
     char address[64];
     uint16_t ports[3];
     const cluster_node_t *node;
@@ -154,8 +146,6 @@ void peer_admitted (broker_link_t *self);
 void peer_level (broker_link_t *self, uint32_t level);
 /* Jobs of the dial thread. */
 void dial_work (void *job, void *arg);
-/* Looks up names of members that have no address, again and again. */
-void dial_members (broker_link_t *self);
 
 /* --- link_handlers.c --- */
 void peer_receive (broker_link_t *self, peer_t *peer);

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
+#include "common/net/resolve.h"
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/frames/aead.h"
@@ -95,6 +96,11 @@ datagrams_t *datagrams_new (const char *host, uint16_t port)
         return NULL;
     if (host && strcmp (host, "*") == 0)
         host = NULL;
+    char address[64];
+    if (host && resolve_local (host, address, sizeof address, 0, NULL) == DFS_OK) {
+        address[strcspn (address, "]")] = 0;
+        host = address + (*address == '[');
+    }
     for (int i = 0; i < 4 && fd < 0; i++) {
         family = families[i % 2];
         fd = open_socket (family, host, ports[i / 2]);

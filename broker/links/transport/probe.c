@@ -3,18 +3,12 @@
  * until their count is zero. */
 #include "broker/links/transport/probe.h"
 
-#include <errno.h>
-#include <netdb.h>
-#include <poll.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "common/memory.h"
 #include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 #include "common/units.h"
 
 #define ACTIVE_MAX 256 /* further probes report no response and are retried later */
@@ -26,46 +20,19 @@ struct prober {
     size_t active;
 };
 
-/* Starts a non-blocking connect to the numeric address HOST. Returns the socket or -1.
- * If a socket is returned, *ERROR is the errno of the connect, or 0. */
-static int start_connect (const char *host, uint32_t port, int *error)
-{
-    struct addrinfo hints = {.ai_socktype = SOCK_STREAM,
-                             .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV};
-    struct addrinfo *to;
-    char bare[64], service[12];
-
-    snprintf (bare, sizeof bare, "%s", host + (*host == '['));
-    bare[strcspn (bare, "]")] = 0;
-    snprintf (service, sizeof service, "%u", port);
-    if (getaddrinfo (bare, service, &hints, &to) != 0)
-        return -1;
-    int fd = socket (to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    *error = fd >= 0 && connect (fd, to->ai_addr, to->ai_addrlen) < 0 ? errno : 0;
-    freeaddrinfo (to);
-    return fd;
-}
-
 static int probe_port (const mail_probe_t *mail)
 {
-    int wait_ms = (int)(mail->timeout_ns / MS), error;
-    socklen_t len = sizeof error;
-    char numeric[64];
-    dfs_error_t err;
+    int wait_ms = (int)(mail->timeout_ns / MS);
+    uint16_t port = (uint16_t)mail->port;
+    char address[64];
 
     if (mail->port == 0 || mail->port > UINT16_MAX ||
-        resolve_host (mail->host, numeric, sizeof numeric, wait_ms, &err) < 0)
+        resolve_peer (mail->host, port, address, sizeof address, wait_ms, NULL) < 0)
         return PROBE_SILENT;
-    struct pollfd fd = {.fd = start_connect (numeric, mail->port, &error),
-                        .events = POLLOUT};
-    if (fd.fd < 0)
-        return PROBE_SILENT;
-    if (error == EINPROGRESS && poll (&fd, 1, wait_ms) > 0)
-        getsockopt (fd.fd, SOL_SOCKET, SO_ERROR, &error, &len);
-    close (fd.fd);
-    return error == 0              ? PROBE_OPEN
-           : error == ECONNREFUSED ? PROBE_REFUSED
-                                   : PROBE_SILENT;
+    enum tcp_port result = tcp_probe (address, port, wait_ms);
+    return result == TCP_PORT_OPEN      ? PROBE_OPEN
+           : result == TCP_PORT_REFUSED ? PROBE_REFUSED
+                                        : PROBE_SILENT;
 }
 
 static void finish (mail_probe_t *mail, int outcome)

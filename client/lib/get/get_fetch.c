@@ -304,8 +304,11 @@ static void unreachable (get_piece_t *piece, const char *text)
     }
     get->waited_out = true;
     bool explained = strcmp (text, dfs_error_text (DFS_EUNAVAIL)) != 0;
-    chunk_failed (piece, DFS_EUNAVAIL,
-                  explained ? text : "all workers that hold a replica are unreachable");
+    dfs_error_t why;
+    fail (&why, DFS_EUNAVAIL, "%s%s",
+          explained ? text : "all workers that hold a replica are unreachable",
+          streams_trouble (get->dfs->streams));
+    chunk_failed (piece, why.code, why.text);
 }
 
 static get_attempt_t *own_attempt (const get_t *get, uint64_t id)

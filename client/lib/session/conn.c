@@ -12,6 +12,7 @@
 #include "client/lib/session/hello.h"
 #include "client/lib/session/leader.h"
 #include "common/clock.h"
+#include "common/net/tcp_probe.h"
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
 
@@ -40,7 +41,7 @@ struct conn {
     bool failed;       /* for good */
     bool absent;       /* the one tried last refuses connections, or has no port */
     uint64_t retry_at; /* sock == NULL: connect then; !up: give this try up then */
-    uint64_t backoff;
+    uint64_t backoff, dialed_at, resolving_at;
     uint64_t hello_wait;
     unsigned tries; /* since it was up */
     bool stale;     /* any broker is good */
@@ -121,6 +122,11 @@ uint64_t conn_heard (const conn_t *self)
     return self->heard_at;
 }
 
+uint64_t conn_resolving (const conn_t *self)
+{
+    return self->resolving_at;
+}
+
 const conn_facts_t *conn_facts (const conn_t *self)
 {
     return &self->facts;
@@ -155,8 +161,9 @@ static void plan (conn_t *self, uint64_t now)
         return;
     self->retry_at += self->backoff;
     self->backoff = self->backoff * 2 < most ? self->backoff * 2 : most;
-    self->hello_wait =
-        self->hello_wait * 2 < HELLO_WAIT ? self->hello_wait * 2 : HELLO_WAIT;
+    if (now != self->resolving_at)
+        self->hello_wait =
+            self->hello_wait * 2 < HELLO_WAIT ? self->hello_wait * 2 : HELLO_WAIT;
 }
 
 /* Gives up the current attempt and plans the next one. CAUSE does not name the broker:
@@ -204,11 +211,14 @@ static int greet (conn_t *self)
     return hello_send (self->sock, &who, self->resumes ? self->facts.session : 0);
 }
 
-static void start (conn_t *self, uint64_t now)
+static void start (conn_t *self)
 {
     dfs_error_t err = {0};
     int rc = leader_pick (self->leader, &self->at, &err);
+    uint64_t now = self->dialed_at = clock_mono ();
 
+    if (rc == DFS_ETIMEOUT)
+        self->resolving_at = now;
     if (rc == DFS_EUNAVAIL)
         self->absent = true;
     if (rc == 0) {
@@ -280,9 +290,11 @@ static enum conn_news watch (conn_t *self, uint64_t now)
         default: /* closed, refused, disconnected */
             leader_key (self->leader, LEADER_KEY_NOTHING);
             self->absent = event.event != ZMQ_EVENT_DISCONNECTED;
-            broker_failed (self, DFS_EUNAVAIL, now,
-                           self->absent ? "refuses connections"
-                                        : "closed the connection");
+            broker_failed (self, DFS_EUNAVAIL, now, "%s",
+                           self->absent
+                               ? tcp_probe_explain (self->at.host, self->at.port,
+                                                    now - self->dialed_at)
+                               : "closed the connection or stopped responding");
             return was_up ? CONN_DOWN : CONN_NOTHING;
         }
     return CONN_NOTHING;
@@ -337,7 +349,7 @@ enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now)
     if (news == CONN_NOTHING)
         news = listen_for (self, now);
     if (!self->failed && !self->sock && now >= self->retry_at)
-        start (self, now);
+        start (self);
     return self->failed ? CONN_FAILED : news;
 }
 

@@ -77,6 +77,8 @@ int conn_recv (conn_t *self, arena_t *arena, Dfs__Envelope **env, enum conn_news
 enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now);
 /* When the broker was heard last, by clock_mono. */
 uint64_t conn_heard (const conn_t *self);
+/* Returns the last time at which the first lookup of a broker's name was in flight. */
+uint64_t conn_resolving (const conn_t *self);
 /* When conn_tick wants to be called at the latest. */
 uint64_t conn_next (const conn_t *self);
 /* Appends the poll items of the socket and of its monitor, or none. */

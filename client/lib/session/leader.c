@@ -13,7 +13,6 @@
 
 #define RELOAD_INTERVAL (2 * SEC)
 
-#define RESOLVE_MS 2000
 #define SILENCE    (1 * SEC) /* so long one that gave no answer is not asked again */
 #define WHY_MAX    100
 #define DOUBTS     3 /* failed handshakes in a row that mean a wrong key */
@@ -106,8 +105,8 @@ int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err)
             strcpy (address->cause, "is not running");
         return fail (err, rc, "broker %.400s", why.text);
     }
-    rc = resolve_host (broker->host, address->host, sizeof address->host, RESOLVE_MS,
-                       err);
+    rc = resolve_peer (broker->host, address->port, address->host, sizeof address->host,
+                       RESOLVE_BRIEF_MS, err);
     if (rc < 0) {
         snprintf (address->cause, sizeof address->cause, "%.99s", err->text);
         return wrap (err, "broker %s", broker->name);

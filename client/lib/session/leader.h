@@ -28,8 +28,8 @@ leader_t *leader_new (const cluster_t *cluster);
 void leader_destroy (leader_t **self_p);
 /* Takes note of the brokers that the cluster has announced. */
 void leader_learn (leader_t *self, const Dfs__BrokerList *announced);
-/* The broker to try now. Resolves its name (at most 2 s) and reads its port again,
- * since a restarted broker may have another. */
+/* The broker to try now. Resolves its name and reads its port again, since a restarted
+ * broker may have another. Returns DFS_ETIMEOUT while the name lookup is in flight. */
 int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err);
 /* The one picked last did not answer (SILENT: it is left alone for a second, when there
  * are others), or does not lead: WHY. */

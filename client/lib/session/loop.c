@@ -130,7 +130,7 @@ static bool drain_control (dfs_t *dfs, uint64_t now)
 
 static void watch_workers (dfs_t *dfs)
 {
-    char why[128];
+    char why[200];
     uint32_t worker;
     op_t *op;
 
@@ -256,11 +256,15 @@ static int stalled (const op_t *op, uint64_t now, dfs_error_t *why)
 
     if (now < op->progress_at + timeout)
         return 0;
+    /* The C library needs longer than many timeouts to try its next name server. */
+    if (now < conn_resolving (dfs->conn) + timeout)
+        return 0;
     if (!conn_up (dfs->conn))
         conn_failure (dfs->conn, &first);
     else
-        fail (&first, DFS_ETIMEOUT, "no progress for %llu s",
-              (unsigned long long)(timeout / SEC));
+        fail (&first, DFS_ETIMEOUT, "no progress for %llu s%s",
+              (unsigned long long)(timeout / SEC),
+              op->kind->stream_ended ? streams_trouble (dfs->streams) : "");
     return fail (
         why, first.code, "%.400s%s", first.text,
         changes_unsure (dfs->changes, op) ? "; the request may still be applied" : "");

@@ -7,19 +7,22 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/net/resolve.h"
+#include "common/units.h"
 
 #define STREAMS    256
-#define RESOLVE_MS 2000
+#define TROUBLE_NS (30 * SEC) /* how long a failed connection explains an error */
 
 /* Frames that come by CURVE, and sealed ones: nobody can pass off one as the other. */
 enum way { WAY_CURVE, WAY_SEALED, WAYS };
 
 typedef struct stream {
     uint32_t worker; /* 0: free */
-    char host[128];  /* as it was named */
+    char name[64];
+    char host[256]; /* as it was named */
     uint16_t port;
-    char endpoint[160];
+    char endpoint[80];
     enum way way;
     /* Of a sealed stream. It outlives the connection, because the worker may offer the
      * same key again, and a new counter would accept old frames. */
@@ -34,6 +37,10 @@ struct streams {
     bool drained[WAYS]; /* see sock_input_item */
     void *monitor[WAYS];
     stream_t streams[STREAMS];
+    /* The last failed connection attempt; see streams_trouble. */
+    char trouble[320];
+    uint32_t trouble_worker;
+    uint64_t trouble_until;
 };
 
 streams_t *streams_new (void *ctx, const sock_identity_t *id)
@@ -73,7 +80,7 @@ static int make_pull (streams_t *self, enum way way, dfs_error_t *err)
         self->ctx, self->pull[way],
         ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CONNECT_RETRIED |
             ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
-            ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL,
+            ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_CONNECTED,
         err);
     if (!self->monitor[way]) {
         sock_close (&self->pull[way]);
@@ -147,10 +154,35 @@ static bool is_better_slot (const stream_t *slot, const stream_t *best, uint32_t
            (best->last_worker != worker && best->last_worker && !slot->last_worker);
 }
 
+static void note_trouble (streams_t *self, uint32_t worker, const char *name,
+                          const char *cause)
+{
+    snprintf (self->trouble, sizeof self->trouble, "; worker %.63s: %.240s",
+              name ? name : "?", cause);
+    self->trouble_worker = worker;
+    self->trouble_until = clock_mono () + TROUBLE_NS;
+}
+
+static void note_closed_port (streams_t *self, const stream_t *stream)
+{
+    char cause[240];
+
+    snprintf (cause, sizeof cause,
+              "cannot connect to port %u on %.100s (the firewall must allow the "
+              "worker's stream-ports)",
+              stream->port, stream->host);
+    note_trouble (self, stream->worker, stream->name, cause);
+}
+
+const char *streams_trouble (const streams_t *self)
+{
+    return clock_mono () < self->trouble_until ? self->trouble : "";
+}
+
 int streams_open (streams_t *self, const Dfs__StreamReady *ready, dfs_error_t *err)
 {
     const Dfs__Worker *worker = ready->worker;
-    char host[128], endpoint[160];
+    char host[64], endpoint[80];
     aead_key_t key;
     stream_t *at = NULL;
 
@@ -165,8 +197,12 @@ int streams_open (streams_t *self, const Dfs__StreamReady *ready, dfs_error_t *e
             return 0;
     int rc = read_key (ready, &key, err);
     enum way way = key.cipher == AEAD_NONE ? WAY_CURVE : WAY_SEALED;
-    if (rc == 0)
-        rc = resolve_host (worker->host, host, sizeof host, RESOLVE_MS, err);
+    if (rc < 0)
+        return rc;
+    rc = resolve_peer (worker->host, (uint16_t)worker->port, host, sizeof host,
+                       RESOLVE_BRIEF_MS, err);
+    if (rc < 0 && err)
+        note_trouble (self, worker->id, worker->name, err->text);
     if (rc == 0 && !self->pull[way])
         rc = make_pull (self, way, err);
     if (rc < 0)
@@ -189,6 +225,7 @@ int streams_open (streams_t *self, const Dfs__StreamReady *ready, dfs_error_t *e
         return rc;
     at->worker = worker->id;
     at->port = (uint16_t)worker->port;
+    snprintf (at->name, sizeof at->name, "%s", worker->name ? worker->name : "?");
     snprintf (at->host, sizeof at->host, "%s", worker->host);
     snprintf (at->endpoint, sizeof at->endpoint, "%s", endpoint);
     return 0;
@@ -280,6 +317,13 @@ uint32_t streams_ended (streams_t *self)
                     strcmp (stream->endpoint, event.endpoint) != 0)
                     continue;
                 uint32_t worker = stream->worker;
+                if (event.event == ZMQ_EVENT_CONNECTED) {
+                    if (worker == self->trouble_worker)
+                        self->trouble_until = 0;
+                    break;
+                }
+                if (event.event == ZMQ_EVENT_CLOSED)
+                    note_closed_port (self, stream);
                 drop_stream (self, stream);
                 return worker;
             }

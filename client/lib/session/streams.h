@@ -29,6 +29,9 @@ int streams_recv (streams_t *self, frame_t *frame, zmq_msg_t *bytes, aead_body_t
                   dfs_error_t *err);
 /* Id of a worker whose stream ended since (read all frames first), or 0. */
 uint32_t streams_ended (streams_t *self);
+/* Returns "; " and the cause if a stream could not be connected recently, or else "".
+ * The text is meant for the end of an error. */
+const char *streams_trouble (const streams_t *self);
 /* Append at most 2 poll items each, for streams_recv and for streams_ended. */
 int streams_poll_frames (const streams_t *self, zmq_pollitem_t *items);
 int streams_poll_monitors (const streams_t *self, zmq_pollitem_t *items);

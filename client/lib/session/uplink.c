@@ -9,15 +9,16 @@
 
 #include "common/clock.h"
 #include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 #include "common/units.h"
 
-#define RESOLVE_MS 2000
-#define DIAL_NS    (15 * SEC) /* each attempt has an event before, or had no socket */
+#define DIAL_NS (15 * SEC) /* each attempt has an event before, or had no socket */
 
 typedef struct uplink {
     uint32_t worker;
     char name[64];
-    char host[128]; /* as it was named */
+    char host[256]; /* as it was named */
+    char address[64];
     uint16_t port;
     uint8_t key[32];
     uint16_t sealed_port;
@@ -114,12 +115,12 @@ int uplinks_learn (uplinks_t *self, const Dfs__Worker *worker, dfs_error_t *err)
 
 static int dial (uplinks_t *self, uplink_t *link, dfs_error_t *err)
 {
-    char host[128];
-    int rc = resolve_host (link->host, host, sizeof host, RESOLVE_MS, err);
+    int rc = resolve_peer (link->host, link->port, link->address, sizeof link->address,
+                           RESOLVE_BRIEF_MS, err);
 
     if (rc < 0)
         return wrap (err, "worker %s", link->name);
-    const frame_peer_t peer = {.host = host,
+    const frame_peer_t peer = {.host = link->address,
                                .port = link->port,
                                .key = self->id->secure ? link->key : NULL,
                                .sealed_port = link->sealed_port,
@@ -137,8 +138,9 @@ int uplinks_send (uplinks_t *self, uint32_t worker, const frame_t *frame,
 
     if (!link)
         return fail (err, DFS_EUNAVAIL, "the address of worker %u is unknown", worker);
-    if (!link->frames && dial (self, link, err) < 0)
-        return DFS_EUNAVAIL;
+    int rc = link->frames ? 0 : dial (self, link, err);
+    if (rc < 0)
+        return rc == DFS_ETIMEOUT ? DFS_EAGAIN : DFS_EUNAVAIL;
     if (!frame_link_writable (link->frames, clock_mono ()) ||
         frame_link_send (link->frames, frame, bytes, true) < 0) {
         link->full = true;
@@ -165,10 +167,11 @@ static const char *end_of (uplink_t *link)
             link->up = true;
             break;
         case ZMQ_EVENT_DISCONNECTED:
-            return "closed the connection";
+            return "closed the connection or stopped responding";
         case ZMQ_EVENT_CONNECT_RETRIED:
         case ZMQ_EVENT_CLOSED:
-            return "refuses connections";
+            return tcp_probe_explain (link->address, link->port,
+                                      clock_mono () - link->dialed_at);
         default:
             return "rejected the handshake";
         }
@@ -185,7 +188,8 @@ uint32_t uplinks_broken (uplinks_t *self, char *why, size_t cap)
         const char *end = end_of (link);
         if (!end)
             continue;
-        snprintf (why, cap, "worker %s %s", link->name, end);
+        snprintf (why, cap, "worker %s at %s:%u %s", link->name, link->address,
+                  link->port, end);
         hang_up (link);
         return link->worker;
     }

@@ -360,7 +360,7 @@ static void epoch_never_goes_back (void **state)
     rmdir (dir);
 }
 
-static void directory_keeps_addresses_and_log_time (void **state)
+static void directory_keeps_members_and_log_time (void **state)
 {
     (void)state;
     directory_t *d = directory_new ();
@@ -369,12 +369,9 @@ static void directory_keeps_addresses_and_log_time (void **state)
     member_t out;
     directory_set_members (d, members, 2);
     assert_true (directory_member (d, 1, &out));
-    assert_int_equal (out.address[0], 0);
-    directory_set_address (d, "h1", "10.0.0.1");
     members[0].port = 11;
     directory_set_members (d, members, 1);
     assert_true (directory_member (d, 1, &out));
-    assert_string_equal (out.address, "10.0.0.1");
     assert_int_equal (out.port, 11);
     assert_false (directory_member (d, 2, &out));
     assert_int_equal (directory_log_time (d, 50), 0);
@@ -430,7 +427,7 @@ int main (void)
         cmocka_unit_test (window_lends_and_counts),
         cmocka_unit_test (epoch_never_goes_back),
         cmocka_unit_test (a_damaged_epoch_is_one_of_several),
-        cmocka_unit_test (directory_keeps_addresses_and_log_time),
+        cmocka_unit_test (directory_keeps_members_and_log_time),
         cmocka_unit_test (pulse_is_of_this_process),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -23,6 +23,7 @@
 #include "client/lib/util/extents.h"
 #include "client/lib/util/pool.h"
 #include "client/lib/util/slice.h"
+#include "common/net/resolve.h"
 #include "t/unit/client/lib/lib_lookups.h"
 
 static char dir[] = "/tmp/lib-parts-XXXXXX";
@@ -460,7 +461,7 @@ static void test_streams_by_name (void **state)
     streams_t *streams = streams_new (ctx, &id);
     Dfs__Worker worker = DFS__WORKER__INIT;
     Dfs__StreamReady ready = DFS__STREAM_READY__INIT;
-    char host[] = "a.worker";
+    char host[] = "a.worker", address[64];
     dfs_error_t err = {0};
 
     (void)state;
@@ -468,14 +469,19 @@ static void test_streams_by_name (void **state)
     worker.id = 7;
     worker.host = host;
     worker.port = 1;
-    for (int i = 0; i < 3; i++)
-        assert_int_equal (streams_open (streams, &ready, &err), 0);
-    assert_int_equal (lookups_done, 1);
+    assert_int_equal (
+        resolve_host (host, address, sizeof address, RESOLVE_FULL_MS, &err), 0);
     assert_true (lookups_masked);
     assert_int_equal (lookups_ended, 1);
+    assert_int_equal (streams_open (streams, &ready, &err), 0);
+    poll (NULL, 0, 1100); /* the cached address expires */
+    unsigned before = lookups_done;
+    assert_int_equal (streams_open (streams, &ready, &err), 0);
+    assert_int_equal (lookups_done, before);
     worker.port = 2;
     assert_int_equal (streams_open (streams, &ready, &err), 0);
-    assert_int_equal (lookups_done, 2);
+    for (int i = 0; lookups_ended < 2; i++, poll (NULL, 0, 10))
+        assert_true (i < 6000);
     streams_destroy (&streams);
     zmq_ctx_term (ctx);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Peers that are out of reach for a while: handshakes that are refused (ZeroMQ does not
  * try again by itself), names that cannot be looked up or mean another host now. */
+#include <dlfcn.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -12,7 +13,6 @@
 #include <cmocka.h>
 
 #include "common/clock.h"
-#include "common/net/resolve.h"
 #include "common/units.h"
 #include "t/unit/worker/worker_rig.h"
 #include "worker/context.h"
@@ -26,19 +26,25 @@ enum names { NAMES_SILENT, NAMES_ELSEWHERE, NAMES_RIGHT, NAMES };
 static atomic_int names;
 static atomic_uint asked[NAMES]; /* for w2.test, by what it was then */
 
-/* Instead of common/net/resolve.c. */
-int resolve_host (const char *host, char *out, size_t cap, int timeout_ms,
-                  dfs_error_t *err)
+/* netdb.h conflicts with the socket kinds of sock.h. */
+enum { EAI_AGAIN = -3 };
+struct addrinfo;
+int getaddrinfo (const char *node, const char *service, const struct addrinfo *hints,
+                 struct addrinfo **list);
+
+int getaddrinfo (const char *node, const char *service, const struct addrinfo *hints,
+                 struct addrinfo **list)
 {
-    (void)timeout_ms;
+    __typeof__ (getaddrinfo) *next;
     int now = atomic_load (&names);
-    if (strcmp (host, "w2.test") != 0)
-        snprintf (out, cap, "%s", host);
-    else if (atomic_fetch_add (&asked[now], 1), now == NAMES_SILENT)
-        return fail (err, DFS_ETIMEOUT, "no answer from the name server");
-    else
-        snprintf (out, cap, "%s", now == NAMES_ELSEWHERE ? "127.0.0.2" : "127.0.0.1");
-    return DFS_OK;
+    *(void **)&next = dlsym (RTLD_NEXT, "getaddrinfo");
+    if (!node || strcmp (node, "w2.test") != 0)
+        return next (node, service, hints, list);
+    atomic_fetch_add (&asked[now], 1);
+    if (now == NAMES_SILENT)
+        return EAI_AGAIN;
+    return next (now == NAMES_ELSEWHERE ? "127.0.0.2" : "127.0.0.1", service, hints,
+                 list);
 }
 
 static void wait_asked (rig_t *rig, enum names now, unsigned times)
@@ -71,8 +77,13 @@ static void names_are_looked_up_again (void **state)
     rig->hosts[1] = "w2.test";
     rig_stop (rig, 0);
     rig_start (rig, 0);
+    for (uint64_t end = clock_mono () + PATIENCE; !worker_welcomed (rig->workers[0]);) {
+        rig_pump (rig, 20);
+        assert_true (clock_mono () < end);
+    }
     /* A name server that is away for a while: nobody tells the worker when it is back.
      */
+    send_through (rig, 899);
     wait_asked (rig, NAMES_SILENT, 1);
     atomic_store (&names, NAMES_ELSEWHERE);
     wait_asked (rig, NAMES_ELSEWHERE, 1);
@@ -254,8 +265,7 @@ static void chain_open (chain_t *chain, uint64_t patience)
 
 static void chain_tell (chain_t *chain, uint16_t port)
 {
-    member_t member = {
-        .id = 2, .name = "w2", .host = "127.0.0.1", .address = "127.0.0.1"};
+    member_t member = {.id = 2, .name = "w2", .host = "127.0.0.1"};
     member.port = port;
     member.has_key = true;
     memcpy (member.key, chain->there.keys.public_key, 32);
