@@ -199,8 +199,9 @@ static void count_refusal (broker_link_t *self, peer_t *peer)
 
 static void refused (const peer_t *peer, const char *socket, int code)
 {
-    log_warn ("broker_refused", "peer=%s socket=%s err=%d text=\"handshake failed\"",
-              peer->node->name, socket, code);
+    log_warn_limited ("broker_refused",
+                      "peer=%s socket=%s err=%d text=\"handshake failed\"",
+                      peer->node->name, socket, code);
 }
 
 /* A connection that was refused is not tried again by the library. */

@@ -254,7 +254,12 @@ static int stalled (const op_t *op, uint64_t now, dfs_error_t *why)
     uint64_t timeout = op->patience_ns ? op->patience_ns : dfs->timeout_ns;
     dfs_error_t first;
 
-    if (now < op->progress_at + timeout)
+    uint64_t since = op->progress_at;
+    if (!op->patience_ns && now > since + 2 * SEC)
+        dfs->stalled = true;
+    if (dfs->down_since && dfs->down_since < since && dfs->fail_fast)
+        since = dfs->down_since;
+    if (now < since + timeout)
         return 0;
     /* The C library needs longer than many timeouts to try its next name server. */
     if (now < conn_resolving (dfs->conn) + timeout)
@@ -296,6 +301,10 @@ static void turn (dfs_t *dfs, bool check_cancel)
     op_t *op, *next;
     dfs_error_t why = {0};
 
+    if (conn_up (dfs->conn))
+        dfs->down_since = 0;
+    else if (!dfs->down_since)
+        dfs->down_since = now;
     for (op = TAILQ_FIRST (&dfs->loop->ops); op; op = next) {
         next = TAILQ_NEXT (op, link);
         if (lingers (op, now))

@@ -422,6 +422,15 @@ int master_key_request (dfs_t *dfs, Dfs__MasterKey *request,
     return fail (err, DFS_EVERSION, "the cluster is at format level 1");
 }
 
+int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
+                   dfs_error_t *err)
+{
+    (void)dfs;
+    (void)number;
+    (void)reply;
+    return fail (err, DFS_EVERSION, "the fake has no mounts");
+}
+
 int dfs_broker_remove (dfs_t *dfs, const char *broker, dfs_error_t *err)
 {
     (void)dfs;
