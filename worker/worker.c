@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/mark.h"
 #include "worker/flow/ingest.h"
 #include "worker/flow/orders.h"
@@ -371,6 +372,7 @@ const daemon_module_t worker_modules[] = {
 const char *worker_ready (void *ctx)
 {
     worker_t *self = ctx;
+    settings_record (self->cluster, self->node->name);
     snprintf (self->ready, sizeof self->ready, "pid %d\nports %u\n", (int)getpid (),
               ingest_port (self->ingest));
     return self->ready;
@@ -394,6 +396,8 @@ void worker_reload (void *ctx)
               fresh->scrub_rate);
     if (broker_link_reload (self->link, fresh, &err) < 0)
         log_error ("reload_failed", "err=\"%s\"", err.text);
+    else
+        settings_record_reload (self->cluster->path, self->node->name);
 }
 
 uint16_t worker_port (const worker_t *self)

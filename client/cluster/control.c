@@ -11,9 +11,10 @@
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/node.h"
 #include "client/cluster/process.h"
+#include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
 
-enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING };
+enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING, KEY_DRY_RUN };
 
 #define WAIT_OPTIONS                                                                   \
     {KEY_WAIT, "wait", "SECONDS",                                                      \
@@ -32,6 +33,7 @@ const tool_option_t start_options[] = {
 const tool_option_t restart_options[] = {
     {KEY_ROLLING, "rolling", NULL,
      "restart one node at a time, and wait for a healthy cluster after each"},
+    {KEY_DRY_RUN, "dry-run", NULL, "only check the hosts, and list the nodes"},
     WAIT_OPTIONS,
     {0, NULL, NULL, NULL},
 };
@@ -44,7 +46,7 @@ const tool_option_t here_options[] = {
 typedef struct call {
     nodes_t *nodes;
     unsigned wait_ms; /* 0: the default */
-    bool rolling;
+    bool rolling, dry_run;
 } call_t;
 
 /* Reads the options of start, stop and restart. */
@@ -61,6 +63,8 @@ static call_t read_call (int argc, char **argv)
             here = true;
         else if (key == KEY_NAMED)
             named = true;
+        else if (key == KEY_DRY_RUN)
+            call.dry_run = true;
         else
             call.rolling = true;
     if (optind >= argc)
@@ -94,8 +98,16 @@ int verb_restart (int argc, char **argv)
     call_t call = read_call (argc, argv);
     unsigned stop_ms = call.wait_ms ? call.wait_ms : LIFECYCLE_STOP_MS;
     unsigned start_ms = call.wait_ms ? call.wait_ms : LIFECYCLE_START_MS;
-    int status;
-    if (call.rolling)
+    int status = 0;
+    if (call.rolling || call.dry_run)
+        status =
+            preflight_hosts (call.nodes, PREFLIGHT_ANY_VERSION | PREFLIGHT_SERVING);
+    if (status || call.dry_run) {
+        for (size_t i = 0; status == 0 && i < call.nodes->n; i++)
+            if (call.nodes->all[i].chosen)
+                printf ("%s on %s: would restart\n", call.nodes->all[i].config->name,
+                        call.nodes->all[i].config->host);
+    } else if (call.rolling)
         status = lifecycle_roll (call.nodes, stop_ms, start_ms);
     else {
         status = lifecycle_stop (call.nodes, stop_ms);

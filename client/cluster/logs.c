@@ -12,6 +12,8 @@
 #include "client/cluster/hosts.h"
 #include "client/cluster/node.h"
 #include "client/cluster/process.h"
+#include "client/cluster/service/host_mode.h"
+#include "client/cluster/service/unit.h"
 #include "client/cluster/verbs.h"
 
 #define FOLLOW_MS 200
@@ -105,7 +107,7 @@ static void print_all (source_t *all, size_t n)
     for (size_t i = 0; i < n; i++)
         if (!all[i].line)
             advance (&all[i]);
-    for (source_t *s; (s = oldest (all, n)); advance (s))
+    for (source_t *s; !ferror (stdout) && (s = oldest (all, n)); advance (s))
         fputs (s->line, stdout);
     fflush (stdout);
 }
@@ -215,7 +217,15 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
     remote_t *hosts = fetch (nodes, call, &n_hosts, &status);
     source_t *all = calloc (nodes->n + n_hosts, sizeof *all);
     assert (all);
-    for (size_t i = 0; i < nodes->n; i++)
+    FILE *journal = host_mode_is_service (nodes->cluster)
+                        ? unit_journal (nodes, call->follow,
+                                        *call->request ? -1 : call->lines)
+                        : NULL;
+    if (journal) {
+        setvbuf (stdout, NULL, _IOLBF, 0);
+        all[n++] = (source_t){.file = journal, .request = call->request};
+    }
+    for (size_t i = 0; !journal && i < nodes->n; i++)
         if (nodes->all[i].chosen && nodes->all[i].local) {
             all[n].request = call->request;
             all[n++].path =
@@ -226,7 +236,7 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
             all[n].request = call->request;
             all[n++].file = fmemopen (hosts[k].out, hosts[k].out_len, "r");
         }
-    if (call->lines >= 0)
+    if (call->lines >= 0 && !(journal && call->follow))
         print_last (all, n, (size_t)call->lines);
     else
         print_all (all, n);
@@ -235,14 +245,16 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
             tool_error (all[i].path, "%s", strerror (ENOENT));
             status = dfs_error_status (DFS_ENOENT);
         }
-    while (call->follow && !ferror (stdout)) {
+    while (call->follow && !journal && !ferror (stdout)) {
         process_pause (FOLLOW_MS);
         for (size_t i = 0; i < n; i++)
             follow_rotation (&all[i]);
         print_all (all, n);
     }
     for (size_t i = 0; i < n; i++) {
-        if (all[i].file)
+        if (all[i].file && all[i].file == journal)
+            tool_worst (&status, pclose (journal) ? TOOL_EXIT_FAILED : 0);
+        else if (all[i].file)
             fclose (all[i].file);
         free (all[i].path);
         free (all[i].line);

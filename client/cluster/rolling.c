@@ -3,19 +3,39 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
 #include "client/lib/dfs.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
+#include "common/io.h"
 #include "common/units.h"
 
 #define POLL_MS 200
 #define ASK_MS  5000
 #define TELL_MS 3000 /* who waits for longer is told why */
 
+static bool is_down (const dfs_status_t *status, const char *name)
+{
+    bool down = false;
+
+    for (size_t i = 0; i < status->n_brokers; i++)
+        down |= strcmp (status->brokers[i].name, name) == 0 &&
+                strcmp (status->brokers[i].role, "down") == 0;
+    for (size_t i = 0; i < status->n_workers; i++)
+        down |= strcmp (status->workers[i].name, name) == 0 &&
+                strcmp (status->workers[i].state, "dead") == 0;
+    return down;
+}
+
 int lifecycle_whole (const nodes_t *nodes, unsigned timeout_ms)
+{
+    return lifecycle_spare (nodes, NULL, timeout_ms);
+}
+
+int lifecycle_spare (const nodes_t *nodes, const node_t *node, unsigned timeout_ms)
 {
     uint64_t begun = clock_mono (), end = begun + timeout_ms * MS;
     bool told = false;
@@ -27,7 +47,8 @@ int lifecycle_whole (const nodes_t *nodes, unsigned timeout_ms)
         memset (&status, 0, sizeof status);
         dfs_t *dfs = dfs_open (&options, &err);
         int rc = dfs ? dfs_status (dfs, &status, &err) : -1;
-        bool healthy = rc == 0 && strcmp (status.health, "ok") == 0;
+        bool healthy = rc == 0 && (strcmp (status.health, "ok") == 0 ||
+                                   (node && is_down (&status, node->config->name)));
         if (rc == 0)
             snprintf (why, sizeof why, "health is %s", status.health);
         else
@@ -46,12 +67,40 @@ int lifecycle_whole (const nodes_t *nodes, unsigned timeout_ms)
     return dfs_error_status (DFS_ETIMEOUT);
 }
 
+/* This file exists while a node is being restarted. */
+static char *restart_note (const nodes_t *nodes, const node_t *node)
+{
+    return node_path (nodes->cluster->run_dir, node->config->name, ".restarting");
+}
+
+int lifecycle_resume (nodes_t *nodes)
+{
+    int status = 0;
+
+    for (node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        char *note = restart_note (nodes, node);
+        if (status == 0 && access (note, F_OK) == 0) {
+            node->chosen = true;
+            status = lifecycle_ensure (nodes);
+            *node = (node_t){node->config, node->role, .local = node->local};
+            unlink (note);
+        }
+        free (note);
+    }
+    return status;
+}
+
 int lifecycle_again (nodes_t *nodes, node_t *node, unsigned stop_ms, unsigned start_ms)
 {
+    char *note = restart_note (nodes, node);
+
+    io_replace (note, "", 0, 0644, NULL);
     node->chosen = true;
     int status = lifecycle_stop (nodes, stop_ms);
     if (status == 0)
         status = lifecycle_start (nodes, start_ms);
+    unlink (note);
+    free (note);
     node->chosen = false;
     node->child = 0;
     node->started = false;
@@ -82,7 +131,9 @@ int lifecycle_roll (nodes_t *nodes, unsigned stop_ms, unsigned start_ms)
         wanted[i] = nodes->all[i].chosen;
         nodes->all[i].chosen = false;
     }
-    int status = roll_role (nodes, wanted, "worker", stop_ms, start_ms);
+    int status = lifecycle_resume (nodes);
+    if (status == 0)
+        status = roll_role (nodes, wanted, "worker", stop_ms, start_ms);
     if (status == 0)
         status = roll_role (nodes, wanted, "broker", stop_ms, start_ms);
     if (status == 0)

@@ -11,6 +11,7 @@
 
 #include "client/cluster/lifecycle.h"
 #include "client/cluster/process.h"
+#include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
 #include "client/tool/node_versions.h"
 #include "common/clock.h"
@@ -22,11 +23,12 @@
 #define REPORT_MS 15000  /* for a running node to report its version */
 #define POLL_MS   200
 
-enum { KEY_WAIT = 256 };
+enum { KEY_WAIT = 256, KEY_DRY_RUN };
 
 const tool_option_t upgrade_options[] = {
     {KEY_WAIT, "wait", "SECONDS",
      "wait at most this long for a healthy cluster after each node (default: 600)"},
+    {KEY_DRY_RUN, "dry-run", NULL, "only check the hosts, and list the nodes in order"},
     {0, NULL, NULL, NULL},
 };
 
@@ -165,6 +167,23 @@ static int upgrade_node (nodes_t *nodes, node_t *node, state_t *state, unsigned 
     return status == 0 ? confirm (nodes, node, state) : status;
 }
 
+static int print_plan (nodes_t *nodes)
+{
+    bool *done = calloc (nodes->n, sizeof *done);
+    state_t state;
+    const int status = query (nodes, &state);
+
+    assert (done);
+    for (const node_t *node; status == 0 && (node = next_node (nodes, &state, done));) {
+        printf ("%s on %s: would restart with dfs %s\n", node->config->name,
+                node->config->host, PACKAGE_VERSION);
+        done[node - nodes->all] = true;
+    }
+    node_versions_clear (&state.versions);
+    free (done);
+    return status;
+}
+
 static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
 {
     bool *done = calloc (nodes->n, sizeof *done);
@@ -172,7 +191,9 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
     node_t *node;
 
     assert (done);
-    int status = lifecycle_whole (nodes, wait_ms);
+    int status = lifecycle_resume (nodes);
+    if (status == 0)
+        status = lifecycle_whole (nodes, wait_ms);
     if (status == 0)
         status = query (nodes, &state);
     if (status != 0) {
@@ -206,14 +227,20 @@ int verb_upgrade (int argc, char **argv)
 {
     unsigned wait_ms = WAIT_MS;
     const char *value;
+    bool dry_run = false;
 
-    while (tool_next (argc, argv, &value) != -1)
-        wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
+        if (key == KEY_DRY_RUN)
+            dry_run = true;
+        else
+            wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
     tool_operands (argc, 1, 1);
     nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+    int status = preflight_hosts (nodes, PREFLIGHT_SERVING);
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen = false;
-    int status = upgrade_all (nodes, wait_ms);
+    if (status == 0)
+        status = dry_run ? print_plan (nodes) : upgrade_all (nodes, wait_ms);
     nodes_destroy (&nodes);
     return status;
 }

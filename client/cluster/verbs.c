@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The dfs-cluster commands, grouped by topic, with their help text. */
+#include "client/cluster/service/commands.h"
 #include "client/cluster/verbs.h"
 
 static const tool_verb_t setup_verbs[] = {
@@ -12,13 +13,12 @@ static const tool_verb_t setup_verbs[] = {
          "Create a cluster in DIR: write cluster.cfg, generate keys for the nodes and "
          "for the user admin, and create and label the data directories of the nodes "
          "on this host. The command fails if DIR already has a cluster.cfg.\n\n"
-         "If nodes run on other hosts, run 'dfs-cluster deploy' next. Then run "
-         "'dfs-cluster start'.",
+         "Run 'dfs-cluster apply' next, which deploys and starts the nodes.",
      .examples =
          "# One broker, three workers and a gateway on this machine.\n"
          "dfs-cluster init /srv/dfs --gateways 1\n"
          "# A broker and a worker on each of three hosts.\n"
-         "dfs-cluster init /srv/dfs --brokers-on s1,s2,s3 --workers-on s1,s2,s3\n"},
+         "dfs-cluster init ~/office --hosts s1,s2,s3\n"},
     {.name = "deploy",
      .args = "DIR [HOST…]",
      .help = "copy the configuration and keys to the hosts over ssh",
@@ -26,8 +26,8 @@ static const tool_verb_t setup_verbs[] = {
      .run = verb_deploy,
      .description = "Copy cluster.cfg, the public keys and each host's own secret keys "
                     "to DIR on every HOST (default: all hosts). Each host then creates "
-                    "and labels its new data directories. Run this command again after "
-                    "you edit cluster.cfg. It does not restart any node. It changes "
+                    "and labels its new data directories. Unlike 'apply', this command "
+                    "starts, reloads and restarts no node. It changes "
                     "nothing if a host has newer keys or nodes.\n\n"
                     "Each host needs ssh access without a password prompt. It also "
                     "needs the dfs programs, unless you copy them with --prefix.",
@@ -60,6 +60,7 @@ static const tool_verb_t process_verbs[] = {
      .run = verb_start,
      .description =
          "Start each NODE (default: all nodes that are not running) in the background. "
+         "Under systemd, also enable its unit, so that it starts at boot. "
          "Wait until the nodes are serving and the brokers report the workers as up. "
          "The command fails if a named node is already running, or if all nodes are.",
      .examples = "dfs-cluster start /srv/dfs\n"
@@ -103,10 +104,8 @@ static const tool_verb_t process_verbs[] = {
      .run = verb_kill,
      .description =
          "Send SIGNAL, given by name or number, to the process of NODE. The default is "
-         "KILL, which simulates a crash. HUP makes a broker or worker reload its log, "
-         "scrub and cache settings, and makes a gateway reload its TLS certificate.",
-     .examples = "dfs-cluster kill /srv/dfs w2\n"
-                 "dfs-cluster kill /srv/dfs w1 HUP\n"},
+         "KILL, which simulates a crash. To reload a node, use 'dfs-cluster reload'.",
+     .examples = "dfs-cluster kill /srv/dfs w2\n"},
     {0},
 };
 
@@ -130,15 +129,16 @@ static const tool_verb_t monitor_verbs[] = {
      .run = verb_logs,
      .description =
          "Print the log of each NODE (default: all nodes), merged by time across all "
-         "hosts. The command reads the files in DIR/logs, which 'dfs-cluster start' "
-         "creates. For nodes that systemd runs, use journalctl instead.",
+         "hosts. The command reads the system journal for nodes that systemd runs, "
+         "and otherwise the files in DIR/logs.",
      .examples = "dfs-cluster logs -n 50 /srv/dfs\n"
                  "dfs-cluster logs -f /srv/dfs b1 w1\n"},
     {0},
 };
 
 static const tool_topic_t topics[] = {
-    {"Create and deploy", NULL, setup_verbs}, {"Start and stop", NULL, process_verbs},
+    {"Create and deploy", NULL, setup_verbs}, {"Configure", NULL, configure_verbs},
+    {"Start and stop", NULL, process_verbs},
     {"Monitor", NULL, monitor_verbs},         {"Maintain", NULL, maintenance_verbs},
     {"Recover", NULL, recovery_verbs},        {0},
 };
@@ -147,6 +147,6 @@ const tool_info_t cluster_info = {
     .name = "dfs-cluster",
     .summary = "Create, start, stop and monitor a dfs cluster. Every command takes "
                "DIR, the directory that holds cluster.cfg. Nodes on other hosts are "
-               "managed over ssh, and use the same DIR there.",
+               "managed over ssh, and through systemd where a host has it.",
     .topics = topics,
 };

@@ -21,6 +21,7 @@
 #include "common/memory.h"
 #include "config.h"
 #include "msgs/auth/token.h"
+#include "msgs/config/cluster_settings.h"
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;
 
@@ -152,15 +153,18 @@ static void reload (void *ctx)
 
     if (load_certificate (node, &err) < 0)
         log_warn ("reload_failed", "err=%s", log_quote (text, sizeof text, err.text));
-    else
+    else {
+        settings_record (((const daemon_t *)ctx)->gateway.cluster, node->name);
         log_info ("reloaded", "certificate=%s",
                   node->gateway.certificate ? "yes" : "none");
+    }
 }
 
 static const char *ready_text (void *ctx)
 {
     static char text[64];
     const daemon_t *self = ctx;
+    settings_record (self->gateway.cluster, self->gateway.node->name);
     snprintf (text, sizeof text, "pid %d\nports %u %u\n", (int)getpid (),
               server_port (self->s3), server_port (self->web));
     return text;

@@ -26,6 +26,7 @@
 #include "config.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
+#include "msgs/config/cluster_settings.h"
 
 #define SCAN_INTERVAL (2 * SEC)
 
@@ -38,7 +39,7 @@ static const struct argp argp = {
 
 typedef struct supervisor {
     const cluster_t *cluster;
-    const char *user;
+    const char *user, *name;
     pthread_t thread, refresh_thread;
     atomic_bool stop;
     mirror_sync_t **all;
@@ -168,8 +169,9 @@ static void stop_refresh (void *ctx)
 static const char *ready_text (void *ctx)
 {
     static char text[32];
+    const supervisor_t *self = ctx;
 
-    (void)ctx;
+    settings_record (self->cluster, self->name);
     snprintf (text, sizeof text, "pid %d\n", (int)getpid ());
     return text;
 }
@@ -200,6 +202,7 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
         {"refresh", start_refresh, stop_refresh},
         {0}};
     supervisor_t self = {.cluster = cluster,
+                         .name = options->node,
                          .user = cluster->secure ? CLUSTER_LINK_USER : NULL};
     char *ready = NULL;
     int rc = cluster_check_name (options->node, err);

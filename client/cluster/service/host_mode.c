@@ -30,7 +30,8 @@ static const char decide[] = FOREIGN
     "/usr/bin/* | /bin/*) link=/etc/dfs ;; "
     "/usr/local/bin/*) link=/usr/local/etc/dfs ;; esac; "
     "if test ! -d " SYSTEMD_RUNS "; then :; "
-    /* A copy of the cluster with its own data, as in a recovery drill, is no service. */
+    /* A copy of the cluster with its own data, as in a recovery drill, is no service.
+     */
     "elif { test \"$link\" -ef \"$dir\" || { test -L \"$link\" && "
     "{ test \"$link\" -ef \"$want\" || test -r \"$link/cluster.cfg\"; } && "
     "! ls \"$dir\"/data/*/dfs-mark >/dev/null 2>&1; }; } && ! foreign \"$link\" && "

@@ -70,6 +70,26 @@ int unit_start (const node_t *node, unsigned timeout_ms, dfs_error_t *err)
     return rc;
 }
 
+FILE *unit_journal (const nodes_t *nodes, bool follow, long lines)
+{
+    char *command = memory_printf (lines < 0 ? "exec journalctl -qa -o cat%s -n all"
+                                             : "exec journalctl -qa -o cat%s -n %ld",
+                                   follow ? " -f" : "", lines);
+    bool any = false;
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        if (node->chosen && node->local) {
+            char *longer =
+                memory_printf ("%s _SYSTEMD_UNIT=" UNIT, command, UNIT_OF (node));
+            free (command);
+            command = longer;
+            any = true;
+        }
+    FILE *stream = any ? popen (command, "re") : NULL;
+    free (command);
+    return stream;
+}
+
 /* --- ownership --- */
 
 /* A failed or read-only disk must not keep a worker from starting with its other disks,

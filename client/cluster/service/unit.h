@@ -4,6 +4,8 @@
 #ifndef CLIENT_CLUSTER_SERVICE_UNIT_H
 #define CLIENT_CLUSTER_SERVICE_UNIT_H
 
+#include <stdio.h>
+
 #include "client/cluster/node.h"
 
 /* Gives the node's files to the user dfs, writes its drop-in, and enables its unit. */
@@ -21,5 +23,8 @@ int unit_control (const node_t *node, const char *action, dfs_error_t *err);
 pid_t unit_pid (const node_t *node);
 /* Returns true if the unit is enabled and runs the process PID. */
 bool unit_supervises (const node_t *node, pid_t pid);
+/* Returns the last LINES lines (-1: all) that the chosen local nodes have logged, as a
+ * stream for pclose. Returns NULL if there is no such node. */
+FILE *unit_journal (const nodes_t *nodes, bool follow, long lines);
 
 #endif

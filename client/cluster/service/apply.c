@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "apply" and "reload". Reloads come first, because the brokers must know a
+ * new worker before it starts, and all nodes must know a broker's new address. */
+#include "client/cluster/service/apply.h"
+
+#include <getopt.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cluster/deploy.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/process.h"
+#include "client/cluster/service/commands.h"
+#include "client/cluster/service/preflight.h"
+#include "common/clock.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+enum { RELOAD_MS = 20000, POLL_MS = 20, QUERY_MS = 10000, WAIT_MS = 600000 };
+
+typedef struct apply {
+    const apply_plan_t *plan;
+    nodes_t *nodes;
+    node_view_t *views;
+    size_t *moves; /* see move_find */
+    unsigned wait_ms;
+    bool together; /* the nodes restart at the same time */
+    int skipped;   /* the exit status for failures that do not stop the other steps */
+} apply_t;
+
+/* --- reloading --- */
+
+static int reload_node (const cluster_t *cluster, const node_t *node,
+                        const process_t *process)
+{
+    const uint64_t deadline = clock_mono () + RELOAD_MS * MS;
+    const char *name = node->config->name;
+    dfs_error_t err = {0};
+
+    if (process_reload (cluster, node, process, &err) < 0)
+        return tool_fail (name, &err);
+    do {
+        node_view_t view = {.running = settings_recorded (cluster, name, process->pid)};
+        survey_compare (cluster, node, &view, SETTING_NONE);
+        if (!view.needs_reload) {
+            tool_say ("%s %s: %s\n", node->role, name,
+                      *view.running.of[0] ? "reloaded" : "asked to reload");
+            return 0;
+        }
+        process_pause (POLL_MS);
+    } while (clock_mono () < deadline);
+    tool_error (name, "the node has not accepted its new settings; 'dfs-cluster logs' "
+                      "shows the reason");
+    return TOOL_EXIT_FAILED;
+}
+
+int apply_reload (const nodes_t *nodes)
+{
+    int status =
+        hosts_do (nodes, NULL, "reload", "", "", RELOAD_MS * (unsigned)nodes->n);
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        process_t process;
+        if (!node->chosen || !node->local)
+            continue;
+        if (process_find (nodes->cluster, node, &process))
+            tool_worst (&status, reload_node (nodes->cluster, node, &process));
+        else {
+            tool_error (node->config->name, "the node is not running");
+            tool_worst (&status, TOOL_EXIT_FAILED);
+        }
+        process_close (&process);
+    }
+    return status;
+}
+
+int verb_reload (int argc, char **argv)
+{
+    const bool here = node_read_here (argc, argv);
+
+    tool_operands (argc, 1, INT_MAX);
+    nodes_t *nodes =
+        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
+    const int status = apply_reload (nodes);
+    nodes_destroy (&nodes);
+    return status;
+}
+
+/* --- the steps --- */
+
+static bool is_reachable (const node_view_t *view)
+{
+    return strcmp (view->state, "silent") != 0;
+}
+
+static bool needs_start (const node_view_t *view)
+{
+    return strcmp (view->state, "stopped") == 0 ||
+           strcmp (view->state, "starting") == 0;
+}
+
+static bool needs_reload (const node_view_t *view)
+{
+    return view->needs_reload;
+}
+
+static bool needs_restart (const node_view_t *view)
+{
+    return view->needs_restart;
+}
+
+/* Chooses the nodes that pass TEST, or none if it is NULL. Returns their number. */
+static size_t choose (const apply_t *self, bool (*test) (const node_view_t *view))
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < self->nodes->n; i++) {
+        node_t *node = &self->nodes->all[i];
+        *node = (node_t){.config = node->config,
+                         .role = node->role,
+                         .local = node->local,
+                         .chosen = test && test (&self->views[i])};
+        n += node->chosen;
+    }
+    return n;
+}
+
+static void survey (apply_t *self)
+{
+    if (self->views)
+        choose (self, is_reachable);
+    survey_free (self->nodes, self->views);
+    self->views = survey_take (self->nodes, &self->skipped);
+    choose (self, is_reachable);
+}
+
+/* The previous settings may be the only ones at which the brokers can be reached. */
+static bool has_leader (const cluster_t *cluster)
+{
+    dfs_error_t err = {0};
+    dfs_t *dfs = dfs_open (
+        &(dfs_options_t){.config = cluster->path, .timeout_ms = QUERY_MS}, &err);
+    const bool found = dfs || (err.code != DFS_EUNAVAIL && err.code != DFS_ETIMEOUT);
+
+    dfs_close (&dfs);
+    return found;
+}
+
+/* Predicts the steps from the local files. Returns their number. */
+static size_t print_plan (apply_t *self)
+{
+    const nodes_t *nodes = self->nodes;
+    size_t steps = 0, brokers = 0, running = 0;
+
+    for (size_t i = 0; i < nodes->n; i++) {
+        const node_t *node = &nodes->all[i];
+        node_view_t *view = &self->views[i];
+        if (view->pid && !needs_start (view))
+            survey_compare (nodes->cluster, node, view, SETTING_HOST_FILE);
+        const char *step = self->moves[i]       ? "move to systemd"
+                           : needs_start (view) ? "start"
+                                                : survey_need (view);
+        if (step)
+            tool_say ("%s %s on %s: %s %s\n", node->role, node->config->name,
+                      node->config->host, self->plan->dry_run ? "would" : "will", step);
+        steps += step != NULL;
+        brokers += i < nodes->cluster->n_brokers && (view->needs_restart || !view->pid);
+        running += i < nodes->cluster->n_brokers && view->pid;
+    }
+    self->together = self->plan->now || running == 0;
+    if (!self->together && brokers == nodes->cluster->n_brokers &&
+        !has_leader (nodes->cluster)) {
+        tool_say ("no broker responds with the new settings, so the nodes restart "
+                  "together\n");
+        self->together = true;
+    }
+    return steps;
+}
+
+/* Moves the host of node FIRST, and leaves its nodes stopped if all restart together.
+ */
+static int move (apply_t *self, size_t first)
+{
+    nodes_t *nodes = self->nodes;
+    const char *host = nodes->all[first].config->host;
+    const size_t number = self->moves[first];
+    int status = self->together || !self->views[first].pid
+                     ? 0
+                     : lifecycle_whole (nodes, self->wait_ms);
+
+    choose (self, NULL);
+    for (size_t i = 0; i < nodes->n; i++)
+        if (self->moves[i] == number) {
+            nodes->all[i].chosen = true;
+            self->moves[i] = 0;
+        }
+    if (status == 0)
+        status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
+    if (status == 0) {
+        tool_say ("%s: moving the nodes to %s\n", host, nodes->cluster->service_dir);
+        status = move_host (nodes, host);
+    }
+    for (size_t i = 0; i < nodes->n; i++)
+        nodes->all[i].local &=
+            !nodes->all[i].chosen || node_runs_here (nodes->cluster, host);
+    if (status == 0)
+        status = deploy_hosts (nodes, &(deploy_plan_t){.force = self->plan->force});
+    return status || self->together ? status : lifecycle_ensure (nodes);
+}
+
+/* Moves the hosts whose nodes are stopped, or with ALL the others too. */
+static int move_hosts (apply_t *self, bool all)
+{
+    int status = 0;
+
+    for (size_t i = 0; status == 0 && i < self->nodes->n; i++)
+        if (self->moves[i] && (all || !self->views[i].pid)) {
+            status = move (self, i);
+            survey (self);
+        }
+    return status;
+}
+
+/* Keeps a gateway running if its new certificate or key would not let it start again.
+ */
+static int check_gateway (const cluster_t *cluster, const node_t *node)
+{
+    char *file = tool_quoted (strrchr (cluster->path, '/'));
+    char *script =
+        memory_printf ("exec dfs-gateway --config \"$dir\"%s --node %s --check", file,
+                       node->config->name);
+    remote_t host = {.host = node->config->host,
+                     .command = remote_script (cluster, script)};
+    const int status = hosts_run (&host, 1, RELOAD_MS);
+
+    remote_clear (&host);
+    free (script);
+    free (file);
+    return status;
+}
+
+static int restart (apply_t *self)
+{
+    nodes_t *nodes = self->nodes;
+    bool restarted = false;
+    int status = 0;
+
+    choose (self, NULL);
+    for (size_t i = 0; status == 0 && i < nodes->n; i++) {
+        node_t *node = &nodes->all[i];
+        if (!self->views[i].needs_restart)
+            continue;
+        if (node->config->n_data &&
+            (status = lifecycle_spare (nodes, node, self->wait_ms)))
+            tool_error (node->config->name,
+                        "the node was not restarted; to restart it although data may "
+                        "be unavailable meanwhile, use --now");
+        else if (strcmp (node->role, "gateway") != 0 ||
+                 !(status = check_gateway (nodes->cluster, node)))
+            status = lifecycle_again (nodes, node, LIFECYCLE_STOP_MS, self->wait_ms);
+        restarted |= node->config->n_data > 0;
+    }
+    return status || !restarted ? status : lifecycle_whole (nodes, self->wait_ms);
+}
+
+static int update_nodes (apply_t *self)
+{
+    nodes_t *nodes = self->nodes;
+    int status = move_hosts (self, self->together);
+
+    if (status)
+        return status;
+    tool_worst (&self->skipped, deploy_mark (nodes, false));
+    survey (self);
+    if (self->together && choose (self, needs_restart)) {
+        status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
+        survey (self);
+    }
+    /* A gateway loads its certificate from the paths that it knew at its start. */
+    for (size_t i = 0; i < nodes->n; i++)
+        self->views[i].needs_reload &=
+            nodes->all[i].config->n_data || !self->views[i].needs_restart;
+    if (status == 0 && choose (self, needs_reload))
+        status = apply_reload (nodes);
+    nodes->fresh = true;
+    if (status == 0 && choose (self, needs_start))
+        status = lifecycle_ensure (nodes);
+    if (status == 0)
+        status = move_hosts (self, true);
+    return status ? status : restart (self);
+}
+
+static int run (apply_t *self)
+{
+    const apply_plan_t *plan = self->plan;
+    nodes_t *nodes = self->nodes;
+    int status = plan->unchecked ? 0 : preflight_hosts (nodes, 0);
+
+    if (status) {
+        tool_error (NULL, "no host was changed; --skip-checks continues regardless");
+        return status;
+    }
+    survey (self);
+    cluster_t *previous = difference_previous (nodes, self->views);
+    if (previous)
+        difference_print (previous, nodes->cluster);
+    status = difference_check (previous, nodes, self->views);
+    if (status == 0)
+        status = move_find (nodes, self->views, self->moves);
+    /* An outdated directory must be refused before a gateway that it lacks is retired.
+     */
+    if (status == 0 && previous && !plan->force && !plan->dry_run)
+        status = deploy_check (nodes->cluster->path);
+    if (status) {
+        cluster_destroy (&previous);
+        return status;
+    }
+    if ((status = difference_prepare (previous, nodes, plan->dry_run)))
+        return status;
+    if (print_plan (self) == 0 && !self->skipped)
+        tool_say ("no node needs a start, a reload or a restart\n");
+    if (hosts_any (nodes)) {
+        tool_say ("%s the configuration and keys\n",
+                  plan->dry_run ? "comparing" : "copying");
+        status = deploy_files (
+            nodes, &(deploy_plan_t){.force = plan->force, .dry_run = plan->dry_run});
+    }
+    return status || plan->dry_run ? status : update_nodes (self);
+}
+
+int apply_cluster (const char *dir, const apply_plan_t *plan)
+{
+    apply_t self = {.plan = plan,
+                    .nodes = nodes_new (dir, NULL, 0, false),
+                    .wait_ms = plan->wait_ms ? plan->wait_ms : WAIT_MS};
+
+    self.moves = memory_zalloc (self.nodes->n * sizeof *self.moves);
+    int status = run (&self);
+    tool_worst (&status, self.skipped);
+    if (status == 0 && !plan->dry_run)
+        tool_say ("all %zu nodes run with the current configuration\n", self.nodes->n);
+    survey_free (self.nodes, self.views);
+    free (self.moves);
+    nodes_destroy (&self.nodes);
+    return status;
+}
+
+int verb_apply (int argc, char **argv)
+{
+    apply_plan_t plan = {0};
+    dfs_error_t err = {0};
+    const char *value;
+
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
+        plan.dry_run |= key == OPTION_DRY_RUN;
+        plan.force |= key == OPTION_FORCE;
+        plan.now |= key == OPTION_NOW;
+        plan.unchecked |= key == OPTION_SKIP_CHECKS;
+        if (key == OPTION_WAIT)
+            plan.wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
+    }
+    tool_operands (argc, 1, 1);
+    cluster_t *cluster = node_cluster (argv[optind]);
+    const int lock = reconfigure_lock (cluster, &err);
+    cluster_destroy (&cluster);
+    if (lock < 0)
+        return tool_fail (NULL, &err);
+    const int status = apply_cluster (argv[optind], &plan);
+    close (lock);
+    return status;
+}

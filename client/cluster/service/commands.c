@@ -1,0 +1,105 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The commands that configure a cluster, with their help text. */
+#include "client/cluster/service/commands.h"
+
+#include "client/cluster/verbs.h"
+
+#define DRY_RUN_HELP "only check the hosts, and show the changes"
+
+static const tool_option_t apply_options[] = {
+    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {OPTION_NOW, "now", NULL,
+     "restart the affected nodes together, without waiting for a healthy cluster"},
+    {OPTION_SKIP_CHECKS, "skip-checks", NULL,
+     "skip the checks of the hosts, and leave out hosts that are unreachable"},
+    {OPTION_FORCE, "force", NULL,
+     "replace newer files too, except for a master key that is not retired"},
+    {OPTION_WAIT, "wait", "SECONDS",
+     "wait at most this long for each restart and for a healthy cluster (default: "
+     "600)"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t gateway_add_options[] = {
+    {OPTION_HOST, "host", "HOST",
+     "run the gateway on HOST (default: its current host, or that of the first "
+     "broker)"},
+    {OPTION_CERTIFICATE, "certificate", "FILE",
+     "serve HTTPS with the PEM certificate chain in FILE"},
+    {OPTION_KEY, "key", "FILE", "read the certificate's private key from FILE"},
+    {OPTION_PLAIN, "plain", NULL, "serve unencrypted HTTP to other machines"},
+    {OPTION_PORT, "port", "P",
+     "serve S3 on port P and the web interface on P+1 (default: 9080)"},
+    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t gateway_remove_options[] = {
+    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_verb_t gateway_verbs[] = {
+    {.name = "add",
+     .args = "DIR [NAME]",
+     .help = "add a gateway, or change its certificate",
+     .options = gateway_add_options,
+     .description =
+         "Add a gateway for S3 and the web interface to a running cluster. The command "
+         "creates the gateway's user, copies the certificate to the keys directory, "
+         "edits cluster.cfg and applies it. If the gateway NAME exists, or if the host "
+         "has a gateway and NAME is omitted, the command updates that gateway.",
+     .examples = "dfs-cluster gateway add --host s1 --certificate s1.pem --key s1.key "
+                 "~/office\n"},
+    {.name = "remove",
+     .args = "DIR NAME",
+     .help = "stop a gateway and remove it from cluster.cfg",
+     .options = gateway_remove_options,
+     .description = "Remove the gateway NAME from cluster.cfg, and apply the change. "
+                    "Its user and its certificate are kept.",
+     .examples = "dfs-cluster gateway remove ~/office g1\n"},
+    {0},
+};
+
+static const tool_topic_t gateway_topics[] = {{"Subcommands", NULL, gateway_verbs},
+                                              {0}};
+
+const tool_verb_t configure_verbs[] = {
+    {.name = "apply",
+     .args = "DIR",
+     .help = "bring all hosts and nodes to the state in cluster.cfg",
+     .options = apply_options,
+     .run = verb_apply,
+     .description = "Check the hosts, show the changed settings, and copy cluster.cfg "
+                    "and the keys. Then start the stopped nodes, and reload or restart "
+                    "the nodes that the changes affect. Brokers and workers restart "
+                    "one at a time, and only while the cluster is healthy. Repeat the "
+                    "command to continue after an interruption.",
+     .examples = "dfs-cluster apply --dry-run ~/office\n"
+                 "dfs-cluster apply ~/office\n"},
+    {.name = "check",
+     .args = "DIR [NODE…]",
+     .help = "check ssh, versions, names, ports, clocks and disks",
+     .options = here_options,
+     .run = verb_check,
+     .description = "Check that the host of each NODE (default: all nodes) can run it, "
+                    "and can reach the other hosts. The command changes nothing.",
+     .examples = "dfs-cluster check ~/office\n"},
+    {.name = "reload",
+     .args = "DIR [NODE…]",
+     .help = "make nodes read the files on their hosts again",
+     .options = here_options,
+     .run = verb_reload,
+     .description = "Make each NODE (default: all nodes) read the configuration, keys "
+                    "and certificate on its host again. The command copies no files.",
+     .examples = "dfs-cluster reload ~/office g1\n"},
+    {.name = "gateway",
+     .args = TOOL_SUBCOMMAND,
+     .help = "add or remove a gateway for S3 and the web interface",
+     .run = verb_gateway,
+     .description =
+         "Manage the gateways, which serve the S3 API, the web interface and metrics.",
+     .examples = "dfs-cluster gateway add --certificate s1.pem --key s1.key ~/office\n",
+     .subcommands = gateway_topics},
+    {0},
+};
