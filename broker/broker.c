@@ -22,6 +22,7 @@
 #include "common/units.h"
 #include "config.h"
 #include "msgs/auth/keys.h"
+#include "msgs/config/cluster_settings.h"
 #include "msgs/level.h"
 #include "msgs/mark.h"
 #include "msgs/transport/sock.h"
@@ -401,6 +402,7 @@ const char *broker_ready (void *ctx)
     broker_t *self = ctx;
     uint16_t p[5];
 
+    settings_record (self->cluster, self->node->name);
     links_ports (self->links, p);
     snprintf (self->ready, sizeof self->ready, "pid %d\nports %u %u %u %u %u\n",
               (int)getpid (), p[0], p[1], p[2], p[3], journal_port (self->journal));
@@ -426,6 +428,7 @@ void broker_reload (void *ctx)
         journal_broker_t brokers[JOURNAL_MEMBERS];
         size_t n = peerlist_get (self->peers, brokers);
         journal_brokers (self->journal, brokers, n);
+        settings_record_reload (self->cluster->path, self->node->name);
     }
 }
 
