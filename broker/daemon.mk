@@ -27,6 +27,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/limits/throttle_queue.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/key_check.c broker/links/health/key_check.h \
+	broker/links/health/worker_check.c broker/links/health/worker_check.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
 	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \

@@ -227,6 +227,9 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
         len = 0;
     memcpy (known->version, note->bytes + HELLO_SIZE, len);
     known->version[len] = 0;
+    size_t at = strlen (known->version) + 1;
+    known->word.missing_workers =
+        len >= at + 8 ? get_le64 (note->bytes + HELLO_SIZE + at) : 0;
 }
 
 /* The others went on to a level that this program does not know: it ends before it
@@ -339,6 +342,11 @@ void brokers_tick (journal_t *self, uint64_t now)
     if (len == HELLO_SIZE && raft_driver_last (self->driver) > 1) {
         memcpy (hello + len, self->version, strlen (self->version));
         len += strlen (self->version);
+        /* A receiver ignores optional data that is longer than a version. */
+        if (word.missing_workers && len + 9 < HELLO_SIZE + JOURNAL_VERSION) {
+            put_le64 (hello + len + 1, word.missing_workers);
+            len += 9;
+        }
     }
     uint32_t own =
         (empty ? HELLO_EMPTY : 0) | (self->stuck ? HELLO_STUCK : 0) |

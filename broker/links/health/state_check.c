@@ -20,6 +20,7 @@ void state_check_publish (links_t *links)
                            .unfit = links->unfit,
                            .hangs = links->stalled,
                            .full = links->disk_full,
+                           .missing_workers = self->workers.missing,
                            .master_key = links->key_word};
 
     if (self->votes.n_own > 0) {
@@ -152,6 +153,8 @@ void state_check_tick (links_t *links)
 
     journal_stats (links->journal, &journal);
     compare_clocks (links, &journal);
+    if (worker_check_tick (&self->workers, links, &journal))
+        state_check_publish (links);
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
 

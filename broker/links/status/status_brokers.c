@@ -130,7 +130,9 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
 
         char *lacks_key = key_check_broker_note (self, m);
         status_add_note (self, out, lacks_key);
-        healthy &= !lacks_key && !m->stalled;
+        char *lacks_workers = worker_check_note (&self->check->workers, self, m);
+        status_add_note (self, out, lacks_workers);
+        healthy &= !lacks_key && !lacks_workers && !m->stalled;
         if (m->stalled)
             status_note (self, out,
                          "broker %s is reachable, but makes no progress in storing the "
