@@ -27,7 +27,7 @@ test_expect_success HOSTS 'the example of one host runs on a host' '
 test_expect_success HOSTS 'the example of three hosts, by name; bind is an address, host a name' '
     for i in 1 2 3 4; do
         printf "127.0.0.1 localhost\n10.88.0.1 store1\n10.88.0.2 store2\n10.88.0.3 store3\n" >h$i.hosts &&
-        echo "nameserver 10.88.0.9" >h$i.resolv &&
+        printf "nameserver 10.88.0.9\noptions timeout:2 attempts:1\n" >h$i.resolv &&
         host_run $i ip neigh replace 10.88.0.9 lladdr 02:00:00:00:00:99 dev eth0 nud permanent || return 1
     done &&
     sed -e "s/^\( *\)host = store2/&\n\1bind = 10.88.0.2/" "$srcdir/etc/examples/three-hosts.cfg" >three.cfg &&

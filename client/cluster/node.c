@@ -1,10 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <arpa/inet.h>
 #include <assert.h>
 #include <errno.h>
-#include <ifaddrs.h>
-#include <netdb.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,9 +11,6 @@
 #include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
 #include "common/net/resolve.h"
-
-#define RESOLVE_MS       1000
-#define RESOLVE_AGAIN_MS 50
 
 bool node_read_here (int argc, char **argv)
 {
@@ -63,58 +56,16 @@ cluster_t *node_cluster (const char *dir)
     return cluster;
 }
 
-/* IPv4 or IPv6 ADDRESS, brackets or not, in one spelling. */
-static int canonical (const char *address, char out[INET6_ADDRSTRLEN])
+static bool is_local_within (const char *host, int timeout_ms)
 {
-    struct in6_addr raw;
-    char bare[INET6_ADDRSTRLEN + 2];
-    size_t len = strlen (address);
-    if (inet_pton (AF_INET, address, &raw) == 1)
-        return inet_ntop (AF_INET, &raw, out, INET6_ADDRSTRLEN) ? 0 : -1;
-    bool brackets = *address == '[' && len > 2;
-    snprintf (bare, sizeof bare, "%.*s", (int)(brackets ? len - 2 : len),
-              brackets ? address + 1 : address);
-    if (inet_pton (AF_INET6, bare, &raw) == 1)
-        return inet_ntop (AF_INET6, &raw, out, INET6_ADDRSTRLEN) ? 0 : -1;
-    return -1;
-}
-
-/* Whether the numeric ADDRESS is one of this machine's. */
-static bool is_own_address (const char *address)
-{
-    struct ifaddrs *interfaces = NULL;
-    char wanted[INET6_ADDRSTRLEN], text[NI_MAXHOST];
-    if (canonical (address, wanted) < 0)
-        return false;
-    bool own = strncmp (wanted, "127.", 4) == 0 || strcmp (wanted, "::1") == 0;
-    if (own || getifaddrs (&interfaces) < 0)
-        return own;
-    for (const struct ifaddrs *i = interfaces; i && !own; i = i->ifa_next) {
-        int family = i->ifa_addr ? i->ifa_addr->sa_family : AF_UNSPEC;
-        socklen_t len = family == AF_INET    ? sizeof (struct sockaddr_in)
-                        : family == AF_INET6 ? sizeof (struct sockaddr_in6)
-                                             : 0;
-        own = len &&
-              getnameinfo (i->ifa_addr, len, text, sizeof text, NULL, 0,
-                           NI_NUMERICHOST) == 0 &&
-              strcmp (text, wanted) == 0;
-    }
-    freeifaddrs (interfaces);
-    return own;
+    char own[256], address[64];
+    return (gethostname (own, sizeof own) == 0 && strcasecmp (host, own) == 0) ||
+           resolve_local (host, address, sizeof address, timeout_ms, NULL) == DFS_OK;
 }
 
 bool node_is_local (const char *host)
 {
-    /* A name server that does not answer costs one second, not one for each name. */
-    static int patience_ms = RESOLVE_MS;
-    char own[256], address[64];
-    if (gethostname (own, sizeof own) == 0 && strcmp (host, own) == 0)
-        return true;
-    dfs_error_t err = {0};
-    int rc = resolve_host (host, address, sizeof address, patience_ms, &err);
-    if (rc == DFS_ETIMEOUT)
-        patience_ms = RESOLVE_AGAIN_MS;
-    return rc == 0 && is_own_address (address);
+    return is_local_within (host, RESOLVE_FULL_MS);
 }
 
 bool node_runs_here (const cluster_t *cluster, const char *host)
@@ -172,6 +123,9 @@ static nodes_t *list_nodes (cluster_t *c, bool here)
     self->all = calloc (cluster_members (c), sizeof *self->all);
     assert (self->all);
     const char *role;
+    /* Slow lookups run in parallel. */
+    for (size_t i = 0; !here && i < cluster_members (c); i++)
+        is_local_within (cluster_member (c, i, &role)->host, RESOLVE_BRIEF_MS);
     for (const cluster_node_t *at; (at = cluster_member (c, self->n, &role));)
         add (self, at, role);
     return self;
