@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "broker/fence.h"
 #include "broker/journal/journal.h"
 #include "broker/links/links.h"
 #include "broker/peerlist.h"
@@ -50,6 +51,7 @@ struct broker {
     links_t *links;
     uint64_t disk; /* id of the data directory's disk */
     peerlist_t *peers;
+    fence_t fence;
     char ready[128];
 };
 
@@ -231,6 +233,12 @@ static int start_node (void *ctx, dfs_error_t *err)
         return rc;
     keys_derive (master, KEYS_GRANT, self->grant_key);
     keys_derive (master, KEYS_HANDLE, self->handle_key);
+    self->fence = (fence_t){.zmq = self->zmq,
+                            .cluster = cluster,
+                            .node = self->node,
+                            .id.secure = cluster->secure,
+                            .fatal = self->fatal};
+    fence_derive_key (master, &self->fence.id.keys);
     OPENSSL_cleanse (master, sizeof master);
     self->id.secure = cluster->secure;
     if (cluster->secure) {
@@ -298,10 +306,17 @@ static int start_links (void *ctx, dfs_error_t *err)
                              .id = &self->id,
                              .zap = self->zap,
                              .directory = storage_directory (self->storage),
+                             .fence_key = self->fence.id.keys.public_key,
                              .mail = self->mail,
                              .master_keys = self->master_keys,
                              .fatal_fd = fatal_fd (self->fatal)};
 
+    if (fence_check (&self->fence, config.directory ? config.directory->incarnation : 0,
+                     err) < 0) {
+        if (config.directory)
+            mail_free (config.directory);
+        return err->code;
+    }
     memcpy (config.grant_key, self->grant_key, sizeof config.grant_key);
     memcpy (config.handle_key, self->handle_key, sizeof config.handle_key);
     self->links = links_new (&config, err);
@@ -389,12 +404,30 @@ static void stop_serving (void *ctx)
     links_stop (((broker_t *)ctx)->links);
 }
 
+static int start_fence (void *ctx, dfs_error_t *err)
+{
+    broker_t *self = ctx;
+
+    self->fence.journal = self->journal;
+    self->fence.links = self->links;
+    return fence_start (&self->fence, err);
+}
+
+static void stop_fence (void *ctx)
+{
+    fence_stop (&((broker_t *)ctx)->fence);
+}
+
 /* What storage still answers while it ends goes into the mailbox, which outlives it;
  * the sockets are bound only when the tables could be opened. */
 const daemon_module_t broker_modules[] = {
-    {"node", start_node, stop_node},          {"storage", start_storage, stop_storage},
-    {"links", start_links, stop_links},       {"journal", start_journal, stop_journal},
-    {"serving", start_serving, stop_serving}, {NULL, NULL, NULL},
+    {"node", start_node, stop_node},
+    {"storage", start_storage, stop_storage},
+    {"links", start_links, stop_links},
+    {"journal", start_journal, stop_journal},
+    {"serving", start_serving, stop_serving},
+    {"fence", start_fence, stop_fence},
+    {NULL, NULL, NULL},
 };
 
 const char *broker_ready (void *ctx)

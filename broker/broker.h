@@ -36,9 +36,13 @@ int broker_check (const cluster_t *cluster, const cluster_node_t *node,
  * how many there are. */
 int broker_fsck (const cluster_t *cluster, const cluster_node_t *node,
                  dfs_error_t *err);
-/* Puts the names of the backup FILE, open as FD, into its new data directory. */
-int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, const key_list_t *keys, restore_result_t *found,
+/* Restores SOURCE into the data directory. If SOURCE is NULL, only sets the metadata
+ * aside. */
+int broker_restore (const cluster_t *cluster, const cluster_node_t *node,
+                    const restore_source_t *source, restore_result_t *found,
+                    dfs_error_t *err);
+/* Prints how recent the metadata is, for dfs-cluster. The broker may be running. */
+int broker_inspect (const cluster_t *cluster, const cluster_node_t *node,
                     dfs_error_t *err);
 /* Checks that the data directory belongs to NODE, and locks it. Returns the descriptor
  * of the lock, or a negative code. */

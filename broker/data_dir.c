@@ -1,13 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Locks a broker's data directory, and runs the tasks that need it while the broker is
  * not serving. The functions run on the main thread. */
+#include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "broker/broker.h"
+#include "broker/fence.h"
+#include "broker/journal/offline.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "broker/namespace/replicas/locations.h"
 #include "common/io.h"
+#include "common/memory.h"
 
 int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
                            mark_t *mark, dfs_error_t *err)
@@ -19,13 +25,17 @@ int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
     if (rc < 0)
         return rc;
     snprintf (path, sizeof path, "%s/lock", dir);
-    return io_lock (path, err);
+    const int lock_fd = io_lock (path, err);
+    if (lock_fd < 0 || restore_finish (dir, err) == DFS_OK)
+        return lock_fd;
+    close (lock_fd);
+    return err->code;
 }
 
 void broker_look_through (const cluster_t *cluster, const cluster_node_t *node)
 {
     mark_t mark;
-    int lock_fd = broker_take_directory (cluster, node, &mark, NULL);
+    int lock_fd = broker_take_directory (cluster, node, &mark, &(dfs_error_t){0});
 
     if (lock_fd < 0)
         return; /* the first module says why */
@@ -51,8 +61,34 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
     return rc;
 }
 
-int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd,
-                    const char *file, const key_list_t *keys, restore_result_t *found,
+int broker_inspect (const cluster_t *cluster, const cluster_node_t *node,
+                    dfs_error_t *err)
+{
+    const char *dir = node->data[0];
+    char *file = memory_printf ("%s/namespace/data.mdb", dir);
+    namespace_summary_t state = {0};
+    journal_tail_t tail = {0};
+    mark_t mark;
+    const int lock_fd = broker_take_directory (cluster, node, &mark, err);
+    int rc = lock_fd >= 0 || lock_fd == DFS_EINUSE ? DFS_OK : lock_fd;
+
+    if (lock_fd >= 0)
+        close (lock_fd);
+    if (rc == DFS_OK && (access (file, F_OK) == 0 || errno != ENOENT))
+        rc = namespace_inspect (dir, &state, err);
+    if (rc == DFS_OK && state.incarnation)
+        rc = journal_read_tail (dir, state.applied, NULL, NULL, &tail, err);
+    if (rc == DFS_OK)
+        printf ("%s incarnation=%" PRIu32 " term=%" PRIu64 " version=%" PRIu64
+                " time_ns=%" PRIu64 " superseded=%d voters=%s\n",
+                node->name, state.incarnation, tail.term, tail.index, state.time_ns,
+                fence_is_superseded (dir), tail.voters + 1);
+    free (file);
+    return rc;
+}
+
+int broker_restore (const cluster_t *cluster, const cluster_node_t *node,
+                    const restore_source_t *source, restore_result_t *found,
                     dfs_error_t *err)
 {
     mark_t mark;
@@ -60,7 +96,8 @@ int broker_restore (const cluster_t *cluster, const cluster_node_t *node, int fd
     int lock_fd = broker_take_directory (cluster, node, &mark, err);
     if (lock_fd < 0)
         return lock_fd;
-    int rc = restore_into (fd, file, keys, node->data[0], &mark, found, err);
+    int rc = source ? restore_into (source, node->data[0], &mark, found, err)
+                    : restore_set_aside (node->data[0], err);
     close (lock_fd);
     return rc;
 }

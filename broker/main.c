@@ -23,12 +23,22 @@ typedef struct options {
     daemon_options_t common;
     bool dump;
     bool fsck;
+    bool inspect, recover, set_aside;
     const char *restore;
     const char *check_backup;
     const char *recovery_key;
 } options_t;
 
-enum { OPT_DUMP = 256, OPT_FSCK, OPT_RESTORE, OPT_CHECK_BACKUP, OPT_RECOVERY_KEY };
+enum {
+    OPT_DUMP = 256,
+    OPT_FSCK,
+    OPT_RESTORE,
+    OPT_CHECK_BACKUP,
+    OPT_RECOVERY_KEY,
+    OPT_INSPECT,
+    OPT_RECOVER,
+    OPT_SET_ASIDE
+};
 
 static const struct argp_option option_table[] = {
     {"dump", OPT_DUMP, NULL, 0, "Print every record of the broker's metadata and exit",
@@ -37,6 +47,11 @@ static const struct argp_option option_table[] = {
      "Check the metadata of a stopped broker for consistency and exit", 0},
     {"restore", OPT_RESTORE, "FILE", 0,
      "Restore the metadata backup FILE into a new data directory and exit", 0},
+    {"inspect", OPT_INSPECT, NULL, 0, "Print how recent the metadata is and exit", 0},
+    {"sole-voter", OPT_RECOVER, NULL, 0,
+     "Make this broker the only voter of a new metadata log and exit", 0},
+    {"set-aside", OPT_SET_ASIDE, NULL, 0,
+     "Move the existing metadata into a subdirectory and exit", 0},
     {"check-backup", OPT_CHECK_BACKUP, "FILE", 0,
      "Verify the metadata backup FILE, print a summary and exit", 0},
     {"recovery-key", OPT_RECOVERY_KEY, "FILE", 0,
@@ -123,6 +138,15 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
     case OPT_FSCK:
         o->fsck = true;
         break;
+    case OPT_INSPECT:
+        o->inspect = true;
+        break;
+    case OPT_RECOVER:
+        o->recover = o->set_aside = true;
+        break;
+    case OPT_SET_ASIDE:
+        o->set_aside = true;
+        break;
     case OPT_RESTORE:
         o->restore = arg;
         break;
@@ -168,25 +192,29 @@ static int fsck (const cluster_t *cluster, const cluster_node_t *node)
 }
 
 static int restore (const cluster_t *cluster, const cluster_node_t *node,
-                    const char *file, const char *recovery_key)
+                    const options_t *options)
 {
+    const char *file = options->restore, *recovery_key = options->recovery_key;
     char when[64] = "";
     restore_result_t found;
     dfs_error_t err, why = {0};
     key_list_t keys = {0};
 
     log_setup (node->name, cluster->log_level);
-    int fd = io_open (file, O_RDONLY, 0, &err); /* which may be root's alone */
-    if (fd < 0)
+    /* The file may be readable only by root. */
+    int fd = file ? io_open (file, O_RDONLY, 0, &err) : -1;
+    if (file && fd < 0)
         return failure (&err);
-    int rc = load_keys (recovery_key, cluster, &keys, &why);
+    const restore_source_t source = {file, fd, &keys, options->set_aside};
+    int rc = file ? load_keys (recovery_key, cluster, &keys, &why) : DFS_OK;
     daemon_as_owner (node->data[0]);
     if (rc == DFS_OK)
-        rc = broker_restore (cluster, node, fd, file, &keys, &found, &err);
+        rc = broker_restore (cluster, node, &source, &found, &err);
     else
         err = why;
     key_list_clear (&keys);
-    io_close (fd);
+    if (file)
+        io_close (fd);
     if (rc < 0)
         return recovery_key ? failure (&err) : backup_failure (&err, &why);
     time_t seconds = (time_t)(found.time_ns / SEC);
@@ -260,13 +288,18 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     }
     if (options->common.check)
         return broker_check (cluster, node, &err) < 0 ? failure (&err) : 0;
-    if (!options->dump && !options->fsck && !options->restore)
+    if (!options->dump && !options->fsck && !options->restore && !options->inspect &&
+        !options->set_aside)
         return run (cluster, node, options->common.level, signal_fd);
     daemon_is_none ();
-    return options->dump ? dump (node)
-           : options->fsck
-               ? fsck (cluster, node)
-               : restore (cluster, node, options->restore, options->recovery_key);
+    if (options->dump || options->fsck)
+        return options->dump ? dump (node) : fsck (cluster, node);
+    if (!options->inspect && (options->restore || options->recover))
+        return restore (cluster, node, options);
+    daemon_as_owner (node->data[0]);
+    const int rc = options->inspect ? broker_inspect (cluster, node, &err)
+                                    : broker_restore (cluster, node, NULL, NULL, &err);
+    return rc < 0 ? failure (&err) : 0;
 }
 
 int main (int argc, char **argv)

@@ -13,13 +13,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "broker/journal/journal.h"
+#include "broker/journal/offline.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "common/arena.h"
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define RESULT_ARENA (8 * 1024 * 1024)
@@ -121,13 +122,23 @@ static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err
                                                : DFS_OK;
 }
 
+static void summarize (const load_t *load, restore_result_t *out)
+{
+    uint32_t incarnation;
+
+    *out = (restore_result_t){.index = namespace_applied (load->ns),
+                              .time_ns = namespace_time (load->ns),
+                              .entries = load->entries};
+    namespace_identity (load->ns, out->cluster_id, &incarnation);
+    namespace_totals (load->ns, &out->totals);
+}
+
 /* Builds DIR/namespace from the backup FILE, which is open as FD. On success, LOAD->ns
  * is open. */
 static int load_backup (load_t *load, int fd, const char *file, const key_list_t *keys,
                         const char *dir, restore_result_t *out, dfs_error_t *err)
 {
     const backup_visitor_t use = {begin_state, write_state, apply_entry, load, keys};
-    uint32_t incarnation;
     backup_summary_t found;
 
     *load = (load_t){.dir = dir, .fd = -1, .arena = arena_new (RESULT_ARENA)};
@@ -147,16 +158,45 @@ static int load_backup (load_t *load, int fd, const char *file, const key_list_t
         rc = namespace_commit (load->ns, err);
     if (rc < 0)
         return wrap (err, "%s", file);
-    *out = (restore_result_t){.index = found.index,
-                              .time_ns = namespace_time (load->ns),
-                              .entries = load->entries,
-                              .cut = found.cut,
-                              .encrypted = found.encrypted};
-    namespace_identity (load->ns, out->cluster_id, &incarnation);
-    namespace_totals (load->ns, &out->totals);
+    summarize (load, out);
+    out->cut = found.cut;
+    out->encrypted = found.encrypted;
     const ProtobufCBinaryData *recovery = &namespace_cluster_keys (load->ns)->recovery;
     if (recovery->len == SECRET_LEN)
         out->recovery_key = keywrap_id (recovery->data);
+    return DFS_OK;
+}
+
+static int apply_own_entry (const journal_entry_t *entry, void *arg, dfs_error_t *err)
+{
+    return apply_entry (&(backup_entry_t){.index = entry->index,
+                                          .term = entry->term,
+                                          .data = entry->data,
+                                          .len = entry->len},
+                        arg, err);
+}
+
+/* Builds PART/namespace from the namespace and the complete log in DIR. A follower
+ * cannot know which of its last entries the lost leader has acknowledged. */
+static int load_own (load_t *load, const char *dir, const char *part,
+                     restore_result_t *out, dfs_error_t *err)
+{
+    journal_tail_t tail;
+    uint64_t applied = 0;
+
+    *load = (load_t){.dir = part, .fd = -1, .arena = arena_new (RESULT_ARENA)};
+    snprintf (load->data, sizeof load->data, "%s/namespace/data.mdb", part);
+    if (begin_state (&(backup_head_t){0}, load, err) < 0)
+        return err->code;
+    namespace_t *own = namespace_open (dir, err);
+    int rc = own ? namespace_copy (own, load->data, &applied, err) : err->code;
+    namespace_abandon (&own);
+    load->ns = rc < 0 ? NULL : namespace_open (part, err);
+    if (!load->ns ||
+        journal_read_tail (dir, applied, apply_own_entry, load, &tail, err) < 0 ||
+        namespace_commit (load->ns, err) < 0)
+        return err->code;
+    summarize (load, out);
     return DFS_OK;
 }
 
@@ -249,10 +289,9 @@ int restore_check (const char *file, const key_list_t *keys, restore_result_t *o
 
 /* --- restore --- */
 
-/* Clears DIR and creates the temporary directory PART. An interrupted restore leaves a
- * journal without a namespace, which may be removed. Any other content may be in use,
- * and is an error. */
-static int prepare_directory (const char *dir, const char *part, dfs_error_t *err)
+/* A restore by release 3 that was interrupted leaves PART and a journal without a
+ * namespace. Any other content may be in use. */
+static int check_empty (const char *dir, const char *part, dfs_error_t *err)
 {
     char path[PATH_MAX + 32];
     uint64_t index = 0;
@@ -270,36 +309,58 @@ static int prepare_directory (const char *dir, const char *part, dfs_error_t *er
                      "%s: the directory already contains a journal: restore into an "
                      "empty directory",
                      dir);
-    int rc = remove_tree (path, err);
-    snprintf (path, sizeof path, "%s/namespace", dir);
-    if (rc == DFS_OK)
-        rc = remove_tree (path, err);
-    snprintf (path, sizeof path, "%s/locations", dir);
-    if (rc == DFS_OK)
-        rc = remove_tree (path, err);
-    if (rc == DFS_OK)
-        rc = remove_tree (part, err);
-    return rc < 0 ? rc : io_mkdir (part, 0700, err);
+    return DFS_OK;
 }
 
-/* Moves the journal and then the namespace from PART to DIR. The arrival of the
- * namespace completes the restore. */
-static int put_in_place (const char *dir, const char *part, dfs_error_t *err)
+/* Renames FROM/NAME to TO/NEW_NAME durably, if it exists. */
+static int move (const char *from, const char *name, const char *to,
+                 const char *new_name, dfs_error_t *err)
 {
-    static const char *const names[] = {"journal", "namespace"};
-    char from[PATH_MAX + 16], to[PATH_MAX + 16];
-    int rc = DFS_OK;
+    char *source = memory_printf ("%s/%s", from, name);
+    char *target = memory_printf ("%s/%s", to, new_name);
+    const bool failed =
+        (access (source, F_OK) == 0 || errno != ENOENT) &&
+        (io_sync_dir (source, err) < 0 || io_rename (source, target, err) < 0 ||
+         io_sync_dir (to, err) < 0 || io_sync_dir (from, err) < 0);
 
-    for (size_t i = 0; rc == DFS_OK && i < 2; i++) {
-        snprintf (from, sizeof from, "%s/%s", part, names[i]);
-        snprintf (to, sizeof to, "%s/%s", dir, names[i]);
-        rc = io_sync_dir (from, err);
-        if (rc == DFS_OK)
-            rc = io_rename (from, to, err);
-        if (rc == DFS_OK)
-            rc = io_sync_dir (dir, err);
+    free (source);
+    free (target);
+    return failed ? err->code : DFS_OK;
+}
+
+/* The directory restore.ready holds the new metadata, and collects the old one. It is
+ * then renamed to restore.install, and emptied into DIR. */
+int restore_finish (const char *dir, dfs_error_t *err)
+{
+    static const char *const names[] = {"locations", "journal", "namespace"};
+    char path[PATH_MAX + 32], previous[32];
+
+    snprintf (path, sizeof path, "%s/restore.ready", dir);
+    if (access (path, F_OK) == 0) {
+        snprintf (path, sizeof path, "%s/restore.ready/previous", dir);
+        int rc = access (path, F_OK) == 0 ? DFS_OK : io_mkdir (path, 0700, err);
+        for (size_t i = 0; rc == DFS_OK && i < 3; i++)
+            rc = move (dir, names[i], path, names[i], err);
+        rmdir (path); /* succeeds only if there was no metadata */
+        if (rc < 0 || move (dir, "restore.ready", dir, "restore.install", err) < 0)
+            return err->code;
     }
-    return rc < 0 ? rc : remove_tree (part, err);
+    snprintf (path, sizeof path, "%s/restore.install", dir);
+    snprintf (previous, sizeof previous, "previous.%llu",
+              (unsigned long long)(clock_wall () / MS));
+    int rc = move (path, "previous", dir, previous, err);
+    for (size_t i = 0; rc == DFS_OK && i < 3; i++)
+        rc = move (path, names[i], dir, names[i], err);
+    return rc < 0 ? rc : remove_tree (path, err);
+}
+
+int restore_set_aside (const char *dir, dfs_error_t *err)
+{
+    char *ready = memory_printf ("%s/restore.ready", dir);
+    const bool failed = io_mkdir (ready, 0700, err) < 0 || io_sync_dir (dir, err) < 0;
+
+    free (ready);
+    return failed ? err->code : restore_finish (dir, err);
 }
 
 /* Starts a new incarnation of the cluster, with a new journal. Workers refuse orders
@@ -316,15 +377,20 @@ static int renew (load_t *load, const char *part, const mark_t *mark, uint64_t *
     if (incarnation <= before)
         incarnation = before + 1;
     *index = namespace_applied (load->ns) + BACKUP_INDEX_JUMP;
-    int rc = namespace_renew (load->ns, *index, incarnation, err);
+    char *path = memory_printf ("%s/namespace", part);
+    int rc = io_sync_dir (path, err);
+    free (path);
+    if (rc == DFS_OK)
+        rc = namespace_renew (load->ns, *index, incarnation, err);
     if (rc == DFS_OK)
         rc = journal_renew (part, mark->node, id ? id : 1, *index, err);
     return rc;
 }
 
-int restore_into (int fd, const char *file, const key_list_t *keys, const char *dir,
-                  const mark_t *mark, restore_result_t *out, dfs_error_t *err)
+int restore_into (const restore_source_t *source, const char *dir, const mark_t *mark,
+                  restore_result_t *out, dfs_error_t *err)
 {
+    const char *file = source->file ? source->file : dir;
     char part[PATH_MAX];
     uint64_t index = 0;
     load_t load;
@@ -332,11 +398,13 @@ int restore_into (int fd, const char *file, const key_list_t *keys, const char *
 
     if (snprintf (part, sizeof part, "%s/restore.part", dir) >= (int)sizeof part)
         return fail (err, DFS_ENAMETOOLONG, "%s: path too long", dir);
-    int rc = prepare_directory (dir, part, err);
-    if (rc < 0)
-        return rc;
+    if ((!source->set_aside && check_empty (dir, part, err) < 0) ||
+        remove_tree (part, err) < 0 || io_mkdir (part, 0700, err) < 0)
+        return err->code;
     log_info ("restore_begins", "file=%s dir=%s", file, dir);
-    rc = load_backup (&load, fd, file, keys, part, out, err);
+    int rc = source->file
+                 ? load_backup (&load, source->fd, file, source->keys, part, out, err)
+                 : load_own (&load, dir, part, out, err);
     if (rc == DFS_OK && memcmp (out->cluster_id, mark->cluster_id, 16) != 0)
         rc =
             fail (err, DFS_ECLUSTER, "%s: the backup belongs to another cluster", file);
@@ -344,7 +412,9 @@ int restore_into (int fd, const char *file, const key_list_t *keys, const char *
         rc = renew (&load, part, mark, &index, err);
     unload (&load);
     if (rc == DFS_OK)
-        rc = put_in_place (dir, part, err);
+        rc = move (dir, "restore.part", dir, "restore.ready", err);
+    if (rc == DFS_OK)
+        rc = restore_finish (dir, err);
     else /* The partial restore may be the reason why the disk is full. */
         remove_tree (part, &ignored);
     if (rc == DFS_OK)

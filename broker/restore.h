@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks and restores metadata backups (msgs/backup/backup.h). The functions run on the
- * calling thread, in a broker that is not serving. A restore never overwrites existing
+ * calling thread, in a broker that is not serving. A restore never deletes existing
  * metadata. */
 #ifndef BROKER_RESTORE_H
 #define BROKER_RESTORE_H
@@ -28,11 +28,23 @@ typedef struct restore_result {
  * loaded below $TMPDIR instead. Without KEYS, only its checksums are verified. */
 int restore_check (const char *file, const key_list_t *keys, restore_result_t *out,
                    dfs_error_t *err);
-/* Restores the backup FILE, which is open as FD, into the data directory DIR, and
- * starts a new metadata log there. DIR must hold nothing but its disk label MARK, which
- * must belong to the same cluster as the backup. An interrupted restore can be
- * repeated. KEYS may be NULL. */
-int restore_into (int fd, const char *file, const key_list_t *keys, const char *dir,
-                  const mark_t *mark, restore_result_t *out, dfs_error_t *err);
+
+typedef struct restore_source {
+    const char *file; /* a backup, or NULL for the broker's own metadata and log */
+    int fd;           /* of FILE */
+    const key_list_t *keys; /* may be NULL */
+    bool set_aside;         /* existing metadata is moved away, and is no error */
+} restore_source_t;
+
+/* Restores SOURCE into the data directory DIR, and starts a new metadata log there. The
+ * disk label MARK must belong to the same cluster as the backup. An interrupted restore
+ * can be repeated. */
+int restore_into (const restore_source_t *source, const char *dir, const mark_t *mark,
+                  restore_result_t *out, dfs_error_t *err);
+/* Moves the metadata in DIR to DIR/previous.TIME, which leaves an empty broker. */
+int restore_set_aside (const char *dir, dfs_error_t *err);
+/* Completes one of the two operations above, if it was interrupted while it moved
+ * directories. Every user of DIR calls this first, with the lock held. */
+int restore_finish (const char *dir, dfs_error_t *err);
 
 #endif

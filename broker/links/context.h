@@ -62,7 +62,7 @@ struct links {
     uint64_t log_time_at; /* CLOCK_BOOTTIME when log_time was set */
     uint64_t log_index;   /* last applied entry */
     bounds_t bounds;      /* current limits of the namespace */
-    uint32_t incarnation;
+    _Atomic uint32_t incarnation;
     uint32_t level; /* format level, from the last directory */
     uint64_t term;
     enum journal_role role;

@@ -111,6 +111,11 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     return NULL;
 }
 
+uint32_t links_incarnation (const links_t *self)
+{
+    return self->incarnation;
+}
+
 void links_ports (const links_t *self, uint16_t ports[5])
 {
     memcpy (ports, self->ports, sizeof self->ports);

@@ -17,6 +17,9 @@
 
 typedef struct links links_t;
 
+/* The name in the Hello with which a broker asks for the incarnation. */
+#define LINKS_FENCE_NAME "(fence)"
+
 typedef struct links_config {
     void *zmq;                    /* context (borrowed) */
     const cluster_t *cluster;     /* borrowed; replaced by links_reload */
@@ -25,6 +28,7 @@ typedef struct links_config {
     zap_t *zap;                   /* borrowed; NULL without security */
     uint8_t grant_key[32];        /* seals grants; workers get it */
     uint8_t handle_key[32];       /* seals handles */
+    const uint8_t *fence_key;     /* public; borrowed; may be NULL */
     master_keys_t *master_keys;   /* borrowed; may be NULL */
     mail_directory_t *directory;  /* as storage found it (taken); NULL: not known */
     mailbox_t *mail; /* the reactor's own (borrowed): storage and journal push here */
@@ -36,6 +40,8 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err);
 void links_destroy (links_t **self_p);
 /* What the kernel made of the ports, for the ready file. */
 void links_ports (const links_t *self, uint16_t ports[5]);
+/* Any thread: the incarnation of the cluster, or 0 while it is unknown. */
+uint32_t links_incarnation (const links_t *self);
 
 /* Runs the thread; returns when this broker serves (it leads, the namespace has its
  * seed and is caught up), or with DFS_ETIMEOUT, or DFS_EINTERNAL when fatal_fd says so.

@@ -44,6 +44,13 @@ int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[
  * not open: after a crash it is the one before or this one. */
 int namespace_put (const char *dir, const char *path, dfs_error_t *err);
 
+typedef struct namespace_summary {
+    uint32_t incarnation; /* 0: not initialized */
+    uint64_t applied, time_ns;
+} namespace_summary_t;
+/* Describes the namespace in DIR, which another process may have open. */
+int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *err);
+
 /* The log that made it is lost: it goes on at INDEX, which is higher than all that log
  * can have had, as another INCARNATION, with reclaim paused. Commits. */
 int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation,

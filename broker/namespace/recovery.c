@@ -2,10 +2,41 @@
 /* Prepares a restored namespace to continue with a new metadata log, after the original
  * log was lost (doc/format/backup.md). The function runs on the thread that owns the
  * namespace. The applied index and the incarnation must both increase. */
+#include <stdlib.h>
+
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/db/tables.h"
+#include "common/memory.h"
+
+int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/namespace", dir);
+    view_t view = {
+        .kv = kv_open (path, table_names, T_COUNT, 1ULL << 40, KV_READONLY, err)};
+    Dfs__RecState *state = NULL;
+    Dfs__RecSeed *seed = NULL;
+
+    free (path);
+    *out = (namespace_summary_t){0};
+    if (!view.kv)
+        return err->code;
+    arena_t *arena = arena_new (1 << 20);
+    view.txn = kv_begin (view.kv, false, err);
+    int rc = view.txn ? state_read (&view, arena, &state, err) : err->code;
+    if (rc > 0)
+        rc = table_read (&view, T_META, "seed", 4, &dfs__rec_seed__descriptor, arena,
+                         &seed, err);
+    if (rc > 0 && state)
+        *out = (namespace_summary_t){
+            seed->incarnation, state->applied,
+            state->n_counters > C_TIME ? state->counters[C_TIME] : 0};
+    arena_destroy (&arena);
+    kv_abort (&view.txn);
+    kv_close (&view.kv);
+    return rc < 0 ? rc : DFS_OK;
+}
 
 /* Stores the new incarnation and pauses reclaim. No other record may differ from the
  * state that the old log produced. */

@@ -410,7 +410,9 @@ static void bring_back (const char *file, const char *into)
     check (io_mkdir (into, 0700, &err), &err);
     int fd = io_open (file, O_RDONLY, 0, &err);
     check (fd, &err);
-    check (restore_into (fd, file, NULL, into, &mark, &found, &err), &err);
+    check (restore_into (&(restore_source_t){.file = file, .fd = fd}, into, &mark,
+                         &found, &err),
+           &err);
     io_close (fd);
     report_span ("resurrect: the namespace made of it", "60 s, at most", begun);
 }

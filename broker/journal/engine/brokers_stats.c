@@ -57,7 +57,8 @@ static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
         out->level = known->level;
         memcpy (out->version, known->version, sizeof out->version);
     }
-    out->connected = out->heard_ns <= (timeout_ms + HELLO_MS) * MS;
+    out->connected =
+        out->heard_ns <= (timeout_ms + HELLO_MS) * MS && !(known && known->foreign);
     if (known && known->id == out->id && known->hello && !out->self) {
         out->word = known->word;
         out->clock_known = now <= known->hello + CLOCK_MS;

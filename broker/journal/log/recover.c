@@ -272,7 +272,7 @@ int recover_run (const recover_config_t *config, recover_end_t *end, dfs_error_t
     if (rc == DFS_OK && next && sealed)
         rc = damaged (&self, end->segment, end->offset, "the next segment is missing",
                       err);
-    if (rc == DFS_OK)
+    if (rc == DFS_OK && !config->read_only)
         rc = settle (&self, end, &previous, previous_group, err);
     end->epoch = self.epoch;
     free (self.window.bytes);

@@ -15,6 +15,7 @@ typedef struct recover_config {
     int (*record) (uint64_t seq, uint64_t offset, const record_t *record, void *arg,
                    dfs_error_t *err);
     void *arg;
+    bool read_only;
 } recover_config_t;
 
 typedef struct recover_end {

@@ -37,6 +37,7 @@ wal_t *wal_open (const wal_config_t *config, dfs_error_t *err)
     snprintf (self->dir, sizeof self->dir, "%s", config->dir);
     self->segment_size = config->segment_size;
     self->unsynced = config->unsynced;
+    self->read_only = config->read_only;
     places_init (&self->places);
     pthread_mutex_init (&self->lock, NULL);
     if (wal_recover (self, config->exists, err)) {

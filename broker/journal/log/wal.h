@@ -23,6 +23,7 @@ typedef struct wal_config {
     uint64_t segment_size; /* the largest: a multiple of 4096, at least 8192 */
     bool unsynced;         /* no fdatasync of groups: only when asked for */
     bool exists;           /* there must be one already */
+    bool read_only;        /* changes no file; only reads may follow */
 } wal_config_t;
 
 typedef struct wal_entry {

@@ -142,7 +142,8 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
         return rc;
     char temporary[PATH_MAX + sizeof SEGMENT_TEMPORARY];
     snprintf (temporary, sizeof temporary, "%s/" SEGMENT_TEMPORARY, self->dir);
-    io_unlink (temporary, NULL);
+    if (!self->read_only)
+        io_unlink (temporary, NULL);
     /* A name may be in memory alone, when its maker was killed before the sync. */
     rc = io_sync_dir (self->dir, err);
     if (rc != DFS_OK)
@@ -157,11 +158,11 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
             return err->code;
         wal_push_segment (self, segment);
     }
-    recover_config_t config = {self->dir, self->segments, self->n_segments, recovered,
-                               self};
+    recover_config_t config = {self->dir, self->segments, self->n_segments,
+                               recovered, self,           self->read_only};
     recover_end_t end = {0};
     rc = recover_run (&config, &end, err);
-    if (rc != DFS_OK)
+    if (rc != DFS_OK || self->read_only)
         return rc;
     self->end = end.offset;
     self->epoch = end.epoch + 1;

@@ -15,6 +15,7 @@
 struct wal {
     char dir[PATH_MAX];
     bool unsynced;
+    bool read_only;
     bool opened;    /* this writer's epoch has begun */
     uint32_t epoch; /* of this writer */
     bool started;   /* recovery met a record: the first index is known */

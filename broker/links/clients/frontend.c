@@ -283,7 +283,12 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Hello *hello = job->env->hello;
 
-    int rc = hello_check (self, job, DFS__ROLE__ROLE_CLIENT, "front", &job->err);
+    const bool is_fence = strcmp (hello->name, LINKS_FENCE_NAME) == 0;
+    int rc = hello_check (self, job,
+                          is_fence ? DFS__ROLE__ROLE_BROKER : DFS__ROLE__ROLE_CLIENT,
+                          "front", &job->err);
+    if (rc == DFS_OK && is_fence) /* it gets no session */
+        return reply_with (self, job, &hello_welcome (self)->base);
     if (rc < 0 && rc != DFS_EPROTO)
         links_log_dropped (self, "front", &job->from, job->err.text);
     if (rc < 0)

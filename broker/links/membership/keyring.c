@@ -144,6 +144,8 @@ static void allow_keys (const links_t *links, const char *domain, bool complete,
         for (size_t i = 0; rings[r] && i < rings[r]->n; i++)
             add (&all, rings[r]->keys[i].key, (Dfs__Role)rings[r]->keys[i].role,
                  rings[r]->keys[i].name);
+    if (links->config.fence_key && strcmp (domain, "front") == 0)
+        add (&all, links->config.fence_key, DFS__ROLE__ROLE_BROKER, LINKS_FENCE_NAME);
     if (complete)
         zap_replace (zap, domain, all.keys, all.n);
     for (size_t i = 0; !complete && i < all.n; i++)
