@@ -18,8 +18,8 @@ test_expect_success 'names lie on the workers, too, soon after they are acknowle
 '
 
 test_expect_success 'while brokers are there, it takes nothing from them' '
-    dfs-cluster resurrect c >out && cat out && grep "newest metadata backup: .* files, on worker w[123] (workers with a backup: 3)" out && grep -e "--go" out &&
-    test_expect_code 4 dfs-cluster resurrect --go c 2>err && cat err && grep "this broker still has metadata" err && wait_until 30 health_is ok
+    dfs-cluster resurrect c >out && cat out && grep "newest metadata backup: .* files, on worker w[123] (workers with a backup: 3)" out && grep "no recovery is needed" out &&
+    test_expect_code 4 dfs-cluster resurrect --go c 2>err && cat err && grep "still has its metadata" err && wait_until 30 health_is ok
 '
 
 test_expect_success 'all brokers are lost, with their disks, at work' '
@@ -27,7 +27,7 @@ test_expect_success 'all brokers are lost, with their disks, at work' '
     mkdir before && cp -r led before/ && dfs-client put -q tree/b /marker && v=$(version /marker) && begun=$(date +%s) &&
     wait_until 60 keep_up_to "$v" && echo "kept after $(($(date +%s) - begun)) s" &&
     for b in b1 b2 b3; do dfs-cluster kill c $b KILL || return 1; done && kill -KILL $load_pid && rm -rf c/data/b1 c/data/b2 c/data/b3 &&
-    test_must_fail dfs-cluster start c 2>err && cat err && grep "dfs-cluster resurrect" err
+    test_must_fail dfs-cluster start c 2>err && cat err && grep "dfs-cluster recover" err
 '
 
 # The helper that restores a broker outlives a killed resurrect. Here the first helper pauses just before its
@@ -44,7 +44,7 @@ test_expect_success 'a second resurrect does not truncate the backup that the fi
 '
 
 # One that was killed when it had just ended has left nothing to do.
-resurrected () { dfs-cluster resurrect --go c 2>err || grep "this broker still has metadata" err; }
+resurrected () { dfs-cluster resurrect --go c 2>err || grep "still has its metadata" err; }
 test_expect_success 'the command brings it back, also when it is killed at any point' '
     whole= && for t in 0.2 0.5 1 2 4; do ! timeout -s KILL $t dfs-cluster resurrect --go c || { whole=t; break; }; done &&
     { test "$whole" || wait_until 240 resurrected; } && wait_until 60 health_is ok &&

@@ -196,7 +196,7 @@ static void tell_all_lost (const nodes_t *nodes)
     }
     fprintf (stderr,
              "the data directory of every broker in %s is missing; if the data is "
-             "lost, run 'dfs-cluster resurrect' to recover from the metadata backup on "
+             "lost, run 'dfs-cluster recover' to recover from the metadata backup on "
              "the workers, and do not label the directories as new\n",
              cluster->path);
 }

@@ -1,24 +1,39 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The commands that recover from a disaster, with their help text. */
+#include "client/cluster/recovery/commands.h"
+
 #include "client/cluster/verbs.h"
 
 const tool_verb_t recovery_verbs[] = {
-    {.name = "resurrect",
+    {.name = "recover",
+     .alias = "resurrect",
      .args = "DIR",
-     .help = "recover the cluster after all brokers have lost their data",
-     .options = resurrect_options,
-     .run = verb_resurrect,
+     .help = "continue after most or all brokers are lost",
+     .options = recover_options,
+     .run = verb_recover,
      .description =
-         "Recover the metadata from the newest of the backups that the workers keep. "
-         "Without --go, only show the time of that backup and its number of files.\n\n"
-         "With --go, restore the first broker from the backup, start all nodes and add "
-         "the other brokers. Changes made after the backup are lost. The command needs "
-         "cluster.cfg and the keys, and refuses to run if any broker still has "
-         "metadata. If it is interrupted, run it again to resume.\n\n"
-         "An encrypted backup needs the master key on the first broker's host, or "
+         "Find the newest metadata on the surviving brokers and in the backups on the "
+         "workers, and print a plan. The lost hosts need not respond.\n\n"
+         "With --apply, make one broker the only voter, readmit the other reachable "
+         "brokers and start all reachable nodes. Changes that only the lost brokers "
+         "had are lost. The command refuses while a quorum has its metadata. Run it "
+         "again after an interruption, or when a lost host returns.\n\n"
+         "An encrypted backup needs the master key on the broker's host, or "
          "--recovery-key.",
-     .examples = "dfs-cluster resurrect /srv/dfs\n"
-                 "dfs-cluster resurrect --go /srv/dfs\n"},
+     .examples = "dfs-cluster recover ~/office\n"
+                 "dfs-cluster recover --apply ~/office\n"},
+    {.name = "fetch",
+     .args = "DIR HOST",
+     .help = "rebuild a lost administration directory from the servers",
+     .options = fetch_options,
+     .run = verb_fetch,
+     .description =
+         "Copy cluster.cfg from HOST into DIR, and collect the keys, certificates and "
+         "known clusters from all reachable hosts. Existing files are kept. If the "
+         "nodes do not run under systemd, DIR must be the path that the hosts use.\n\n"
+         "If DIR has no key of the user admin, create one and revoke the previous keys "
+         "of that user, as 'rescue' does.",
+     .examples = "dfs-cluster fetch ~/office store1\n"},
     {.name = "rescue",
      .args = "DIR",
      .help = "replace the lost key of the user admin",
@@ -26,8 +41,8 @@ const tool_verb_t recovery_verbs[] = {
      .run = verb_rescue,
      .description =
          "Create a new key for the user admin, and revoke the previous keys of that "
-         "user. Use this command if the keys of all administrators are lost. Run it on "
-         "the host of the leader broker, with write access to the keys directory.",
+         "user. Use this command if the keys of all administrators are lost. It needs "
+         "ssh access to the host of the leader, or must run there.",
      .examples = "dfs-cluster rescue /srv/dfs\n"},
     {0},
 };

@@ -1,7 +1,11 @@
 client_cluster_libcluster_a_SOURCES += \
 	client/cluster/recovery/commands.c \
+	client/cluster/recovery/commands.h \
+	client/cluster/recovery/fetch.c \
+	client/cluster/recovery/recover.c \
+	client/cluster/recovery/recover.h \
+	client/cluster/recovery/recover_keys.c \
+	client/cluster/recovery/recover_local.c \
 	client/cluster/recovery/rescue.c \
-	client/cluster/recovery/resurrect.c \
-	client/cluster/recovery/resurrect.h \
-	client/cluster/recovery/resurrect_keys.c \
-	client/cluster/recovery/resurrect_local.c
+	client/cluster/recovery/survey.c \
+	client/cluster/recovery/survey.h

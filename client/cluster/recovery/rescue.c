@@ -1,23 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "rescue", which creates a new key for the user admin after all of its keys
- * are lost. The command writes the public key to the keys directory and signals the
- * local brokers, so the key takes effect only if the leader can read that file. The
- * command runs on the main thread. */
+ * are lost. The command puts the public key into the brokers' keys directories as the
+ * file rescue-admin, which the leader accepts. The local file of that name marks an
+ * unfinished rescue. The command runs on the main thread. */
 #include <getopt.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
-#include "client/cluster/node.h"
+#include "client/cluster/hosts.h"
 #include "client/cluster/process.h"
-#include "client/cluster/verbs.h"
+#include "client/cluster/recovery/commands.h"
+#include "client/lib/dfs_admin.h"
+#include "common/clock.h"
 #include "common/io.h"
+#include "common/memory.h"
+#include "common/units.h"
 #include "msgs/auth/keys.h"
 
-enum { POLLS = 100 }; /* at intervals of 100 ms */
+enum { HOST_MS = 30000, ACCEPT_MS = 15000, POLL_MS = 200 };
 enum { KEY_DRY_RUN = 256 };
 
 const tool_option_t rescue_options[] = {
@@ -25,45 +26,134 @@ const tool_option_t rescue_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-/* The local key may still be valid, and the new one may never reach the leader. A
- * repeated attempt keeps the key from before the first one. */
-static int keep_previous (const char *dir, dfs_error_t *err)
+/* The local key is kept, because it may still be valid, and the new one may never reach
+ * the leader. A repeated attempt continues with the key of the first one. */
+static int create_key (const char *dir, dfs_error_t *err)
 {
     char *from = node_path (dir, "user-admin_secret", "");
     char *to = node_path (dir, "previous-admin_secret", "");
-    keypair_t current = {0}, pending;
-    const bool repeated =
-        keys_load_public (dir, "rescue", "admin", &pending, NULL) == 0 &&
-        keys_load_secret (dir, "user", "admin", &current, NULL) == 0 &&
-        strcmp (current.public_text, pending.public_text) == 0 &&
-        access (to, F_OK) == 0;
-    const int rc = repeated ? 0 : io_rename (from, to, err);
+    keypair_t pair = {0}, pending;
+    int rc = DFS_OK;
 
-    if (rc == 0)
-        tool_say ("the previous key is kept as %s until the new key is active\n", to);
-    explicit_bzero (&current, sizeof current);
+    if (keys_load_public (dir, "rescue", "admin", &pending, NULL) < 0 ||
+        keys_load_secret (dir, "user", "admin", &pair, NULL) < 0 ||
+        strcmp (pair.public_text, pending.public_text) != 0) {
+        rc = io_rename (from, to, err);
+        if (rc == DFS_OK)
+            tool_say ("the previous key is kept as %s until the new key is active\n",
+                      to);
+        if (rc == DFS_OK || rc == DFS_ENOENT)
+            rc = keys_generate (&pair);
+        if (rc == DFS_OK)
+            rc = keys_save_public (dir, "rescue", "admin", pair.public_key, err);
+    }
+    if (rc == DFS_OK)
+        rc = keys_save (dir, "user", "admin", &pair, err);
+    explicit_bzero (&pair, sizeof pair);
     free (from);
     free (to);
-    return rc == DFS_ENOENT ? 0 : rc;
+    return rc;
 }
 
-/* Waits for the leader to delete the file, which it does once the key is in the
- * metadata log. Returns false after a timeout. */
+/* Copies the public key NAME to the hosts of the chosen nodes, in place of any rescue
+ * file. Unchooses the nodes of the hosts that fail, and returns an exit status. */
+static int send_key (nodes_t *nodes, const char *name)
+{
+    const cluster_t *cluster = nodes->cluster;
+    const char *below = node_path_below (cluster->dir, cluster->keys_dir);
+    char *ours = tool_quoted (cluster->keys_dir);
+    char *theirs = tool_quoted (below ? below : cluster->keys_dir);
+    char *script = memory_printf (
+        "set -e; cd \"$dir\"; cd -- %s; name=%s new=$(mktemp -d .rescue.XXXXXX); "
+        "trap 'rm -r $new' EXIT; tar -C $new -x -p -o -f -; "
+        "test $(id -u) != 0 || chown -h --reference=. $new/$name; sync $new/$name; "
+        "rm -f rescue-admin; mv -fT $new/$name $name; sync .",
+        theirs, name);
+    size_t n;
+    remote_t *all = hosts_script (nodes, script, &n);
+
+    for (size_t k = 0; k < n; k++)
+        all[k].input = memory_printf ("tar -C %s -c -f - %s", ours, name);
+    const int status = n ? hosts_run (all, n, HOST_MS) : 0;
+    for (size_t k = 0; k < n; k++)
+        for (size_t i = 0; all[k].status && i < nodes->n; i++)
+            nodes->all[i].chosen &=
+                strcmp (nodes->all[i].config->host, all[k].host) != 0;
+    hosts_free (&all, n);
+    free (script);
+    free (theirs);
+    free (ours);
+    return status;
+}
+
+/* Returns true if any broker got the signal. */
+static bool signal_brokers (const nodes_t *nodes)
+{
+    bool signaled = false;
+
+    for (size_t i = 0; i < nodes->cluster->n_brokers; i++) {
+        node_t *node = &nodes->all[i];
+        const nodes_t one = {.cluster = nodes->cluster, .all = node, .n = 1};
+        process_t process;
+        if (hosts_any (&one))
+            signaled |= hosts_do (&one, NULL, "kill", "", "HUP", HOST_MS) == 0;
+        else if (node->local && process_find (nodes->cluster, node, &process)) {
+            signaled |= process_reload (nodes->cluster, node, &process, NULL) == 0;
+            process_close (&process);
+        }
+    }
+    return signaled;
+}
+
 static bool await_accepted (const cluster_t *cluster)
 {
-    char *path = node_path (cluster->keys_dir, "rescue-admin", "");
-    int left = POLLS;
+    const dfs_options_t options = {
+        .config = cluster->path, .user = "admin", .timeout_ms = ACCEPT_MS};
+    const uint64_t deadline = clock_mono () + ACCEPT_MS * MS;
+    bool accepted = false;
 
-    while (access (path, F_OK) == 0 && left-- > 0)
-        nanosleep (&(struct timespec){.tv_nsec = 100000000}, NULL);
-    free (path);
-    return left >= 0;
+    while (!accepted && clock_mono () < deadline) {
+        dfs_status_t status = {0};
+        dfs_error_t err = {0};
+        process_pause (POLL_MS);
+        dfs_t *dfs = dfs_open (&options, &err);
+        accepted = dfs && dfs_status (dfs, &status, &err) == 0;
+        dfs_status_clear (&status);
+        dfs_close (&dfs);
+    }
+    return accepted;
+}
+
+int rescue_admin (nodes_t *nodes)
+{
+    const cluster_t *cluster = nodes->cluster;
+    dfs_error_t err = {0};
+
+    if (create_key (cluster->keys_dir, &err) < 0)
+        return tool_fail (NULL, &err);
+    send_key (nodes, "rescue-admin"); /* only the leader's host must succeed */
+    if (!signal_brokers (nodes) || !await_accepted (cluster)) {
+        tool_error (NULL, "the new key is not active yet, because no leader has read "
+                          "it: start the brokers, or use 'dfs-cluster recover' if they "
+                          "have no quorum, and then run this command again");
+        return dfs_error_status (DFS_EUNAVAIL);
+    }
+    tool_say ("created a new key for the user admin in %s and revoked the previous "
+              "keys\n",
+              cluster->keys_dir);
+    keys_forget (cluster->keys_dir, "previous", "admin");
+    /* A follower that keeps its rescue file could reinstate the key later. */
+    const int status = send_key (nodes, "user-admin");
+    if (status == 0)
+        keys_forget (cluster->keys_dir, "rescue", "admin");
+    else
+        tool_error (NULL, "a host still has the file rescue-admin: run this command "
+                          "again");
+    return status;
 }
 
 int verb_rescue (int argc, char **argv)
 {
-    dfs_error_t err = {0};
-    keypair_t pair;
     bool dry_run = false;
     const char *value;
 
@@ -71,48 +161,14 @@ int verb_rescue (int argc, char **argv)
         dry_run = true;
     tool_operands (argc, 1, 1);
     nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
-    const cluster_t *cluster = nodes->cluster;
-    if (!cluster->secure)
+    if (!nodes->cluster->secure)
         tool_usage (
             "the cluster has 'security = none', so the user admin does not need a key");
-    if (dry_run) {
+    if (dry_run)
         printf ("would replace %s/user-admin_secret, and revoke the keys of the user "
-                "admin on all "
-                "machines, which 'dfs-client admin user list' shows\n",
-                cluster->keys_dir);
-        nodes_destroy (&nodes);
-        return 0;
-    }
-    int rc = keys_generate (&pair);
-    if (rc == 0)
-        rc = keep_previous (cluster->keys_dir, &err);
-    if (rc == 0)
-        rc = keys_save (cluster->keys_dir, "user", "admin", &pair, &err);
-    if (rc == 0)
-        rc = keys_save_public (cluster->keys_dir, "rescue", "admin", pair.public_key,
-                               &err);
-    explicit_bzero (&pair, sizeof pair);
-    int status = rc < 0 ? tool_fail (NULL, &err) : 0, signaled = 0;
-    for (size_t i = 0; status == 0 && i < cluster->n_brokers; i++) {
-        process_t process;
-        if (!nodes->all[i].local || !process_find (cluster, &nodes->all[i], &process))
-            continue;
-        signaled += process_signal (&process, SIGHUP, &err) == 0;
-        process_close (&process);
-    }
-    if (status == 0 && (signaled == 0 || !await_accepted (cluster))) {
-        tool_error (NULL,
-                    "the new key is not active yet, because no broker on this host is "
-                    "the leader: copy %s/rescue-admin to the keys directory of the "
-                    "leader, then send SIGHUP to the leader",
-                    cluster->keys_dir);
-        status = dfs_error_status (DFS_EUNAVAIL);
-    } else if (status == 0)
-        tool_say ("created a new key for the user admin in %s and revoked the previous "
-                  "keys\n",
-                  cluster->keys_dir);
-    if (status == 0)
-        keys_forget (cluster->keys_dir, "previous", "admin");
+                "admin on all machines, which 'dfs-client admin user list' shows\n",
+                nodes->cluster->keys_dir);
+    const int status = dry_run ? 0 : rescue_admin (nodes);
     nodes_destroy (&nodes);
     return status;
 }

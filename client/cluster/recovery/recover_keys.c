@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Handles the recovery key during "resurrect", on the main thread. The key goes only to
+/* Handles the recovery key during "recover", on the main thread. The key goes only to
  * brokers: first to the one that restores the backup, and then to the leader. */
-#include "client/cluster/recovery/resurrect.h"
+#include "client/cluster/recovery/recover.h"
 
 #include <string.h>
 #include <sys/mman.h>
@@ -9,7 +9,6 @@
 
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
-#include "client/cluster/lifecycle.h"
 #include "client/tool/master_key.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
@@ -28,7 +27,7 @@ static char *store_record (char record[RECORD_LEN], dfs_error_t *err)
     return rc < 0 ? NULL : memory_printf ("/proc/%d/fd/%d", (int)getpid (), fd);
 }
 
-char *resurrect_record_of_keys (const key_list_t *keys, dfs_error_t *err)
+char *recover_record_of_keys (const key_list_t *keys, dfs_error_t *err)
 {
     char record[RECORD_LEN];
 
@@ -37,7 +36,7 @@ char *resurrect_record_of_keys (const key_list_t *keys, dfs_error_t *err)
     return store_record (record, err);
 }
 
-char *resurrect_record_from_stdin (dfs_error_t *err)
+char *recover_record_from_stdin (dfs_error_t *err)
 {
     char record[RECORD_LEN];
     size_t len = 0;
@@ -58,25 +57,19 @@ static int deploy_to_brokers (void *arg, dfs_error_t *err)
 {
     nodes_t *nodes = arg;
 
-    for (size_t i = 0; i < nodes->n; i++)
-        nodes->all[i].chosen =
-            !nodes->all[i].local && strcmp (nodes->all[i].role, "broker") == 0;
-    if (hosts_any (nodes) && deploy_hosts (nodes, &(deploy_plan_t){0}) != 0)
+    if (hosts_any (nodes) && deploy_files (nodes, &(deploy_plan_t){0}) != 0)
         return fail (err, DFS_EUNAVAIL,
                      "cannot copy the new master key to the brokers");
     return DFS_OK;
 }
 
-int resurrect_master_key (nodes_t *nodes, const key_list_t *recovery_keys)
+int recover_master_key (dfs_t *dfs, nodes_t *nodes, const key_list_t *recovery_keys)
 {
     const master_key_change_t change = {MASTER_KEY_RECOVER, recovery_keys,
                                         deploy_to_brokers, nodes, false};
-    const dfs_options_t options = {.config = nodes->cluster->path,
-                                   .timeout_ms = LIFECYCLE_START_MS};
     dfs_error_t err = {0};
-    dfs_t *dfs = dfs_open (&options, &err);
-    int rc = dfs ? master_key_change (dfs, nodes->cluster, &change, &err) : err.code;
 
-    dfs_close (&dfs);
-    return rc < 0 ? tool_fail (NULL, &err) : 0;
+    return master_key_change (dfs, nodes->cluster, &change, &err) < 0
+               ? tool_fail (NULL, &err)
+               : 0;
 }

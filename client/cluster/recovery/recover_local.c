@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads the data directories of the local nodes directly, and runs dfs-broker to check
  * or restore a backup. */
-#include "client/cluster/recovery/resurrect.h"
+#include "client/cluster/recovery/recover.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +16,7 @@
 #include "client/cluster/seed.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "msgs/backup/backup.h"
 
 /* Returns the log index up to which the backup PATH is complete, or 0 if PATH is not a
@@ -55,22 +56,22 @@ static char *find_backup (const cluster_node_t *node, uint64_t *index)
     return best;
 }
 
-/* Returns whether the broker has both a log and a namespace. A restore installs the
- * namespace last, so an interrupted restore does not count. A directory that this user
- * cannot read may have both. */
+/* Returns true unless the broker certainly has no metadata. */
 static bool has_log (const cluster_node_t *node)
 {
-    char *vote = node_path (node->data[0], "journal/vote", "");
-    char *namespace = node_path (node->data[0], "namespace/data.mdb", "");
-    bool exists =
-        (access (vote, F_OK) == 0 && access (namespace, F_OK) == 0) || errno == EACCES;
+    static const char *const names[] = {"namespace/data.mdb", "restore.ready",
+                                        "restore.install"};
+    bool exists = false;
 
-    free (vote);
-    free (namespace);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        char *path = node_path (node->data[0], names[i], "");
+        exists |= access (path, F_OK) == 0 || errno != ENOENT;
+        free (path);
+    }
     return exists;
 }
 
-int resurrect_scan (const nodes_t *nodes)
+int recover_scan (const nodes_t *nodes)
 {
     for (size_t i = 0; i < nodes->n; i++) {
         const node_t *node = &nodes->all[i];
@@ -122,7 +123,7 @@ static int run_broker (const char *args)
     return status;
 }
 
-int resurrect_check (const nodes_t *nodes)
+int recover_check (const nodes_t *nodes)
 {
     const node_t *node = chosen_node (nodes);
     uint64_t index;
@@ -155,7 +156,7 @@ static int copy (int from, int to, dfs_error_t *err)
     return n < 0 ? fail_errno (err, "cannot read the metadata backup") : 0;
 }
 
-int resurrect_read (const nodes_t *nodes)
+int recover_read (const nodes_t *nodes)
 {
     const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
@@ -170,24 +171,22 @@ int resurrect_read (const nodes_t *nodes)
     return rc < 0 ? tool_fail (node ? node->config->name : NULL, &err) : 0;
 }
 
-static int restore (const nodes_t *nodes, const node_t *node, const char *file,
-                    const char *keys)
+int recover_run_broker (const nodes_t *nodes, const char *options)
 {
-    char *args = NULL, *config = tool_quoted (nodes->cluster->path);
-    char *quoted = tool_quoted (file);
+    const node_t *node = chosen_node (nodes);
 
-    if (asprintf (&args, "--config %s --node %s --quiet --restore %s%s%s", config,
-                  node->config->name, quoted, keys ? " --recovery-key " : "",
-                  keys ? keys : "") < 0)
-        abort ();
+    if (!node)
+        return TOOL_EXIT_FAILED;
+    char *config = tool_quoted (nodes->cluster->path);
+    char *args = memory_printf ("--config %s --node %s --quiet %s", config,
+                                node->config->name, options);
     int status = run_broker (args);
     free (args);
     free (config);
-    free (quoted);
     return status;
 }
 
-int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys)
+int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside)
 {
     const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
@@ -197,7 +196,7 @@ int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys)
         return TOOL_EXIT_FAILED;
     if (seed_marks (nodes->cluster, node->role, node->config, true, &err) < 0)
         return tool_fail (node->config->name, &err);
-    /* The helper of an interrupted resurrect may still be running. A file without a
+    /* The helper of an interrupted recovery may still be running. A file without a
      * name keeps two helpers from overwriting each other's input. */
     char *name = node_path (nodes->cluster->run_dir, node->config->name, ".XXXXXX");
     char file[64];
@@ -205,7 +204,7 @@ int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys)
     int rc =
         fd < 0 ? fail_errno (&err, "cannot create %s", name) : io_unlink (name, &err);
     snprintf (file, sizeof file, "/proc/%d/fd/%d", (int)getpid (), fd);
-    if (rc == 0 && with_keys && !(keys = resurrect_record_from_stdin (&err)))
+    if (rc == 0 && with_keys && !(keys = recover_record_from_stdin (&err)))
         rc = err.code;
     if (rc == 0)
         rc = copy (STDIN_FILENO, fd, &err);
@@ -213,8 +212,12 @@ int resurrect_write (const nodes_t *nodes, uint64_t index, bool with_keys)
         rc = fail (&err, DFS_EIO,
                    "the metadata backup was incomplete or changed during the transfer: "
                    "run the command again");
+    char *options =
+        memory_printf ("--restore %s%s%s%s", file, keys ? " --recovery-key " : "",
+                       keys ? keys : "", set_aside ? " --set-aside" : "");
     int status = rc < 0 ? tool_fail (node->config->name, &err)
-                        : restore (nodes, node, file, keys);
+                        : recover_run_broker (nodes, options);
+    free (options);
     if (fd >= 0)
         close (fd);
     free (keys);

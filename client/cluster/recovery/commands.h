@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Declares the commands that recover from a disaster. The functions run on the main
+ * thread, and return an exit status. */
+#ifndef CLIENT_CLUSTER_RECOVERY_COMMANDS_H
+#define CLIENT_CLUSTER_RECOVERY_COMMANDS_H
+
+#include "client/cluster/node.h"
+#include "client/tool/tool.h"
+
+extern const tool_option_t recover_options[], rescue_options[], fetch_options[];
+
+int verb_recover (int argc, char **argv);
+int verb_rescue (int argc, char **argv);
+int verb_fetch (int argc, char **argv);
+/* Gives the user admin a new key, through the hosts of the chosen nodes. */
+int rescue_admin (nodes_t *nodes);
+
+#endif

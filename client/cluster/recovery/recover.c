@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "recover", which continues a cluster that has lost its quorum from the
+ * newest metadata on a broker or a worker. The main thread runs the steps of recover.h
+ * on the hosts. The survey shows which steps are done, so the command can be repeated
+ * after an interruption. */
+#include "client/cluster/recovery/recover.h"
+
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cluster/deploy.h"
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/membership/brokers.h"
+#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/recovery/commands.h"
+#include "client/cluster/recovery/survey.h"
+#include "common/io.h"
+#include "common/memory.h"
+
+enum {
+    KEY_APPLY = 256,
+    KEY_GO,
+    KEY_DRY_RUN,
+    KEY_FROM,
+    KEY_RECOVERY,
+    KEY_SCAN,
+    KEY_CHECK,
+    KEY_READ,
+    KEY_WRITE,
+    KEY_WITH_KEYS,
+    KEY_INSPECT,
+    KEY_SOLE_VOTER,
+    KEY_SET_ASIDE
+};
+
+const tool_option_t recover_options[] = {
+    {KEY_APPLY, "apply", NULL, "carry out the plan instead of only printing it"},
+    {KEY_GO, "go", NULL, NULL},
+    {KEY_DRY_RUN, "dry-run", NULL, "only print the plan (default)"},
+    {KEY_FROM, "from", "NODE",
+     "use the metadata of this broker or worker, and skip brokers that cannot be "
+     "checked"},
+    {KEY_RECOVERY, "recovery-key", "FILE",
+     "open an encrypted backup with the recovery key in FILE, and replace the master "
+     "key if it is lost"},
+    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
+    /* The coordinating dfs-cluster passes these options to run one step on a host. */
+    {KEY_SCAN, "look", NULL, NULL},
+    {KEY_CHECK, "check", NULL, NULL},
+    {KEY_READ, "read", NULL, NULL},
+    {KEY_WRITE, "write", "VERSION", NULL},
+    {KEY_WITH_KEYS, "with-keys", NULL, NULL},
+    {KEY_INSPECT, "inspect", NULL, NULL},
+    {KEY_SOLE_VOTER, "sole-voter", NULL, NULL},
+    {KEY_SET_ASIDE, "set-aside", NULL, NULL},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct recovery {
+    bool apply;
+    const char *from;
+    key_list_t keys;
+    nodes_t *nodes;
+    survey_t survey;
+    char *begun;             /* this file exists until a recovery is complete */
+    const finding_t *source; /* NULL if the new log exists already */
+    const finding_t *first;  /* the broker that gets or has the new log */
+} recovery_t;
+
+static const char *name_of (const finding_t *found)
+{
+    return found->node->config->name;
+}
+
+/* Returns true if the broker has metadata from before the recovery. */
+static bool is_outdated (const recovery_t *self, const finding_t *broker)
+{
+    return broker != self->first && broker->index &&
+           (self->source || broker->incarnation < self->first->incarnation);
+}
+
+/* --- the plan --- */
+
+static bool is_unfinished (recovery_t *self)
+{
+    bool unfinished = access (self->begun, F_OK) == 0;
+
+    self->first = self->survey.broker;
+    for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
+        unfinished |= is_outdated (self, &self->survey.all[i]);
+    return unfinished && self->first->incarnation > 1;
+}
+
+static int choose_source (recovery_t *self, dfs_error_t *err)
+{
+    const survey_t *survey = &self->survey;
+    const finding_t *broker = survey->broker, *backup = survey->backup;
+
+    if (!self->from) {
+        self->source =
+            backup && (!broker || survey_is_newer (backup, broker)) ? backup : broker;
+        return self->source ? DFS_OK
+                            : fail (err, DFS_ENOENT,
+                                    "no reachable broker has metadata, and no "
+                                    "reachable worker has a metadata backup");
+    }
+    for (size_t i = 0; i < self->nodes->n; i++)
+        if (survey->all[i].index && strcmp (name_of (&survey->all[i]), self->from) == 0)
+            self->source = &survey->all[i];
+    if (!self->source)
+        return fail (err, DFS_ENOENT, "%s is not a reachable node with metadata",
+                     self->from);
+    if (broker && survey_is_newer (broker, self->source))
+        return fail (err, DFS_ECONFLICT, "broker %s has newer metadata than %s",
+                     name_of (broker), self->from);
+    return DFS_OK;
+}
+
+/* Fails with DFS_EEXIST if the cluster needs no recovery. */
+static int make_plan (recovery_t *self, dfs_error_t *err)
+{
+    const survey_t *survey = &self->survey;
+
+    if (survey->has_quorum && is_unfinished (self))
+        return DFS_OK;
+    if (survey->has_quorum || survey->has_leader)
+        return fail (err, DFS_EEXIST,
+                     "a quorum of the brokers still has its metadata, so no recovery "
+                     "is needed: start these brokers, and replace the others");
+    for (size_t i = self->nodes->cluster->n_brokers; i-- > 0;)
+        if (survey->all[i].state == FOUND_CHECKED)
+            self->first = &survey->all[i];
+        else if (survey->all[i].state == FOUND_ERROR && !self->from)
+            return fail (err, DFS_ESYS,
+                         "cannot check whether broker %s still has metadata: fix the "
+                         "error above, or name the source with --from",
+                         name_of (&survey->all[i]));
+    if (!self->first)
+        return fail (err, DFS_EUNAVAIL,
+                     "no broker's host is usable: prepare one under its old name, and "
+                     "run 'dfs-cluster deploy' for it");
+    const int rc = choose_source (self, err);
+    if (rc == DFS_OK && self->source && self->source->incarnation)
+        self->first = self->source;
+    return rc;
+}
+
+static void print_plan (const recovery_t *self)
+{
+    tool_say ("plan:\n");
+    if (!self->source)
+        tool_say ("  keep the recovered metadata of broker %s\n",
+                  name_of (self->first));
+    else
+        tool_say ("  make broker %s the only voter, with the metadata of %s %s\n",
+                  name_of (self->first), self->source->node->role,
+                  name_of (self->source));
+    for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++) {
+        const finding_t *broker = &self->survey.all[i];
+        if (broker != self->first)
+            tool_say ("  %s broker %s\n",
+                      broker->state != FOUND_CHECKED ? "continue without"
+                      : is_outdated (self, broker)
+                          ? "set the old metadata aside, and readmit"
+                          : "readmit",
+                      name_of (broker));
+    }
+    if (self->source)
+        tool_say ("any change after version %" PRIu64 " will be lost, even if a broker "
+                  "that has it returns\n",
+                  self->source->index);
+    if (!self->apply)
+        tool_say ("nothing was changed; if the missing brokers cannot be brought back, "
+                  "run the command again with --apply\n");
+    fflush (stdout);
+}
+
+/* --- carrying it out --- */
+
+/* Chooses the reachable nodes of ROLE, or only the node ONE. */
+static nodes_t *choose (recovery_t *self, const char *role, const finding_t *one)
+{
+    for (size_t i = 0; i < self->nodes->n; i++) {
+        const finding_t *found = &self->survey.all[i];
+        found->node->chosen = role ? found->state == FOUND_CHECKED &&
+                                         strcmp (found->node->role, role) == 0
+                                   : found == one;
+        found->node->child = 0; /* an earlier start has reported it */
+        found->node->started = false;
+    }
+    return self->nodes;
+}
+
+/* Takes INPUT, which is a shell command or NULL. */
+static int run_step (recovery_t *self, const finding_t *broker, const char *options,
+                     char *input)
+{
+    remote_t host = survey_step (self->nodes, broker->node, options);
+
+    host.input = input;
+    const int status = hosts_run (&host, 1, 0);
+    remote_clear (&host);
+    return status;
+}
+
+/* Pipes the backup from the worker's host to the broker's host, which restores it. */
+static int restore_backup (recovery_t *self)
+{
+    dfs_error_t err = {0};
+    char options[80], *keys = NULL;
+
+    if (self->keys.n && !(keys = recover_record_of_keys (&self->keys, &err)))
+        return tool_fail (NULL, &err);
+    remote_t from = survey_step (self->nodes, self->source->node, "--read");
+    char *read = remote_shell (from.host, from.command);
+    char *input = memory_printf ("cat %s && (%s)", keys ? keys : "/dev/null", read);
+    snprintf (options, sizeof options, "--write %" PRIu64 "%s%s", self->source->index,
+              keys ? " --with-keys" : "", self->first->has_files ? " --set-aside" : "");
+    free (keys);
+    free (read);
+    remote_clear (&from);
+    return run_step (self, self->first, options, input);
+}
+
+/* Creates the new log if necessary, and starts the brokers that have it. */
+static int start_quorum (recovery_t *self)
+{
+    int status = 0;
+
+    if (self->source)
+        status = lifecycle_stop (choose (self, "broker", NULL), LIFECYCLE_STOP_MS);
+    if (self->source && status == 0)
+        status = self->source == self->first
+                     ? run_step (self, self->first, "--sole-voter", NULL)
+                     : restore_backup (self);
+    choose (self, NULL, self->first);
+    for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
+        self->nodes->all[i].chosen |=
+            self->survey.all[i].index && !is_outdated (self, &self->survey.all[i]);
+    return status ? status : lifecycle_ensure (self->nodes);
+}
+
+static int readmit (recovery_t *self, dfs_t *dfs, const finding_t *broker)
+{
+    nodes_t *nodes = choose (self, NULL, broker);
+    int status = broker->has_files ? 0 : deploy_mark (nodes, true);
+
+    if (is_outdated (self, broker) && !self->source)
+        status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
+    if (is_outdated (self, broker) && status == 0)
+        status = run_step (self, broker, "--set-aside", NULL);
+    if (status == 0)
+        status = brokers_admit (dfs, nodes, name_of (broker));
+    if (status == 0)
+        tool_say ("broker %s has caught up and is a voting member\n", name_of (broker));
+    return status;
+}
+
+static void print_next_steps (const recovery_t *self)
+{
+    const cluster_t *cluster = self->nodes->cluster;
+    size_t workers = 0;
+
+    tool_say ("the cluster is running again; the chunks of lost changes are kept until "
+              "you run 'dfs-client admin reclaim resume'\n");
+    for (size_t i = 0; i < self->nodes->n; i++) {
+        const node_t *node = &self->nodes->all[i];
+        if (self->survey.all[i].state == FOUND_CHECKED)
+            workers += strcmp (node->role, "worker") == 0;
+        else if (i < cluster->n_brokers)
+            tool_say ("broker %s is missing: use 'dfs-cluster host replace' for %s, or "
+                      "run this command again if that host returns\n",
+                      node->config->name, node->config->host);
+    }
+    if (workers < cluster->n_workers)
+        tool_say ("only %zu of %zu workers can be reached: files without a replica "
+                  "there are unreadable, and writes that need more replicas fail\n",
+                  workers, cluster->n_workers);
+}
+
+/* Once a broker serves, no failure keeps a later step from being tried. */
+static int carry_out (recovery_t *self)
+{
+    const cluster_t *cluster = self->nodes->cluster;
+    const dfs_options_t options = {.config = cluster->path,
+                                   .timeout_ms = LIFECYCLE_START_MS};
+    dfs_error_t err = {0};
+    int status = io_replace (self->begun, "begun\n", 6, 0644, &err) < 0
+                     ? tool_fail (NULL, &err)
+                     : start_quorum (self);
+
+    if (status != 0)
+        return status;
+    dfs_t *dfs = dfs_open (&options, &err);
+    status = dfs ? 0 : tool_fail (NULL, &err);
+    for (size_t i = 0; dfs && i < cluster->n_brokers; i++) {
+        const finding_t *broker = &self->survey.all[i];
+        if (broker != self->first && broker->state == FOUND_CHECKED)
+            tool_worst (&status, readmit (self, dfs, broker));
+    }
+    if (dfs && self->keys.n)
+        tool_worst (&status, recover_master_key (dfs, choose (self, "broker", NULL),
+                                                 &self->keys));
+    dfs_close (&dfs);
+    tool_worst (&status, lifecycle_ensure (choose (self, "worker", NULL)));
+    for (size_t i = cluster->n_brokers + cluster->n_workers; i < self->nodes->n; i++) {
+        const finding_t *found = &self->survey.all[i];
+        if (found->state != FOUND_CHECKED ||
+            lifecycle_ensure (choose (self, NULL, found)) != 0)
+            tool_error (name_of (found), "warning: this %s is not running",
+                        found->node->role);
+    }
+    return status;
+}
+
+static int recover (recovery_t *self)
+{
+    dfs_error_t err = {0};
+
+    survey_take (&self->survey, self->nodes);
+    const int rc = make_plan (self, &err);
+    if (rc == DFS_EEXIST && !self->apply) {
+        tool_say ("%s\n", err.text);
+        return self->survey.backup
+                   ? survey_check_backup (&self->survey, self->survey.backup)
+                   : 0;
+    }
+    if (rc < 0 || !self->first)
+        return tool_fail (NULL, &err);
+    int status = self->source && self->source != self->first
+                     ? survey_check_backup (&self->survey, self->source)
+                     : 0;
+    if (status != 0) {
+        tool_error (NULL, "cannot use this backup: name another source with --from");
+        return status;
+    }
+    print_plan (self);
+    if (!self->apply)
+        return 0;
+    status = carry_out (self);
+    if (status == 0) {
+        io_unlink (self->begun, NULL);
+        print_next_steps (self);
+    } else
+        tool_error (NULL, "the recovery is incomplete: fix the error, then run the "
+                          "same command to resume");
+    return status;
+}
+
+static int coordinate (recovery_t *self, const char *key_file)
+{
+    const cluster_t *cluster = self->nodes->cluster;
+    dfs_error_t err = {0};
+    int lock = -1, status;
+
+    self->begun = node_path (cluster->run_dir, "resurrect", "");
+    if ((key_file && key_list_read (&self->keys, key_file, &err) < 0) ||
+        (self->apply && (lock = reconfigure_lock (cluster, &err)) < 0))
+        status = tool_fail (NULL, &err);
+    else
+        status = recover (self);
+    if (lock >= 0)
+        close (lock);
+    key_list_clear (&self->keys);
+    free (self->survey.all);
+    free (self->begun);
+    return status;
+}
+
+int verb_recover (int argc, char **argv)
+{
+    bool here = false, dry_run = false, with_keys = false, set_aside = false;
+    const char *value, *key_file = NULL;
+    recovery_t self = {0};
+    uint64_t index = 0;
+    int step = 0;
+
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
+        if (key == NODE_HERE)
+            here = true;
+        else if (key == KEY_APPLY || key == KEY_GO)
+            self.apply = true;
+        else if (key == KEY_DRY_RUN)
+            dry_run = true;
+        else if (key == KEY_FROM)
+            self.from = value;
+        else if (key == KEY_RECOVERY)
+            key_file = value;
+        else if (key == KEY_WITH_KEYS)
+            with_keys = true;
+        else if (key == KEY_SET_ASIDE)
+            set_aside = true;
+        else {
+            step = key;
+            index = key == KEY_WRITE ? strtoull (value, NULL, 10) : 0;
+        }
+    const bool changes_node = set_aside || step == KEY_SOLE_VOTER;
+    tool_operands (argc, changes_node ? 2 : 1, step || set_aside ? INT32_MAX : 1);
+    self.apply &= !dry_run;
+    nodes_t *nodes = self.nodes =
+        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
+    const int status =
+        step == KEY_SCAN         ? recover_scan (nodes)
+        : step == KEY_CHECK      ? recover_check (nodes)
+        : step == KEY_READ       ? recover_read (nodes)
+        : step == KEY_WRITE      ? recover_write (nodes, index, with_keys, set_aside)
+        : step == KEY_INSPECT    ? recover_run_broker (nodes, "--inspect")
+        : step == KEY_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter")
+        : set_aside              ? recover_run_broker (nodes, "--set-aside")
+                                 : coordinate (&self, key_file);
+    nodes_destroy (&nodes);
+    return status;
+}

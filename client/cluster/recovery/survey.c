@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Scans all hosts in parallel, and then inspects each broker that has files. */
+#include "client/cluster/recovery/survey.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cluster/hosts.h"
+#include "client/lib/dfs_admin.h"
+#include "client/tool/output.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
+
+#define VERB "resurrect" /* hosts with an earlier release know only this name */
+enum { SCAN_MS = 600000, LEADER_MS = 5000 };
+
+remote_t survey_step (nodes_t *nodes, const node_t *node, const char *options)
+{
+    size_t n;
+
+    for (size_t i = 0; i < nodes->n; i++)
+        nodes->all[i].chosen = &nodes->all[i] == node;
+    if (node->local)
+        return (remote_t){.command = hosts_local_command (nodes, VERB, options)};
+    remote_t *all = hosts_plan (nodes, NULL, VERB, options, "", &n), one = *all;
+    free (all);
+    return one;
+}
+
+/* Returns the text after the first KEY in the output, or an empty string. */
+static const char *text_after (const remote_t *host, const char *key)
+{
+    const char *at = host->out ? strstr (host->out, key) : NULL;
+
+    return at ? at + strlen (key) : "";
+}
+
+static uint64_t number_after (const remote_t *host, const char *key)
+{
+    return strtoull (text_after (host, key), NULL, 10);
+}
+
+static void print_errors (const remote_t *host)
+{
+    if (host->answered && host->err)
+        fputs (host->err, stderr);
+}
+
+static void read_scan (finding_t *found, const remote_t *host)
+{
+    const char *name = found->node->config->name;
+    const size_t len = strlen (name);
+
+    if (host->status != 0)
+        found->state = host->answered ? FOUND_ERROR : FOUND_UNREACHABLE;
+    for (const char *line = host->status ? NULL : host->out; line;
+         line = strchr (line, '\n')) {
+        line += *line == '\n';
+        if (strncmp (line, name, len) != 0)
+            continue;
+        found->has_files |= strncmp (line + len, " log ", 5) == 0;
+        if (strncmp (line + len, " names ", 7) == 0)
+            found->index = strtoull (line + len + 7, NULL, 10);
+    }
+}
+
+static void scan_hosts (survey_t *self)
+{
+    nodes_t *nodes = self->nodes;
+    size_t n;
+    remote_t *all = hosts_plan (nodes, NULL, VERB, "--look", "", &n);
+    char *here = hosts_local_command (nodes, VERB, "--look");
+
+    if (here) /* the array has an element for each node */
+        all[n++].command = here;
+    remote_run (all, n, SCAN_MS);
+    for (size_t k = 0; k < n; k++) {
+        print_errors (&all[k]);
+        for (size_t i = 0; i < nodes->n; i++)
+            if (all[k].host ? strcmp (all[k].host, nodes->all[i].config->host) == 0
+                            : nodes->all[i].local)
+                read_scan (&self->all[i], &all[k]);
+    }
+    hosts_free (&all, n);
+}
+
+static void inspect (nodes_t *nodes, finding_t *found)
+{
+    remote_t host = survey_step (nodes, found->node, "--inspect");
+
+    remote_run (&host, 1, SCAN_MS);
+    print_errors (&host);
+    const char *voters = text_after (&host, " voters=");
+    if (host.status != 0 || !*voters)
+        found->state = FOUND_ERROR;
+    else {
+        found->incarnation = number_after (&host, " incarnation=");
+        found->term = number_after (&host, " term=");
+        found->index = number_after (&host, " version=");
+        found->time_ns = number_after (&host, " time_ns=");
+        found->superseded = number_after (&host, " superseded=");
+        snprintf (found->voters, sizeof found->voters, ",%.*s,",
+                  (int)strcspn (voters, "\n"), voters);
+    }
+    remote_clear (&host);
+}
+
+static void print_broker (const finding_t *found)
+{
+    const char *name = found->node->config->name;
+    char when[64];
+
+    if (found->index)
+        tool_say ("broker %s: %smetadata up to version %" PRIu64 ", last changed %s\n",
+                  name, found->superseded ? "superseded " : "", found->index,
+                  out_time_zone (found->time_ns, when, sizeof when));
+    else
+        tool_say ("broker %s: %s\n", name,
+                  found->state == FOUND_CHECKED ? "no metadata"
+                  : found->state == FOUND_ERROR ? "the check failed"
+                                                : "its host is unreachable");
+}
+
+/* Brokers may be serving although ssh does not reach their hosts. */
+static bool has_leader (const cluster_t *cluster)
+{
+    dfs_status_t status = {0};
+    dfs_error_t err = {0};
+    dfs_t *dfs = dfs_open (
+        &(dfs_options_t){.config = cluster->path, .timeout_ms = LEADER_MS}, &err);
+    const bool leads = dfs && dfs_status (dfs, &status, &err) == 0;
+
+    dfs_status_clear (&status);
+    dfs_close (&dfs);
+    return leads;
+}
+
+static bool has_quorum (const survey_t *self)
+{
+    size_t voters = 0, present = 0;
+
+    if (!self->broker || self->broker->superseded)
+        return false;
+    for (const char *c = self->broker->voters + 1; *c; c++)
+        voters += *c == ',';
+    for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++) {
+        const finding_t *found = &self->all[i];
+        char *word = memory_printf (",%s,", found->node->config->name);
+        present += found->incarnation == self->broker->incarnation &&
+                   !found->superseded && strstr (self->broker->voters, word) &&
+                   strstr (found->voters, word);
+        free (word);
+    }
+    return present > voters / 2;
+}
+
+bool survey_is_newer (const finding_t *a, const finding_t *b)
+{
+    if (!a->incarnation || !b->incarnation)
+        return a->index > b->index;
+    if (a->incarnation != b->incarnation)
+        return a->incarnation > b->incarnation;
+    return a->term != b->term ? a->term > b->term : a->index > b->index;
+}
+
+void survey_take (survey_t *self, nodes_t *nodes)
+{
+    bool may_run = false;
+
+    *self =
+        (survey_t){.nodes = nodes, .all = memory_zalloc (nodes->n * sizeof *self->all)};
+    for (size_t i = 0; i < nodes->n; i++)
+        self->all[i].node = &nodes->all[i];
+    scan_hosts (self);
+    for (size_t i = 0; i < nodes->n; i++) {
+        finding_t *found = &self->all[i];
+        const finding_t **best = &self->backup;
+        if (i < nodes->cluster->n_brokers) {
+            if (found->has_files)
+                inspect (nodes, found);
+            print_broker (found);
+            may_run |= found->state != FOUND_CHECKED;
+            best = &self->broker;
+        }
+        if (found->index && (!*best || survey_is_newer (found, *best)))
+            *best = found;
+    }
+    self->has_quorum = has_quorum (self);
+    self->has_leader = !self->has_quorum && may_run && has_leader (nodes->cluster);
+}
+
+/* The worker's host gets no key, so only the checksums of an encrypted backup are
+ * verified. */
+int survey_check_backup (const survey_t *self, const finding_t *worker)
+{
+    remote_t host = survey_step (self->nodes, worker->node, "--check");
+    char when[64];
+    size_t n = 0;
+
+    for (size_t i = self->nodes->cluster->n_brokers; i < self->nodes->n; i++)
+        n += self->all[i].index > 0;
+    remote_run (&host, 1, 0);
+    out_time_zone (number_after (&host, " time_ns="), when, sizeof when);
+    char *summary = number_after (&host, " encrypted=")
+                        ? memory_printf ("encrypted, last written %s", when)
+                        : memory_printf ("%s, %" PRIu64 " files", when,
+                                         number_after (&host, " files="));
+    const int status = host.answered ? host.status : TOOL_EXIT_FAILED;
+    if (status == 0)
+        tool_say ("%s metadata backup: %s, on worker %s (workers with a backup: %zu)\n",
+                  worker == self->backup ? "newest" : "chosen", summary,
+                  worker->node->config->name, n);
+    else
+        print_errors (&host);
+    free (summary);
+    remote_clear (&host);
+    return status;
+}
