@@ -17,7 +17,7 @@
 #include "msgs/transport/envelope.h"
 
 #define MARKER "%s/journal/superseded"
-enum { INTERVAL_MS = 1000, REPLY_MS = 2000, LOOKUP_MS = 300 };
+enum { INTERVAL_MS = 1000, REPLY_MS = 2000 };
 
 typedef struct query {
     void *sock, *monitor;
@@ -66,7 +66,8 @@ static bool begin_query (const fence_t *self, const cluster_t *cluster,
 
     *query = (query_t){0};
     if (cluster_broker_port (cluster, peer, 0, &port, &err) < 0 ||
-        resolve_host (peer->host, address, sizeof address, LOOKUP_MS, &err) < 0 ||
+        resolve_peer (peer->host, port, address, sizeof address, RESOLVE_BRIEF_MS,
+                      &err) < 0 ||
         (self->id.secure &&
          keys_load_public (cluster->keys_dir, "broker", peer->name, &key, &err) < 0))
         return false;

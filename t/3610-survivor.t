@@ -63,17 +63,23 @@ test_expect_success 'one command continues with everything that the survivor has
     test -s c/data/b1/previous.*/namespace/data.mdb && fails_with 4 "a quorum" dfs-cluster recover --apply c
 '
 
+test_expect_success 'a survivor with older metadata is refused' '
+    dfs-cluster stop c && rm -r c/data/b2 c/data/b3 && cp -a b2 b3 c/data/ &&
+    fails_with 4 "b1 has newer metadata" dfs-cluster recover --apply --from b2 c
+'
+
 test_expect_success 'lost brokers that form a quorum stop when they reach the survivor, and stay stopped' '
-    dfs-cluster stop c && rm -r c/data/b2 c/data/b3 && cp -a b2 b3 c/data/ && dfs-cluster start c b2 b3 &&
+    dfs-broker --node b1 --sole-voter && dfs-cluster start c b2 b3 &&
     dfs-cluster start c b1 && wait_until 60 is_fenced b2 && wait_until 60 is_fenced b3 &&
     rm c/data/b2/journal/superseded && fails_with 5 "superseded" dfs-cluster start c b2 &&
     dfs-cluster stop c && fails_with 5 "superseded" dfs-cluster start c b3
 '
 
-test_expect_success 'an older survivor is refused, and a broken gateway does not block the brokers' '
-    fails_with 4 "b1 has newer metadata" dfs-cluster recover --apply --from b2 c && cp c/cluster.cfg saved.cfg &&
+test_expect_success 'a second run readmits them, although a gateway cannot start' '
+    cp c/cluster.cfg saved.cfg &&
     printf "gateways\n    g1\n        host = 127.0.0.1\n        port = 0\n        certificate = none\n        certificate-key = none\n" >>c/cluster.cfg &&
-    dfs-cluster resurrect --go c 2>err && grep "g1: warning" err && mv saved.cfg c/cluster.cfg && wait_until 60 health_is ok &&
+    dfs-cluster resurrect --go c >out 2>err && grep "keep the recovered" out &&
+    grep "g1: warning" err && mv saved.cfg c/cluster.cfg && wait_until 60 health_is ok &&
     test -s c/data/b2/previous.*/namespace/data.mdb && dfs-cluster stop c b1 && dfs-client cat /after | cmp - file
 '
 

@@ -88,6 +88,7 @@ SHELL_TESTS += \
 	t/3523-bucket-owner.t \
 	t/3530-savings.t \
 	t/3600-resurrect.t \
+	t/3610-survivor.t \
 	t/4000-strangers.t \
 	t/4010-brokers.t \
 	t/4020-chaos.t \
@@ -135,6 +136,7 @@ SHELL_TESTS += \
 	t/6050-grow.t \
 	t/6060-reload.t \
 	t/6070-racks.t \
+	t/6075-fetch.t \
 	t/6200-clusters.t \
 	t/6220-take.t \
 	t/6225-attributes.t \
