@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "recover", which continues a cluster that has lost its quorum from the
  * newest metadata on a broker or a worker. The main thread runs the steps of recover.h
- * on the hosts. The survey shows which steps are done, so the command can be repeated
- * after an interruption. */
+ * on the hosts. The state of the brokers shows which steps are done, so the command can
+ * be repeated after an interruption. */
 #include "client/cluster/recovery/recover.h"
 
 #include <getopt.h>
@@ -18,7 +18,7 @@
 #include "client/cluster/membership/brokers.h"
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/recovery/commands.h"
-#include "client/cluster/recovery/survey.h"
+#include "client/cluster/recovery/sources.h"
 #include "common/io.h"
 #include "common/memory.h"
 
@@ -66,7 +66,7 @@ typedef struct recovery {
     const char *from;
     key_list_t keys;
     nodes_t *nodes;
-    survey_t survey;
+    sources_t sources;
     char *begun;             /* this file exists until a recovery is complete */
     const finding_t *source; /* NULL if the new log exists already */
     const finding_t *first;  /* the broker that gets or has the new log */
@@ -90,32 +90,33 @@ static bool is_unfinished (recovery_t *self)
 {
     bool unfinished = access (self->begun, F_OK) == 0;
 
-    self->first = self->survey.broker;
+    self->first = self->sources.broker;
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
-        unfinished |= is_outdated (self, &self->survey.all[i]);
+        unfinished |= is_outdated (self, &self->sources.all[i]);
     return unfinished && self->first->incarnation > 1;
 }
 
 static int choose_source (recovery_t *self, dfs_error_t *err)
 {
-    const survey_t *survey = &self->survey;
-    const finding_t *broker = survey->broker, *backup = survey->backup;
+    const sources_t *sources = &self->sources;
+    const finding_t *broker = sources->broker, *backup = sources->backup;
 
     if (!self->from) {
         self->source =
-            backup && (!broker || survey_is_newer (backup, broker)) ? backup : broker;
+            backup && (!broker || sources_is_newer (backup, broker)) ? backup : broker;
         return self->source ? DFS_OK
                             : fail (err, DFS_ENOENT,
                                     "no reachable broker has metadata, and no "
                                     "reachable worker has a metadata backup");
     }
     for (size_t i = 0; i < self->nodes->n; i++)
-        if (survey->all[i].index && strcmp (name_of (&survey->all[i]), self->from) == 0)
-            self->source = &survey->all[i];
+        if (sources->all[i].index &&
+            strcmp (name_of (&sources->all[i]), self->from) == 0)
+            self->source = &sources->all[i];
     if (!self->source)
         return fail (err, DFS_ENOENT, "%s is not a reachable node with metadata",
                      self->from);
-    if (broker && survey_is_newer (broker, self->source))
+    if (broker && sources_is_newer (broker, self->source))
         return fail (err, DFS_ECONFLICT, "broker %s has newer metadata than %s",
                      name_of (broker), self->from);
     return DFS_OK;
@@ -124,22 +125,22 @@ static int choose_source (recovery_t *self, dfs_error_t *err)
 /* Fails with DFS_EEXIST if the cluster needs no recovery. */
 static int make_plan (recovery_t *self, dfs_error_t *err)
 {
-    const survey_t *survey = &self->survey;
+    const sources_t *sources = &self->sources;
 
-    if (survey->has_quorum && is_unfinished (self))
+    if (sources->has_quorum && is_unfinished (self))
         return DFS_OK;
-    if (survey->has_quorum || survey->has_leader)
+    if (sources->has_quorum || sources->has_leader)
         return fail (err, DFS_EEXIST,
                      "a quorum of the brokers still has its metadata, so no recovery "
                      "is needed: start these brokers, and replace the others");
     for (size_t i = self->nodes->cluster->n_brokers; i-- > 0;)
-        if (survey->all[i].state == FOUND_CHECKED)
-            self->first = &survey->all[i];
-        else if (survey->all[i].state == FOUND_ERROR && !self->from)
+        if (sources->all[i].state == FOUND_CHECKED)
+            self->first = &sources->all[i];
+        else if (sources->all[i].state == FOUND_ERROR && !self->from)
             return fail (err, DFS_ESYS,
                          "cannot check whether broker %s still has metadata: fix the "
                          "error above, or name the source with --from",
-                         name_of (&survey->all[i]));
+                         name_of (&sources->all[i]));
     if (!self->first)
         return fail (err, DFS_EUNAVAIL,
                      "no broker's host is usable: prepare one under its old name, and "
@@ -161,7 +162,7 @@ static void print_plan (const recovery_t *self)
                   name_of (self->first), self->source->node->role,
                   name_of (self->source));
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++) {
-        const finding_t *broker = &self->survey.all[i];
+        const finding_t *broker = &self->sources.all[i];
         if (broker != self->first)
             tool_say ("  %s broker %s\n",
                       broker->state != FOUND_CHECKED ? "continue without"
@@ -186,7 +187,7 @@ static void print_plan (const recovery_t *self)
 static nodes_t *choose (recovery_t *self, const char *role, const finding_t *one)
 {
     for (size_t i = 0; i < self->nodes->n; i++) {
-        const finding_t *found = &self->survey.all[i];
+        const finding_t *found = &self->sources.all[i];
         found->node->chosen = role ? found->state == FOUND_CHECKED &&
                                          strcmp (found->node->role, role) == 0
                                    : found == one;
@@ -200,7 +201,7 @@ static nodes_t *choose (recovery_t *self, const char *role, const finding_t *one
 static int run_step (recovery_t *self, const finding_t *broker, const char *options,
                      char *input)
 {
-    remote_t host = survey_step (self->nodes, broker->node, options);
+    remote_t host = sources_step (self->nodes, broker->node, options);
 
     host.input = input;
     const int status = hosts_run (&host, 1, 0);
@@ -216,7 +217,7 @@ static int restore_backup (recovery_t *self)
 
     if (self->keys.n && !(keys = recover_record_of_keys (&self->keys, &err)))
         return tool_fail (NULL, &err);
-    remote_t from = survey_step (self->nodes, self->source->node, "--read");
+    remote_t from = sources_step (self->nodes, self->source->node, "--read");
     char *read = remote_shell (from.host, from.command);
     char *input = memory_printf ("cat %s && (%s)", keys ? keys : "/dev/null", read);
     snprintf (options, sizeof options, "--write %" PRIu64 "%s%s", self->source->index,
@@ -241,7 +242,7 @@ static int start_quorum (recovery_t *self)
     choose (self, NULL, self->first);
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
         self->nodes->all[i].chosen |=
-            self->survey.all[i].index && !is_outdated (self, &self->survey.all[i]);
+            self->sources.all[i].index && !is_outdated (self, &self->sources.all[i]);
     return status ? status : lifecycle_ensure (self->nodes);
 }
 
@@ -270,7 +271,7 @@ static void print_next_steps (const recovery_t *self)
               "you run 'dfs-client admin reclaim resume'\n");
     for (size_t i = 0; i < self->nodes->n; i++) {
         const node_t *node = &self->nodes->all[i];
-        if (self->survey.all[i].state == FOUND_CHECKED)
+        if (self->sources.all[i].state == FOUND_CHECKED)
             workers += strcmp (node->role, "worker") == 0;
         else if (i < cluster->n_brokers)
             tool_say ("broker %s is missing: use 'dfs-cluster host replace' for %s, or "
@@ -299,7 +300,7 @@ static int carry_out (recovery_t *self)
     dfs_t *dfs = dfs_open (&options, &err);
     status = dfs ? 0 : tool_fail (NULL, &err);
     for (size_t i = 0; dfs && i < cluster->n_brokers; i++) {
-        const finding_t *broker = &self->survey.all[i];
+        const finding_t *broker = &self->sources.all[i];
         if (broker != self->first && broker->state == FOUND_CHECKED)
             tool_worst (&status, readmit (self, dfs, broker));
     }
@@ -309,7 +310,7 @@ static int carry_out (recovery_t *self)
     dfs_close (&dfs);
     tool_worst (&status, lifecycle_ensure (choose (self, "worker", NULL)));
     for (size_t i = cluster->n_brokers + cluster->n_workers; i < self->nodes->n; i++) {
-        const finding_t *found = &self->survey.all[i];
+        const finding_t *found = &self->sources.all[i];
         if (found->state != FOUND_CHECKED ||
             lifecycle_ensure (choose (self, NULL, found)) != 0)
             tool_error (name_of (found), "warning: this %s is not running",
@@ -322,18 +323,18 @@ static int recover (recovery_t *self)
 {
     dfs_error_t err = {0};
 
-    survey_take (&self->survey, self->nodes);
+    sources_find (&self->sources, self->nodes);
     const int rc = make_plan (self, &err);
     if (rc == DFS_EEXIST && !self->apply) {
         tool_say ("%s\n", err.text);
-        return self->survey.backup
-                   ? survey_check_backup (&self->survey, self->survey.backup)
+        return self->sources.backup
+                   ? sources_check_backup (&self->sources, self->sources.backup)
                    : 0;
     }
     if (rc < 0 || !self->first)
         return tool_fail (NULL, &err);
     int status = self->source && self->source != self->first
-                     ? survey_check_backup (&self->survey, self->source)
+                     ? sources_check_backup (&self->sources, self->source)
                      : 0;
     if (status != 0) {
         tool_error (NULL, "cannot use this backup: name another source with --from");
@@ -367,7 +368,7 @@ static int coordinate (recovery_t *self, const char *key_file)
     if (lock >= 0)
         close (lock);
     key_list_clear (&self->keys);
-    free (self->survey.all);
+    free (self->sources.all);
     free (self->begun);
     return status;
 }

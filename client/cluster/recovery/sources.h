@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Finds the metadata that a cluster still has, on its brokers and in the backups on its
  * workers. The functions run on the main thread, and change the choice of nodes. */
-#ifndef CLIENT_CLUSTER_RECOVERY_SURVEY_H
-#define CLIENT_CLUSTER_RECOVERY_SURVEY_H
+#ifndef CLIENT_CLUSTER_RECOVERY_SOURCES_H
+#define CLIENT_CLUSTER_RECOVERY_SOURCES_H
 
 #include "client/cluster/node.h"
 #include "client/cluster/remote.h"
@@ -17,22 +17,22 @@ typedef struct finding {
     char voters[1024];
 } finding_t;
 
-typedef struct survey {
+typedef struct sources {
     nodes_t *nodes;
     finding_t *all;                   /* in the order of the nodes */
     const finding_t *broker, *backup; /* the newest of each kind, or NULL */
     bool has_leader; /* brokers that could not be checked are serving */
     bool has_quorum; /* among the checked brokers, running or stopped */
-} survey_t;
+} sources_t;
 
 /* Prints the state of each broker. The caller frees SELF->all. */
-void survey_take (survey_t *self, nodes_t *nodes);
+void sources_find (sources_t *self, nodes_t *nodes);
 /* Returns true if A has newer metadata than B. */
-bool survey_is_newer (const finding_t *a, const finding_t *b);
+bool sources_is_newer (const finding_t *a, const finding_t *b);
 /* Verifies the backup on WORKER, and prints a summary. Returns an exit status. */
-int survey_check_backup (const survey_t *self, const finding_t *worker);
+int sources_check_backup (const sources_t *self, const finding_t *worker);
 /* Chooses only NODE, and returns the command that runs the step OPTIONS on its host.
  * The caller passes the result to remote_clear. */
-remote_t survey_step (nodes_t *nodes, const node_t *node, const char *options);
+remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Scans all hosts in parallel, and then inspects each broker that has files. */
-#include "client/cluster/recovery/survey.h"
+#include "client/cluster/recovery/sources.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -16,7 +16,7 @@
 #define VERB "resurrect" /* hosts with an earlier release know only this name */
 enum { SCAN_MS = 600000, LEADER_MS = 5000 };
 
-remote_t survey_step (nodes_t *nodes, const node_t *node, const char *options)
+remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options)
 {
     size_t n;
 
@@ -66,7 +66,7 @@ static void read_scan (finding_t *found, const remote_t *host)
     }
 }
 
-static void scan_hosts (survey_t *self)
+static void scan_hosts (sources_t *self)
 {
     nodes_t *nodes = self->nodes;
     size_t n;
@@ -88,7 +88,7 @@ static void scan_hosts (survey_t *self)
 
 static void inspect (nodes_t *nodes, finding_t *found)
 {
-    remote_t host = survey_step (nodes, found->node, "--inspect");
+    remote_t host = sources_step (nodes, found->node, "--inspect");
 
     remote_run (&host, 1, SCAN_MS);
     print_errors (&host);
@@ -137,7 +137,7 @@ static bool has_leader (const cluster_t *cluster)
     return leads;
 }
 
-static bool has_quorum (const survey_t *self)
+static bool has_quorum (const sources_t *self)
 {
     size_t voters = 0, present = 0;
 
@@ -156,7 +156,7 @@ static bool has_quorum (const survey_t *self)
     return present > voters / 2;
 }
 
-bool survey_is_newer (const finding_t *a, const finding_t *b)
+bool sources_is_newer (const finding_t *a, const finding_t *b)
 {
     if (!a->incarnation || !b->incarnation)
         return a->index > b->index;
@@ -165,12 +165,12 @@ bool survey_is_newer (const finding_t *a, const finding_t *b)
     return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
-void survey_take (survey_t *self, nodes_t *nodes)
+void sources_find (sources_t *self, nodes_t *nodes)
 {
     bool may_run = false;
 
-    *self =
-        (survey_t){.nodes = nodes, .all = memory_zalloc (nodes->n * sizeof *self->all)};
+    *self = (sources_t){.nodes = nodes,
+                        .all = memory_zalloc (nodes->n * sizeof *self->all)};
     for (size_t i = 0; i < nodes->n; i++)
         self->all[i].node = &nodes->all[i];
     scan_hosts (self);
@@ -184,7 +184,7 @@ void survey_take (survey_t *self, nodes_t *nodes)
             may_run |= found->state != FOUND_CHECKED;
             best = &self->broker;
         }
-        if (found->index && (!*best || survey_is_newer (found, *best)))
+        if (found->index && (!*best || sources_is_newer (found, *best)))
             *best = found;
     }
     self->has_quorum = has_quorum (self);
@@ -193,9 +193,9 @@ void survey_take (survey_t *self, nodes_t *nodes)
 
 /* The worker's host gets no key, so only the checksums of an encrypted backup are
  * verified. */
-int survey_check_backup (const survey_t *self, const finding_t *worker)
+int sources_check_backup (const sources_t *self, const finding_t *worker)
 {
-    remote_t host = survey_step (self->nodes, worker->node, "--check");
+    remote_t host = sources_step (self->nodes, worker->node, "--check");
     char when[64];
     size_t n = 0;
 
