@@ -44,7 +44,7 @@ test_expect_success 'fetch rebuilds the administration directory, even while a h
     host_disconnect store3 && ws dfs-cluster fetch office store1 2>err && grep "store3: warning" err && dfs-client ls / &&
     ! ws dfs-client --config lost/cluster.cfg ls / && host_connect store3 && wait_until 120 healthy &&
     ws dfs-cluster fetch office store3 && ws "diff -r -x user-admin\* lost/keys office/keys" &&
-    ws dfs-cluster apply --dry-run office >out && cat out && grep -i "nothing to" out
+    ws dfs-cluster apply --dry-run office >out && cat out && ! grep would out
 '
 
 test_expect_success 'rescue works from the workstation' '

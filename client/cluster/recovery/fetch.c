@@ -312,7 +312,8 @@ static int rebuild (fetch_t *self)
                       "previous keys\n");
         else
             status = rescue_admin (self->nodes);
-    }
+    } else if (status == 0 && cluster->secure && !self->dry_run)
+        status = rescue_confirm (self->nodes);
     if (status == 0 && !self->dry_run)
         tool_say ("rebuilt the administration directory %s\n", cluster->dir);
     return status;

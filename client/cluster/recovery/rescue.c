@@ -96,7 +96,7 @@ static bool signal_brokers (const nodes_t *nodes)
         const nodes_t one = {.cluster = nodes->cluster, .all = node, .n = 1};
         process_t process;
         if (hosts_any (&one))
-            signaled |= hosts_do (&one, NULL, "kill", "", "HUP", HOST_MS) == 0;
+            signaled |= hosts_do (&one, NULL, "kill", "-q", "HUP", HOST_MS) == 0;
         else if (node->local && process_find (nodes->cluster, node, &process)) {
             signaled |= process_reload (nodes->cluster, node, &process, NULL) == 0;
             process_close (&process);
@@ -150,6 +150,15 @@ int rescue_admin (nodes_t *nodes)
         tool_error (NULL, "a host still has the file rescue-admin: run this command "
                           "again");
     return status;
+}
+
+int rescue_confirm (nodes_t *nodes)
+{
+    if (await_accepted (nodes->cluster))
+        return send_key (nodes, "user-admin");
+    tool_error (NULL, "no leader has accepted the existing key of the user admin: if "
+                      "the cluster is running, use 'dfs-cluster rescue'");
+    return dfs_error_status (DFS_EUNAVAIL);
 }
 
 int verb_rescue (int argc, char **argv)
