@@ -7,7 +7,7 @@ machines_prepare () {
     mknod -m 666 /run/fuse c 10 229 && mkdir /run/settings{,.work,.root} && touch /run/settings/is-test-host &&
         mount -t overlay -o "lowerdir=$HOSTS_BASE,upperdir=/run/settings,workdir=/run/settings.work" \
             overlay /run/settings.root &&
-        chroot /run/settings.root sh <"$srcdir/t/hosts/lib/settings" && umount /run/settings.root
+        unshare --mount-proc --root=/run/settings.root sh <"$srcdir/t/hosts/lib/settings" && umount /run/settings.root
 }
 
 make_image () { # FILE SIZE [MKFS OPTION…]
