@@ -42,7 +42,8 @@ test_expect_success FUSE 'a waiting program can be killed, and the provisional m
 test_expect_success FUSE 'waiting calls continue when the cluster starts, under the real permissions' '
     late /closed closed && late /missing missing && { echo early >m/file & } && writer=$! &&
     { nobody cat closed/file >read 2>&1 & } && reader=$! && wait_until 60 is_blocked $writer &&
-    dfs-cluster start c && wait $writer && test "$(dfs-client cat /open/file)" = early &&
+    { setpriv --reuid 65534 ls m & } && lister=$! && wait_until 60 is_blocked $lister && stat m &&
+    dfs-cluster start c && wait $lister && wait $writer && test "$(dfs-client cat /open/file)" = early &&
     ! wait $reader && grep "Permission denied" read && nobody cat m/file
 '
 

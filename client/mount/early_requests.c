@@ -19,6 +19,7 @@
 #include "common/units.h"
 
 enum { QUEUE_MAX = 1024, TICK_MS = 200 };
+enum { OPCODE_STATX = 52 }; /* missing from the headers before Linux 6.6 */
 
 static struct {
     struct fuse_in_header *request;
@@ -55,6 +56,8 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
         return;
     if (request->opcode == FUSE_INIT)
         fuse_session_process_buf (mount->session, buf);
+    else if (request->opcode == OPCODE_STATX) /* the kernel then uses FUSE_GETATTR */
+        reply (mount, request, ENOSYS, NULL, 0);
     else if (request->opcode == FUSE_STATFS) {
         struct fuse_statfs_out empty = {
             .st = {.bsize = 4096, .frsize = 4096, .namelen = 255}};
@@ -77,19 +80,31 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
     }
 }
 
+static void reject (const mount_t *mount, int i, int errnum)
+{
+    reply (mount, queue[i].request, errnum, NULL, 0);
+    free (queue[i].request);
+    queue[i] = queue[--queued];
+}
+
 /* Fails the requests whose deadline is before NOW, or whose caller is being killed. */
 static void expire (const mount_t *mount, uint64_t now)
 {
-    for (int i = queued; i-- > 0;) {
-        struct fuse_in_header *request = queue[i].request;
-        bool late = queue[i].deadline < now;
+    for (int i = queued; i-- > 0;)
+        if (queue[i].deadline < now)
+            reject (mount, i, EIO);
+        else if (caller_is_dying ((pid_t)queue[i].request->pid))
+            reject (mount, i, EINTR);
+}
 
-        if (!late && !caller_is_dying ((pid_t)request->pid))
-            continue;
-        reply (mount, request, late ? EIO : EINTR, NULL, 0);
-        free (request);
-        queue[i] = queue[--queued];
-    }
+/* The kernel ignores attributes that it requested before it got the provisional ones.
+ * ESTALE makes it repeat the system call with a new request. */
+static void release (const mount_t *mount)
+{
+    for (int i = queued; i-- > 0;)
+        if (queue[i].request->opcode == FUSE_GETATTR)
+            reject (mount, i, ESTALE);
+    released = queued;
 }
 
 static void log_failure (const mount_t *mount, const dfs_error_t *err)
@@ -125,7 +140,8 @@ bool early_requests_serve (const mount_t *mount, connector_t *connector)
     }
     fcntl (device.fd, F_SETFL, flags);
     free (buf.mem);
-    released = queued;
+    if (result > 0)
+        release (mount);
     return result > 0;
 }
 

@@ -9,6 +9,7 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/flush.h"
 
 #define LEADER_MS     6000 /* default timeout for finding the leader */
 #define ANY_BROKER_MS 3000
@@ -56,7 +57,17 @@ dfs_t *status_ask (dfs_status_t *status, dfs_error_t *err)
 
     options.config = tool_common.config;
     options.user = tool_common.user;
-    return status_of (&options, status, err);
+    dfs_t *dfs = status_of (&options, status, err);
+    const char *chosen = options.user ? options.user : getenv ("DFS_USER");
+    if (dfs || err->code != DFS_ECONFIG || (chosen && *chosen))
+        return dfs;
+    /* A server has no user key, but the key of a node may request the status. */
+    dfs_error_t why = {0};
+    options.user = FLUSH_NODE_USER;
+    dfs = status_of (&options, status, &why);
+    if (!dfs && why.code != DFS_ECONFIG)
+        *err = why;
+    return dfs;
 }
 
 static int larger_first (const void *a, const void *b)

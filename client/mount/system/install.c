@@ -7,7 +7,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <ftw.h>
-#include <netdb.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,11 +19,14 @@
 #include "client/tool/token_input.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 #include "msgs/auth/invitation.h"
 
 /* SYSCONFDIR/dfs belongs to the nodes of a server. */
 #define CONFIG_ROOT SYSCONFDIR "/dfs-mount"
 #define HELPER      "/sbin/mount.dfs"
+#define PROBE_MS    5000
 /* With nofail alone, logins and cron jobs would not wait for the mount. */
 #define DEFAULTS "connect=background,_netdev,nofail,x-systemd.before=remote-fs.target"
 
@@ -124,7 +126,7 @@ static int remove_file (const char *path, const struct stat *st, int type,
 
 static int remove_config (const install_t *self, dfs_error_t *err)
 {
-    if (nftw (self->config_dir, remove_file, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) < 0)
+    if (nftw (self->config_dir, remove_file, 8, FTW_DEPTH | FTW_PHYS) < 0)
         return fail_errno (err, "cannot remove %s", self->config_dir);
     rmdir (CONFIG_ROOT);
     return 0;
@@ -162,33 +164,15 @@ static int check_machine (const install_t *self, dfs_error_t *err)
 
 static int check_broker (const Dfs__InvitedBroker *broker, dfs_error_t *err)
 {
-    const struct timeval timeout = {.tv_sec = 5};
-    const char *bare = broker->host + (*broker->host == '[');
-    struct addrinfo *all;
-    char host[256], port[16];
+    const uint16_t port = (uint16_t)broker->port;
+    char address[128];
+    int rc = resolve_peer (broker->host, port, address, sizeof address, RESOLVE_FULL_MS,
+                           err);
 
-    snprintf (host, sizeof host, "%.*s", (int)strcspn (bare, "]"), bare);
-    snprintf (port, sizeof port, "%u", broker->port);
-    int rc =
-        getaddrinfo (host, port, &(struct addrinfo){.ai_socktype = SOCK_STREAM}, &all);
-    if (rc != 0)
-        return fail (err, DFS_EUNAVAIL, "cannot resolve %s: %s", host,
-                     gai_strerror (rc));
-    rc = DFS_EUNAVAIL;
-    for (const struct addrinfo *a = all; a && rc < 0; a = a->ai_next) {
-        int fd = socket (a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        rc = fd >= 0 &&
-                     setsockopt (fd, SOL_SOCKET, SO_SNDTIMEO, &timeout,
-                                 sizeof timeout) == 0 &&
-                     connect (fd, a->ai_addr, a->ai_addrlen) == 0
-                 ? 0
-                 : fail (err, DFS_EUNAVAIL, "cannot connect to port %s of %s: %s", port,
-                         host, strerror (errno == EINPROGRESS ? ETIMEDOUT : errno));
-        if (fd >= 0)
-            close (fd);
-    }
-    freeaddrinfo (all);
-    return rc;
+    if (rc < 0 || tcp_probe (address, port, PROBE_MS) == TCP_PORT_OPEN)
+        return rc;
+    return fail (err, DFS_EUNAVAIL, "cannot connect to port %u of %s", port,
+                 broker->host);
 }
 
 static int check_cluster (const Dfs__Invitation *invitation, dfs_error_t *err)
