@@ -3,6 +3,7 @@
 #include "msgs/config/cluster_settings.h"
 
 #include <fnmatch.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -137,12 +138,27 @@ static void add_key (digest_t *digest, const cluster_t *cluster, const char *rol
     free (path);
 }
 
+/* A mirroring daemon keeps the key with which it first connected to another cluster. */
+static void add_remote_keys (digest_t *digest, const cluster_t *cluster)
+{
+    char *pattern = memory_printf ("%s/clusters/*/keys/user-*", cluster->dir);
+    glob_t found = {0};
+
+    glob (pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++)
+        add_file (digest, found.gl_pathv[i]);
+    globfree (&found);
+    free (pattern);
+}
+
 static void add_files (digest_t *const digests[], const cluster_t *cluster,
                        const char *role, const cluster_node_t *node)
 {
     const char *const tls[] = {node->gateway.certificate,
                                node->gateway.certificate_key};
 
+    if (*role == 'l')
+        add_remote_keys (digests[SETTING_RESTART], cluster);
     if (*role == 'g' || *role == 'l')
         add_key (digests[SETTING_RESTART], cluster, "user",
                  *role == 'g' ? node->gateway.user : CLUSTER_LINK_USER);

@@ -116,6 +116,18 @@ test_expect_success 'a new disk restarts only its worker, which status names aft
     test "$(root_on store2 find /mnt/disk -type f -user dfs | wc -l)" -gt 1
 '
 
+test_expect_success 'a broker gets another port while the cluster serves' '
+    sed "s/9000-9004/9000-9009/" rules | firewall store3 && processes >before &&
+    ws "sed -i \"/^    b3/,/port/ s/9000/9005/\" office/cluster.cfg" && ws dfs-cluster apply office &&
+    test "$(restarted)" = b3 && dfs-client status | grep "^b3 .* store3:9005" && all_current
+'
+
+test_expect_success 'a worker cannot be moved to another machine by an edit' '
+    ws "cp office/cluster.cfg saved && sed -i -e \"/^    w3/,/stream/ { s/store3/store1/; s/9010/9011/; /stream/d }\" office/cluster.cfg" &&
+    test_expect_code 2 ws dfs-cluster apply --skip-checks office 2>err && grep "its data is on store3" err &&
+    ws cp saved office/cluster.cfg && all_current
+'
+
 test_expect_success 'a rolling restart continues after kill -9 has left a node stopped' '
     processes >before && ws dfs-cluster restart --rolling --dry-run office && test -z "$(restarted)" &&
     interrupt "w2: stopped" restart --rolling office && ws dfs-cluster stop office w2 &&
@@ -137,6 +149,13 @@ test_expect_success 'all nodes return after a deployment and a power cut of all 
     writer_start && ws dfs-cluster deploy office && each host_power_cut store1 store2 store3 &&
     each host_boot store1 store2 store3 && wait_until 120 healthy && wait_until 60 all_current &&
     wait_until 30 serves second && writer_progress && writer_check
+'
+
+test_expect_success 'a host that was down during a change receives it later' '
+    host_power_off store3 && ws sed -i s/48MiB/40MiB/ office/cluster.cfg && refused "store3: ssh failed" &&
+    test_expect_code 1 ws dfs-cluster apply --skip-checks office >out && grep "w2: reloaded" out &&
+    host_boot store3 && wait_until 60 healthy && ws dfs-cluster apply office >out &&
+    test "$(grep ": reloaded" out)" = "worker w3: reloaded" && all_current
 '
 
 test_expect_success 'start reports why a unit fails' '
