@@ -136,6 +136,7 @@ SHELL_TESTS += \
 	t/6050-grow.t \
 	t/6060-reload.t \
 	t/6070-racks.t \
+	t/6100-apply.t \
 	t/6075-fetch.t \
 	t/6200-clusters.t \
 	t/6220-take.t \
