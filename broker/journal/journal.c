@@ -291,6 +291,11 @@ uint16_t journal_port (const journal_t *self)
     return self->peers ? peers_port (self->peers) : 0;
 }
 
+bool journal_key_refused (const journal_t *self)
+{
+    return self->peers && peers_key_refused (self->peers);
+}
+
 void journal_transfer (journal_t *self, const char *name, uint64_t cookie)
 {
     note_t *note = engine_note_new (NOTE_TRANSFER, name);

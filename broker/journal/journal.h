@@ -151,6 +151,8 @@ int journal_read (journal_t *self, uint64_t from, uint64_t to, size_t max,
 void journal_brokers (journal_t *self, const journal_broker_t *brokers, size_t n);
 /* Port on which this broker hears the others, 0 when it is alone. */
 uint16_t journal_port (const journal_t *self);
+/* Returns true if another broker has rejected this broker's key in the last minute. */
+bool journal_key_refused (const journal_t *self);
 
 /* Hands leadership to broker NAME (NULL: whoever has most). Answered by `answered`. */
 void journal_transfer (journal_t *self, const char *name, uint64_t cookie);

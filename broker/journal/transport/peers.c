@@ -21,6 +21,7 @@
 
 #define BURST      64  /* messages in one wake */
 #define RESOLVE_MS 200 /* between questions for addresses of peers that are not up */
+#define REFUSED_MS 60000
 #define LINKS_MAX  32
 
 _Static_assert(PEERS_POLL_ITEMS >= 3 + 2 * LINKS_MAX, "see peers_poll_items");
@@ -54,6 +55,7 @@ struct peers {
     peer_t links[LINKS_MAX];
     size_t n_links;
     uint64_t dropped; /* messages of bad senders */
+    _Atomic uint64_t refused_until;
 
     pthread_t resolver;
     bool resolving;
@@ -276,8 +278,8 @@ void peers_work (peers_t *self, const zmq_pollitem_t *items)
     /* Before orders, which move the links. */
     uint64_t now = clock_mono () / MS;
     for (size_t i = 0; i < self->n_links; i++)
-        if (items[self->links[i].item].revents)
-            peer_watch (&self->links[i], now);
+        if (items[self->links[i].item].revents && peer_watch (&self->links[i], now))
+            self->refused_until = now + REFUSED_MS;
     order_t *order;
     while ((order = mailbox_pop (self->orders)))
         obey (self, order);
@@ -330,6 +332,11 @@ void peers_set (peers_t *self, const journal_broker_t *brokers, size_t n)
 uint16_t peers_port (const peers_t *self)
 {
     return self->port;
+}
+
+bool peers_key_refused (const peers_t *self)
+{
+    return clock_mono () / MS < self->refused_until;
 }
 
 static int bind_router (peers_t *self, dfs_error_t *err)

@@ -5,7 +5,7 @@
  * much for a peer, is dropped, and the consensus core asks again.
  *
  * The engine thread owns the sockets, and polls them in its own loop. Any thread may
- * call peers_port, peers_set and peers_answer. */
+ * call peers_port, peers_key_refused, peers_set and peers_answer. */
 #ifndef BROKER_JOURNAL_TRANSPORT_PEERS_H
 #define BROKER_JOURNAL_TRANSPORT_PEERS_H
 
@@ -54,6 +54,7 @@ typedef struct peers_config {
 peers_t *peers_new (const peers_config_t *config, dfs_error_t *err);
 void peers_destroy (peers_t **self_p);
 uint16_t peers_port (const peers_t *self);
+bool peers_key_refused (const peers_t *self);
 /* Another list of brokers. */
 void peers_set (peers_t *self, const journal_broker_t *brokers, size_t n);
 

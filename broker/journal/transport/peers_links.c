@@ -116,11 +116,13 @@ void peers_link_send (peer_t *self, const peer_env_t *env, enum peers_kind kind,
     self->queued += len;
 }
 
-void peer_watch (peer_t *self, uint64_t now_ms)
+bool peer_watch (peer_t *self, uint64_t now_ms)
 {
+    bool refused = false;
     sock_event_t event;
     while (self->monitor && sock_monitor_read (self->monitor, &event)) {
         bool was = self->up;
+        refused |= event.event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH;
         self->up = event.event == ZMQ_EVENT_HANDSHAKE_SUCCEEDED;
         if (event.event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH ||
             event.event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
@@ -130,6 +132,7 @@ void peer_watch (peer_t *self, uint64_t now_ms)
             drop_all (self);
         }
     }
+    return refused;
 }
 
 void peer_work (peer_t *self, const peer_env_t *env, uint64_t now_ms)

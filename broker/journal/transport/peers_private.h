@@ -50,8 +50,9 @@ void peers_link_address (peer_t *self, const peer_env_t *env, const char *host,
                          uint16_t port);
 void peers_link_send (peer_t *self, const peer_env_t *env, enum peers_kind kind,
                       const void *bytes, size_t len);
-/* Reads the monitor: to be called when it is readable. */
-void peer_watch (peer_t *self, uint64_t now_ms);
+/* Reads the monitor: to be called when it is readable. Returns true if the peer has
+ * rejected this broker's key. */
+bool peer_watch (peer_t *self, uint64_t now_ms);
 /* Sends what waits; connects again when that is due. */
 void peer_work (peer_t *self, const peer_env_t *env, uint64_t now_ms);
 

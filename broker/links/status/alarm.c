@@ -172,6 +172,17 @@ static void start_run (links_t *links, const Dfs__ClusterStatusReply *status)
         end_run (self);
 }
 
+/* A broker that was removed or replaced finds no leader, although the cluster may be
+ * healthy. The broker that rejects its key is running, and reports real failures. */
+static bool is_withheld (const links_t *links)
+{
+    if (links->role == JOURNAL_LEADER || !journal_key_refused (links->journal))
+        return false;
+    log_warn_limited ("alarm_withheld", "err=\"another broker rejects this broker's "
+                                        "key, so it was probably removed\"");
+    return true;
+}
+
 void alarm_tick (links_t *links)
 {
     const cluster_t *cluster = links->config.cluster;
@@ -193,6 +204,7 @@ void alarm_tick (links_t *links)
         self->differs_since = 0;
     else if (self->differs_since == 0)
         self->differs_since = links->now;
-    else if (links->now - self->differs_since >= cluster->alarm_delay_ns)
+    else if (links->now - self->differs_since >= cluster->alarm_delay_ns &&
+             !is_withheld (links))
         start_run (links, status);
 }
