@@ -24,6 +24,13 @@ test_expect_success 'a worker gets its replicas back' '
     dfs-cluster replace --go c w1 && dfs-client admin repair resume && copies_verified 2
 '
 
+test_expect_success 'a moved worker gets a new key, and its old disks bring their replicas back' '
+    cp c/keys/worker-w1 old-key && dfs-cluster kill c w1 && dfs-cluster kill c w2 && wait_until 60 health_is critical &&
+    wait_until 60 worker_is w1 dead && dfs-cluster replace --go --force --host localhost c w1 &&
+    ! cmp old-key c/keys/worker-w1 && wait_until 60 health_is degraded && dfs-client cat /file | cmp - file &&
+    dfs-cluster start c w2 && copies_verified 2
+'
+
 test_expect_success 'a broker gets its vote back, also after an interrupted attempt' '
     dfs-cluster kill c b1 && rm -r c/data/b1 && dfs-cluster replace --go c b1 && wait_until 60 health_is ok &&
     dfs-cluster kill c b2 && rm -r c/data/b2 && dfs-cluster mark --new c b2 && wait_until 60 broker_is b2 down &&

@@ -1,8 +1,55 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The commands that add, replace and remove nodes, with their help text. */
+#include "client/cluster/membership/host.h"
 #include "client/cluster/verbs.h"
 
+static const tool_verb_t host_commands[] = {
+    {.name = "add",
+     .args = "DIR HOST…",
+     .help = "add hosts to a running cluster",
+     .options = host_add_options,
+     .description = "Start a worker on each HOST, and a broker while the cluster has "
+                    "fewer than three. A cluster on 127.0.0.1 needs --this-host, which "
+                    "restarts its nodes once.",
+     .examples = "dfs-cluster host add ~/office store4\n"
+                 "dfs-cluster host add --this-host store1 ~/office store2 store3\n"},
+    {.name = "replace",
+     .args = "DIR OLD [NEW]",
+     .help = "move all nodes of a dead or working host to a new machine",
+     .options = host_replace_options,
+     .description =
+         "Without NEW, the new machine has the name OLD. The nodes of a dead host get "
+         "new keys, so that the cluster refuses the old machine. If OLD still works, "
+         "new nodes join on NEW first, and OLD is then drained and removed.",
+     .examples = "dfs-cluster host replace ~/office store3\n"
+                 "dfs-cluster host replace ~/office store3 store4\n"},
+    {.name = "remove",
+     .args = "DIR HOST",
+     .help = "drain a host and remove all of its nodes",
+     .options = host_remove_options,
+     .description =
+         "Wait until the replicas on HOST exist elsewhere. Then stop and disable its "
+         "nodes, and delete their keys and their entries in cluster.cfg. The host may "
+         "be dead. Its data directories are not deleted.",
+     .examples = "dfs-cluster host remove ~/office store4\n"},
+    {0},
+};
+
+static const tool_topic_t host_topics[] = {
+    {"Subcommands", NULL, host_commands},
+    {0},
+};
+
 const tool_verb_t maintenance_verbs[] = {
+    {.name = "host",
+     .args = TOOL_SUBCOMMAND,
+     .help = "add, replace or remove a host with all of its nodes",
+     .run = verb_host,
+     .description = "Change the hosts of a running cluster. Each subcommand first "
+                    "checks its preconditions and prints its plan. Repeat it to "
+                    "continue after an interruption.",
+     .examples = "dfs-cluster host add ~/office store4\n",
+     .subcommands = host_topics},
     {.name = "add-worker",
      .args = "DIR NAME",
      .help = "add a worker to a running or stopped cluster",
@@ -10,8 +57,8 @@ const tool_verb_t maintenance_verbs[] = {
      .run = verb_add_worker,
      .description =
          "Add the worker NAME to cluster.cfg, and create its key and data directory. "
-         "The command deploys the new configuration to the hosts of the worker and of "
-         "the brokers. If a broker is running, the command also starts the worker.",
+         "The command deploys the new configuration to all hosts. If a broker is "
+         "running, the command also starts the worker.",
      .examples = "dfs-cluster add-worker /srv/dfs w4\n"
                  "dfs-cluster add-worker --host s4 --location rack2/s4 /srv/dfs w5\n"},
     {.name = "remove-worker",

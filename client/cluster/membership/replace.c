@@ -3,26 +3,22 @@
  * host. The command runs on the main thread. It prints its plan, acts only with --go,
  * and never deletes data. */
 #include <getopt.h>
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "client/cluster/membership/brokers.h"
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/lifecycle.h"
-#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/membership/change.h"
+#include "client/cluster/service/preflight.h"
 #include "client/cluster/verbs.h"
-#include "common/memory.h"
 
 enum { INSPECT_MS = 30000 };
 enum { KEY_GO = 256, KEY_HOST, KEY_LOCATION, KEY_FORCE };
 
 const tool_option_t replace_options[] = {
     {KEY_GO, "go", NULL, "carry out the plan instead of only printing it"},
-    {KEY_HOST, "host", "HOST", "move a dead worker to HOST"},
+    {KEY_HOST, "host", "HOST", "move a dead worker, a gateway or a link to HOST"},
     {KEY_LOCATION, "location", "PLACE",
      "with --host: set the failure domains (default: the old ones, with HOST in place "
      "of the old host)"},
@@ -31,39 +27,13 @@ const tool_option_t replace_options[] = {
 };
 
 typedef struct replacement {
-    char *dir, *name, *location;
-    const char *host; /* NULL: the node stays on its host */
-    bool go, force;
-    nodes_t *nodes;               /* only this node is chosen */
-    const cluster_node_t *worker; /* NULL for a broker */
-    bool in_service, has_new_disk;
+    change_t change;
+    char *name;
+    const char *host, *location; /* NULL: the node stays on its host */
+    nodes_t *nodes;              /* only NODE is chosen */
+    const node_t *node;
+    bool has_new_disk;
 } replacement_t;
-
-static char *default_location (const cluster_node_t *worker, const char *host)
-{
-    for (const char *part = worker->location; *part; part += *part == '/') {
-        size_t len = strcspn (part, "/");
-        if (len == strlen (worker->host) && strncmp (part, worker->host, len) == 0)
-            return memory_printf ("%.*s%s%s", (int)(part - worker->location),
-                                  worker->location, host, part + len);
-        part += len;
-    }
-    return memory_strdup (worker->location);
-}
-
-static bool is_in_service (const dfs_status_t *status, const char *name)
-{
-    const dfs_broker_info_t *broker = brokers_find (status, name);
-
-    for (size_t i = 0; i < status->n_workers; i++) {
-        const dfs_worker_info_t *worker = &status->workers[i];
-        if (strcmp (worker->name, name) == 0 &&
-            (strcmp (worker->state, "up") == 0 ||
-             strcmp (worker->state, "draining") == 0))
-            return true;
-    }
-    return broker && broker->voter && strcmp (broker->role, "down") != 0;
-}
 
 /* Prints the state of each data directory, as the node's host sees it. */
 static int inspect_disks (replacement_t *self, dfs_error_t *err)
@@ -78,8 +48,8 @@ static int inspect_disks (replacement_t *self, dfs_error_t *err)
     remote_run (host, 1, INSPECT_MS);
     if (!host->answered)
         rc = fail (err, DFS_EUNAVAIL,
-                   "cannot inspect the disks; if the host is lost, use %s",
-                   self->worker ? "--host" : "'add-broker' and 'remove-broker'");
+                   "cannot inspect the disks; if the host is lost, use 'dfs-cluster "
+                   "host replace'");
     else if (host->status != 0) {
         fputs (host->err ? host->err : "", stderr);
         rc = fail (err, DFS_ENOTMARKED,
@@ -94,147 +64,101 @@ static int inspect_disks (replacement_t *self, dfs_error_t *err)
     return rc;
 }
 
-static int check (replacement_t *self, const dfs_status_t *status, dfs_error_t *err)
+static int move (replacement_t *self)
 {
-    self->in_service = is_in_service (status, self->name);
-    if (self->host && self->in_service)
-        return fail (err, DFS_EINUSE,
-                     "the worker is up; to retire it, use 'add-worker' and 'dfs-client "
-                     "admin drain'");
-    if (self->host && !reconfigure_host_answers (self->host))
-        return fail (err, DFS_EUNAVAIL, "the new host %s is unreachable", self->host);
-    if (!self->host && inspect_disks (self, err) < 0)
-        return err->code;
-    if (self->in_service && !self->has_new_disk)
-        return fail (
-            err, DFS_EINUSE,
-            "the node is running and has no new disk: stop it, mount an empty file "
-            "system in place of the failed disk, and run the command again");
-    if (self->worker && !self->worker->bucket.url &&
-        (self->host || self->has_new_disk) && status->chunks_lost > 0 && !self->force)
-        return fail (err, DFS_ELOST,
-                     "%" PRIu64 " chunks have no reachable replica, and the old disk "
-                     "may hold them; 'dfs-client analyze' lists their "
-                     "files, and --force continues without them",
-                     status->chunks_lost);
-    return 0;
-}
+    change_t *change = &self->change;
 
-static void print_plan (const replacement_t *self)
-{
-    tool_say ("plan for %s %s:\n", self->worker ? "worker" : "broker", self->name);
-    if (self->host)
-        tool_say ("  move it to host %s and location %s, and deploy cluster.cfg\n",
-                  self->host, self->location);
-    else if (self->has_new_disk)
-        tool_say ("  stop it if it is running\n");
-    if (self->host || self->has_new_disk)
-        tool_say ("  label each empty or missing directory as a new disk\n");
-    tool_say ("  start it, and %s\n", self->worker
-                                          ? "let repair recreate the missing replicas"
-                                          : "give it the metadata and its vote");
-    if (!self->go)
-        tool_say ("nothing was changed; check that all disks are mounted, and run the "
-                  "command again with --go\n");
-}
-
-static int move_worker (replacement_t *self)
-{
-    dfs_error_t err = {0};
-    int status = reconfigure_host_answers (self->worker->host) &&
-                         strcmp (self->worker->host, self->host) != 0
-                     ? lifecycle_stop (self->nodes, LIFECYCLE_STOP_MS)
-                     : 0;
-
-    if (status != 0)
-        return status;
-    if (reconfigure_move_worker (self->nodes->cluster, self->name, self->host,
-                                 self->location, &err) < 0)
-        return tool_fail (self->name, &err);
-    nodes_destroy (&self->nodes);
-    self->nodes = nodes_new (self->dir, &self->name, 1, false);
-    self->worker = cluster_worker (self->nodes->cluster, self->name);
-    return reconfigure_spread (self->dir, self->name);
-}
-
-static int carry_out (replacement_t *self, dfs_t *dfs)
-{
-    int status = 0;
-
-    if (self->host)
-        status = move_worker (self);
-    else if (self->has_new_disk)
-        status = lifecycle_stop (self->nodes, LIFECYCLE_STOP_MS);
-    if (status == 0)
-        status = deploy_mark (self->nodes, true);
-    if (status == 0)
-        status = self->worker ? lifecycle_ensure (self->nodes)
-                              : brokers_admit (dfs, self->nodes, self->name);
-    if (status == 0)
-        tool_say ("%s is running; wait until 'dfs-client status' reports ok before you "
-                  "work on another node\n",
-                  self->name);
-    if (status == 0 && self->worker && self->worker->bucket.url &&
-        (self->host || self->has_new_disk))
-        tool_say ("%s only reads its bucket until you stop it and run 'dfs-worker "
-                  "--node %s --take-over' on its host\n",
-                  self->name, self->name);
+    if (change_in_service (change, self->name)) {
+        tool_error (self->name,
+                    "the worker is up; to retire it, use 'host replace', or "
+                    "'add-worker' and 'dfs-client admin drain'");
+        return dfs_error_status (DFS_EINUSE);
+    }
+    draft_t draft = draft_open (change->dir);
+    draft_move (&draft, self->node, self->host, self->location);
+    int status = change_check_lost (change, self->nodes);
+    if (status == 0 && (status = draft_preflight (&draft, PREFLIGHT_NEW_DISKS)) == 0) {
+        tool_say ("plan for %s %s:\n", self->node->role, self->name);
+        draft_print (&draft);
+        tool_say ("  start it, and keep the old machine from running it\n");
+        status = change->dry_run ? 0 : change_renew (change, self->nodes, &draft);
+    }
+    draft_clear (&draft);
     return status;
 }
 
-static int replace (replacement_t *self)
+static int replace_disks (replacement_t *self)
 {
-    dfs_status_t health = {0};
+    change_t *change = &self->change;
     dfs_error_t err = {0};
-    int status = 0, lock = reconfigure_lock (self->nodes->cluster, &err);
 
-    if (lock < 0)
-        return tool_fail (NULL, &err);
-    dfs_t *dfs = brokers_connect (self->nodes->cluster, &health);
-    if (check (self, &health, &err) < 0)
-        status = tool_fail (self->name, &err);
-    else {
-        print_plan (self);
-        status = self->go ? carry_out (self, dfs) : 0;
+    if (inspect_disks (self, &err) < 0)
+        return tool_fail (self->name, &err);
+    if (!self->has_new_disk && change_in_service (change, self->name)) {
+        tool_error (
+            self->name,
+            "the node is running and has no new disk: stop it, mount an "
+            "empty file system in place of the failed disk, and run the command again");
+        return dfs_error_status (DFS_EINUSE);
     }
-    dfs_status_clear (&health);
-    dfs_close (&dfs);
-    close (lock);
+    int status = self->has_new_disk ? change_check_lost (change, self->nodes) : 0;
+    if (status != 0)
+        return status;
+    tool_say ("plan for %s %s:\n", self->node->role, self->name);
+    if (self->has_new_disk)
+        tool_say ("  stop it if it is running\n"
+                  "  label each empty or missing directory as a new disk\n");
+    tool_say ("  start it, and %s\n", change_is (self->node, "worker")
+                                          ? "let repair recreate the missing replicas"
+                                          : "give it the metadata and its vote");
+    if (change->dry_run)
+        return 0;
+    if (self->has_new_disk)
+        status = lifecycle_stop (self->nodes, LIFECYCLE_STOP_MS);
+    if (status == 0)
+        status = change_join (change, self->nodes);
+    if (status == 0 && self->has_new_disk && self->node->config->bucket.url)
+        tool_say (CHANGE_TAKE_OVER, self->name, self->name);
     return status;
 }
 
 int verb_replace (int argc, char **argv)
 {
-    replacement_t self = {0};
-    const char *value, *location = NULL;
+    replacement_t self = {.change = {.dry_run = true, .relabel = true}};
+    const char *value;
 
     for (int key; (key = tool_next (argc, argv, &value)) != -1;)
         if (key == KEY_HOST)
             self.host = value;
         else if (key == KEY_LOCATION)
-            location = value;
+            self.location = value;
         else if (key == KEY_GO)
-            self.go = true;
+            self.change.dry_run = false;
         else
-            self.force = true;
+            self.change.force = true;
     tool_operands (argc, 2, 2);
-    if (location && !self.host)
-        tool_usage ("--location requires --host");
-    self.dir = argv[optind];
+    self.change.dir = argv[optind];
     self.name = argv[optind + 1];
-    self.nodes = nodes_new (self.dir, &self.name, 1, false);
-    self.worker = cluster_worker (self.nodes->cluster, self.name);
-    if (!self.worker && !cluster_broker (self.nodes->cluster, self.name))
-        tool_usage ("%s stores no data, so it needs no replacement", self.name);
-    if (!self.worker && self.host)
-        tool_usage ("to move a broker, use 'add-broker' and then 'remove-broker'");
-    if (self.host)
-        self.location = location ? memory_strdup (location)
-                                 : default_location (self.worker, self.host);
-    int status = self.host ? deploy_check (self.dir) : 0;
-    if (status == 0)
-        status = replace (&self);
-    free (self.location);
+    self.nodes = nodes_new (self.change.dir, &self.name, 1, false);
+    self.node = change_next (self.nodes, NULL);
+    if (self.location && !(self.host && change_is (self.node, "worker")))
+        tool_usage ("--location requires --host and a worker");
+    if (!self.host && self.node->config->n_data == 0)
+        tool_usage ("%s has no disks; to move it, give --host", self.name);
+    if (self.host && change_is (self.node, "broker"))
+        tool_usage ("to move a broker, use 'host replace', or 'add-broker' and then "
+                    "'remove-broker'");
+    int status = change_begin (&self.change);
+    if (status == 0 && (status = change_refresh (&self.change)) == 0)
+        status = self.host ? move (&self) : replace_disks (&self);
+    if (status == 0 && self.change.dry_run)
+        tool_say ("nothing was changed; check that all disks are mounted, and run the "
+                  "command again with --go\n");
+    else if (status == 0)
+        tool_say ("%s is running; wait until 'dfs-client status' reports ok before you "
+                  "work on another node\n",
+                  self.name);
+    change_end (&self.change);
     nodes_destroy (&self.nodes);
     return status;
 }

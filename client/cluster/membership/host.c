@@ -1,0 +1,430 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "host add", "host replace" and "host remove", on the main thread. The last
+ * two remove a host name from cluster.cfg before they finish. They therefore record
+ * their operation in run/host-change, so that the same command can continue. */
+#include <getopt.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "client/cluster/membership/brokers.h"
+#include "client/cluster/membership/change.h"
+#include "client/cluster/membership/host.h"
+#include "client/cluster/membership/reconfigure.h"
+#include "client/cluster/service/apply.h"
+#include "client/cluster/service/preflight.h"
+#include "common/io.h"
+#include "common/memory.h"
+
+#define RECORD_FILE "host-change"
+enum { WANTED_BROKERS = 3, RECORD_MAX = 1024 };
+enum {
+    KEY_THIS_HOST = 256,
+    KEY_BROKER,
+    KEY_NO_BROKER,
+    KEY_NO_WORKER,
+    KEY_DATA,
+    KEY_LOCATION,
+    KEY_FORCE,
+    KEY_DRY_RUN
+};
+
+#define DRY_RUN_HELP "only check the preconditions and show the plan"
+
+const tool_option_t host_add_options[] = {
+    {KEY_THIS_HOST, "this-host", "NAME",
+     "first move the nodes at 127.0.0.1 to NAME, the network name of this machine"},
+    {KEY_BROKER, "broker", NULL, "add a broker even if the cluster has three"},
+    {KEY_NO_BROKER, "no-broker", NULL, "add no broker"},
+    {KEY_NO_WORKER, "no-worker", NULL, "add no worker"},
+    {KEY_DATA, "data", "DIR,…",
+     "store chunks in these directories (default: data/NAME, next to cluster.cfg)"},
+    {KEY_LOCATION, "location", "PLACE",
+     "set the worker's failure domains, such as rack1/host1 (default: HOST/NAME)"},
+    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {0},
+};
+
+const tool_option_t host_replace_options[] = {
+    {KEY_FORCE, "force", NULL, "continue even if some chunks have no other replica"},
+    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {0},
+};
+
+const tool_option_t host_remove_options[] = {
+    {KEY_FORCE, "force", NULL,
+     "accept fewer than three brokers, and give up the replicas of dead workers"},
+    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
+    {0},
+};
+
+typedef struct request {
+    change_t change;
+    char **hosts;
+    int n_hosts;
+    const char *this_host, *data, *location;
+    bool broker, no_broker, no_worker;
+} request_t;
+
+/* Returns whether HOST has a node of ROLE, or any node if ROLE is NULL. */
+static bool has_node (const cluster_t *cluster, const char *host, const char *role)
+{
+    const cluster_node_t *node;
+    const char *its_role;
+
+    for (size_t i = 0; (node = cluster_member (cluster, i, &its_role)); i++)
+        if (strcasecmp (node->host, host) == 0 &&
+            (!role || strcmp (role, its_role) == 0))
+            return true;
+    return false;
+}
+
+static int show_plan (draft_t *draft)
+{
+    const int status = draft_preflight (draft, 0);
+
+    if (status == 0) {
+        tool_say ("plan:\n");
+        draft_print (draft);
+    }
+    return status;
+}
+
+static int join_hosts (change_t *change, draft_t *draft, char **hosts, int n)
+{
+    int status = draft_commit (draft);
+
+    if (status == 0)
+        status = reconfigure_spread (change->dir, NULL);
+    for (int i = 0; status == 0 && i < n; i++) {
+        nodes_t *nodes = change_nodes_on (change, hosts[i]);
+        status = change_join (change, nodes);
+        nodes_destroy (&nodes);
+    }
+    return status;
+}
+
+/* --- host add --- */
+
+/* A host keeps the nodes that it has, so a repeated command adds nothing. */
+static void add_nodes (const request_t *self, draft_t *draft)
+{
+    for (int i = 0; i < self->n_hosts; i++) {
+        draft_node_t node = {.role = "broker", .host = self->hosts[i], .port = -1};
+        if (!self->no_broker && !has_node (draft->cluster, node.host, "broker") &&
+            (self->broker || draft->cluster->n_brokers < WANTED_BROKERS))
+            draft_add (draft, node, NULL);
+        node.role = "worker";
+        node.data = self->data;
+        node.location = self->location;
+        if (!self->no_worker && !has_node (draft->cluster, node.host, "worker"))
+            draft_add (draft, node, NULL);
+        if (draft->text && !has_node (draft->cluster, node.host, NULL))
+            tool_usage ("%s would get no node: --no-worker needs --broker", node.host);
+    }
+}
+
+/* The existing nodes restart at their new address before any node is added. */
+static int leave_loopback (request_t *self)
+{
+    change_t *change = &self->change;
+    draft_t draft = draft_open (change->dir);
+
+    draft_leave_loopback (&draft, self->this_host);
+    int status = draft_commit (&draft);
+    draft_clear (&draft);
+    if (status == 0)
+        status = apply_cluster (change->dir, &(apply_plan_t){0});
+    return status ? status : change_refresh (change);
+}
+
+static int add_hosts (request_t *self)
+{
+    change_t *change = &self->change;
+    draft_t draft = draft_open (change->dir);
+
+    if (self->this_host)
+        draft_leave_loopback (&draft, self->this_host);
+    add_nodes (self, &draft);
+    int status = show_plan (&draft);
+    draft_clear (&draft);
+    if (status != 0 || change->dry_run ||
+        (self->this_host && (status = leave_loopback (self)) != 0))
+        return status;
+    draft = draft_open (change->dir);
+    add_nodes (self, &draft);
+    status = join_hosts (change, &draft, self->hosts, self->n_hosts);
+    draft_clear (&draft);
+    if (status == 0 && change->status.replicas == 1)
+        tool_error (NULL, "warning: each chunk has only one replica; keep two with "
+                          "'dfs-client admin policy set default --replicas 2'");
+    return status;
+}
+
+/* --- the record of an unfinished command --- */
+
+static char *describe (const request_t *self, const char *operation)
+{
+    return memory_printf ("%s %s %s\n", operation, self->hosts[0],
+                          self->hosts[self->n_hosts - 1]);
+}
+
+static bool was_begun (const request_t *self, const char *operation)
+{
+    char *path = node_path (self->change.cluster->run_dir, RECORD_FILE, "");
+    char *wanted = describe (self, operation);
+    void *text = NULL;
+    size_t len;
+    const bool begun = io_slurp (path, RECORD_MAX, &text, &len, NULL) == 0 &&
+                       strcasecmp (text, wanted) == 0;
+
+    free (text);
+    free (wanted);
+    free (path);
+    return begun;
+}
+
+/* Deletes the record if OPERATION is NULL. */
+static int record (const request_t *self, const char *operation)
+{
+    char *path = node_path (self->change.cluster->run_dir, RECORD_FILE, "");
+    char *text = operation ? describe (self, operation) : NULL;
+    dfs_error_t err = {0};
+    const int rc = self->change.dry_run ? 0
+                   : text ? io_replace (path, text, strlen (text), 0644, &err)
+                          : io_unlink (path, &err);
+
+    free (text);
+    free (path);
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
+/* --- host remove --- */
+
+static int no_such_host (const request_t *self)
+{
+    tool_error (self->hosts[0], "no such host in %s", self->change.cluster->path);
+    return dfs_error_status (DFS_ENOENT);
+}
+
+static void print_removal (const node_t *node)
+{
+    tool_say ("  %sremove %s %s\n", change_is (node, "worker") ? "drain and " : "",
+              node->role, node->config->name);
+}
+
+static int remove_nodes (request_t *self)
+{
+    change_t *change = &self->change;
+    nodes_t *nodes = change_nodes_on (change, self->hosts[0]);
+    const int status = change_next (nodes, NULL) ? change_remove (change, nodes, true)
+                       : change->dry_run         ? 0
+                                                 : change_finish_removal (change);
+
+    nodes_destroy (&nodes);
+    return status ? status : record (self, NULL);
+}
+
+/* A drain cannot finish unless each replica has a worker. */
+static int check_workers (const change_t *change, const nodes_t *nodes)
+{
+    size_t staying = 0, draining = 0;
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++) {
+        if (!change_is (node, "worker") || node->config->bucket.url)
+            continue;
+        const bool up = change_in_service (change, node->config->name);
+        staying += !node->chosen && up;
+        draining += node->chosen && (up || !change->force);
+    }
+    if (draining == 0 || staying >= change->status.replicas)
+        return change_check_lost (change, nodes);
+    tool_error (NULL,
+                "chunks need %u replicas, but only %zu of the other workers are up: "
+                "add a host first, or use 'dfs-cluster host replace'",
+                change->status.replicas, staying);
+    return dfs_error_status (DFS_EINUSE);
+}
+
+static int remove_host (request_t *self)
+{
+    change_t *change = &self->change;
+
+    if (!has_node (change->cluster, self->hosts[0], NULL))
+        return was_begun (self, "remove") ? remove_nodes (self) : no_such_host (self);
+    nodes_t *nodes = change_nodes_on (change, self->hosts[0]);
+    int status = brokers_check_removal (&change->status, nodes, change->force);
+    if (status == 0)
+        status = check_workers (change, nodes);
+    if (status == 0) {
+        tool_say ("plan:\n");
+        EACH_CHOSEN (node, nodes)
+            print_removal (node);
+        status = record (self, "remove");
+    }
+    nodes_destroy (&nodes);
+    return status ? status : remove_nodes (self);
+}
+
+/* --- host replace --- */
+
+/* Starts the nodes of the host FROM on the machine that has the name TO now. */
+static int renew_host (request_t *self, const char *from, const char *to)
+{
+    change_t *change = &self->change;
+    nodes_t *nodes = change_nodes_on (change, from);
+    draft_t draft = draft_open (change->dir);
+    int status = brokers_check_removal (&change->status, nodes, true);
+
+    EACH_CHOSEN (node, nodes)
+        draft_move (&draft, node, to, NULL);
+    if (status == 0)
+        status = change_check_lost (change, nodes);
+    if (status == 0 && strcasecmp (from, to) == 0)
+        status = preflight_hosts (nodes, 0);
+    if (status == 0 && (status = show_plan (&draft)) == 0) {
+        EACH_CHOSEN (node, nodes)
+            tool_say ("  start %s %s with a new key\n", node->role, node->config->name);
+        status = record (self, "renew");
+    }
+    if (status == 0 && !change->dry_run)
+        status = change_renew (change, nodes, &draft);
+    draft_clear (&draft);
+    nodes_destroy (&nodes);
+    return status ? status : record (self, NULL);
+}
+
+/* Moves the gateways and links. */
+static int move_services (change_t *change, const char *from, const char *to)
+{
+    nodes_t *nodes = change_nodes_on (change, from);
+    draft_t draft = draft_open (change->dir);
+
+    EACH_CHOSEN (node, nodes)
+        if ((node->chosen = node->config->n_data == 0))
+            draft_move (&draft, node, to, NULL);
+    const int status =
+        change_next (nodes, NULL) ? change_renew (change, nodes, &draft) : 0;
+    draft_clear (&draft);
+    nodes_destroy (&nodes);
+    return status;
+}
+
+/* Replaces a working host without a loss of redundancy: its successors join first. */
+static int migrate_host (request_t *self, const char *from, char *to)
+{
+    change_t *change = &self->change;
+    nodes_t *nodes = change_nodes_on (change, from);
+    draft_t first_step = draft_open (change->dir), plan = draft_open (change->dir);
+
+    EACH_CHOSEN (node, nodes)
+        if (node->config->n_data == 0)
+            draft_move (&plan, node, to, NULL);
+        else if (!has_node (change->cluster, to, NULL)) {
+            draft_clone (&first_step, node, to);
+            draft_clone (&plan, node, to);
+        }
+    int status = change_check_lost (change, nodes);
+    if (status == 0 && (status = show_plan (&plan)) == 0) {
+        EACH_CHOSEN (node, nodes)
+            if (node->config->n_data > 0)
+                print_removal (node);
+        status = record (self, "migrate");
+    }
+    if (status == 0 && !change->dry_run) {
+        status = join_hosts (change, &first_step, &to, 1);
+        if (status == 0)
+            status = move_services (change, from, to);
+        if (status == 0)
+            status = remove_nodes (self);
+    }
+    draft_clear (&plan);
+    draft_clear (&first_step);
+    nodes_destroy (&nodes);
+    return status;
+}
+
+static int replace_host (request_t *self)
+{
+    const cluster_t *cluster = self->change.cluster;
+    char *from = self->hosts[0], *to = self->hosts[self->n_hosts - 1];
+    const cluster_node_t *node;
+
+    if (was_begun (self, "migrate"))
+        return migrate_host (self, from, to);
+    if (!has_node (cluster, from, NULL))
+        return was_begun (self, "renew") && has_node (cluster, to, NULL)
+                   ? renew_host (self, to, to)
+                   : no_such_host (self);
+    if (strcasecmp (from, to) == 0)
+        return renew_host (self, from, to);
+    if (has_node (cluster, to, NULL)) {
+        tool_error (to,
+                    "this host is already in the cluster; to continue without %s, "
+                    "use 'dfs-cluster host remove'",
+                    from);
+        return dfs_error_status (DFS_EEXIST);
+    }
+    for (size_t i = 0; (node = cluster_member (cluster, i, NULL)); i++)
+        if (strcasecmp (node->host, from) == 0 &&
+            change_in_service (&self->change, node->name))
+            return migrate_host (self, from, to);
+    return renew_host (self, from, to);
+}
+
+/* --- the command --- */
+
+static void read_request (request_t *self, int argc, char **argv)
+{
+    const char *value;
+
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
+        self->this_host = key == KEY_THIS_HOST ? value : self->this_host;
+        self->data = key == KEY_DATA ? value : self->data;
+        self->location = key == KEY_LOCATION ? value : self->location;
+        self->broker |= key == KEY_BROKER;
+        self->no_broker |= key == KEY_NO_BROKER;
+        self->no_worker |= key == KEY_NO_WORKER;
+        self->change.force |= key == KEY_FORCE;
+        self->change.dry_run |= key == KEY_DRY_RUN;
+    }
+    tool_check (argc, argv);
+    self->change.dir = argv[optind + 1];
+    self->hosts = argv + optind + 2;
+    self->n_hosts = argc - optind - 2;
+    if (self->no_broker && (self->broker || self->no_worker))
+        tool_usage ("--no-broker cannot be combined with --broker or --no-worker");
+    if (self->location && self->n_hosts > 1)
+        tool_usage ("--location applies to one host: add the hosts one at a time");
+    if (self->this_host &&
+        (cluster_is_loopback (self->this_host) || !node_is_local (self->this_host)))
+        tool_usage (
+            "--this-host: '%s' is not a network name or address of this machine",
+            self->this_host);
+}
+
+int verb_host (int argc, char **argv)
+{
+    request_t self = {0};
+    change_t *change = &self.change;
+
+    read_request (&self, argc, argv);
+    const char *subcommand = argv[optind];
+    int status = change_begin (change);
+    /* An interrupted --this-host may have left the cluster stopped. */
+    if (status == 0 && !self.this_host && (status = change_refresh (change)) == 0)
+        status = brokers_check_versions (change->dfs);
+    if (status == 0)
+        status = strcmp (subcommand, "add") == 0      ? add_hosts (&self)
+                 : strcmp (subcommand, "remove") == 0 ? remove_host (&self)
+                                                      : replace_host (&self);
+    if (status == 0 && change->dry_run)
+        tool_say ("nothing was changed\n");
+    else if (status == 0) {
+        brokers_print_voters (change->dfs);
+        tool_say ("wait until 'dfs-client status' reports ok before you work on "
+                  "another host\n");
+    }
+    change_end (change);
+    return status;
+}
