@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="The test hosts have the properties on which the other tests rely"
 . "${srcdir:-.}/t/hosts/lib.sh"
+. "$srcdir/t/hosts/lib/pages.sh"
 
 test_expect_success 'only the account "me" has ssh and sudo, and there is no route out' '
     hosts_up workstation store1 && test "$(ws ssh store1 sudo id -un)" = root &&
@@ -34,6 +35,26 @@ test_expect_success 'the check of the writer notices a changed file' '
     ws "dfs-cluster init local --workers 1 --replicas 1 && dfs-cluster start local" && use_cluster /home/me/local &&
     writer_start && writer_check && writer_no_errors && read -r _ name <shared/writer/acknowledged &&
     echo changed | dfs-client put - "/written/$name" && test_must_fail writer_check
+'
+
+cat >page.md <<'PAGE'
+<!-- test: false -->
+<!-- hosts: hosts_up_bare store1 -->
+<!-- on: store1 -->
+<!-- input: sudo tee /etc/example -->
+```ini
+text
+```
+<!-- hosts: host_reboot store1 -->
+```console
+$ cat /etc/example /etc/hostname
+text
+store1
+$ false
+```
+PAGE
+test_expect_success 'a page continues after a reboot, and fails at a wrong command' '
+    test_must_fail run_page page.md >out && test "$(grep FAULT out)" = "FAULT page.md:13: the exit status is 1, not 0"
 '
 
 test_done
