@@ -53,7 +53,7 @@ test_expect_success 'an edit of the initial policy is reported as having no effe
 '
 
 test_expect_success 'edits that would lose data or votes are refused, and so is a typo' '
-    refuses remove-worker "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/b1|data/other|" &&
+    refuses remove-worker "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/w1|data/other|" &&
     refuses add-broker "/^brokers/a\\    b2\n        data = data/b2" && refuses "cluster.cfg:[0-9]*: .*sizee" "s/^    size/&e/" &&
     test ! -e c/data/other
 '
@@ -70,6 +70,11 @@ test_expect_success 'a gateway accepts PEM files from Windows, and survives a wr
 
 test_expect_success 'a removed gateway stops, and the data is intact' '
     dfs-cluster gateway remove c g1 && test ! -e c/run/g1.ready && dfs-client cat /file | cmp - file
+'
+
+test_expect_success 'apply does not start an empty broker next to workers that have data' '
+    dfs-cluster stop c && rm -r c/data/b1 c/run/b1.marks && test_must_fail dfs-cluster apply c 2>err &&
+    grep -q "dfs-cluster recover" err && test ! -e c/data/b1
 '
 
 test_done

@@ -20,7 +20,13 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-enum { RELOAD_MS = 20000, POLL_MS = 20, QUERY_MS = 10000, WAIT_MS = 600000 };
+enum {
+    RELOAD_MS = 20000,
+    POLL_MS = 20,
+    QUERY_MS = 10000,
+    SETTLE_MS = 5000,
+    WAIT_MS = 600000
+};
 
 typedef struct apply {
     const apply_plan_t *plan;
@@ -298,10 +304,10 @@ static int run (apply_t *self)
 {
     const apply_plan_t *plan = self->plan;
     nodes_t *nodes = self->nodes;
-    int status = plan->unchecked ? 0 : preflight_hosts (nodes, 0);
+    int status = plan->unchecked ? 0 : preflight_hosts (nodes, PREFLIGHT_METADATA);
 
     if (status) {
-        tool_error (NULL, "no host was changed; --skip-checks continues regardless");
+        tool_error (NULL, "no host was changed");
         return status;
     }
     survey (self);
@@ -332,6 +338,29 @@ static int run (apply_t *self)
     return status || plan->dry_run ? status : update_nodes (self);
 }
 
+/* Running nodes do not imply a healthy cluster, as on a host that was reinstalled. */
+static void warn_if_unhealthy (const cluster_t *cluster)
+{
+    const uint64_t deadline = clock_mono () + SETTLE_MS * MS;
+    dfs_error_t err = {0};
+    dfs_t *dfs = dfs_open (
+        &(dfs_options_t){.config = cluster->path, .timeout_ms = QUERY_MS}, &err);
+    bool healthy = false;
+
+    for (dfs_status_t status = {0};
+         dfs && !healthy && dfs_status (dfs, &status, &err) == 0;) {
+        healthy = strcmp (status.health, "ok") == 0;
+        dfs_status_clear (&status);
+        if (clock_mono () > deadline)
+            break;
+        process_pause (healthy ? 0 : 10 * POLL_MS);
+    }
+    if (!healthy)
+        tool_error (NULL, "warning: the cluster is not healthy; 'dfs-cluster status' "
+                          "shows the reason");
+    dfs_close (&dfs);
+}
+
 int apply_cluster (const char *dir, const apply_plan_t *plan)
 {
     apply_t self = {.plan = plan,
@@ -341,8 +370,10 @@ int apply_cluster (const char *dir, const apply_plan_t *plan)
     self.moves = memory_zalloc (self.nodes->n * sizeof *self.moves);
     int status = run (&self);
     tool_worst (&status, self.skipped);
-    if (status == 0 && !plan->dry_run)
+    if (status == 0 && !plan->dry_run) {
         tool_say ("all %zu nodes run with the current configuration\n", self.nodes->n);
+        warn_if_unhealthy (self.nodes->cluster);
+    }
     survey_free (self.nodes, self.views);
     free (self.moves);
     nodes_destroy (&self.nodes);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The checks of preflight.h that run on a node's own host. */
+#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -101,6 +102,19 @@ static bool has_moved (const cluster_t *cluster, const char *path)
     return found;
 }
 
+static bool has_content (const char *path)
+{
+    DIR *dir = opendir (path);
+    bool found = false;
+
+    for (const struct dirent *entry; dir && !found && (entry = readdir (dir));)
+        found = *entry->d_name != '.' && strcmp (entry->d_name, "dfs-mark") != 0 &&
+                strcmp (entry->d_name, "lost+found") != 0;
+    if (dir)
+        closedir (dir);
+    return found;
+}
+
 static void check_disks (const cluster_t *cluster, const node_t *node, bool running,
                          bool service, FILE *findings)
 {
@@ -109,7 +123,10 @@ static void check_disks (const cluster_t *cluster, const node_t *node, bool runn
         dfs_error_t err = {0};
         const int rc = seed_has_mark (cluster, node->role, node->config, i, &err);
         const bool known = seed_was_marked (cluster, node->config, i);
-        if (known && has_moved (cluster, path))
+        const bool moved = known && has_moved (cluster, path);
+        if (moved || (rc == 1 && has_content (path)))
+            fprintf (findings, "used %s\n", node->role);
+        if (moved)
             continue;
         if (service && host_mode_is_hidden (path) &&
             !node_path_below (cluster->dir, path))

@@ -25,6 +25,7 @@ typedef struct verdict {
     unsigned flags;
     remote_t *hosts;
     size_t n_hosts, failures;
+    bool has_metadata, has_chunks;
     time_t begun, ended;
 } verdict_t;
 
@@ -72,6 +73,9 @@ static void read_findings (verdict_t *self, const char *host, char *findings)
             continue;
         if (*kind == '@')
             report_peer (self, host, kind + 1, message);
+        else if (strcmp (kind, "used") == 0)
+            *(strcmp (message, "broker") == 0 ? &self->has_metadata
+                                              : &self->has_chunks) = true;
         else if (strcmp (kind, "clock") == 0)
             report_clock (self, host, strtoll (message, NULL, 10));
         else if (strcmp (kind, "version") == 0)
@@ -201,6 +205,11 @@ int preflight_hosts (nodes_t *nodes, unsigned flags)
     if (hosts_any (nodes))
         check_other_hosts (&self, nodes);
     check_this_machine (&self, nodes);
+    if ((flags & PREFLIGHT_METADATA) && self.failures == 0 && self.has_chunks &&
+        !self.has_metadata)
+        report (&self, NULL, true,
+                "the workers have data, but the brokers would start without metadata: "
+                "mount the brokers' disks, or run 'dfs-cluster recover'");
     hosts_free (&self.hosts, self.n_hosts);
     if (self.failures > 0)
         tool_error (NULL, "%zu check%s failed", self.failures,

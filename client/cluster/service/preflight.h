@@ -8,11 +8,12 @@
 
 #include "client/cluster/node.h"
 
-/* Each flag turns some failed checks into warnings. */
+/* The first three flags turn some failed checks into warnings. */
 enum {
     PREFLIGHT_ANY_VERSION = 1,
     PREFLIGHT_SERVING = 2, /* all except for ssh and versions: the nodes run already */
     PREFLIGHT_NEW_DISKS = 4, /* a data directory may have lost its label */
+    PREFLIGHT_METADATA = 8,  /* fails if workers have data, but no broker has any */
 };
 
 /* Checks ssh, sudo, versions, clocks, names, ports and disks for the chosen nodes,
@@ -20,7 +21,8 @@ enum {
 int preflight_hosts (nodes_t *nodes, unsigned flags);
 
 /* The next two functions write findings as lines of "KIND MESSAGE". KIND is "error",
- * "warning", "label" for a lost disk label, or "@HOST" for an unreachable host. */
+ * "warning", "label" for a lost disk label, or "@HOST" for an unreachable host. The
+ * line "used ROLE" reports a data directory in which a node has run. */
 /* Checks the chosen nodes of this machine. SERVICE says that systemd will run them. */
 void host_check_nodes (const nodes_t *nodes, bool service, FILE *findings);
 /* Checks that this machine reaches the ports that its chosen nodes need. */
