@@ -12,6 +12,7 @@
 #include "client/cluster/node.h"
 #include "client/cluster/process.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/shutdown/mounts.h"
 #include "client/cluster/verbs.h"
 
 enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING, KEY_DRY_RUN };
@@ -80,6 +81,8 @@ int verb_start (int argc, char **argv)
     call_t call = read_call (argc, argv);
     int status =
         lifecycle_start (call.nodes, call.wait_ms ? call.wait_ms : LIFECYCLE_START_MS);
+    if (!call.nodes->named)
+        mounts_resume (call.nodes->cluster);
     nodes_destroy (&call.nodes);
     return status;
 }

@@ -21,6 +21,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/verbs.c client/cluster/verbs.h
 include client/cluster/membership/local.mk
 include client/cluster/recovery/local.mk
+include client/cluster/shutdown/local.mk
 include client/cluster/service/local.mk
 
 bin_PROGRAMS += client/dfs-cluster

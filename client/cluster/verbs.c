@@ -2,6 +2,7 @@
 /* The dfs-cluster commands, grouped by topic, with their help text. */
 #include "client/cluster/service/commands.h"
 #include "client/cluster/verbs.h"
+#include "client/cluster/shutdown/shutdown.h"
 
 static const tool_verb_t setup_verbs[] = {
     {.name = "init",
@@ -75,6 +76,21 @@ static const tool_verb_t process_verbs[] = {
                     "and exits with status 1.",
      .examples = "dfs-cluster stop /srv/dfs\n"
                  "dfs-cluster stop /srv/dfs w2\n"},
+    {.name = "shutdown",
+     .args = "DIR",
+     .help = "stop the whole cluster, beginning with the mounts",
+     .options = shutdown_options,
+     .run = verb_shutdown,
+     .description =
+         "Stop the permanent mounts on the cluster's hosts, and the services that "
+         "require "
+         "them. Have all other mounts commit their buffered writes, and then stop all "
+         "nodes. If a host is unreachable or a mount may still hold writes, the "
+         "command "
+         "names it, continues, and exits with status 1.\n\n"
+         "Everything returns at the next boot, or with 'dfs-cluster start'.",
+     .examples = "dfs-cluster shutdown --dry-run ~/office\n"
+                 "dfs-cluster shutdown --poweroff ~/office\n"},
     {.name = "restart",
      .args = "DIR [NODE…]",
      .help = "restart nodes, together or one at a time",

@@ -1,0 +1,5 @@
+client_cluster_libcluster_a_SOURCES += \
+	client/cluster/shutdown/mounts.c \
+	client/cluster/shutdown/mounts.h \
+	client/cluster/shutdown/shutdown.c \
+	client/cluster/shutdown/shutdown.h

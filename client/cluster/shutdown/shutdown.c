@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements "shutdown", on the main thread. The power may be about to fail, so every
+ * step has a deadline, and a failed step does not prevent the later ones. */
+#include <getopt.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/cluster/hosts.h"
+#include "client/cluster/lifecycle.h"
+#include "client/cluster/shutdown/mounts.h"
+#include "client/cluster/shutdown/shutdown.h"
+#include "msgs/flush.h"
+
+enum { WAIT_S = 90, SSH_MS = 20000, REQUEST_MS = 10000, STOP_MS = 30000 };
+enum { KEY_DRY_RUN = 256, KEY_POWEROFF, KEY_WAIT, KEY_FLUSH_ONLY };
+
+const tool_option_t shutdown_options[] = {
+    {KEY_DRY_RUN, "dry-run", NULL, "only show the mounts, services and nodes"},
+    {KEY_POWEROFF, "poweroff", NULL, "also power off the hosts of the nodes"},
+    {KEY_WAIT, "wait", "SECONDS",
+     "wait this long for the services, and again for the mounts (default: 90)"},
+    {KEY_FLUSH_ONLY, "flush-only", NULL,
+     "stop nothing, and only flush the mounts if a node runs on this host"},
+    {0, NULL, NULL, NULL},
+};
+
+/* Leaves out the nodes of unreachable hosts, so that only this step waits for them.
+ * Sets *RUNNING if any node may run. */
+static int check_hosts (nodes_t *nodes, bool *running)
+{
+    size_t n;
+    remote_t *hosts =
+        mounts_hosts (nodes, "ls \"$dir\"/run/*.ready 2>/dev/null; true", &n);
+    int status = 0;
+
+    remote_run (hosts, n, SSH_MS);
+    for (const remote_t *host = hosts; host < hosts + n; host++) {
+        *running |= host->out_len > 0 || host->status != 0;
+        if (host->answered || !host->host)
+            continue;
+        tool_error (host->host, "continuing without this host");
+        status = TOOL_EXIT_FAILED;
+        for (node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+            node->chosen &= strcmp (node->config->host, host->host) != 0;
+    }
+    hosts_free (&hosts, n);
+    return status;
+}
+
+/* A server has only the keys of its nodes, and a workstation may have none of them. */
+static dfs_t *connect_to (const cluster_t *cluster)
+{
+    dfs_options_t options = {
+        .config = cluster->path, .user = FLUSH_NODE_USER, .timeout_ms = REQUEST_MS};
+    dfs_error_t err;
+    dfs_t *dfs = dfs_open (&options, &err);
+
+    options.user = NULL;
+    if (!dfs && (err.code == DFS_ECONFIG || err.code == DFS_EAUTH))
+        dfs = dfs_open (&options, &err);
+    if (!dfs)
+        tool_error (NULL, "cannot reach the mounts: %s", err.text);
+    return dfs;
+}
+
+static int flush_only (const char *dir, unsigned wait_s)
+{
+    nodes_t *nodes = nodes_new (dir, NULL, 0, true);
+    cluster_ready_t ready;
+    bool running = false;
+    int status = 0;
+
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        running |=
+            cluster_ready_read (nodes->cluster, node->config->name, &ready, NULL) == 0;
+    if (running) {
+        dfs_t *dfs = connect_to (nodes->cluster);
+        status = dfs ? mounts_flush (dfs, wait_s) : TOOL_EXIT_FAILED;
+        dfs_close (&dfs);
+    } else
+        tool_say ("no node runs on this host, so the mounts were not flushed\n");
+    nodes_destroy (&nodes);
+    return status;
+}
+
+static int secure_writes (const nodes_t *nodes, unsigned wait_s, bool dry_run)
+{
+    dfs_t *dfs = connect_to (nodes->cluster);
+
+    if (!dfs)
+        return TOOL_EXIT_FAILED;
+    int status = mounts_stop (dfs, nodes, wait_s, dry_run);
+    if (!dry_run)
+        tool_worst (&status, mounts_flush (dfs, wait_s));
+    dfs_close (&dfs);
+    return status;
+}
+
+#define IF_SERVICE                                                                     \
+    "test $mode = service || { echo \"$(uname -n): cannot power off a host whose "     \
+    "nodes do not run under systemd\" >&2; exit 1; }; "
+
+/* The delay lets ssh and this program finish, even on one of the hosts. */
+static int power_off (const nodes_t *nodes, bool dry_run)
+{
+    size_t n;
+    remote_t *hosts = mounts_hosts (
+        nodes,
+        dry_run ? IF_SERVICE "echo \"$(uname -n): would power off\""
+                : IF_SERVICE
+            "systemd-run -q --on-active=10 --timer-property=AccuracySec=1 "
+            "systemctl poweroff && echo \"$(uname -n): powers off in 10 s\"",
+        &n);
+    const int status = hosts_run (hosts, n, SSH_MS);
+
+    hosts_free (&hosts, n);
+    return status;
+}
+
+int verb_shutdown (int argc, char **argv)
+{
+    bool dry_run = false, poweroff = false, flush = false, running = false;
+    unsigned wait_s = WAIT_S;
+    const char *value;
+
+    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
+        dry_run |= key == KEY_DRY_RUN;
+        poweroff |= key == KEY_POWEROFF;
+        flush |= key == KEY_FLUSH_ONLY;
+        if (key == KEY_WAIT)
+            wait_s = (unsigned)tool_number ("--wait", value, 86400);
+    }
+    tool_operands (argc, 1, 1);
+    if (wait_s == 0)
+        tool_usage ("--wait needs at least one second");
+    if (flush && (dry_run || poweroff))
+        tool_usage ("--flush-only excludes --dry-run and --poweroff");
+    if (flush)
+        return flush_only (argv[optind], wait_s);
+    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+    int status = check_hosts (nodes, &running);
+    if (running)
+        tool_worst (&status, secure_writes (nodes, wait_s, dry_run));
+    for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
+        if (dry_run && node->chosen)
+            printf ("%s %s: would stop\n", node->role, node->config->name);
+    if (!dry_run)
+        tool_worst (&status, lifecycle_stop (nodes, STOP_MS));
+    if (poweroff)
+        tool_worst (&status, power_off (nodes, dry_run));
+    nodes_destroy (&nodes);
+    return status;
+}
