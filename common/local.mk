@@ -41,7 +41,8 @@ common_libcommon_la_SOURCES = \
 	common/metrics/metrics.c common/metrics/metrics.h \
 	common/daemon/daemon.c common/daemon/daemon.h \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
-	common/daemon/fatal.c common/daemon/fatal.h
+	common/daemon/fatal.c common/daemon/fatal.h \
+	common/daemon/recheck.c common/daemon/recheck.h
 common_libcommon_la_LIBADD = $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h
 

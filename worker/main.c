@@ -6,10 +6,13 @@
 #include <unistd.h>
 
 #include "common/daemon/daemon_options.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "config.h"
+#include "msgs/config/node_files.h"
+#include "msgs/mark.h"
 #include "worker/bucket/bucket.h"
 #include "worker/context.h"
 #include "worker/offline.h"
@@ -133,6 +136,47 @@ static const metrics_server_family_t families[] = {
     {0},
 };
 
+typedef struct watched {
+    const cluster_t *cluster;
+    const cluster_node_t *node;
+    bool absent[CLUSTER_DISKS]; /* an earlier check found no label */
+} watched_t;
+
+/* The store opens its disks only once, so a disk that is mounted late needs a restart.
+ */
+static int recheck_disks (watched_t *self, dfs_error_t *err)
+{
+    const cluster_node_t *node = self->node;
+    int result = DFS_OK;
+    mark_t mark;
+
+    for (size_t i = 0; i < node->n_data; i++) {
+        int rc = mark_expect (node->data[i], self->cluster->id, "worker", node->name,
+                              &mark, err);
+        if (rc == DFS_OK && self->absent[i]) {
+            fail (err, DFS_EAGAIN, "the disk %s has become available", node->data[i]);
+            return RECHECK_RESTART;
+        }
+        self->absent[i] |= rc == DFS_ENOTMARKED;
+        result = rc < 0 ? rc : result;
+    }
+    return result;
+}
+
+static int recheck (void *arg, dfs_error_t *err)
+{
+    watched_t *self = arg;
+    cluster_t *fresh =
+        node_files_check (self->cluster, "worker", self->node->name, err);
+
+    if (!fresh)
+        return err->code;
+    const cluster_bucket_t *bucket = &cluster_worker (fresh, self->node->name)->bucket;
+    int rc = bucket->url ? bucket_check (bucket, err) : DFS_OK;
+    cluster_destroy (&fresh);
+    return rc < 0 ? rc : recheck_disks (self, err);
+}
+
 static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t *node,
                 int signal_fd)
 {
@@ -141,6 +185,9 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
     dfs_error_t err = {0};
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
+    watched_t watched = {.cluster = cluster, .node = node};
+    recheck_disks (&watched, &err);
+    recheck_set (recheck, &watched);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
     if (rc == DFS_OK || rc == DFS_EEXIST)
         rc = metrics_server_start (&figures, node->metrics, families, &err);
@@ -245,5 +292,5 @@ int main (int argc, char **argv)
     int status = with_config (cluster, &options, signal_fd);
     cluster_destroy (&cluster);
     close (signal_fd);
-    return status;
+    return recheck_exit (status, argv);
 }

@@ -213,6 +213,34 @@ void master_keys_status (master_keys_t *self, master_keys_status_t *out)
     pthread_mutex_unlock (&self->lock);
 }
 
+int master_keys_check_source (master_keys_t *self, const cluster_t *cluster,
+                              dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    const uint64_t id = self->wanted[0];
+    const bool held = id && key_list_master (&self->keys, id);
+    dfs_error_t why = self->status.trouble;
+    bool found = false;
+    for (size_t i = 0; i < self->status.n; i++)
+        found |= self->status.ids[i] == id;
+    pthread_mutex_unlock (&self->lock);
+    if (held && !cluster->master_key_command) {
+        key_source_t source;
+        key_list_t keys = {0};
+
+        key_source_init (&source, cluster);
+        why.code = key_source_load (&source, NULL, &keys, &why);
+        found = why.code == DFS_OK && key_list_master (&keys, id);
+        key_list_clear (&keys);
+        key_source_clear (&source);
+    }
+    if (!held || found)
+        return DFS_OK;
+    return fail (err, DFS_ENOKEY,
+                 "the master key %016" PRIx64 " is only in memory: %.300s", id,
+                 why.code ? why.text : "the key source has a different key");
+}
+
 static int explain_missing (const master_keys_t *self, uint64_t id, dfs_error_t *err)
 {
     const master_keys_status_t *status = &self->status;

@@ -31,6 +31,10 @@ typedef struct master_keys_status {
 /* Waits briefly for the first attempt to read the source of CLUSTER. */
 master_keys_t *master_keys_new (const cluster_t *cluster);
 void master_keys_destroy (master_keys_t **self_p);
+/* Fails if the master key is in memory, but no longer in the source that CLUSTER names.
+ * This function reads a file. For a command, it uses the result of the last run. */
+int master_keys_check_source (master_keys_t *self, const cluster_t *cluster,
+                              dfs_error_t *err);
 /* Reads the source again. If CLUSTER is not NULL, it names the source from now on. */
 void master_keys_reload (master_keys_t *self, const cluster_t *cluster);
 /* Names the keys to load. They stay in memory even if the source loses them. */

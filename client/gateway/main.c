@@ -16,11 +16,13 @@
 #include "client/tool/tool.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/daemon_options.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "config.h"
 #include "msgs/auth/token.h"
+#include "msgs/config/node_files.h"
 #include "msgs/config/cluster_settings.h"
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;
@@ -160,6 +162,21 @@ static void reload (void *ctx)
     }
 }
 
+/* This check also picks up a renewed certificate. */
+static int recheck (void *arg, dfs_error_t *err)
+{
+    const gateway_t *g = arg;
+    const int rc = load_certificate (g->node, err);
+    cluster_t *fresh =
+        rc < 0 ? NULL
+               : node_files_check (g->cluster, "user", g->node->gateway.user, err);
+
+    if (!fresh)
+        return err->code;
+    cluster_destroy (&fresh);
+    return 0;
+}
+
 static const char *ready_text (void *ctx)
 {
     static char text[64];
@@ -183,6 +200,7 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int signal
     daemon_t self = {.gateway = {.cluster = cluster, .node = node}};
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
+    recheck_set (recheck, &self.gateway);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);
     if (rc == DFS_OK || rc == DFS_EEXIST)
         rc = daemon_run (modules, &self, signal_fd, -1, ready_path, ready_text, reload,

@@ -19,6 +19,7 @@
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/daemon_options.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -194,6 +195,15 @@ static int check_key (const cluster_t *cluster, dfs_error_t *err)
                : rc;
 }
 
+static int recheck (void *arg, dfs_error_t *err)
+{
+    cluster_t *fresh = cluster_load_client (((supervisor_t *)arg)->cluster->path, err);
+    const int rc = fresh ? check_key (fresh, err) : err->code;
+
+    cluster_destroy (&fresh);
+    return rc;
+}
+
 static int serve (const cluster_t *cluster, const daemon_options_t *options,
                   int signal_fd, dfs_error_t *err)
 {
@@ -213,6 +223,7 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
                options->level < 0 ? cluster->log_level : (unsigned)options->level);
     if (asprintf (&ready, "%s/%s.ready", cluster->run_dir, options->node) < 0)
         abort ();
+    recheck_set (recheck, &self);
     rc = io_mkdir (cluster->run_dir, 0755, err);
     if (rc == 0 || rc == DFS_EEXIST)
         rc = daemon_run (modules, &self, signal_fd, -1, ready, ready_text, NULL, err);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "common/daemon/daemon.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/log_queue.h"
@@ -222,7 +223,9 @@ int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fa
     if (rc == 0) {
         daemon_notify ("READY=1");
         log_info ("ready", NULL);
+        recheck_start ();
         rc = wait_end (signal_fd, fatal_fd, ready_path, reload, ctx, err);
+        recheck_stop ();
     }
     daemon_notify ("STOPPING=1");
     while (n > 0) {

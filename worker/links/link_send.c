@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "common/daemon/recheck.h"
 #include "common/log.h"
 #include "common/units.h"
 #include "config.h"
@@ -247,7 +248,8 @@ void send_heartbeat (broker_link_t *self, bool all)
     char trouble[200];
     fill_scrub (self, &scrub, &beat);
     hot_list_fill (&self->hot, &beat);
-    if (describe_trouble (self, trouble, sizeof trouble))
+    if (describe_trouble (self, trouble, sizeof trouble) ||
+        recheck_trouble (trouble, sizeof trouble))
         beat.trouble = trouble;
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     env.body_case = DFS__ENVELOPE__BODY_HEARTBEAT;

@@ -3,13 +3,16 @@
  * each handshake. */
 #include "client/gateway/http/tls.h"
 
+#include <gnutls/x509.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/io.h"
+#include "common/log.h"
 
-enum { PEM_MAX = 1024 * 1024, CHAIN_MAX = 16 };
+enum { PEM_MAX = 1024 * 1024, CHAIN_MAX = 16, HOUR = 3600, WARN_DAYS = 14 };
 
 typedef struct identity {
     gnutls_datum_t chain, key; /* PEM */
@@ -42,24 +45,60 @@ static int check_pair (const identity_t *self)
     return rc;
 }
 
+static bool same_text (const gnutls_datum_t *a, const gnutls_datum_t *b)
+{
+    return a->data && a->size == b->size && memcmp (a->data, b->data, a->size) == 0;
+}
+
+/* Warns in the last tenth of the lifetime, and at most WARN_DAYS before its end. */
+static void check_expiry (const gnutls_datum_t *chain, time_t now)
+{
+    gnutls_x509_crt_t leaf;
+    struct tm tm;
+    char date[32];
+
+    if (gnutls_x509_crt_init (&leaf) < 0)
+        return;
+    if (gnutls_x509_crt_import (leaf, chain, GNUTLS_X509_FMT_PEM) == 0) {
+        const time_t end = gnutls_x509_crt_get_expiration_time (leaf);
+        const time_t lifetime = end - gnutls_x509_crt_get_activation_time (leaf);
+
+        strftime (date, sizeof date, "%FT%TZ", gmtime_r (&end, &tm));
+        if (end <= now)
+            log_error ("certificate_expired", "at=%s", date);
+        else if (end - now < lifetime / 10 && (end - now) / HOUR / 24 < WARN_DAYS)
+            log_warn ("certificate_expires", "at=%s", date);
+    }
+    gnutls_x509_crt_deinit (leaf);
+}
+
 int tls_load (const char *certificate, const char *key, dfs_error_t *err)
 {
+    static time_t expiry_checked;
+    const time_t now = time (NULL);
     identity_t next = {0};
     int rc = read_pem (certificate, &next.chain, err);
 
     if (rc == 0)
         rc = read_pem (key, &next.key, err);
-    if (rc == 0 && (rc = check_pair (&next)) < 0)
+    pthread_mutex_lock (&lock);
+    const bool changed = rc == 0 && !(same_text (&current.chain, &next.chain) &&
+                                      same_text (&current.key, &next.key));
+    if (changed && (rc = check_pair (&next)) < 0)
         rc =
             fail (err, DFS_ECONFIG, "cannot use the certificate %s with the key %s: %s",
                   certificate, key, gnutls_strerror (rc));
-    if (rc >= 0) {
-        pthread_mutex_lock (&lock);
+    if (changed && rc >= 0) {
         const identity_t old = current;
         current = next;
         next = old;
-        pthread_mutex_unlock (&lock);
+        expiry_checked = 0;
     }
+    if (current.chain.data && now - expiry_checked >= HOUR) {
+        check_expiry (&current.chain, now);
+        expiry_checked = now;
+    }
+    pthread_mutex_unlock (&lock);
     if (next.key.data)
         explicit_bzero (next.key.data, next.key.size);
     free (next.key.data);

@@ -9,6 +9,7 @@
 
 #include "common/bytes.h"
 #include "common/clock.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"
@@ -38,6 +39,17 @@ void disk_fail (disk_t *self, int code, const char *text)
     log_error ("disk_failed", "disk=%s condition=%s err=\"%s\"", self->dir,
                worker_condition_name (self->condition), text);
     pthread_cond_broadcast (&self->room);
+}
+
+int disk_check_present (const disk_t *self, const volume_t *vol, dfs_error_t *err)
+{
+    char path[512];
+
+    snprintf (path, sizeof path, "%s/dfs-lock", self->dir);
+    int rc = recheck_file (self->lock_fd, path, err);
+    if (rc == DFS_OK && vol && volume_path (self, vol->number, path, sizeof path) == 0)
+        rc = recheck_file (vol->fd, path, err);
+    return rc;
 }
 
 int disk_writable (const disk_t *self, dfs_error_t *err)

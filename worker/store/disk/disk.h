@@ -202,6 +202,9 @@ void disk_close (disk_t **self_p);
  * fsync is never tried again: the kernel may have dropped what it could not write.
  * Locked. */
 void disk_fail (disk_t *self, int code, const char *text);
+/* Fails if the data directory, or VOL unless it is NULL, is no longer at its path. The
+ * lock is not needed. */
+int disk_check_present (const disk_t *self, const volume_t *vol, dfs_error_t *err);
 /* The file system refused space: with a quota it does not say so before. Locked. */
 void disk_refused (disk_t *self, int code);
 /* What others are told: a disk that is full is full, whoever says so. */

@@ -42,7 +42,9 @@ static bool wait_turn (disk_t *self)
 static void checkpoint (disk_t *self)
 {
     dfs_error_t err = {0};
-    int rc = disk_checkpoint (self, &err);
+    int rc = disk_check_present (self, NULL, &err);
+    if (rc == DFS_OK)
+        rc = disk_checkpoint (self, &err);
     if (rc == DFS_OK || error_passes (rc))
         return; /* the next one, with more space or memory, has the entries too */
     pthread_mutex_lock (&self->lock);

@@ -389,6 +389,8 @@ static void run_batch (disk_t *self)
         rc = sync_extents (self, w.volume, &err);
     if (rc == DFS_OK)
         rc = volume_sync (self, w.volume, &err);
+    if (rc == DFS_OK)
+        rc = disk_check_present (self, w.volume, &err);
     disk_idle (self, DISK_COMMITS);
     if (rc < 0) {
         if (held) {

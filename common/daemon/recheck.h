@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Repeats the startup checks of a daemon while it runs, so that a fault shows before
+ * the next start. The checks have their own thread, because they read disks. Any thread
+ * may call recheck_trouble and recheck_file, and the main thread calls the rest. */
+#ifndef COMMON_DAEMON_RECHECK_H
+#define COMMON_DAEMON_RECHECK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/error.h"
+
+enum { RECHECK_RESTART = 1 };
+
+/* Returns 0, the error that the next start would meet, or RECHECK_RESTART with the
+ * reason in ERR. A result counts only if it comes twice in a row, because a deployment
+ * replaces several files. */
+typedef int (recheck_f) (void *arg, dfs_error_t *err);
+
+void recheck_set (recheck_f *check, void *arg);
+/* daemon_run calls these functions while all modules are running. */
+void recheck_start (void);
+void recheck_stop (void);
+/* Returns true if the check fails, and describes the fault in printable ASCII. CAP may
+ * be 0. */
+bool recheck_trouble (char *text, size_t cap);
+/* Starts the program again if the check has asked for that. Otherwise returns STATUS.
+ */
+int recheck_exit (int status, char **argv);
+
+/* Fails with DFS_EIO if PATH is missing, or is no longer the open file FD. Writes to
+ * such a file succeed, but the next start would not find them. */
+int recheck_file (int fd, const char *path, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* A gateway has the role "user", and needs no list of workers. */
+#include "msgs/config/node_files.h"
+
+#include <string.h>
+
+#include "msgs/auth/keys.h"
+
+cluster_t *node_files_check (const cluster_t *running, const char *role,
+                             const char *name, dfs_error_t *err)
+{
+    const bool user = strcmp (role, "user") == 0;
+    cluster_t *cluster =
+        (user ? cluster_load_client : cluster_load) (running->path, err);
+    keypair_t pair;
+    int rc = DFS_OK;
+
+    if (!cluster)
+        return NULL;
+    if (memcmp (cluster->id, running->id, sizeof cluster->id) != 0)
+        rc = fail (err, DFS_ECLUSTER, "%s has another cluster ID", cluster->path);
+    else if (!user && !(strcmp (role, "broker") == 0 ? cluster_broker (cluster, name)
+                                                     : cluster_worker (cluster, name)))
+        rc = fail (err, DFS_ECONFIG, "%s does not list %s %s", cluster->path, role,
+                   name);
+    else if (cluster->secure)
+        rc = keys_load_secret (cluster->keys_dir, role, name, &pair, err);
+    explicit_bzero (&pair, sizeof pair);
+    for (size_t i = 0;
+         rc == DFS_OK && !user && cluster->secure && i < cluster->n_brokers; i++)
+        rc = keys_load_public (cluster->keys_dir, "broker", cluster->brokers[i].name,
+                               &pair, err);
+    if (rc < 0)
+        cluster_destroy (&cluster);
+    return cluster;
+}
