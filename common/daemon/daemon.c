@@ -18,12 +18,14 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/log_queue.h"
 #include "common/net/resolve.h"
+#include "common/units.h"
 
 #define END_MOST 10 /* s, for what is done after daemon_run */
 
@@ -158,16 +160,19 @@ static int wait_end (int signal_fd, int fatal_fd, const char *ready_path,
     int period = usec ? (int)(strtoul (usec, NULL, 10) / 2000) : -1;
     if (period == 0)
         period = 1;
-    for (;;) {
+    for (uint64_t fed_ms = clock_mono () / MS;;) {
+        const uint64_t now_ms = clock_mono () / MS;
+        if (period > 0 && now_ms - fed_ms >= (uint64_t)period) {
+            feed_watchdog (ready_path);
+            fed_ms = now_ms;
+        }
         struct pollfd fds[2] = {
             {.fd = signal_fd, .events = POLLIN},
             {.fd = fatal_fd, .events = POLLIN},
         };
-        int rc = poll (fds, 2, period);
+        int rc = poll (fds, 2, period > 0 ? period - (int)(now_ms - fed_ms) : -1);
         if (rc < 0 && errno != EINTR)
             return fail_errno (err, "poll");
-        if (period > 0 && rc == 0)
-            feed_watchdog (ready_path);
         if (rc <= 0)
             continue;
         if (fds[1].revents)

@@ -214,6 +214,12 @@ static void test_watchdog (void **state)
     assert_string_equal (hear (rig, 30000), "WATCHDOG=1");
     daemon_beat ();
     assert_string_equal (hear (rig, 30000), "WATCHDOG=1");
+    /* Frequent reloads do not postpone it. */
+    daemon_beat ();
+    for (int i = 0; !hear (rig, 1)[0]; i++) {
+        assert_true (i < 10000);
+        send_signal (rig, SIGHUP);
+    }
     /* what was on its way when the beats ended may still come, but it ends */
     bool fed = true;
     for (int i = 0; i < 100 && fed; i++) {
