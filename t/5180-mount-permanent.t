@@ -60,8 +60,12 @@ test_expect_success FUSE 'a remount switches between ro and rw, and cannot add p
 
 test_expect_success FUSE 'a second mount is refused, unless the process of the first has died' '
     ln -s m link && test_expect_code 4 dfs-mount /open link/ && kill -9 $(mount_pid m) && wait_until 60 eval "! stat -f m" &&
-    test_must_fail touch m/lost && dfs-mount /open m/ && cat m/file && umount m && ! mountpoint m &&
-    umount closed missing && cluster_down c
+    test_must_fail touch m/lost && dfs-mount /open m/ && cat m/file && umount m && ! mountpoint m
+'
+
+test_expect_success FUSE 'in an outage, root can inspect and unmount the mount point' '
+    umount closed missing && dfs-mount -o cache=0s /open m && chmod 751 m && cluster_down c &&
+    test "$(stat -c %a m)" = 751 && umount m
 '
 
 test_done

@@ -59,10 +59,13 @@ test_expect_success 'an upgrade protects the mount point of an existing fstab li
     root_on desk "umount /srv/old && ! touch /srv/old/lost"
 '
 
+# A reload that blocks on a mount point lasts 90 seconds.
 test_expect_success 'after a boot without DNS and cluster, both lines are mounted, and writes arrive later' '
-    root_on desk "nft -f - && nft list ruleset >/etc/nftables.conf && systemctl enable nftables" <<-EOF &&
+    root_on desk "nft -f - && nft list ruleset >/etc/nftables.conf &&
+        systemctl --no-reload enable nftables" <<-EOF &&
 	table inet outage { chain out { type filter hook output priority 0; policy drop; }; }
 	EOF
+    wait_until 30 other_on desk "! timeout 1 stat /srv/projects" && root_on desk timeout 80 systemctl daemon-reload &&
     host_reboot desk && wait_until 30 root_on desk "systemctl is-active srv-projects.mount && systemctl is-active srv-old.mount" &&
     test "$(root_on desk stat -f -c %b /srv/old)" = 0 &&
     { writes desk /srv/projects & } && first=$! && { writes desk /srv/old & } && second=$! &&
@@ -126,7 +129,8 @@ test_expect_success 'root on a server gets the status, but no files and no admin
 test_expect_success 'the mount of a server waits for the other servers, and does not block its own nodes' '
     on store1 sudo dfs-mount --install $(invite store1) /srv/projects && writes store1 /srv/projects &&
     each host_power_cut store1 store2 store3 && host_boot store1 && wait_until 30 root_on store1 mountpoint /srv/projects &&
-    root_on store1 systemctl restart dfs-broker@b1 && { on store1 sudo dfs-client status || :; } | grep "^b1" &&
+    root_on store1 "systemctl daemon-reload && systemctl restart dfs-broker@b1" &&
+    { on store1 sudo dfs-client status || :; } | grep "^b1" &&
     { writes store1 /srv/projects & } && first=$! &&
     each host_boot store2 store3 && wait $first && wait_until 60 healthy && writer_progress && writer_check
 '

@@ -12,6 +12,8 @@
 #include "common/clock.h"
 #include "common/units.h"
 
+#define MOUNT_POINT_TIMEOUT (2 * SEC)
+
 /* Replies with ATTR, which the cluster confirmed at the monotonic time VALIDATED_AT.
  * MAY_WAIT is false for a setattr, which cannot wait for an invalidation because the
  * kernel blocks the file's writeback meanwhile. */
@@ -68,6 +70,11 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     request_begin (&request, req, id);
     mount_t *mount = request.mount;
     uint64_t validated_at = request.started_at;
+    /* systemd inspects each mount point during a reload, and does nothing else
+     * meanwhile. In an outage, root therefore gets the last attributes of the top
+     * directory. */
+    if (id == FUSE_ROOT_ID && fuse_req_ctx (req)->uid == 0)
+        request.deadline = request.started_at + MOUNT_POINT_TIMEOUT;
     open_file_t *open = open_files_find (mount->open_files, request.node);
     if (open) {
         rc =
@@ -77,6 +84,12 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         open_files_put (mount->open_files, open);
     } else
         rc = stat_closed (&request, &attr, &validated_at);
+    if (rc == DFS_ECANCELED && request.deadline) {
+        node_table_last_attr (mount->nodes, request.node, &attr);
+        attr.nlink = 1;
+        validated_at = request.started_at - mount->cache_ns;
+        rc = 0;
+    }
     /* The inode was deleted. Reply with its last attributes, because ESTALE would use
      * up the single retry that a following open needs. */
     if (rc == DFS_ESTALE && !open) {

@@ -47,6 +47,7 @@ void request_end (request_t *request)
 bool request_is_canceled (const request_t *request)
 {
     return (request->canceled && *request->canceled) ||
+           (request->deadline && clock_mono () > request->deadline) ||
            caller_is_dying (request->caller);
 }
 

@@ -20,6 +20,7 @@ typedef struct request {
     pthread_t thread;
     uint64_t started_at;         /* monotonic; 0 after request_end */
     const atomic_bool *canceled; /* an optional flag that cancels the request */
+    atomic_ullong deadline;      /* monotonic; cancels the request, unless it is 0 */
     TAILQ_ENTRY (request) link;  /* in the watchdog's list */
     dfs_error_t err;
 } request_t;
@@ -35,7 +36,8 @@ void request_end (request_t *request);
 /* Locks MUTEX, whose holder may be waiting for the cluster. Returns DFS_ECANCELED
  * instead if the request is canceled first. */
 int request_lock (const request_t *request, pthread_mutex_t *mutex);
-/* Returns true if the calling program is being killed, or if the cancel flag is set. */
+/* Returns true if the calling program is being killed, the cancel flag is set, or the
+ * deadline has passed. */
 bool request_is_canceled (const request_t *request);
 /* Replies with the errno for CODE, which is 0 or a DFS_E… code. */
 void request_reply (request_t *request, int code);
