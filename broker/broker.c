@@ -16,6 +16,7 @@
 #include "broker/peerlist.h"
 #include "broker/state/storage.h"
 #include "common/clock.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/rng.h"
@@ -24,6 +25,7 @@
 #include "config.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster_settings.h"
+#include "msgs/config/node_files.h"
 #include "msgs/level.h"
 #include "msgs/mark.h"
 #include "msgs/transport/sock.h"
@@ -392,10 +394,31 @@ static void stop_journal (void *ctx)
     peerlist_destroy (&self->peers);
 }
 
+static int recheck (void *ctx, dfs_error_t *err)
+{
+    broker_t *self = ctx;
+    const char *name = self->node->name;
+    char path[4200];
+
+    snprintf (path, sizeof path, "%s/lock", self->node->data[0]);
+    if (recheck_file (self->lock_fd, path, err) < 0) {
+        give_up (err, self);
+        return err->code;
+    }
+    cluster_t *fresh = node_files_check (self->cluster, "broker", name, err);
+    int rc =
+        fresh ? broker_check (fresh, cluster_broker (fresh, name), err) : err->code;
+    if (rc == DFS_OK)
+        rc = master_keys_check_source (self->master_keys, fresh, err);
+    cluster_destroy (&fresh);
+    return rc;
+}
+
 static int start_serving (void *ctx, dfs_error_t *err)
 {
     broker_t *self = ctx;
 
+    recheck_set (recheck, self);
     return links_start (self->links, self->journal, self->storage, err);
 }
 

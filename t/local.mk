@@ -51,6 +51,7 @@ SHELL_TESTS += \
 	t/3110-readonly.t \
 	t/3120-failing.t \
 	t/3130-disk-loss.t \
+	t/3135-vanished.t \
 	t/3140-kills.t \
 	t/3150-quiet-scrub.t \
 	t/3490-compression.t \
@@ -116,6 +117,7 @@ SHELL_TESTS += \
 	t/5160-mount-model.t \
 	t/5170-mount-security.t \
 	t/5180-mount-permanent.t \
+	t/5190-mount-shutdown.t \
 	t/5450-vault.t \
 	t/5460-key-safety.t \
 	t/5465-markers.t \

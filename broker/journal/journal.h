@@ -182,6 +182,7 @@ typedef struct journal_word {
     bool hangs;       /* nor while it does not go on */
     bool full;        /* no room: it leads only where nobody else has some */
     uint8_t master_key; /* 7 bits, which only the reactor interprets */
+    bool cannot_restart;      /* a file for the next start is missing or invalid */
     uint64_t missing_workers; /* bit ID % 64 of each worker that is not connected */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is

@@ -3,6 +3,7 @@
  * starts the cluster access, the S3 server and the web server in this order. The main
  * thread then waits for signals, and reloads the TLS certificate on request. */
 #include <malloc.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -167,6 +168,9 @@ static int recheck (void *arg, dfs_error_t *err)
 {
     const gateway_t *g = arg;
     const int rc = load_certificate (g->node, err);
+
+    if (rc > 0) /* the main thread records and logs the change */
+        kill (getpid (), SIGHUP);
     cluster_t *fresh =
         rc < 0 ? NULL
                : node_files_check (g->cluster, "user", g->node->gateway.user, err);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/metrics/histogram.h"
@@ -77,9 +78,11 @@ static void encode (wal_t *self, size_t at, const record_t *record)
 static int write_group (wal_t *self, size_t len, dfs_error_t *err)
 {
     int fd = wal_current (self)->fd;
+    char path[PATH_MAX + 32];
+    segment_path (self->dir, wal_current (self)->header.seq, path, sizeof path);
     uint64_t began = clock_mono ();
     if (io_pwrite (fd, self->group, len, self->end, err) ||
-        (!self->unsynced && io_fdatasync (fd, err))) {
+        (!self->unsynced && io_fdatasync (fd, err)) || recheck_file (fd, path, err)) {
         wrap (err, "cannot write journal segment %016" PRIx64 " at offset %" PRIu64,
               wal_current (self)->header.seq, self->end);
         return broken (self, err);

@@ -16,6 +16,7 @@ typedef struct state_check {
     uint8_t hash[16];     /* hash of the namespace after `index` */
     uint64_t index;       /* last applied entry */
     uint64_t proposed_at; /* monotonic time of the last proposal of a hash */
+    bool cannot_restart;  /* as last published */
     bool diverged;        /* a majority has a different namespace */
     bool suspect;         /* differs from the log, but no majority has confirmed that */
 } state_check_t;
@@ -34,6 +35,8 @@ void state_check_compare_clocks (links_t *links);
 void state_check_tick (links_t *links);
 /* Returns a status note if the namespace of broker M is corrupt or differs, or NULL. */
 char *state_check_broker_note (const links_t *links, const journal_member_t *m);
+/* Returns a status note if the next start of broker M would fail, or NULL. */
+char *state_check_restart_note (const links_t *links, const journal_member_t *m);
 /* Returns a status note if this broker's clock differs from the other clocks, or
  * NULL. */
 char *state_check_clock_note (const links_t *links);

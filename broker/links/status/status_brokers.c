@@ -132,7 +132,9 @@ static bool note_troubles (links_t *self, Dfs__ClusterStatusReply *out)
         status_add_note (self, out, lacks_key);
         char *lacks_workers = worker_check_note (&self->check->workers, self, m);
         status_add_note (self, out, lacks_workers);
-        healthy &= !lacks_key && !lacks_workers && !m->stalled;
+        char *no_restart = state_check_restart_note (self, m);
+        status_add_note (self, out, no_restart);
+        healthy &= !no_restart && !lacks_key && !lacks_workers && !m->stalled;
         if (m->stalled)
             status_note (self, out,
                          "broker %s is reachable, but makes no progress in storing the "

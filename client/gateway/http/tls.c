@@ -103,7 +103,7 @@ int tls_load (const char *certificate, const char *key, dfs_error_t *err)
         explicit_bzero (next.key.data, next.key.size);
     free (next.key.data);
     free (next.chain.data);
-    return rc < 0 ? rc : 0;
+    return rc < 0 ? rc : changed;
 }
 
 /* Each handshake gets its own copy, which GnuTLS frees. */

@@ -11,7 +11,8 @@
 /* TLS 1.2 and 1.3, with forward secrecy. */
 #define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-RSA"
 
-/* Reads two PEM files. After an error the previous certificate stays in use. */
+/* Reads two PEM files, and returns 1 if they have changed. After an error the previous
+ * certificate stays in use. An expiring certificate is logged at most once an hour. */
 int tls_load (const char *certificate, const char *key, dfs_error_t *err);
 gnutls_certificate_retrieve_function3 tls_retrieve;
 
