@@ -16,18 +16,16 @@ timed () {
 leads () {
     test "$(who_leads)" = "$1" || { dfs-client admin brokers transfer "$1" && false; }
 }
-# block RULE HOST…, unblock HOST…: drops the incoming packets that match an nftables rule.
+# block RULE HOST…: drops the incoming packets that match an nftables rule, until unblock or the end of the case.
 block () {
     local host
+    test_when_finished each unblock "${@:2}"
     for host in "${@:2}"; do
         root_on "$host" nft "table inet test { chain input { type filter hook input priority 0; $1 drop; }; }" || return
     done
 }
-unblock () {
-    local host
-    for host; do
-        root_on "$host" nft delete table inet test || return
-    done
+unblock () { # HOST
+    root_on "$1" nft flush ruleset
 }
 status_has () {
     dfs-client status >status.out
@@ -66,7 +64,7 @@ test_expect_success 'it returns at another address, and takes the place of a sec
 
 test_expect_success 'health names a follower that lacks a worker' '
     wait_until 30 leads b1 && block "ip saddr $(host_address store2) tcp dport 9001" store3 &&
-    timed "the note appears" wait_until 30 status_has "broker b3 is not connected to w2, so" &&
+    timed "the note appears" wait_until 12 status_has "broker b3 is not connected to w2, so" &&
     health_is degraded && test_expect_code 1 dfs-client status --check &&
     unblock store3 && timed "the note disappears" wait_until 30 healthy
 '
@@ -75,20 +73,30 @@ test_expect_success 'get names the port and the firewall if the stream ports are
     block "tcp dport 20000-20999" store1 store2 store3 &&
     test_must_fail dfs-client --timeout 6 get /data copy 2>err && cat err &&
     grep "worker w.: cannot connect to port 20... on store. (the firewall must allow" err &&
-    unblock store1 store2 store3 && writer_check
+    each unblock store1 store2 store3 && writer_check
 '
 
 test_expect_success 'put gives up and names the port if the port of the workers is closed' '
     block "ip saddr $(host_address workstation) tcp dport 9010" store1 store2 store3 &&
-    timed "put fails" test_expect_code 6 ws "head -c 300000 /dev/urandom >new && timeout 200 dfs-client --timeout 10 put new /new" 2>err &&
-    cat err && grep "worker w. at .*:9010 does not respond" err &&
-    unblock store1 store2 store3 && writer_progress && writer_check && writer_stop
+    timed "put fails" test_expect_code 6 ws "head -c 300000 /dev/urandom >new && timeout 200 dfs-client --verbose --timeout 10 put new /new" 2>err &&
+    cat err && grep "/new: worker w. at .*:9010 does not respond" err &&
+    test $(grep -c worker_gone err) -le 12 &&
+    each unblock store1 store2 store3 && writer_progress && writer_check && writer_stop
 '
 
 test_expect_success 'a mount follows the only broker of a cluster to its new address' '
     hosts_up store4 && ws "dfs-cluster init single --hosts store4 && dfs-cluster apply single &&
         mkdir single.mnt && dfs-mount --config single/cluster.cfg single.mnt" && mount_writes single.mnt &&
     host_new_address store4 && timed "the mount writes again" mount_writes single.mnt
+'
+
+test_expect_success 'a worker does not flood its log while a new cluster waits for its last broker' '
+    ws "dfs-cluster init waiting --brokers 3 --workers 1 && cd waiting &&
+        for node in broker:b1 broker:b2 worker:w1; do
+            setsid -f dfs-\${node%:*} --config cluster.cfg --node \${node#*:} >>/shared/waiting.log 2>&1 </dev/null
+        done" &&
+    wait_until 30 grep broker_says shared/waiting.log && wait_until 30 grep founding_waits shared/waiting.log &&
+    test $(grep -c "warn .* node=w1" shared/waiting.log) -le 10
 '
 
 test_done
