@@ -83,9 +83,10 @@ test_expect_success 'a second run readmits them, although a gateway cannot start
     test -s c/data/b2/previous.*/namespace/data.mdb && dfs-cluster stop c b1 && dfs-client cat /after | cmp - file
 '
 
-test_expect_success 'a backup is preferred to a survivor that was behind' '
+test_expect_success 'a backup is preferred to a survivor that was behind, also with a pending administrator key' '
     dfs-client put file /late && dfs-cluster restart c w1 && wait_until 60 backup_has /late &&
-    dfs-cluster stop c && rm -r c/data/b2 c/data/b3 && dfs-cluster recover --apply c >out && grep "metadata of worker" out &&
+    dfs-cluster stop c && rm -r c/data/b2 c/data/b3 && fails_with 6 "not active yet" dfs-cluster rescue c &&
+    dfs-cluster recover --apply c >out && grep "metadata of worker" out &&
     dfs-client cat /late | cmp - file && cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck
 '
 

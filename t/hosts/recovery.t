@@ -61,14 +61,17 @@ test_expect_success 'all brokers return from a backup, although a gateway lacks 
 
 test_expect_success 'recover refuses while a quorum serves on hosts that ssh does not reach' '
     root_on store2 systemctl stop ssh && root_on store3 systemctl stop ssh &&
-    test_expect_code 4 ws dfs-cluster recover --apply office 2>err && grep "a quorum" err
+    test_expect_code 4 ws dfs-cluster recover --apply office 2>err && grep "a quorum" err &&
+    test_expect_code 1 ws env DFS_USER=keyless dfs-cluster recover --apply office 2>err && grep "cannot check whether" err
 '
 
 # Without b3, every acknowledged change is in the log of b1.
 test_expect_success 'the last broker continues with all of its metadata' '
     dfs-client admin brokers transfer b2 && root_on store3 systemctl stop dfs-broker@b3 && writer_start && writer_progress &&
+    ws "mkdir mnt && dfs-mount mnt </dev/null >/dev/null 2>&1" &&
     dfs-client mkdir -p /new/{1..20} && each host_power_cut store2 store3 &&
     wait_until 60 status_says ": critical" && ws dfs-cluster recover --apply office && has_directories &&
+    ws "test -d mnt/new/20 && mkdir mnt/mounted" &&
     test_expect_code 6 dfs-client put /bin/bash /refused &&
     dfs-client admin policy set default --min-replicas 1 && writer_progress && writer_check
 '
@@ -79,8 +82,8 @@ test_expect_success 'lost hosts that boot together form no second cluster' '
 '
 
 test_expect_success 'new hosts bring the cluster back to three, and the old ones still stop' '
-    hosts_up store4 store5 && ws dfs-cluster host replace --apply office store2 store4 &&
-    ws dfs-cluster host replace --apply office store3 store5 && wait_until 180 healthy &&
+    hosts_up store4 store5 && ws dfs-cluster host replace office store2 store4 &&
+    ws dfs-cluster host replace office store3 store5 && wait_until 180 healthy &&
     each host_rollback store2 store3 && wait_until 60 is_fenced 2 && wait_until 60 is_fenced 3 &&
     host_power_cut store1 && writer_progress && writer_check && has_directories
 '

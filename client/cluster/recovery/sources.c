@@ -12,9 +12,11 @@
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
+#include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 
 #define VERB "resurrect" /* hosts with an earlier release know only this name */
-enum { SCAN_MS = 600000, LEADER_MS = 5000 };
+enum { SCAN_MS = 600000, LEADER_MS = 5000, PROBE_MS = 2000 };
 
 remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options)
 {
@@ -107,6 +109,21 @@ static void inspect (nodes_t *nodes, finding_t *found)
     remote_clear (&host);
 }
 
+/* A broker that accepts connections is not lost, and may have the newest metadata. */
+static void probe (finding_t *found)
+{
+    const cluster_node_t *node = found->node->config;
+    dfs_error_t err;
+    char address[64];
+
+    if (resolve_peer (node->host, node->port, address, sizeof address, RESOLVE_FULL_MS,
+                      &err) < 0 ||
+        tcp_probe (address, node->port, PROBE_MS) != TCP_PORT_OPEN)
+        return;
+    tool_error (node->name, "the broker is running, but ssh cannot reach its host");
+    found->state = FOUND_ERROR;
+}
+
 static void print_broker (const finding_t *found)
 {
     const char *name = found->node->config->name;
@@ -180,8 +197,10 @@ void sources_find (sources_t *self, nodes_t *nodes)
         if (i < nodes->cluster->n_brokers) {
             if (found->has_files)
                 inspect (nodes, found);
+            else if (found->state == FOUND_UNREACHABLE)
+                probe (found);
             print_broker (found);
-            may_run |= found->state != FOUND_CHECKED;
+            may_run |= found->state == FOUND_ERROR;
             best = &self->broker;
         }
         if (found->index && (!*best || sources_is_newer (found, *best)))
