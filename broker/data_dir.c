@@ -9,7 +9,7 @@
 
 #include "broker/broker.h"
 #include "broker/fence.h"
-#include "broker/journal/offline.h"
+#include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "broker/namespace/replicas/locations.h"
 #include "common/io.h"

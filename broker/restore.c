@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "broker/journal/offline.h"
+#include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "common/arena.h"
 #include "common/bytes.h"

@@ -43,7 +43,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/engine_news.c \
 	broker/journal/engine/engine_orders.c \
 	broker/journal/engine/journal_open.c \
-	broker/journal/offline.c broker/journal/offline.h \
+	broker/journal/engine/offline.c broker/journal/engine/offline.h \
 	broker/journal/engine/journal_private.h \
 	broker/journal/engine/log_retention.c broker/journal/engine/log_retention.h \
 	broker/journal/engine/queue.c broker/journal/engine/queue.h \

@@ -9,8 +9,8 @@ extern const tool_info_t cluster_info;
 extern const tool_verb_t maintenance_verbs[], recovery_verbs[];
 extern const tool_option_t init_options[], add_options[], remove_options[],
     start_options[], restart_options[], here_options[], mark_options[], log_options[],
-    deploy_options[], upgrade_options[], resurrect_options[], add_broker_options[],
-    remove_broker_options[], replace_options[], rescue_options[];
+    deploy_options[], upgrade_options[], add_broker_options[],
+    remove_broker_options[], replace_options[];
 
 int verb_init (int argc, char **argv);
 int verb_start (int argc, char **argv);
@@ -27,8 +27,6 @@ int verb_logs (int argc, char **argv);
 int verb_deploy (int argc, char **argv);
 int verb_export (int argc, char **argv);
 int verb_upgrade (int argc, char **argv);
-int verb_resurrect (int argc, char **argv);
-int verb_rescue (int argc, char **argv);
 int verb_mark (int argc, char **argv);
 int verb_env (int argc, char **argv);
 

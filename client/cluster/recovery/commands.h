@@ -14,6 +14,9 @@ int verb_rescue (int argc, char **argv);
 int verb_fetch (int argc, char **argv);
 /* Gives the user admin a new key, through the hosts of the chosen nodes. */
 int rescue_admin (nodes_t *nodes);
+/* Waits briefly for a leader to accept the local key of admin. Returns true if it does.
+ */
+bool rescue_await_key (const cluster_t *cluster);
 /* Checks the existing key, and copies its public half to hosts that missed a rescue. */
 int rescue_confirm (nodes_t *nodes);
 

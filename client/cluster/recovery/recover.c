@@ -297,6 +297,7 @@ static int carry_out (recovery_t *self)
 
     if (status != 0)
         return status;
+    rescue_await_key (cluster); /* a fetch without a quorum leaves it pending */
     dfs_t *dfs = dfs_open (&options, &err);
     status = dfs ? 0 : tool_fail (NULL, &err);
     for (size_t i = 0; dfs && i < cluster->n_brokers; i++) {

@@ -105,7 +105,7 @@ static bool signal_brokers (const nodes_t *nodes)
     return signaled;
 }
 
-static bool await_accepted (const cluster_t *cluster)
+bool rescue_await_key (const cluster_t *cluster)
 {
     const dfs_options_t options = {
         .config = cluster->path, .user = "admin", .timeout_ms = ACCEPT_MS};
@@ -132,7 +132,7 @@ int rescue_admin (nodes_t *nodes)
     if (create_key (cluster->keys_dir, &err) < 0)
         return tool_fail (NULL, &err);
     send_key (nodes, "rescue-admin"); /* only the leader's host must succeed */
-    if (!signal_brokers (nodes) || !await_accepted (cluster)) {
+    if (!signal_brokers (nodes) || !rescue_await_key (cluster)) {
         tool_error (NULL, "the new key is not active yet, because no leader has read "
                           "it: start the brokers, or use 'dfs-cluster recover' if they "
                           "have no quorum, and then run this command again");
@@ -154,7 +154,7 @@ int rescue_admin (nodes_t *nodes)
 
 int rescue_confirm (nodes_t *nodes)
 {
-    if (await_accepted (nodes->cluster))
+    if (rescue_await_key (nodes->cluster))
         return send_key (nodes, "user-admin");
     tool_error (NULL, "no leader has accepted the existing key of the user admin: if "
                       "the cluster is running, use 'dfs-cluster rescue'");

@@ -55,7 +55,6 @@ struct conn {
     void *fresh_arg;
     bool renew; /* another session is needed */
     uint64_t welcomes;
-    uint32_t incarnation; /* the highest of any welcome */
     bool used;       /* something was sent since conn_begin */
     bool resumes;    /* the session of the facts, by the last hello */
     dfs_error_t why; /* the last trouble */
@@ -433,11 +432,10 @@ static enum conn_news welcome (conn_t *self, const Dfs__Envelope *env)
                        body->version);
         return CONN_FAILED;
     }
-    if (body->epoch->incarnation < self->incarnation) {
+    if (body->epoch->incarnation < self->facts.incarnation) {
         broker_failed (self, DFS_EUNAVAIL, now, "has metadata from before a recovery");
         return CONN_NOTHING;
     }
-    self->incarnation = body->epoch->incarnation;
     /* It passed over whom this is about, and would take the gateway itself for them. */
     if (self->as && !body->speaks) {
         self->failed = true;

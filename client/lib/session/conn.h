@@ -19,6 +19,7 @@ typedef struct conn conn_t;
 /* What the welcome said. */
 typedef struct conn_facts {
     uint64_t session;
+    uint32_t incarnation; /* never decreases */
     uint64_t chunk_size;
     uint32_t policy;
     uint32_t replicas;

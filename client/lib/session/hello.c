@@ -36,6 +36,7 @@ int hello_send (void *sock, const hello_t *hello, uint64_t resume)
 void hello_read_welcome (const Dfs__Welcome *body, conn_facts_t *facts)
 {
     facts->session = body->session;
+    facts->incarnation = body->epoch->incarnation;
     facts->level_max = body->has_level_max ? body->level_max : LEVEL_FIRST;
     facts->level = body->has_level ? body->level : LEVEL_FIRST;
     if (body->policy) {

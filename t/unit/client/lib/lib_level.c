@@ -82,9 +82,22 @@ static void test_older_broker_read (void **state)
     dfs_file_close (&file);
 }
 
+static void test_superseded_broker (void **state)
+{
+    world_t *world = *state;
+    dfs_error_t err = {0};
+
+    assert_int_equal (dfs_mkdir (world->dfs, "/d", 0755, false, &err), 0);
+    world->fake->knobs.superseded = 3;
+    fake_restart_now (world->fake);
+    assert_int_equal (dfs_mkdir (world->dfs, "/e", 0755, false, &err), 0);
+    assert_int_equal (world->fake->knobs.superseded, 0); /* all three were refused */
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {CASE (test_older_broker),
+                                       CASE (test_superseded_broker),
                                        CASE (test_older_broker_read)};
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

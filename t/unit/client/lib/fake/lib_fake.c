@@ -103,7 +103,8 @@ static void hello (fake_t *self, const Dfs__Envelope *asked)
     body.version = 1;
     body.session = self->session;
     body.epoch = &epoch;
-    epoch.incarnation = 1;
+    epoch.incarnation = self->knobs.superseded == 0;
+    self->knobs.superseded -= self->knobs.superseded > 0;
     epoch.term = 1;
     policy.id = 1;
     policy.replicas = 1;

@@ -91,6 +91,7 @@ typedef struct fake_knobs {
     atomic_uint hang_ups;    /* before it listens again somebody else at its port
                                 takes so many connections and closes them */
     atomic_uint touch;       /* somebody has changed this inode */
+    atomic_uint superseded; /* this many welcomes have an earlier incarnation */
     atomic_uint old;         /* its program is of release 1 */
     atomic_uint hold; /* the first answer to the change of this number gets lost… */
     atomic_uint hold_ahead; /* … and all of them until others are that far ahead */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads a broker's log for a recovery, without changing it. The function runs on the
  * calling thread. It may fail if a running broker writes to the log meanwhile. */
-#ifndef BROKER_JOURNAL_OFFLINE_H
-#define BROKER_JOURNAL_OFFLINE_H
+#ifndef BROKER_JOURNAL_ENGINE_OFFLINE_H
+#define BROKER_JOURNAL_ENGINE_OFFLINE_H
 
 #include "broker/journal/journal.h"
 

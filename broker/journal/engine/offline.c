@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Treats an interrupted snapshot installation as journal_open would complete it. */
-#include "broker/journal/offline.h"
+#include "broker/journal/engine/offline.h"
 
 #include <inttypes.h>
 #include <stdio.h>
