@@ -61,8 +61,8 @@ test_expect_success 'all brokers return from a backup, although a gateway lacks 
 
 test_expect_success 'recover refuses while a quorum serves on hosts that ssh does not reach' '
     root_on store2 systemctl stop ssh && root_on store3 systemctl stop ssh &&
-    test_expect_code 4 ws dfs-cluster recover --apply office 2>err && grep "a quorum" err &&
-    test_expect_code 1 ws env DFS_USER=keyless dfs-cluster recover --apply office 2>err && grep "cannot check whether" err
+    test_expect_code 4 ws dfs-cluster recover --apply --from b1 office 2>err && grep "a quorum" err &&
+    test_expect_code 1 ws dfs-cluster recover --apply office 2>err && grep "cannot check whether" err
 '
 
 # Without b3, every acknowledged change is in the log of b1.

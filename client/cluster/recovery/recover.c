@@ -129,7 +129,7 @@ static int make_plan (recovery_t *self, dfs_error_t *err)
 
     if (sources->has_quorum && is_unfinished (self))
         return DFS_OK;
-    if (sources->has_quorum || sources->has_leader)
+    if (sources->has_quorum || (sources->has_leader && self->from))
         return fail (err, DFS_EEXIST,
                      "a quorum of the brokers still has its metadata, so no recovery "
                      "is needed: start these brokers, and replace the others");
@@ -297,7 +297,9 @@ static int carry_out (recovery_t *self)
 
     if (status != 0)
         return status;
-    rescue_await_key (cluster); /* a fetch without a quorum leaves it pending */
+    if (!rescue_await_key (cluster)) /* a fetch without a quorum leaves it pending */
+        tool_error (NULL, "warning: if the recovered metadata lacks your "
+                          "administrator key, run 'dfs-cluster rescue'");
     dfs_t *dfs = dfs_open (&options, &err);
     status = dfs ? 0 : tool_fail (NULL, &err);
     for (size_t i = 0; dfs && i < cluster->n_brokers; i++) {
