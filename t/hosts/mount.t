@@ -105,6 +105,12 @@ test_expect_success 'updatedb skips a mount, unless an option allows it' '
         updatedb --prune-bind-mounts no && plocate service.log && umount /mnt" >found && test "$(cat found)" = /mnt/service.log
 '
 
+test_expect_success 'an ordinary user can mount before the cluster is reachable, but only once' '
+    other_on desk dfs-client join $(invite own) && host_disconnect desk &&
+    other_on desk "mkdir own && dfs-mount -o connect=background /projects own" && host_connect desk && writes desk own &&
+    test_expect_code 4 other_on desk dfs-mount /projects own && other_on desk fusermount3 -u own
+'
+
 test_expect_success 'a revoked key fails with its exit status, and a new invitation repairs the mount' '
     dfs-client key remove desk && root_on desk umount /srv/projects && test_expect_code 5 root_on desk mount /srv/projects &&
     root_on desk "systemctl start srv-projects.mount && ! touch /srv/projects/lost" &&
