@@ -86,6 +86,12 @@ test_expect_success 'SIGHUP loads a renewed certificate, and keeps the old one i
     serves second && test_expect_code 2 dfs-gateway --config c/cluster.cfg --node g2 --check
 '
 
+test_expect_success 'a renewed certificate needs no signal, and an expired one is logged' '
+    certificate third && wait_until 30 serves third && test_must_fail grep certificate_expire c/logs/g2.log &&
+    openssl x509 -in c/cert.pem -key c/key.pem -days 0 -out expired.pem && mv expired.pem c/cert.pem &&
+    wait_until 30 grep "error certificate_expired" c/logs/g2.log
+'
+
 test_expect_success 'it stops' 'cluster_down c'
 
 test_done
