@@ -229,7 +229,10 @@ void peer_events (broker_link_t *self, peer_t *peer)
             refused (peer, "back", event.value);
             if (event.event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH)
                 count_refusal (self, peer);
-            peer_close (self, peer);
+            /* The broker would log a warning for each interrupted handshake, so the
+             * other sockets stay until the next attempt. */
+            lost (self, peer);
+            close_one (peer, LINK_DEALER);
             peer->dial_at = self->now + REFUSED_NS;
             return;
         }
@@ -238,7 +241,7 @@ void peer_events (broker_link_t *self, peer_t *peer)
 static void connect_again (broker_link_t *self, peer_t *peer, enum link_socket which)
 {
     dfs_error_t err = {0};
-    if (!peer->again_at[which] || self->now < peer->again_at[which])
+    if (!peer->dealer || !peer->again_at[which] || self->now < peer->again_at[which])
         return;
     peer->again_at[which] = 0;
     if (connect_one (self, peer, which, &err) < 0) {
