@@ -230,8 +230,13 @@ static bool is_network_host (const char *host)
     return !cluster_is_loopback (host);
 }
 
-/* A cluster on 127.0.0.1 is a trial that installs no services, unless it is in their
- * directory. */
+static bool is_other_machine (const char *host)
+{
+    return !node_is_local (host);
+}
+
+/* A cluster on this machine alone needs no deployment, and installs no services unless
+ * it has --hosts or is in their directory. */
 static const char *service_directory (const plan_t *plan, const layout_t *layout,
                                       const char *dir)
 {
@@ -239,7 +244,8 @@ static const char *service_directory (const plan_t *plan, const layout_t *layout
         return strcmp (plan->service_dir, "none") == 0 ? NULL : plan->service_dir;
     if (strcmp (dir, HOST_SERVICE_DIR) == 0)
         return dir;
-    if (plan->base_port == 0 || !layout_any_host (layout, is_network_host))
+    if (plan->base_port == 0 ||
+        !layout_any_host (layout, plan->hosts ? is_network_host : is_other_machine))
         return NULL;
     return seed_service_directory (dir, layout_any_host (layout, node_is_local));
 }

@@ -41,8 +41,8 @@ test_expect_success 'the moved nodes start at boot' '
     wait_until 120 healthy && writer_check && ws dfs-cluster apply "my office" | grep "no node needs"
 '
 
-test_expect_success 'a trial on 127.0.0.1 installs nothing, and root can run one machine from /var/lib/dfs' '
-    hosts_up single && root_on single "dfs-cluster init /srv/trial && dfs-cluster apply /srv/trial && test ! -e /etc/dfs &&
+test_expect_success 'a trial on one machine installs nothing, and root can run one machine from /var/lib/dfs' '
+    hosts_up single && root_on single "dfs-cluster init /srv/trial --host single && dfs-cluster start /srv/trial && test ! -e /etc/dfs &&
         dfs-cluster stop /srv/trial && dfs-cluster init /var/lib/dfs --workers 1 --gateways 1 &&
         dfs-cluster start /var/lib/dfs && dfs-client put /bin/bash /file" &&
     host_reboot single && root_on single "dfs-client cat /file | cmp - /bin/bash" && test "$(owners single)" = "dfs dfs" &&
