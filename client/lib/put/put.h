@@ -88,6 +88,8 @@ struct put_chunk {
     uint64_t due;      /* WAIT: ask then; PLACING, SENT: ask again then */
     uint64_t asked;    /* seq of the Place */
     uint32_t attempts;
+    uint64_t failing_since; /* see is_out_of_time */
+    uint64_t failing_bytes; /* the progress of the put at that time */
     uint32_t avoid[PUT_AVOID];
     size_t n_avoid;
     uint8_t grant[FRAME_GRANT_MAX];

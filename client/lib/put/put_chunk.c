@@ -12,6 +12,8 @@
 #define WAIT_MIN (50 * MS)
 #define WAIT_MAX (1 * SEC)
 
+#define ATTEMPTS_MIN 6 /* other workers get a chance even with a short timeout */
+
 static bool has_key (const void *chunk, const void *key)
 {
     return copykey_cmp (&((const put_chunk_t *)chunk)->key, key) == 0;
@@ -360,6 +362,22 @@ void put_chunk_failed (put_chunk_t *chunk, int code, const char *text)
     put_file_step (file);
 }
 
+/* An attempt to reach a worker can take many seconds, so counting attempts is not
+ * enough. Time in which the put advances or waits for other users does not count. */
+static bool is_out_of_time (put_chunk_t *chunk, int code)
+{
+    const put_t *put = chunk->put;
+    uint64_t now = clock_mono ();
+
+    if (code == DFS_EAGAIN || chunk->failing_since <= put->op.busy_at ||
+        chunk->failing_bytes != put->progress.bytes) {
+        chunk->failing_since = now;
+        chunk->failing_bytes = put->progress.bytes;
+    }
+    return chunk->attempts >= ATTEMPTS_MIN &&
+           now - chunk->failing_since > 2 * put->dfs->timeout_ns;
+}
+
 void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
                       const char *text)
 {
@@ -367,7 +385,8 @@ void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
     bool known = false;
 
     put_chunk_remember (chunk, code, text);
-    if (put->dfs->timeout_ns / WAIT_MAX < chunk->attempts / 2) {
+    if (is_out_of_time (chunk, code) ||
+        put->dfs->timeout_ns / WAIT_MAX < chunk->attempts / 2) {
         put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
         return;
     }
