@@ -12,7 +12,6 @@
 enum { BURST = 64 };
 #define HELLO_SOON_NS  (100 * MS)
 #define HELLO_LATER_NS (5 * SEC)
-#define WARN_AGAIN_NS  (60 * SEC)
 
 /* --- what brokers tell --- */
 
@@ -139,7 +138,6 @@ static int on_welcome (broker_link_t *self, peer_t *peer, const Dfs__Envelope *e
     peer->welcomed = true;
     peer_admitted (self);
     peer->hello_at = 0;
-    peer->last_error = 0;
     peer->session = w->session;
     peer->backups = w->has_level_max;
     peer_level (self, w->has_level ? w->level : LEVEL_FIRST);
@@ -286,24 +284,15 @@ static int check_epoch (broker_link_t *self, peer_t *peer, const Dfs__Envelope *
     return rc;
 }
 
-/* A broker that is not ready refuses ten hellos a second. */
-static void log_status (const broker_link_t *self, peer_t *peer,
-                        const Dfs__Status *status)
-{
-    char text[256];
-    if (status->code == peer->last_error && self->now < peer->warn_at)
-        return;
-    peer->last_error = status->code;
-    peer->warn_at = self->now + WARN_AGAIN_NS;
-    log_warn ("broker_says", "peer=%s err=%d text=%s", peer->node->name, status->code,
-              log_quote (text, sizeof text, status->text ? status->text : ""));
-}
-
 static int dispatch (broker_link_t *self, peer_t *peer, const Dfs__Envelope *env,
                      dfs_error_t *err)
 {
     if (env->status && env->status->code < 0) {
-        log_status (self, peer, env->status);
+        char text[256];
+        log_warn_limited (
+            "broker_says", "peer=%s err=%d text=%s", peer->node->name,
+            env->status->code,
+            log_quote (text, sizeof text, env->status->text ? env->status->text : ""));
         /* Nothing here is to be used by a program that does not know the format. */
         if (env->status->code == DFS_EVERSION && !peer->welcomed) {
             fail (err, DFS_EVERSION, "%s", env->status->text ? env->status->text : "");

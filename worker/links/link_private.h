@@ -55,8 +55,6 @@ typedef struct peer {
     uint64_t here_at;  /* when it was last welcome */
     uint64_t dial_at;  /* look it up (again) then */
     uint64_t hello_at; /* say hello (again) then; 0: not due */
-    int last_error;    /* the broker's last error since its welcome, or 0 */
-    uint64_t warn_at;  /* the same error is not logged again before this time */
     uint64_t session;
     uint32_t incarnation; /* epoch, as last heard from it */
     uint64_t term;
