@@ -38,7 +38,7 @@ test_expect_success 'release 3 runs under systemd' '
 
 test_expect_success 'the installation restarts no node, and systemd reads the new units' '
     processes >before && each host_install workstation $servers && processes >after && test_cmp before after &&
-    test "$(on store1 systemctl show --value -p NeedDaemonReload dfs-broker@b1)" = no
+    on store1 systemctl show -p Wants dfs-broker@b1 | grep dfs-shutdown
 '
 
 test_expect_success 'a dry run restarts no node' '
