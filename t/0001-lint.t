@@ -146,6 +146,7 @@ pending results
 rates shares
 items
 throttle
+worker
 state
 stall
 key

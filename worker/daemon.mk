@@ -20,7 +20,7 @@ worker_libworker_a_SOURCES = \
 	worker/flow/stream_port.c worker/flow/stream_port.h \
 	worker/flow/stream_server.c worker/flow/stream_server.h \
 	worker/flow/stream_turns.c worker/flow/stream_turns.h \
-	worker/flow/target.c worker/flow/target.h \
+	worker/flow/target.c worker/flow/target.h worker/flow/forward_items.h \
 	worker/flow/window.c worker/flow/window.h \
 	worker/links/access.c worker/links/access.h \
 	worker/links/actor.c worker/links/actor.h \

@@ -9,6 +9,7 @@
 #include "common/net/resolve.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
+#include "worker/flow/forward_items.h"
 #include "worker/flow/target.h"
 
 #define PATIENCE_NS   (3 * SEC)  /* not connected */
@@ -19,12 +20,6 @@
 #define REFUSED_NS    (1 * SEC) /* after a handshake that was refused */
 #define UNACKED       (32 * MIB)
 enum { KEEP_SMALL = 256, TRIES = 4, RESOLVE_MS = 10 };
-
-typedef struct list {
-    forward_item_t *head;
-    forward_item_t **tail;
-    size_t n;
-} list_t;
 
 struct target {
     const forward_config_t *config;
@@ -39,36 +34,12 @@ struct target {
     bool connected;
     bool resolving;    /* the first lookup of its name is in flight */
     uint64_t dial_at;  /* not before */
-    list_t waiting;    /* the head may be partly sent */
-    list_t flying;     /* sent, not known to be consumed */
+    items_t waiting;    /* the head may be partly sent */
+    items_t flying;     /* sent, not known to be consumed */
     uint64_t unacked;  /* bytes of large chunks */
     uint64_t progress; /* last frame taken, or start of waiting */
     uint64_t credited; /* last credit, or first frame without one */
 };
-
-static void list_init (list_t *list)
-{
-    *list = (list_t){.tail = &list->head};
-}
-
-static void list_add (list_t *list, forward_item_t *item)
-{
-    item->next = NULL;
-    *list->tail = item;
-    list->tail = &item->next;
-    list->n++;
-}
-
-static forward_item_t *list_take (list_t *list, forward_item_t **at)
-{
-    forward_item_t *item = *at;
-    *at = item->next;
-    if (list->tail == &item->next)
-        list->tail = at;
-    list->n--;
-    item->next = NULL;
-    return item;
-}
 
 target_t *target_new (const forward_config_t *config, window_t *window, uint32_t id,
                       target_failed_f *failed, void *arg, uint64_t now)
@@ -82,8 +53,8 @@ target_t *target_new (const forward_config_t *config, window_t *window, uint32_t
     self->arg = arg;
     self->id = id;
     self->progress = now;
-    list_init (&self->waiting);
-    list_init (&self->flying);
+    items_init (&self->waiting);
+    items_init (&self->flying);
     return self;
 }
 
@@ -99,10 +70,10 @@ void target_destroy (target_t **self_p)
     if (!self)
         return;
     disconnect (self);
-    list_t *lists[] = {&self->waiting, &self->flying};
+    items_t *lists[] = {&self->waiting, &self->flying};
     for (int i = 0; i < 2; i++)
         while (lists[i]->head) {
-            forward_item_t *item = list_take (lists[i], &lists[i]->head);
+            forward_item_t *item = items_take (lists[i], &lists[i]->head);
             forward_item_destroy (&item);
         }
     share_close (&self->share);
@@ -128,10 +99,10 @@ static void drop (target_t *self, forward_item_t *item)
     forward_item_destroy (&item);
 }
 
-static void give_up (target_t *self, list_t *list, forward_item_t **at, int code,
+static void give_up (target_t *self, items_t *list, forward_item_t **at, int code,
                      const char *text)
 {
-    forward_item_t *item = list_take (list, at);
+    forward_item_t *item = items_take (list, at);
     self->unacked -= item_unacked (item);
     self->failed (item, code, text, self->arg);
 }
@@ -140,7 +111,7 @@ void target_queue (target_t *self, forward_item_t *item, uint64_t now)
 {
     if (!self->waiting.head)
         self->progress = now;
-    list_add (&self->waiting, item);
+    items_add (&self->waiting, item);
 }
 
 static bool writable (target_t *self, uint64_t now)
@@ -151,12 +122,12 @@ static bool writable (target_t *self, uint64_t now)
 /* What the connection took with it is sent again, from the start and in order. */
 static void send_again (target_t *self)
 {
-    list_t all;
-    list_init (&all);
-    list_t *lists[] = {&self->flying, &self->waiting};
+    items_t all;
+    items_init (&all);
+    items_t *lists[] = {&self->flying, &self->waiting};
     for (int i = 0; i < 2; i++)
         while (lists[i]->head) {
-            forward_item_t *item = list_take (lists[i], &lists[i]->head);
+            forward_item_t *item = items_take (lists[i], &lists[i]->head);
             if (item->sent) {
                 self->unacked -= item_unacked (item);
                 item->sent = item->consumed = 0;
@@ -169,7 +140,7 @@ static void send_again (target_t *self)
                     continue;
                 }
             }
-            list_add (&all, item);
+            items_add (&all, item);
         }
     self->waiting = all;
     if (!all.head)
@@ -276,14 +247,14 @@ static enum target_result fill (target_t *self, forward_item_t *item, size_t sha
 /* The head has been sent: remember it for a while. */
 static void fly (target_t *self, uint64_t now)
 {
-    forward_item_t *item = list_take (&self->waiting, &self->waiting.head);
+    forward_item_t *item = items_take (&self->waiting, &self->waiting.head);
     store_close_chunk (&item->chunk);
     forward_item_drop_bodies (item);
     if (item->ended)
         item->ended (item, DFS_OK, NULL);
     item->data = NULL;
     item->sent_at = now;
-    list_add (&self->flying, item);
+    items_add (&self->flying, item);
 }
 
 /* ITEM went out whole. */
@@ -379,7 +350,7 @@ static bool meant (const forward_item_t *item, const link_answer_t *answer)
            (answer->upload == 0 || item->upload == answer->upload);
 }
 
-static bool answer_in (target_t *self, list_t *list, const link_answer_t *answer)
+static bool answer_in (target_t *self, items_t *list, const link_answer_t *answer)
 {
     uint64_t consumed = answer->consumed;
 
@@ -397,7 +368,7 @@ static bool answer_in (target_t *self, list_t *list, const link_answer_t *answer
             item->consumed = consumed < item->sent ? consumed : item->sent;
         self->unacked += item_unacked (item);
         if (list == &self->flying && item->consumed >= item->stored_len)
-            drop (self, list_take (list, at));
+            drop (self, items_take (list, at));
         return true;
     }
     return false;
@@ -424,7 +395,7 @@ static void forget_old (target_t *self, uint64_t now)
         bool old = is_small (item) &&
                    (now - item->sent_at > KEEP_SMALL_NS || self->flying.n > KEEP_SMALL);
         if (old || (no_credit && !is_small (item)))
-            drop (self, list_take (&self->flying, at));
+            drop (self, items_take (&self->flying, at));
         else
             at = &item->next;
     }
