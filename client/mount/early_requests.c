@@ -12,6 +12,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "client/mount/background/shutdown.h"
 #include "client/mount/request/caller.h"
 #include "common/clock.h"
 #include "common/log.h"
@@ -107,6 +108,19 @@ static void release (const mount_t *mount)
     released = queued;
 }
 
+/* A program that handles SIGTERM would otherwise block until systemd kills it. */
+static bool delays_shutdown (void)
+{
+    static uint64_t next_check;
+
+    if (queued == 0 || clock_mono () < next_check)
+        return false;
+    if (shutdown_in_progress ())
+        return true;
+    next_check = clock_mono () + 3 * SEC;
+    return false;
+}
+
 static void log_failure (const mount_t *mount, const dfs_error_t *err)
 {
     char path[512], text[600];
@@ -133,7 +147,9 @@ bool early_requests_serve (const mount_t *mount, connector_t *connector)
         if (result != logged)
             log_failure (mount, &err);
         logged = result;
-        expire (mount, connector_is_refusal (result) ? UINT64_MAX : clock_mono ());
+        expire (mount, connector_is_refusal (result) || delays_shutdown ()
+                           ? UINT64_MAX
+                           : clock_mono ());
         if (poll (&device, 1, TICK_MS) > 0 &&
             fuse_session_receive_buf (mount->session, &buf) > 0)
             receive (mount, &buf);

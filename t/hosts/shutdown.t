@@ -82,6 +82,8 @@ test_expect_success 'shutdown --poweroff continues without a dead host' '
 test_expect_success 'a mount without a cluster lets its machine power off, and logs the lost file' '
     time host_power_off workstation && host_boot workstation && no_timeout workstation &&
     root_on workstation journalctl -b -1 -p err | grep "not_committed .*path=./$far" &&
+    wait_until 30 root_on workstation "grep -E \"fuse|request_wait\" /proc/\$(pidof python3)/wchan" &&
+    time host_power_off workstation && host_boot workstation && no_timeout workstation &&
     boot_servers && size_is $near 470000 && app_file store1 && writer_check
 '
 

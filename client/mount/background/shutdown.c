@@ -27,7 +27,6 @@ struct shutdown {
     close_behind_t *close_behind;
     char host[FLUSH_HOST_MAX + 1], path[FLUSH_PATH_MAX + 1];
     Dfs__MountState state;
-    atomic_bool stopping;
     unsigned idle_checks;
     periodic_task_t *listener, *stall_check;
 };
@@ -49,18 +48,20 @@ static bool query_systemd (const char *pipeline)
     return status == 0;
 }
 
-static bool machine_is_stopping (shutdown_t *self)
+bool shutdown_in_progress (void)
 {
-    if (!self->stopping && query_systemd ("is-system-running | grep -qx stopping"))
-        self->stopping = true;
-    return self->stopping;
+    static atomic_bool stopping;
+
+    if (!stopping && query_systemd ("is-system-running | grep -qx stopping"))
+        stopping = true;
+    return stopping;
 }
 
 /* A mount without _netdev ends after the nodes of its own host. It must release them
  * when systemd waits for nothing else. One check could fall between two jobs. */
 static bool programs_may_write (shutdown_t *self)
 {
-    if (!machine_is_stopping (self))
+    if (!shutdown_in_progress ())
         return false;
     if (query_systemd (
             "list-jobs | grep -v ' dfs-shutdown.service' | grep -q ' running *$'"))
@@ -98,7 +99,7 @@ static uint64_t check_stall (void *arg)
 {
     shutdown_t *self = arg;
 
-    if (client_was_stalled (self->dfs) && machine_is_stopping (self))
+    if (client_was_stalled (self->dfs) && shutdown_in_progress ())
         client_fail_fast (self->dfs, STOPPING_TIMEOUT);
     return CHECK_INTERVAL;
 }

@@ -18,4 +18,7 @@ shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
 void shutdown_detach (shutdown_t *self);
 void shutdown_destroy (shutdown_t **self_p);
 
+/* Returns true if systemd is shutting down this machine. This starts a process. */
+bool shutdown_in_progress (void);
+
 #endif

@@ -483,9 +483,28 @@ static void test_kv (void **state)
     assert_int_equal (rmdir (dir), 0);
 }
 
+static void count_line (enum log_level level, const char *line, void *arg)
+{
+    (void)line;
+    *(int *)arg += level == LOG_WARN;
+}
+
+static void repeated_warnings_are_limited (void **state)
+{
+    int lines = 0;
+
+    (void)state;
+    log_set_sink (count_line, &lines);
+    for (int i = 0; i < 30; i++)
+        log_warn_limited ("refused", "peer=%d", i % 3);
+    log_set_sink (NULL, NULL);
+    assert_int_equal (lines, 3);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test (repeated_warnings_are_limited),
         cmocka_unit_test (test_error),
         cmocka_unit_test (test_units),
         cmocka_unit_test (test_errno),

@@ -124,26 +124,26 @@ static void hello_rules (void **state)
     peer_hello (peer, session);
     assert_int_equal (peer->session, session);
 
-    /* Keys of other roles, and unknown ones, do not get as far as a hello. */
+    /* A worker's key cannot act as a user. An unknown key fails in the handshake. */
     keypair_t worker, unknown;
     dfs_error_t err;
     assert_int_equal (
         keys_load_secret (rig->cluster->keys_dir, "worker", "w1", &worker, &err), 0);
     assert_int_equal (keys_generate (&unknown), 0);
-    const keypair_t *keys[] = {&worker, &unknown};
-    for (size_t i = 0; i < 2; i++) {
-        peer_t *stranger = peer_new_with (rig, SOCK_CLIENT, 0, keys[i]);
-        Dfs__Envelope env = DFS__ENVELOPE__INIT;
-        Dfs__Ping ping = DFS__PING__INIT;
-        env.body_case = DFS__ENVELOPE__BODY_PING;
-        env.ping = &ping;
-        uint64_t until = clock_mono () + 300 * MS, end = until + RIG_WAIT_MS * MS;
-        while (clock_mono () < until ||
-               (!rig_logged (rig, "handshake_refused") && clock_mono () < end))
-            assert_int_equal (envelope_send (stranger->sock, NULL, 0, &env),
-                              DFS_EAGAIN);
-        peer_destroy (&stranger);
-    }
+    peer_t *stranger = peer_new_with (rig, SOCK_CLIENT, 0, &worker);
+    assert_int_equal (peer_hello_code (stranger, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, "admin", 0),
+                      DFS_EAUTH);
+    peer_destroy (&stranger);
+    stranger = peer_new_with (rig, SOCK_CLIENT, 0, &unknown);
+    Dfs__Envelope probe = DFS__ENVELOPE__INIT;
+    Dfs__Ping body = DFS__PING__INIT;
+    envelope_put (&probe, &body.base);
+    uint64_t until = clock_mono () + 300 * MS, end = until + RIG_WAIT_MS * MS;
+    while (clock_mono () < until ||
+           (!rig_logged (rig, "handshake_refused") && clock_mono () < end))
+        assert_int_equal (envelope_send (stranger->sock, NULL, 0, &probe), DFS_EAGAIN);
+    peer_destroy (&stranger);
     rig_await_log (rig, "handshake_refused");
     peer_destroy (&peer);
     rig_destroy (&rig);

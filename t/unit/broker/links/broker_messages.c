@@ -242,6 +242,9 @@ static void each_message_has_its_senders (void **state)
     peer_hello (admin, 0);
     peer_t *anna = add_user (rig, admin, name, false);
     peer_t *invited = add_user (rig, admin, guest, true);
+    assert_int_equal (peer_hello_code (anna, rig->cluster->id, ENVELOPE_VERSION,
+                                       DFS__ROLE__ROLE_CLIENT, "/node", 0),
+                      DFS_EAUTH);
     peer_t *node = peer_new (rig, "broker", "b1");
     assert_int_equal (peer_hello_code (node, rig->cluster->id, ENVELOPE_VERSION,
                                        DFS__ROLE__ROLE_CLIENT, "admin", 0),
