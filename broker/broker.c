@@ -25,7 +25,7 @@
 #include "config.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster_settings.h"
-#include "msgs/config/node_files.h"
+#include "msgs/auth/node_files.h"
 #include "msgs/level.h"
 #include "msgs/mark.h"
 #include "msgs/transport/sock.h"

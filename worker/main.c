@@ -11,7 +11,7 @@
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
 #include "config.h"
-#include "msgs/config/node_files.h"
+#include "msgs/auth/node_files.h"
 #include "msgs/mark.h"
 #include "worker/bucket/bucket.h"
 #include "worker/context.h"

@@ -23,7 +23,7 @@
 #include "common/memory.h"
 #include "config.h"
 #include "msgs/auth/token.h"
-#include "msgs/config/node_files.h"
+#include "msgs/auth/node_files.h"
 #include "msgs/config/cluster_settings.h"
 
 const char *argp_program_version = "dfs-gateway " PACKAGE_VERSION;

@@ -266,18 +266,6 @@ void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
     atomic_store (&dfs->bandwidth.rate, rate);
 }
 
-bool client_was_stalled (dfs_t *dfs)
-{
-    return atomic_exchange (&dfs->stalled, false);
-}
-
-void client_fail_fast (dfs_t *dfs, uint64_t ns)
-{
-    if (dfs->timeout_ns > ns)
-        dfs->timeout_ns = ns;
-    dfs->fail_fast = true;
-}
-
 const char *client_user (const dfs_t *dfs)
 {
     return dfs->user;

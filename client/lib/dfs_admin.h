@@ -382,6 +382,22 @@ int dfs_policy_remove (dfs_t *dfs, uint32_t policy, dfs_error_t *err);
  * from now on. */
 int dfs_policy_assign (dfs_t *dfs, const char *path, uint32_t policy, dfs_error_t *err);
 
+/* --- shutdowns, for programs that buffer writes --- */
+
+/* Reports that the program at PATH has completed the flush *ROUND (at first 0), which
+ * left UNCOMMITTED files. Waits without a timeout for another round, and stores it in
+ * *ROUND. */
+int dfs_flush_wait (dfs_t *dfs, const char *path, uint32_t uncommitted, uint64_t *round,
+                    dfs_error_t *err);
+/* Returns true if an operation has been without progress for two seconds, at any time
+ * since the previous call. */
+bool dfs_was_stalled (dfs_t *dfs);
+/* Lowers the timeout to NS. From then on, operations fail at once if no leader has been
+ * reachable for that long. */
+void dfs_fail_fast (dfs_t *dfs, uint64_t ns);
+/* Works like dfs_file_close, and logs PATH (may be NULL) if changes are lost. */
+void dfs_file_close_named (dfs_file_t **self_p, const char *path);
+
 #ifdef __cplusplus
 }
 #endif

@@ -70,17 +70,6 @@ int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t
  * as the user FLUSH_NODE_USER. */
 int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
                    dfs_error_t *err);
-/* Reports the STATE of a mount, and waits without a timeout until the leader has a
- * *ROUND that the mount has not completed. */
-int flush_await (dfs_t *dfs, Dfs__MountState *state, uint64_t *round, dfs_error_t *err);
-/* Returns true if an operation has been without progress for two seconds, at any time
- * since the previous call. */
-bool client_was_stalled (dfs_t *dfs);
-/* Lowers the timeout to NS. From then on, operations fail at once if no leader has been
- * reachable for that long. */
-void client_fail_fast (dfs_t *dfs, uint64_t ns);
-/* Works like dfs_file_close, and logs PATH (may be NULL) if changes are lost. */
-void file_close_named (dfs_file_t **self_p, const char *path);
 
 /* --- copying files between clusters --- */
 

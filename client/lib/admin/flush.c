@@ -2,6 +2,11 @@
 /* Implements both sides of a flush: the request of an administrator or a node, and the
  * operation with which a mount waits for such a request. Any thread may call them. */
 #include "msgs/flush.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "client/lib/dfs_admin.h"
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 
@@ -94,21 +99,45 @@ static void on_turn (op_t *op, uint64_t now)
         finish (op, 0, NULL);
 }
 
-int flush_await (dfs_t *dfs, Dfs__MountState *state, uint64_t *round, dfs_error_t *err)
+int dfs_flush_wait (dfs_t *dfs, const char *path, uint32_t uncommitted, uint64_t *round,
+                    dfs_error_t *err)
 {
     static const op_kind_t kind = {.begin = report,
                                    .turn = on_turn,
                                    .abort = finish,
                                    .message = on_message,
                                    .reconnected = on_reconnect};
-    listener_t self = {.op.patience_ns = FOREVER, .state = state};
+    char host[FLUSH_HOST_MAX + 1] = "";
+    Dfs__MountState state = DFS__MOUNT_STATE__INIT;
+    listener_t self = {.op.patience_ns = FOREVER, .state = &state};
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
+    gethostname (host, FLUSH_HOST_MAX);
+    state.host = (ProtobufCBinaryData){strlen (host), (uint8_t *)host};
+    state.path = (ProtobufCBinaryData){strnlen (path, FLUSH_PATH_MAX),
+                                       (uint8_t *)(uintptr_t)path};
+    state.flushed = *round;
+    state.uncommitted = uncommitted;
     rc = call_run (&call, &self.op, &kind, err);
     call_end (&call);
-    *round = self.round;
+    if (rc == 0)
+        *round = self.round;
     return rc;
+}
+
+bool dfs_was_stalled (dfs_t *dfs)
+{
+    return dfs && atomic_exchange (&dfs->stalled, false);
+}
+
+void dfs_fail_fast (dfs_t *dfs, uint64_t ns)
+{
+    if (!dfs)
+        return;
+    if (dfs->timeout_ns > ns)
+        dfs->timeout_ns = ns;
+    dfs->fail_fast = true;
 }

@@ -12,7 +12,7 @@
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
-#include "client/lib/internal.h"
+#include "client/lib/dfs_admin.h"
 #include "client/lib/namespace/at_ops.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/at.h"
@@ -279,10 +279,10 @@ static void report_loss (const dfs_file_t *self, const char *path,
 
 void dfs_file_close (dfs_file_t **self_p)
 {
-    file_close_named (self_p, NULL);
+    dfs_file_close_named (self_p, NULL);
 }
 
-void file_close_named (dfs_file_t **self_p, const char *path)
+void dfs_file_close_named (dfs_file_t **self_p, const char *path)
 {
     dfs_file_t *self = self_p ? *self_p : NULL;
     dfs_error_t err;

@@ -85,7 +85,7 @@ struct dfs {
     const client_hooks_t *hooks;
 
     atomic_uint_fast64_t timeout_ns;
-    atomic_bool stalled, fail_fast; /* see client_was_stalled and client_fail_fast */
+    atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
     atomic_uint_fast64_t at; /* version that is read; 0: now */
     pthread_mutex_t lock;    /* guards the members that calls and operations share */
 

@@ -4,18 +4,15 @@
 #include "client/mount/background/shutdown.h"
 
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/lib/internal.h"
+#include "client/lib/dfs_admin.h"
 #include "client/mount/background/periodic_task.h"
 #include "common/memory.h"
 #include "common/shell.h"
 #include "common/units.h"
-#include "msgs/flush.h"
 
 #define STOPPING_TIMEOUT (15 * SEC) /* longer than a failover */
 #define CHECK_INTERVAL   (3 * SEC)
@@ -25,8 +22,9 @@ struct shutdown {
     pthread_mutex_t lock;     /* held while the next two members are in use */
     open_files_t *open_files; /* NULL after shutdown_detach */
     close_behind_t *close_behind;
-    char host[FLUSH_HOST_MAX + 1], path[FLUSH_PATH_MAX + 1];
-    Dfs__MountState state;
+    const char *target;
+    uint64_t flushed;     /* the last completed round */
+    unsigned uncommitted; /* the files that it has left */
     unsigned idle_checks;
     periodic_task_t *listener, *stall_check;
 };
@@ -74,12 +72,9 @@ static bool programs_may_write (shutdown_t *self)
 static uint64_t serve_flush (void *arg)
 {
     shutdown_t *self = arg;
-    uint64_t round;
+    uint64_t round = self->flushed;
 
-    gethostname (self->host, FLUSH_HOST_MAX);
-    self->state.host =
-        (ProtobufCBinaryData){strlen (self->host), (uint8_t *)self->host};
-    if (flush_await (self->dfs, &self->state, &round, NULL) < 0)
+    if (dfs_flush_wait (self->dfs, self->target, self->uncommitted, &round, NULL) < 0)
         return SEC;
     const bool busy = programs_may_write (self);
     pthread_mutex_lock (&self->lock);
@@ -87,11 +82,11 @@ static uint64_t serve_flush (void *arg)
     if (!exiting && self->close_behind)
         close_behind_drain (self->close_behind);
     if (!exiting)
-        self->state.uncommitted = open_files_flush (self->open_files);
+        self->uncommitted = open_files_flush (self->open_files);
     pthread_mutex_unlock (&self->lock);
     if (exiting || busy)
         return SEC;
-    self->state.flushed = round;
+    self->flushed = round;
     return 0;
 }
 
@@ -99,8 +94,8 @@ static uint64_t check_stall (void *arg)
 {
     shutdown_t *self = arg;
 
-    if (client_was_stalled (self->dfs) && shutdown_in_progress ())
-        client_fail_fast (self->dfs, STOPPING_TIMEOUT);
+    if (dfs_was_stalled (self->dfs) && shutdown_in_progress ())
+        dfs_fail_fast (self->dfs, STOPPING_TIMEOUT);
     return CHECK_INTERVAL;
 }
 
@@ -113,10 +108,7 @@ shutdown_t *shutdown_new (dfs_t *dfs, open_files_t *open_files,
     pthread_mutex_init (&self->lock, NULL);
     self->open_files = open_files;
     self->close_behind = close_behind;
-    snprintf (self->path, sizeof self->path, "%s", target);
-    dfs__mount_state__init (&self->state);
-    self->state.path =
-        (ProtobufCBinaryData){strlen (self->path), (uint8_t *)self->path};
+    self->target = target;
     self->listener = periodic_task_new (dfs, serve_flush, self);
     self->stall_check = periodic_task_new (dfs, check_stall, self);
     return self;

@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "client/lib/internal.h"
+#include "client/lib/dfs_admin.h"
 #include "common/clock.h"
 #include "common/map.h"
 #include "common/memory.h"
@@ -37,7 +37,7 @@ static void close_file (open_files_t *self, open_file_t *file)
     char *path =
         file->dirty_since ? node_table_path (self->nodes, file->node, ".") : NULL;
 
-    file_close_named (&file->file, path);
+    dfs_file_close_named (&file->file, path);
     free (path);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A gateway has the role "user", and needs no list of workers. */
-#include "msgs/config/node_files.h"
+#include "msgs/auth/node_files.h"
 
 #include <string.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks the files that a running node needs for its next start. Any thread may call
  * the function. */
-#ifndef MSGS_CONFIG_NODE_FILES_H
-#define MSGS_CONFIG_NODE_FILES_H
+#ifndef MSGS_AUTH_NODE_FILES_H
+#define MSGS_AUTH_NODE_FILES_H
 
 #include "msgs/config/cluster.h"
 
