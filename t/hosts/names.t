@@ -10,7 +10,7 @@ round_trip () {
         dfs-client put -q sent /trip-\$\$ && dfs-client cat /trip-\$\$ | cmp - sent"
 }
 restart_nodes () { # HOST
-    root_on "$1" "systemctl restart 'dfs-broker@*' 'dfs-worker@*'"
+    root_on "$1" "systemctl restart 'dfs-broker@*' 'dfs-worker@*' 'dfs-gateway@*'"
 }
 logged () { # HOST PATTERN
     root_on "$1" "journalctl -q -u 'dfs*'" >journal && grep "$2" journal
@@ -20,12 +20,14 @@ dns_add () {
     echo "$2 $1 $1.example.com" >>shared/dns && dns_set unused
 }
 
-test_expect_success 'start a cluster, a writer and a mount' '
-    office_up && writer_start && ws "mkdir mnt && dfs-mount mnt"
+test_expect_success 'start a cluster, a gateway, a writer and a mount' '
+    office_up && ws dfs-cluster gateway add --host store2 --plain office && writer_start &&
+    ws "mkdir mnt && dfs-mount mnt"
 '
 
 test_expect_success 'with one of two name servers silent, restarted nodes and new clients work' '
     dns_silence 1 && restart_nodes store2 && wait_until 30 healthy &&
+    wait_until 30 ws curl -fsS "http://$(host_address store2):9081/health" &&
     logged store2 "name_slow node=w2 host=store1" && round_trip workstation office &&
     ws "dd if=sent of=mnt/slow conv=fsync bs=1M && dfs-cluster status office" && writer_no_errors
 '
