@@ -28,7 +28,7 @@
 static wal_t *open_wal (const char *dir, bool unsynced)
 {
     dfs_error_t err = {0};
-    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, unsynced, false}, &err);
+    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = unsynced}, &err);
     if (!wal)
         print_error ("%s\n", err.text);
     return wal;
@@ -202,7 +202,7 @@ static void test_no_ghosts (void **state)
 static void refused (const char *dir, uint64_t seq, uint64_t offset)
 {
     dfs_error_t err = {0};
-    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, false, false}, &err);
+    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = false}, &err);
     assert_null (wal);
     assert_int_equal (err.code, DFS_EDAMAGED);
     char name[64];
@@ -284,7 +284,7 @@ static void test_damage_across_segments (void **state)
     snprintf (path, sizeof path, "%s/%016x.wal", copy, 2);
     assert_int_equal (unlink (path), 0);
     dfs_error_t err = {0};
-    assert_null (wal_open (&(wal_config_t){copy, SEGMENT, false, false}, &err));
+    assert_null (wal_open (&(wal_config_t){copy, SEGMENT, .unsynced = false}, &err));
     assert_int_equal (err.code, DFS_EDAMAGED);
     assert_non_null (strstr (err.text, "0000000000000002.wal is missing"));
     /* A torn first write into the third segment is no damage. */

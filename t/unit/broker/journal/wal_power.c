@@ -133,7 +133,7 @@ static const char *run_once (const char *dir, power_t *power, oracle_t *o, rng_t
 {
     dfs_error_t err = {0};
     const char *bad = NULL;
-    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, false, false}, &err);
+    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = false}, &err);
     if (!wal) {
         if (err.code != DFS_EDAMAGED && power_is_cut (power))
             return NULL;
@@ -177,7 +177,7 @@ static const char *live (uint64_t seed)
         if (!bad && n)
             bad = run_once (dir, power, o, &rng);
         else if (!bad) {
-            wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, false, false}, NULL);
+            wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = false}, NULL);
             bad = wal ? verify (wal, o) : "the last opening failed";
             wal_close (&wal);
         }
@@ -242,7 +242,7 @@ static const char *live_unsynced (uint64_t seed, bool synced)
     memset (o, 0, sizeof *o);
     char *dir = dir_make ();
     power_t *power = power_new (dir);
-    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, true, false}, NULL);
+    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = true}, NULL);
     const char *bad = wal ? NULL : "it does not open";
     power_cut_after (power, 1 + rng_below (&rng, 200));
     uint64_t durable = 0;
@@ -258,7 +258,7 @@ static const char *live_unsynced (uint64_t seed, bool synced)
     o->floor = UINT64_MAX;
     dfs_error_t err = {0};
     wal = bad || !o->may ? NULL
-                         : wal_open (&(wal_config_t){next, SEGMENT, true, false}, &err);
+                         : wal_open (&(wal_config_t){next, SEGMENT, .unsynced = true}, &err);
     if (wal)
         bad = verify (wal, o);
     else if (!bad && durable)
