@@ -65,6 +65,11 @@ test_expect_success 'a takeover has a preview, and the previous owner notices it
     objects_are 2 && take_over cold && wait_until 120 objects_are 1 && reads_back /new
 '
 
+test_expect_success 'the objects are found again after the worker has moved with a new key' '
+    dfs-cluster kill c cold && wait_until 60 worker_is cold dead && dfs-cluster replace --go --host localhost c cold &&
+    take_over cold && wait_until 60 status_is health ok && reads_back /new
+'
+
 test_expect_success 'remove-worker names the objects that remain' '
     dfs-cluster remove-worker --dry-run c cold >out && grep "would give up" out && ! grep "delete them" out &&
     dfs-client admin drain cold && wait_until 60 sh -c "dfs-cluster remove-worker c cold >out" &&

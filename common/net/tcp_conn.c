@@ -22,6 +22,15 @@ bool tcp_conn_bytes_read (int fd, uint64_t *bytes)
     return true;
 }
 
+uint16_t tcp_conn_local_port (int fd)
+{
+    struct sockaddr_in6 own = {0}; /* IPv4 has the port at the same offset */
+    socklen_t len = sizeof own;
+
+    return getsockname (fd, (struct sockaddr *)&own, &len) == 0 ? ntohs (own.sin6_port)
+                                                                : 0;
+}
+
 void tcp_conn_shutdown (int fd)
 {
     shutdown (fd, SHUT_RDWR);

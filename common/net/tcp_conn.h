@@ -11,6 +11,8 @@
 /* Stores in *BYTES the number of bytes that have been read from FD so far. Returns
  * false if FD is not a TCP connection or the kernel does not count its bytes. */
 bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
+/* Returns the local port of FD, or 0 if it has none. */
+uint16_t tcp_conn_local_port (int fd);
 /* Shuts down both directions of FD, so that its owner sees a closed connection. */
 void tcp_conn_shutdown (int fd);
 

@@ -27,7 +27,9 @@ test_expect_success 'one command grows it, although it is killed' '
     wait_until 120 on_two_hosts /old "w[123]"
 '
 
+# Writes fail while the only broker restarts, so errors count from here on.
 test_expect_success 'the existing clients follow a leader on another host' '
+    writer_start &&
     wait_until 60 leads_when_asked b2 && ws "cmp mnt/old /shared/old && cp /shared/old mnt/copy && fusermount3 -u mnt" &&
     dfs-client cat --config joined/cluster.cfg /copy | cmp - shared/old && writer_progress
 '

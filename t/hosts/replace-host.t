@@ -59,6 +59,12 @@ test_expect_success 'a single gateway moves' '
     ws dfs-cluster replace --go --host store4 office g1 && units_are store1 broker@b1 worker@w1 && gateway_reads store4
 '
 
+test_expect_success 'a machine that still runs loses its name and its nodes' '
+    host_create successor store1 && host_boot successor && host_install successor && ws dfs-cluster host replace office store1 &&
+    units_are successor broker@b1 worker@w1 && wait_until 60 healthy && voters_are b1 b2 b3 && writer_progress &&
+    wait_until 60 logged store1 broker@b1 alarm_withheld && wait_until 60 logged store1 worker@w1 broker_refused
+'
+
 test_expect_success 'no write has failed, and all files are intact' '
     writer_check && writer_no_errors && all_verified
 '

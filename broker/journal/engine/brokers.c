@@ -28,13 +28,20 @@ known_t *brokers_known (journal_t *self, const char *name)
 void brokers_set (journal_t *self, const known_t *brokers, size_t n)
 {
     known_t next[JOURNAL_MEMBERS] = {0};
+    bool kept[JOURNAL_MEMBERS] = {false};
     for (size_t i = 0; i < n; i++) {
         const known_t *old = brokers_known (self, brokers[i].name);
-        if (old)
+        if (old) {
             next[i] = *old;
+            kept[old - self->known] =
+                memcmp (old->key, brokers[i].key, sizeof old->key) == 0;
+        }
         memcpy (next[i].name, brokers[i].name, sizeof next[i].name);
         memcpy (next[i].key, brokers[i].key, sizeof next[i].key);
     }
+    for (size_t i = 0; self->datagrams && i < self->n_known; i++)
+        if (!kept[i])
+            datagrams_forget (self->datagrams, self->known[i].name);
     memcpy (self->known, next, sizeof next);
     self->n_known = n;
 }

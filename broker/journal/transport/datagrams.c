@@ -122,11 +122,8 @@ void datagrams_destroy (datagrams_t **self_p)
     datagrams_t *self = *self_p;
     if (!self)
         return;
-    for (size_t i = 0; i < self->n; i++) {
-        aead_destroy (&self->peers[i]->out);
-        aead_destroy (&self->peers[i]->in);
-        free (self->peers[i]);
-    }
+    while (self->n > 0)
+        datagrams_forget (self, self->peers[0]->name);
     close (self->fd);
     free (self);
     *self_p = NULL;
@@ -140,6 +137,20 @@ static udp_peer_t *find (datagrams_t *self, const char *name)
         if (strcmp (self->peers[i]->name, name) == 0)
             return self->peers[i];
     return NULL;
+}
+
+void datagrams_forget (datagrams_t *self, const char *name)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        udp_peer_t *peer = self->peers[i];
+        if (strcmp (peer->name, name) != 0)
+            continue;
+        self->peers[i] = self->peers[--self->n];
+        aead_destroy (&peer->out);
+        aead_destroy (&peer->in);
+        free (peer);
+        return;
+    }
 }
 
 static void rotate_key (udp_peer_t *peer)

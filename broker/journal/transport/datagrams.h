@@ -36,6 +36,8 @@ void datagrams_destroy (datagrams_t **self_p);
  * datagrams with this broker. The caller must send them over CURVE. */
 void datagrams_export_key (datagrams_t *self, const char *name,
                            uint8_t out[DATAGRAM_KEY]);
+/* Discards the keys of broker NAME, so that its datagrams are no longer accepted. */
+void datagrams_forget (datagrams_t *self, const char *name);
 /* Installs the KEY message that broker NAME exported. ADDRESS is the numeric address of
  * that broker. */
 void datagrams_import_key (datagrams_t *self, const char *name, const char *address,

@@ -10,6 +10,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/net/tcp_conn.h"
 #include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "msgs/control.pb-c.h"
@@ -224,6 +225,15 @@ static bool is_sender (peers_t *self, const peers_message_t *message, bool secur
            strcmp (name, message->name) == 0;
 }
 
+/* A sender whose key was revoked learns of that only from a new handshake. FD may have
+ * been reused, so it must still belong to the router's port. */
+static void disconnect_revoked (const peers_t *self, int fd, const uint8_t key[32])
+{
+    if (!zap_lookup (self->config.peers.zap, sock_domain (SOCK_PEERS), key, NULL, 0) &&
+        tcp_conn_local_port (fd) == self->port)
+        tcp_conn_shutdown (fd);
+}
+
 static void hear (peers_t *self)
 {
     for (int i = 0; i < BURST; i++) {
@@ -238,6 +248,8 @@ static void hear (peers_t *self)
             self->config.received (&message, self->config.arg);
             continue;
         }
+        if (rc > 0 && secure && self->config.peers.zap)
+            disconnect_revoked (self, message.fd, key);
         if (self->dropped++ % 1000 == 0)
             log_warn ("peer_dropped", "messages=%llu",
                       (unsigned long long)self->dropped);

@@ -38,6 +38,7 @@ typedef struct peers_message {
     enum peers_kind kind;
     char name[JOURNAL_NAME]; /* of the sender, proved */
     char address[64];        /* numeric, of its connection; "": not known */
+    int fd;                  /* of its connection, which may be closed by now */
     peers_route_t route;
     uint8_t *bytes; /* owned by the receiver (free) */
     size_t len;

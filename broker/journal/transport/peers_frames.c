@@ -94,6 +94,7 @@ static void take_head (reading_t *self, zmq_msg_t *msg)
     self->out->kind = (enum peers_kind)kind;
     self->out->len = (size_t)len;
     memcpy (self->out->name, head.name, sizeof head.name);
+    self->out->fd = zmq_msg_get (msg, ZMQ_SRCFD);
     const char *address = zmq_msg_gets (msg, "Peer-Address");
     snprintf (self->out->address, sizeof self->out->address, "%s",
               address ? address : "");

@@ -208,6 +208,7 @@ static void revoke_workers (links_t *links)
             strcmp (name, conn->name) == 0)
             continue;
         log_info ("worker_shut_out", "name=%s", conn->name);
+        message_limit_disconnect (links->back.endless, conn->fd);
         backend_disconnect (links, conn);
     }
     free (all);
