@@ -3,7 +3,7 @@ HOSTS_SUITES = bookworm trixie
 # manual.t runs once for each page, so that the pages run in parallel.
 HOSTS_TESTS = $(filter-out manual,$(basename $(notdir $(wildcard $(top_srcdir)/t/hosts/*.t)))) $(hosts_pages)
 hosts_pages := $(shell cd $(top_srcdir) && grep -l '^ *<!-- on: ' README.md doc/*/*.md)
-# The tests mostly wait, but each needs about 1 GiB of memory.
+# Each test needs up to about 1 GiB of memory.
 HOSTS_JOBS = $$(awk -v most=$$((4 * $$(nproc))) '/^MemAvailable/ { n = int ($$2 / 1048576); print (n > most ? most : n ? n : 1) }' /proc/meminfo)
 hosts_scripts = $(foreach test,$(HOSTS_TESTS),$(HOSTS_SUITES:%=t/debian/%/$(test).t))
 
@@ -17,7 +17,8 @@ hosts-packages:
 	printf '%s\n' $(HOSTS_SUITES) | \
 		xargs -P 0 -I {} $(top_srcdir)/t/hosts/lib/build-packages {} $(distdir).tar.gz t/debian/{}/packages
 hosts-tests: t/lib/json t/lib/random t/lib/supervise $(hosts_scripts)
-	$(MAKE) $(AM_MAKEFLAGS) -j$(HOSTS_JOBS) check-TESTS TESTS='$(hosts_scripts)' TEST_SUITE_LOG=hosts.log
+	DFS_TEST_TIMEOUT=$${DFS_TEST_TIMEOUT:-1800} \
+		$(MAKE) $(AM_MAKEFLAGS) -j$(HOSTS_JOBS) check-TESTS TESTS='$(hosts_scripts)' TEST_SUITE_LOG=hosts.log
 # Each pair of a release and a test has its own script, and therefore its own log.
 t/debian/%.t:
 	@$(MKDIR_P) $(@D) && stem='$*' && name=$${stem#*/} && \
