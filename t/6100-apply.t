@@ -58,6 +58,11 @@ test_expect_success 'edits that would lose data or votes are refused, and so is 
     test ! -e c/data/other
 '
 
+test_expect_success 'a stopped worker takes another path only together with its data' '
+    dfs-cluster stop c w1 && refuses "all of its data directories" "s|data/w1|data/other|" && mv c/data/w1 c/data/other &&
+    apply_edit sed -i "s|data/w1|data/other|" && test "$(cat restarted)" = w1
+'
+
 test_expect_success 'a gateway accepts PEM files from Windows, and survives a wrong path to its certificate' '
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test \
         -addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem &&

@@ -24,7 +24,14 @@ test_expect_success 'no node stops if the data does not fit into the service dir
     root_on store2 umount /var/lib/dfs && test "$(owners workstation store1 store2)" = "me me me me me me"
 '
 
+test_expect_success 'a data directory with an absolute path is not moved away from that path' '
+    ws "sed -i.saved \"s|data/w2|/home/me/my office/&|\" my*/cluster.cfg" &&
+    test_expect_code 2 ws dfs-cluster apply "my office" 2>err && grep "absolute paths" err &&
+    ws "cp my*/cluster.cfg.saved my*/cluster.cfg"
+'
+
 test_expect_success 'apply moves one host at a time, also to another disk, and after an interrupted move' '
+    on store1 "cd my*/data && mkdir removed && cp w2/dfs-mark removed" &&
     host_add_disk store2 /var/lib/dfs 2G && wait_until 60 healthy && ws dfs-cluster stop "my office" b2 w2 &&
     root_on store1 "mkdir -p /var/lib/dfs/data && mv /home/me/my*/data/b2 /var/lib/dfs/data" &&
     ws dfs-cluster apply "my office" >out && cat out && grep "copied .*/data/w3" out &&

@@ -187,6 +187,16 @@ static size_t print_plan (apply_t *self)
     return steps;
 }
 
+/* Returns true if a broker or worker runs on the host with this NUMBER in `moves`. */
+static bool is_serving (const apply_t *self, size_t number)
+{
+    for (size_t i = 0; i < self->nodes->n; i++)
+        if (self->moves[i] == number && self->nodes->all[i].config->n_data &&
+            self->views[i].pid)
+            return true;
+    return false;
+}
+
 /* Moves the host of node FIRST, and leaves its nodes stopped if all restart together.
  */
 static int move (apply_t *self, size_t first)
@@ -194,7 +204,7 @@ static int move (apply_t *self, size_t first)
     nodes_t *nodes = self->nodes;
     const char *host = nodes->all[first].config->host;
     const size_t number = self->moves[first];
-    int status = self->together || !self->views[first].pid
+    int status = self->together || !is_serving (self, number)
                      ? 0
                      : lifecycle_whole (nodes, self->wait_ms);
 
@@ -224,7 +234,7 @@ static int move_hosts (apply_t *self, bool all)
     int status = 0;
 
     for (size_t i = 0; status == 0 && i < self->nodes->n; i++)
-        if (self->moves[i] && (all || !self->views[i].pid)) {
+        if (self->moves[i] && (all || !is_serving (self, self->moves[i]))) {
             status = move (self, i);
             survey (self);
         }
@@ -273,6 +283,26 @@ static int restart (apply_t *self)
     return status || !restarted ? status : lifecycle_whole (nodes, self->wait_ms);
 }
 
+static int confirm (apply_t *self)
+{
+    int status = 0;
+
+    survey (self);
+    for (size_t i = 0; i < self->nodes->n; i++) {
+        const node_view_t *view = &self->views[i];
+        const char *name = self->nodes->all[i].config->name;
+        if (strcmp (view->state, "running") != 0)
+            tool_error (name, "the state of the node is '%s'", view->state);
+        else if (survey_need (view))
+            tool_error (name, "the node has not confirmed its settings: check that its "
+                              "host has free space, and run the command again");
+        else
+            continue;
+        status = TOOL_EXIT_FAILED;
+    }
+    return status;
+}
+
 static int update_nodes (apply_t *self)
 {
     nodes_t *nodes = self->nodes;
@@ -293,18 +323,22 @@ static int update_nodes (apply_t *self)
     if (status == 0 && choose (self, needs_reload))
         status = apply_reload (nodes);
     nodes->fresh = true;
-    if (status == 0 && choose (self, needs_start))
+    if (status == 0 && choose (self, needs_start)) {
         status = lifecycle_ensure (nodes);
+        survey (self); /* a node may have begun to start with the previous settings */
+    }
     if (status == 0)
         status = move_hosts (self, true);
-    return status ? status : restart (self);
+    if (status == 0)
+        status = restart (self);
+    return status ? status : confirm (self);
 }
 
 static int run (apply_t *self)
 {
     const apply_plan_t *plan = self->plan;
     nodes_t *nodes = self->nodes;
-    int status = plan->unchecked ? 0 : preflight_hosts (nodes, PREFLIGHT_METADATA);
+    int status = plan->unchecked ? 0 : preflight_hosts (nodes, PREFLIGHT_KEEP_DATA);
 
     if (status) {
         tool_error (NULL, "no host was changed");

@@ -100,15 +100,6 @@ static bool has_key (const cluster_t *cluster, const char *role, const char *nam
     return keys_load_public (cluster->keys_dir, role, name, &key, NULL) == 0;
 }
 
-static bool keeps_a_disk (const cluster_node_t *before, const cluster_node_t *after)
-{
-    for (size_t i = 0; i < before->n_data; i++)
-        for (size_t k = 0; k < after->n_data; k++)
-            if (strcmp (before->data[i], after->data[k]) == 0)
-                return true;
-    return false;
-}
-
 /* The commands that change the members also create and delete their keys. */
 int difference_check (const cluster_t *previous, const nodes_t *nodes,
                       const node_view_t *views)
@@ -151,10 +142,6 @@ int difference_check (const cluster_t *previous, const nodes_t *nodes,
                         "its data is on %s, and not on %s: restore 'host', and run "
                         "'dfs-cluster host replace'",
                         old->host, node->host);
-        else if (old && views[i].pid && !keeps_a_disk (old, node))
-            tool_error (node->name,
-                        "the node would lose all of its data directories: stop it, "
-                        "move them to the new paths, and run the command again");
         else
             continue;
         return TOOL_EXIT_USAGE;

@@ -258,7 +258,7 @@ static int change (request_t *self, bool add)
     }
     const cluster_node_t *gateway = cluster_gateway (draft, self->name);
     nodes_t *nodes = nodes_of (draft);
-    int status = preflight_hosts (nodes, 0);
+    int status = preflight_hosts (nodes, PREFLIGHT_KEEP_DATA);
     if (status == 0)
         status = deploy_check (self->cluster->path);
     if (status == 0 && self->dry_run) {

@@ -118,12 +118,17 @@ static bool has_content (const char *path)
 static void check_disks (const cluster_t *cluster, const node_t *node, bool running,
                          bool service, FILE *findings)
 {
+    char *marks = node_path (cluster->run_dir, node->config->name, ".marks");
+    bool abandons = node->config->n_data > 0 && access (marks, F_OK) == 0;
+
+    free (marks);
     for (size_t i = 0; i < node->config->n_data; i++) {
         const char *path = node->config->data[i];
         dfs_error_t err = {0};
         const int rc = seed_has_mark (cluster, node->role, node->config, i, &err);
         const bool known = seed_was_marked (cluster, node->config, i);
         const bool moved = known && has_moved (cluster, path);
+        abandons &= !known && rc != 1;
         if (moved || (rc == 1 && has_content (path)))
             fprintf (findings, "used %s\n", node->role);
         if (moved)
@@ -145,6 +150,11 @@ static void check_disks (const cluster_t *cluster, const node_t *node, bool runn
         else if (rc == 0)
             check_new_directory (path, service, findings);
     }
+    if (abandons)
+        fprintf (findings,
+                 "abandon %s would lose all of its data directories: stop it, and move "
+                 "them to the new paths first\n",
+                 node->config->name);
 }
 
 /* Files in the keys directory are deployed. A broker runs without its master key. */

@@ -34,7 +34,8 @@ static const char decide[] = FOREIGN
      */
     "elif { test \"$link\" -ef \"$dir\" || { test -L \"$link\" && "
     "{ test \"$link\" -ef \"$want\" || test -r \"$link/cluster.cfg\"; } && "
-    "! ls \"$dir\"/data/*/dfs-mark >/dev/null 2>&1; }; } && ! foreign \"$link\" && "
+    "{ test \"$dir/run/moved\" -ef \"$dir\" || "
+    "! ls \"$dir\"/data/*/dfs-mark >/dev/null 2>&1; }; }; } && ! foreign \"$link\" && "
     "test \"$(stat -L -c %U \"$link\" 2>&1)\" = dfs && test \"$(id -un)\" != dfs; "
     "then mode=service dir=$(readlink -f \"$link\"); "
     "elif test -z \"$want\"; then :; "

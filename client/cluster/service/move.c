@@ -10,6 +10,7 @@
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/host_mode.h"
 #include "client/tool/tool.h"
+#include "common/config/zpl.h"
 #include "common/memory.h"
 
 enum { FIND_MS = 120000 };
@@ -43,7 +44,9 @@ static const char move_script[] =
     /* A disk that is missing now must not get a new label later. */
     "for marks in run/*.marks; do while IFS= read -r data; do case $data in "
     "\"$dir\"/*) data=$want/${data#\"$dir\"/} ;; esac; printf '%s\\n' \"$data\"; "
-    "done <\"$marks\" >\"$want/$marks\"; done; copy_files; sync -f . \"$want\"; "
+    "done <\"$marks\" >\"$want/$marks\"; done; copy_files; "
+    /* Directories of removed nodes may remain, and must not look like a cluster. */
+    "ln -sfT \"$dir\" run/moved; sync -f . \"$want\"; "
     "}; " HOST_CLAIM;
 
 static bool shares_host (const node_t *node, const char *host)
@@ -102,6 +105,29 @@ static char *command_for (const nodes_t *nodes, const char *host, const char *bo
     return command;
 }
 
+/* An absolute path would still name the old place after its directory has moved. */
+static int check_relative (const cluster_t *cluster)
+{
+    char *text = zpl_text (cluster->path, &(dfs_error_t){0}), *rest = text;
+    char *prefix = memory_printf ("%s/", cluster->dir);
+    int status = 0;
+
+    for (const char *line; status == 0 && (line = strsep (&rest, "\n"));) {
+        const char *path = strstr (line, prefix);
+        if (path && strncmp (line + strspn (line, " "), "data", 4) == 0 &&
+            strchr (" =,\"'", path[-1])) {
+            tool_error (cluster->path,
+                        "cannot move data directories with absolute paths: delete '%s' "
+                        "from the 'data' lines",
+                        prefix);
+            status = TOOL_EXIT_USAGE;
+        }
+    }
+    free (prefix);
+    free (text);
+    return status;
+}
+
 int move_find (const nodes_t *nodes, const node_view_t *views, size_t *moves)
 {
     remote_t *hosts = memory_zalloc (nodes->n * sizeof *hosts);
@@ -131,6 +157,9 @@ int move_find (const nodes_t *nodes, const node_view_t *views, size_t *moves)
                 moves[i] = (size_t)(host - hosts) + 1;
     }
     hosts_free (&hosts, n);
+    for (size_t i = 0; status == 0 && nodes->cluster->service_dir && i < nodes->n; i++)
+        if (moves[i] && strcmp (nodes->cluster->dir, nodes->cluster->service_dir) != 0)
+            return check_relative (nodes->cluster);
     return status;
 }
 

@@ -76,6 +76,8 @@ static void read_findings (verdict_t *self, const char *host, char *findings)
         else if (strcmp (kind, "used") == 0)
             *(strcmp (message, "broker") == 0 ? &self->has_metadata
                                               : &self->has_chunks) = true;
+        else if (strcmp (kind, "abandon") == 0)
+            report (self, host, self->flags & PREFLIGHT_KEEP_DATA, message);
         else if (strcmp (kind, "clock") == 0)
             report_clock (self, host, strtoll (message, NULL, 10));
         else if (strcmp (kind, "version") == 0)
@@ -205,7 +207,7 @@ int preflight_hosts (nodes_t *nodes, unsigned flags)
     if (hosts_any (nodes))
         check_other_hosts (&self, nodes);
     check_this_machine (&self, nodes);
-    if ((flags & PREFLIGHT_METADATA) && self.failures == 0 && self.has_chunks &&
+    if ((flags & PREFLIGHT_KEEP_DATA) && self.failures == 0 && self.has_chunks &&
         !self.has_metadata)
         report (&self, NULL, true,
                 "the workers have data, but the brokers would start without metadata: "

@@ -13,7 +13,7 @@ enum {
     PREFLIGHT_ANY_VERSION = 1,
     PREFLIGHT_SERVING = 2, /* all except for ssh and versions: the nodes run already */
     PREFLIGHT_NEW_DISKS = 4, /* a data directory may have lost its label */
-    PREFLIGHT_METADATA = 8,  /* fails if workers have data, but no broker has any */
+    PREFLIGHT_KEEP_DATA = 8, /* fails if a node or all brokers would start empty */
 };
 
 /* Checks ssh, sudo, versions, clocks, names, ports and disks for the chosen nodes,
@@ -21,8 +21,9 @@ enum {
 int preflight_hosts (nodes_t *nodes, unsigned flags);
 
 /* The next two functions write findings as lines of "KIND MESSAGE". KIND is "error",
- * "warning", "label" for a lost disk label, or "@HOST" for an unreachable host. The
- * line "used ROLE" reports a data directory in which a node has run. */
+ * "warning", "label" for a lost disk label, "abandon" for a node without any of its
+ * former directories, or "@HOST" for an unreachable host. The line "used ROLE" reports
+ * a data directory in which a node has run. */
 /* Checks the chosen nodes of this machine. SERVICE says that systemd will run them. */
 void host_check_nodes (const nodes_t *nodes, bool service, FILE *findings);
 /* Checks that this machine reaches the ports that its chosen nodes need. */
