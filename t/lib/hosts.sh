@@ -126,7 +126,7 @@ site_clean () {
 # site_far I CONFIG: the cluster of CONFIG, with one worker, which host I is to run, can be far away
 # (not every kernel delays packets). It listens at 10.99.0.1, and a proxy stands where it is known.
 site_far () {
-    awk '!/bind = / { print } /host = / { print "        bind = 10.99.0.1" } /port = 9010/ { print "        stream-ports = 9100-9119" }' "$2" >far.new && mv far.new "$2" &&
+    awk '!/bind = |stream-ports = / { print } /host = / { print "        bind = 10.99.0.1" } /port = 9010/ { print "        stream-ports = 9100-9119" }' "$2" >far.new && mv far.new "$2" &&
         host_run "$1" ip addr add 10.99.0.1/32 dev lo && far pass || return 1
     ip netns exec "$hosts_prefix-$1" "$builddir/t/lib/faultproxy" far.mode "10.88.0.$1" 10.99.0.1 9000-9004 9010 9100-9119 >far.out 2>&1 &
     far_proxy=$!
