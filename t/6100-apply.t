@@ -22,6 +22,8 @@ test_expect_success 'init lays out the same ports on every host, and --dry-run l
     test ! -e plan && test "$(grep -c "port = 9000" out)" = 3 && test "$(grep -c "port = 9010" out)" = 4 &&
     test "$(grep -c "stream-ports = 20000-20999" out)" = 4 && grep -q "data = /a/w4, /b/w4" out &&
     grep -A 1 "^    g1" out | grep -q "host = 10.88.0.1" && grep -q service-directory out &&
+    dfs-cluster init plan --dry-run --hosts 10.88.0.1 --base-port 9100 | grep "stream-ports = 20100-21099" &&
+    dfs-cluster init plan --dry-run --hosts 10.88.0.1 --base-port 20500 | grep "stream-ports = 1" &&
     dfs-cluster init plan --dry-run >out && test_must_fail grep "service-directory\|stream-ports" out
 '
 

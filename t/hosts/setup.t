@@ -116,7 +116,8 @@ test_expect_success 'a new disk restarts only its worker, which status names aft
     test "$(root_on store2 find /mnt/disk -type f -user dfs | wc -l)" -gt 1
 '
 
-test_expect_success 'a broker gets another port while the cluster serves' '
+test_expect_success 'the leader gets another port while the cluster serves' '
+    wait_until 60 leads_when_asked b3 &&
     sed "s/9000-9004/9000-9009/" rules | firewall store3 && processes >before &&
     ws "sed -i \"/^    b3/,/port/ s/9000/9005/\" office/cluster.cfg" && ws dfs-cluster apply office &&
     test "$(restarted)" = b3 && dfs-client status | grep "^b3 .* store3:9005" && all_current

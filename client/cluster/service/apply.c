@@ -18,6 +18,8 @@
 #include "client/cluster/service/preflight.h"
 #include "common/clock.h"
 #include "common/memory.h"
+#include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 #include "common/units.h"
 
 enum {
@@ -156,6 +158,29 @@ static bool has_leader (const cluster_t *cluster)
     return found;
 }
 
+static bool relocates (const node_view_t *view)
+{
+    return view->relocates;
+}
+
+/* Returns the number of running brokers that still listen at an old address. */
+static size_t find_relocating (apply_t *self)
+{
+    const cluster_t *cluster = self->nodes->cluster;
+    size_t n = 0;
+
+    for (size_t i = 0; i < cluster->n_brokers; i++) {
+        const cluster_node_t *broker = &cluster->brokers[i];
+        char address[64];
+        n += self->views[i].relocates =
+            self->views[i].needs_restart && broker->port &&
+            resolve_peer (broker->host, broker->port, address, sizeof address,
+                          RESOLVE_FULL_MS, &(dfs_error_t){0}) == 0 &&
+            tcp_probe (address, broker->port, QUERY_MS) == TCP_PORT_REFUSED;
+    }
+    return n;
+}
+
 /* Predicts the steps from the local files. Returns their number. */
 static size_t print_plan (apply_t *self)
 {
@@ -178,9 +203,11 @@ static size_t print_plan (apply_t *self)
         running += i < nodes->cluster->n_brokers && view->pid;
     }
     self->together = self->plan->now || running == 0;
-    if (!self->together && brokers == nodes->cluster->n_brokers &&
-        !has_leader (nodes->cluster)) {
-        tool_say ("no broker responds with the new settings, so the nodes restart "
+    const size_t relocating = find_relocating (self), all = nodes->cluster->n_brokers;
+    if (!self->together &&
+        (relocating ? running - relocating <= all / 2
+                    : brokers == all && !has_leader (nodes->cluster))) {
+        tool_say ("no quorum responds with the new settings, so the nodes restart "
                   "together\n");
         self->together = true;
     }
@@ -312,7 +339,9 @@ static int update_nodes (apply_t *self)
         return status;
     tool_worst (&self->skipped, deploy_mark (nodes, false));
     survey (self);
-    if (self->together && choose (self, needs_restart)) {
+    /* A leader must hand over before the other nodes stop using its old address. */
+    find_relocating (self);
+    if (choose (self, self->together ? needs_restart : relocates)) {
         status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
         survey (self);
     }

@@ -13,7 +13,7 @@
 #include "common/memory.h"
 
 /* The stream ports stay below the kernel's ephemeral range. */
-enum { PORTS = 65536, STREAM_RANGES = 12 };
+enum { PORTS = 65536, STREAM_RANGES = 11, STREAM_SHIFTS = 997 };
 
 unsigned layout_count_hosts (const char *hosts)
 {
@@ -109,13 +109,15 @@ static void print_workers (const layout_t *self, unsigned offset, FILE *file)
     const unsigned most = most_on_a_host (&self->workers);
     const unsigned width =
         LAYOUT_STREAM_PORTS * STREAM_RANGES / MAX (most, STREAM_RANGES);
-    /* The ranges move down if the base port is among them. */
-    const unsigned first =
-        self->base_port + offset + most + LAYOUT_STREAM_PORTS > LAYOUT_STREAM_FIRST &&
-                self->base_port < LAYOUT_STREAM_FIRST + most * width
-            ? LAYOUT_STREAM_FIRST - (most * width) - 3 * LAYOUT_STREAM_PORTS
-            : LAYOUT_STREAM_FIRST;
+    /* A worker always listens on the last port of its range, so clusters that share
+     * hosts get ranges that end differently. */
+    unsigned first =
+        LAYOUT_STREAM_FIRST + (self->base_port - LAYOUT_BASE_PORT) % STREAM_SHIFTS;
 
+    /* The ranges move down if the other ports would be among them. */
+    if (self->base_port + offset + most + LAYOUT_STREAM_PORTS > first &&
+        self->base_port < first + most * width)
+        first -= most * width + 3 * LAYOUT_STREAM_PORTS;
     fputs ("\nworkers\n", file);
     for (unsigned i = 0; i < self->workers.n; i++) {
         const unsigned at = rank (&self->workers, i);

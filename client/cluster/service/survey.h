@@ -18,6 +18,8 @@ typedef struct node_view {
     bool labeled; /* the host has labeled a data directory of the node */
     /* The process lags behind the files on its host. Both can be true. */
     bool needs_reload, needs_restart;
+    bool relocates; /* set by "apply": a broker that does not listen at its new address
+                     */
     settings_digests_t running;
     char *config; /* the text of the host's cluster.cfg if it differs, or NULL */
 } node_view_t;
