@@ -16,6 +16,7 @@ test_expect_success HOSTS 'it starts' '
     awk "/^ +[bw][0-9]+\$/ { name = \$1; n++ }
          /host = head/ { sub(/head/, \"10.88.0.\") } /host = a/ { sub(/a[0-9]/, \"10.88.0.1\") }
          /host = b/ { sub(/b[0-9]/, \"10.88.0.2\") } /port = / { sub(/[0-9]+\$/, 9000 + 10 * n) }
+         /stream-ports/ { sub(/20000/, 20000 + 100 * n); sub(/20999/, 20099 + 100 * n) }
          /disk1/ { gsub(/disk/, name \"-\") } { print }" "$srcdir/etc/examples/two-racks.cfg" >racks.cfg &&
     on 4 dfs-cluster init "$S" --from racks.cfg && on 4 dfs-cluster deploy "$S" >out && cat out &&
     on 4 dfs-cluster start "$S" >out && cat out && test $(grep -c "serving on" out) -eq 15 && wait_until 60 ok
