@@ -6,9 +6,11 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/io.h"
 #include "common/units.h"
 #include "msgs/auth/grant.h"
 #include "msgs/auth/keys.h"
@@ -259,6 +261,21 @@ static void locate_and_fetch (scene_t *scene)
     serve (scene, &scene->ranges, 2);
 }
 
+/* The scripted workers send no heartbeats, and a suspect worker gets no shards. */
+static void lengthen_heartbeat (const rig_t *rig)
+{
+    static const char brief[] = "interval = 100ms", longer[] = "interval =   10s";
+    void *text;
+    size_t len;
+
+    assert_int_equal (io_slurp (rig->config, MIB, &text, &len, NULL), 0);
+    char *line = strstr (text, brief);
+    assert_non_null (line);
+    memcpy (line, longer, sizeof longer - 1);
+    assert_int_equal (io_replace (rig->config, text, len, 0644, NULL), 0);
+    free (text);
+}
+
 static void a_chunk_is_converted_and_read (void **state)
 {
     scene_t scene = {.rig = rig_new (false, WORKERS, 2)};
@@ -266,6 +283,7 @@ static void a_chunk_is_converted_and_read (void **state)
     Dfs__ClusterStatus status = DFS__CLUSTER_STATUS__INIT;
 
     (void)state;
+    lengthen_heartbeat (scene.rig);
     rig_start (scene.rig);
     for (size_t i = 0; i < WORKERS; i++)
         join (&scene, i);
