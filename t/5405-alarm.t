@@ -61,12 +61,12 @@ test_expect_success 'the remaining brokers report the loss of the leader and of 
 test_expect_success 'a removed broker that starts again sends no alarm' '
     dfs-cluster start c && wait_until 60 health_is ok && cp c/cluster.cfg c/old.cfg && cp -a c/keys c/old-keys &&
     sed -i "s/keys = keys/keys = old-keys/" c/old.cfg && dfs-cluster remove-broker --force c b3 &&
-    dfs-cluster start c/old.cfg b3 && wait_until 60 grep alarm_withheld c/logs/b3.log && dfs-cluster stop c/old.cfg b3 &&
-    dfs-cluster stop c b2
+    dfs-cluster start c/old.cfg b3 && wait_until 60 grep alarm_withheld c/logs/b3.log && dfs-cluster stop c/old.cfg b3
 '
 
 test_expect_success 'a command that hangs blocks neither requests nor a shutdown' '
-    echo ": >hanging; exec tail -f /dev/null" >c/hook && dfs-cluster start c && wait_until 60 test -e c/hanging &&
+    wait_until 60 alarm_says "^DFS OK" &&
+    echo ": >hanging; exec tail -f /dev/null" >c/hook && dfs-cluster kill c w1 && wait_until 60 test -e c/hanging &&
     dfs-client cat /file | cmp - file && cluster_down c
 '
 
