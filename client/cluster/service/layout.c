@@ -40,12 +40,12 @@ static char *item (const char *list, unsigned i)
 static unsigned rank (const layout_role_t *role, unsigned i)
 {
     char *host = item (role->hosts, i);
+    const bool local = node_is_local (host); /* this machine may have several names */
     unsigned n = 0;
 
     while (i-- > 0) {
         char *other = item (role->hosts, i);
-        n += strcasecmp (host, other) == 0 ||
-             (cluster_is_loopback (host) && cluster_is_loopback (other));
+        n += strcasecmp (host, other) == 0 || (local && node_is_local (other));
         free (other);
     }
     free (host);
