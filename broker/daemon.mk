@@ -42,6 +42,12 @@ broker_libbroker_a_SOURCES = \
 	broker/links/workers/backend_backup.c \
 	broker/links/workers/backend_heartbeat.c \
 	broker/links/workers/backend_reports.c \
+	broker/links/conditions/conditions.c broker/links/conditions/conditions.h \
+	broker/links/conditions/conditions_brokers.c \
+	broker/links/conditions/conditions_disks.c \
+	broker/links/conditions/conditions_keys.c \
+	broker/links/conditions/conditions_maintenance.c \
+	broker/links/conditions/node_reports.c broker/links/conditions/node_reports.h \
 	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \
 	broker/links/status/status.c broker/links/status/status.h \

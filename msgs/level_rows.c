@@ -286,6 +286,18 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "flush", LEVEL_PROGRAM | 4},
     {&dfs__envelope__descriptor, "flush_reply", LEVEL_FIRST},
 
+    /* Health conditions. */
+    {&dfs__heartbeat__descriptor, "report", LEVEL_FIRST},
+    {&dfs__envelope__descriptor, "node_report", LEVEL_PROGRAM | 4},
+    {&dfs__heartbeat__descriptor, "network", LEVEL_FIRST},
+    {&dfs__heartbeat__descriptor, "sealed_port", LEVEL_FIRST},
+    {&dfs__heartbeat__descriptor, "stream_lo", LEVEL_FIRST},
+    {&dfs__heartbeat__descriptor, "stream_hi", LEVEL_FIRST},
+    {&dfs__heartbeat__descriptor, "clock_ns", LEVEL_FIRST},
+    {&dfs__place__descriptor, "test_worker", LEVEL_FIRST},
+    {&dfs__fetch__descriptor, "test", LEVEL_FIRST},
+    {&dfs__broker_key_status__descriptor, "only_in_memory", LEVEL_FIRST},
+
     /* The policy of a destination. An older broker omits it. */
     {&dfs__key_lookup__descriptor, "policy", LEVEL_FIRST},
     {&dfs__key_lookup__descriptor, "append", LEVEL_FIRST},

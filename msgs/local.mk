@@ -31,7 +31,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/reason.c msgs/reason.h msgs/reason_arguments.h msgs/reason_table.h \
 	msgs/reason_text.c \
 	msgs/unpack.c msgs/unpack.h \
-	msgs/verdict.c msgs/verdict.h \
+	msgs/health/condition.c msgs/health/condition.h msgs/health/condition_table.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
 	msgs/config/cluster_check.c \
 	msgs/config/cluster_bucket.c \

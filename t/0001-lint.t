@@ -113,6 +113,7 @@ types
 event actions
 facts domains
 core.h
+conditions
 state
 internal proposals
 members changes
@@ -146,6 +147,7 @@ pending results
 rates shares
 items
 throttle
+node
 worker
 state
 stall
@@ -155,6 +157,7 @@ backend
 keyring
 maintenance
 lost
+conditions
 status
 alarm
 feed

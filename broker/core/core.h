@@ -70,10 +70,9 @@ void core_commit (core_t *core, core_commit_t *ask);
 
 #define CORE_ETA_UNKNOWN UINT64_MAX
 
-enum core_health { HEALTH_OK, HEALTH_DEGRADED, HEALTH_CRITICAL };
-
 typedef struct core_worker_status {
     core_member_t member;
+    uint64_t host;          /* equal for the workers of one machine */
     int state;              /* enum worker_state */
     int condition;          /* enum worker_condition */
     event_heartbeat_t beat; /* the last one; without stores */
@@ -89,7 +88,11 @@ typedef struct core_worker_status {
 } core_worker_status_t;
 
 typedef struct core_status {
-    int health; /* enum core_health */
+    uint32_t replicas;    /* of the default policy */
+    uint32_t workers_up;  /* with disks, and not draining */
+    uint32_t writes_need; /* not 0: the replicas of a policy that refuses writes */
+    bool unchecked;       /* the counts of chunks may miss a loss */
+    bool rebuilding;      /* reads fail, because the location table is incomplete */
     uint64_t sessions;
     uint64_t uploads;
     uint64_t pins;
@@ -171,7 +174,6 @@ size_t core_lost (const core_t *core, copykey_t *out, size_t max);
 int core_worker_state (const core_t *self, uint32_t worker);
 /* Returns the location that placement uses, or "". It is valid until the next step. */
 const char *core_worker_location (const core_t *core, uint32_t id);
-const char *core_health_name (int health);
 /* May WORKER be removed? DFS_OK; DFS_ENOENT; DFS_EINUSE: data still depends on it. */
 int core_may_remove (const core_t *core, uint32_t worker);
 

@@ -16,20 +16,61 @@
 /* A death counts that long at least: what it took is not known at once. */
 #define DEATH_COUNTS (1500 * MS)
 
-const char *core_health_name (int health)
-{
-    static const char *const names[] = {"ok", "degraded", "critical"};
+/* Writes wait for a worker that is unreachable or slow. After this time, clients are
+ * about to give up. */
+#define WRITES_WAIT (20 * SEC)
 
-    return names[health];
+static bool may_accept_chunks (const core_t *core, const worker_t *worker)
+{
+    if (worker->member.bucket || worker->member.draining)
+        return false;
+    if (worker_uncertain (worker))
+        return core->now < worker->since + WRITES_WAIT;
+    return worker->state == WORKER_UP &&
+           (worker->condition == CONDITION_OK ||
+            (worker->condition == CONDITION_READ_ONLY &&
+             core->now < worker->condition_since + WRITES_WAIT));
 }
 
-/* WORKER is not as it should be. A death is made good by repair: then it is none. */
-static bool ails (const core_t *core, const worker_t *worker)
+/* Returns true if WORKER has chunks that the location table lacks. */
+static bool awaits_inventory (const worker_t *worker)
 {
-    if (worker->state == WORKER_DEAD)
-        return core->now < worker->since + DEATH_COUNTS;
-    return !worker_live (worker) || worker->condition != CONDITION_OK ||
-           worker->beat.trouble[0] || worker_behind (core, worker);
+    for (size_t i = 0; i < worker->n_stores; i++)
+        if (worker->stores[i].store.chunks > 0 &&
+            (!worker->stores[i].known || worker->stores[i].inventory))
+            return true;
+    return false;
+}
+
+static void count_workers (const core_t *core, core_status_t *out)
+{
+    const core_policy_t *policy = policies_find (core, POLICY_DEFAULT);
+    const core_policy_t *refused = policies_find (core, core->place->refused_policy);
+    uint32_t accepting = 0, unlisted = 0, uncertain = 0;
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++) {
+        const worker_t *worker = all[i];
+
+        out->workers_up += worker->state == WORKER_UP && !worker->member.bucket;
+        accepting += may_accept_chunks (core, worker);
+        uncertain += worker_uncertain (worker);
+        if (worker->state != WORKER_DEAD)
+            unlisted += awaits_inventory (worker);
+        else if (core->leader)
+            out->unchecked |=
+                core->now < worker->since + DEATH_COUNTS || !sweep_idle (core);
+    }
+    if (!policy || !core->leader)
+        return;
+    out->replicas = policy->replicas;
+    out->rebuilding = unlisted >= policy->replicas;
+    out->unchecked |= unlisted > 0 || uncertain >= policy->replicas;
+    if (!policy_enough (core, policy, accepting))
+        out->writes_need = policy->replicas;
+    else if (refused && !policy_enough (core, refused, accepting))
+        out->writes_need = refused->replicas;
 }
 
 static bool drained (const core_t *core, const worker_t *worker)
@@ -55,9 +96,7 @@ int core_may_remove (const core_t *core, uint32_t id)
 
 void core_status (const core_t *core, core_status_t *out)
 {
-    const core_policy_t *policy = policies_find (core, POLICY_DEFAULT);
-    size_t n, takers, usable = 0;
-    worker_t *const *all = members_all (core, &n);
+    size_t takers;
 
     *out = core->figures;
     out->sessions = map_count (core->sessions);
@@ -75,19 +114,7 @@ void core_status (const core_t *core, core_status_t *out)
     out->memory_chunks = map_count (core->chunks);
     out->memory_timers = timer_heap_size (core->timers);
     out->memory_drops = drops_count (core);
-    out->health = HEALTH_OK;
-    for (size_t i = 0; i < n; i++) {
-        usable += all[i]->state == WORKER_UP && !all[i]->member.bucket;
-        if (ails (core, all[i]))
-            out->health = HEALTH_DEGRADED;
-    }
-    if (out->under_replicated > 0 || out->stripes_exposed + out->stripes_weak > 0 ||
-        (policy && n > 0 && usable < policy->replicas) ||
-        (core->leader && members_in_state (core, WORKER_DEAD) > 0 &&
-         !sweep_idle (core)))
-        out->health = HEALTH_DEGRADED;
-    if (out->lost > 0)
-        out->health = HEALTH_CRITICAL;
+    count_workers (core, out);
 }
 
 size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
@@ -104,6 +131,7 @@ size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
         memset (to, 0, sizeof *to);
         to->member = worker->member;
         memcpy (to->member.location, worker->location, sizeof to->member.location);
+        to->host = worker->host_hash;
         to->state = worker->state;
         to->condition = worker->condition;
         to->beat = worker->beat;

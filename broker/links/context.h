@@ -21,6 +21,8 @@
 #define DRAIN_MAX    64 /* messages read from one socket in one wakeup */
 #define GRANT_KEY_ID 1  /* ID of the only HMAC key */
 
+#define BROKER_DOWN_NS (2 * SEC) /* a broker is down after this silence */
+
 typedef struct mail_reload {
     mail_t head;
     cluster_t *cluster;
@@ -72,25 +74,28 @@ struct links {
     bool replicated;  /* cluster.cfg listed other brokers at startup */
 
     /* Conditions that decide whether this broker serves requests. */
-    bool leads;     /* the core acts as leader, and the directory is of this term */
-    bool unfit;     /* the namespace is corrupt or has diverged (state_check.h) */
-    bool was_unfit; /* `unfit` when the role was last evaluated */
-    bool corrupt;   /* namespace records are corrupt on disk */
-    bool stalled;   /* the metadata disk is not responding (stall.h) */
-    bool disk_full; /* the metadata disk is full or nearly full */
-    uint8_t key_word;         /* the state of the master keys (key_check.h) */
+    bool leads;       /* the core acts as leader, and the directory is of this term */
+    bool unfit;       /* the namespace is corrupt or has diverged (state_check.h) */
+    bool was_unfit;   /* `unfit` when the role was last evaluated */
+    bool corrupt;     /* namespace records are corrupt on disk */
+    bool stalled;     /* the metadata disk is not responding (stall.h) */
+    bool disk_full;   /* the metadata disk is full or nearly full */
+    uint8_t key_word; /* the state of the master keys (key_check.h) */
     uint64_t key_handover_at; /* monotonic: earliest time of the next handover */
 
     map_t *workers; /* member ID → conn_t of the newest connection */
     /* when a worker last had a nearly current metadata backup */
     uint64_t backup_confirmed_at;
     uint64_t backup_confirmed_index; /* the end of that backup */
-    map_t *worker_versions;  /* member ID → software version (upgrade.c) */
-    Dfs__Worker **directory; /* the workers, as last reported by the core */
+    map_t *worker_versions;          /* member ID → software version (upgrade.c) */
+    Dfs__Worker **directory;         /* the workers, as last reported by the core */
     size_t n_directory;
     arena_t *directory_arena;
     Dfs__BrokerList *broker_list; /* for clients; may be NULL */
     arena_t *broker_list_arena;
+
+    map_t *faults;       /* the state of conditions.c */
+    map_t *node_reports; /* the state of node_reports.c */
 
     uint64_t flush_round; /* the latest round of frontend_flush.c, or 0 */
 
@@ -109,6 +114,7 @@ struct links {
     struct stall *stall;
     struct feed *feed;
     struct alarm *alarm;
+    struct network *network;
     list_t broker_ops; /* leadership transfers and replacements (frontend_brokers.c) */
 };
 

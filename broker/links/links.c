@@ -10,6 +10,7 @@
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/conditions/node_reports.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
 #include "broker/links/limits/throttle.h"
@@ -82,6 +83,8 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->pending = pending_new ();
     self->lost_files = lost_files_new ();
     self->alarm = alarm_new ();
+    self->faults = map_new (0);
+    self->node_reports = map_new (0);
     self->reads = reads_new ();
     self->throttle = throttle_new (frontend_serve_held);
     self->registry = registry_new ();
@@ -181,6 +184,8 @@ void links_destroy (links_t **self_p)
     lost_files_destroy (&self->lost_files);
     arena_destroy (&self->broker_list_arena);
     alarm_destroy (&self->alarm);
+    map_destroy (&self->faults, free);
+    node_reports_destroy (self);
     reads_destroy (&self->reads);
     throttle_destroy (&self->throttle);
     frontend_broker_ops_clear (self);

@@ -19,6 +19,7 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/status/alarm.h"
 #include "broker/links/status/lost_files.h"
+#include "broker/links/status/status.h"
 #include "broker/links/transport/outbox.h"
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
@@ -278,7 +279,9 @@ static void tick (links_t *self)
     maintenance_expire_keys (self);
     reads_tick (self);
     lost_files_tick (self);
-    alarm_tick (self);
+    arena_reset (self->scratch);
+    if (self->registry->directory)
+        alarm_tick (self, status_build (self, &self->stall->last, true));
     look_at_fitness (self);
 }
 

@@ -30,6 +30,17 @@ static bool is_down (const dfs_status_t *status, const char *name)
     return down;
 }
 
+/* Returns the first condition under which no node may be stopped, or NULL. */
+static const dfs_condition_t *obstacle (const dfs_status_t *status)
+{
+    const dfs_health_t *health = dfs_status_health (status);
+
+    for (size_t i = 0; i < health->n_conditions; i++)
+        if (health->conditions[i].blocks_restart)
+            return &health->conditions[i];
+    return NULL;
+}
+
 int lifecycle_whole (const nodes_t *nodes, unsigned timeout_ms)
 {
     return lifecycle_spare (nodes, NULL, timeout_ms);
@@ -47,10 +58,11 @@ int lifecycle_spare (const nodes_t *nodes, const node_t *node, unsigned timeout_
         memset (&status, 0, sizeof status);
         dfs_t *dfs = dfs_open (&options, &err);
         int rc = dfs ? dfs_status (dfs, &status, &err) : -1;
-        bool healthy = rc == 0 && (strcmp (status.health, "ok") == 0 ||
+        bool healthy = rc == 0 && (!obstacle (&status) ||
                                    (node && is_down (&status, node->config->name)));
-        if (rc == 0)
-            snprintf (why, sizeof why, "health is %s", status.health);
+        if (obstacle (&status))
+            snprintf (why, sizeof why, "health is %s: %s", status.health,
+                      obstacle (&status)->text);
         else
             snprintf (why, sizeof why, "%s", err.text);
         dfs_status_clear (&status);

@@ -103,6 +103,42 @@ typedef struct dfs_status {
 int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err);
 void dfs_status_clear (dfs_status_t *status);
 
+/* The values are the exit codes of monitoring plugins. */
+enum dfs_severity {
+    DFS_SEVERITY_OK,
+    DFS_SEVERITY_WARNING,
+    DFS_SEVERITY_CRITICAL,
+    DFS_SEVERITY_UNKNOWN, /* something could not be checked */
+};
+/* A fault of the cluster. Escape the strings before you display them. */
+typedef struct dfs_condition {
+    const char *code; /* such as "WORKER_DEAD"; never changes */
+    const char *text, *remedy;
+    const char *const *objects; /* the affected nodes, hosts, policies or paths */
+    size_t n_objects;
+    uint64_t since_ns;       /* when it began; 0: not known */
+    uint64_t muted_until_ns; /* 0: not muted */
+    enum dfs_severity severity;
+    bool blocks_restart; /* it is not safe to stop a node */
+    bool restricted;     /* it names paths, if the user may read everything */
+    uint64_t reserved[4];
+} dfs_condition_t;
+typedef struct dfs_health {
+    enum dfs_severity state;           /* of the worst condition that is not muted */
+    const char *summary;               /* one line */
+    const dfs_condition_t *conditions; /* the most severe first */
+    size_t n_conditions;
+    size_t first_note; /* the notes before this one repeat the conditions */
+} dfs_health_t;
+/* Returns the conditions in STATUS. The result is valid until dfs_status_clear. */
+const dfs_health_t *dfs_status_health (const dfs_status_t *status);
+/* Fills STATUS with only the condition CLUSTER_UNREACHABLE, so that a monitor can
+ * display a failure of dfs_status like any other fault. SINCE_NS may be 0 for now. */
+void dfs_status_unreachable (dfs_status_t *status, const char *cluster, const char *why,
+                             uint64_t since_ns);
+/* Returns "ok", "warning", "critical" or "unknown". */
+const char *dfs_severity_name (enum dfs_severity severity);
+
 /* The live data on the workers that are not dead, by tier and stored form. */
 enum dfs_tier { DFS_TIER_SSD, DFS_TIER_HDD, DFS_TIER_BUCKET };
 enum dfs_form { DFS_FORM_PLAIN, DFS_FORM_COMPRESSED, DFS_FORM_SHARD };

@@ -15,6 +15,7 @@ libdfs_sources = \
 	client/lib/admin/backup.c \
 	client/lib/admin/census.c \
 	client/lib/admin/flush.c \
+	client/lib/admin/conditions.c client/lib/admin/conditions.h \
 	client/lib/admin/health.c \
 	client/lib/admin/locate.c \
 	client/lib/admin/master_key_request.c \

@@ -10,6 +10,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/master_key_file.c client/tool/master_key_file.h \
 	client/tool/master_key_rotate.c \
 	client/tool/output.c client/tool/output.h \
+	client/tool/output_health.c client/tool/output_health.h \
 	client/tool/output_status.c \
 	client/tool/output_storage.c client/tool/output_storage.h \
 	client/tool/paths.c client/tool/paths.h \

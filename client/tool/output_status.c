@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/tool/output.h"
+#include "client/tool/output_health.h"
 #include "client/tool/output_storage.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
@@ -128,6 +129,9 @@ void out_status (const dfs_status_t *s)
             units_format_size (b, sizeof b, s->bytes_unique),
             units_format_size (c, sizeof c, s->bytes_stored),
             units_format_size (d, sizeof d, s->inline_bytes));
+    out_conditions (s);
+    if (dfs_status_health (s)->n_conditions > 0)
+        putchar ('\n');
     out_brokers (s);
     putchar ('\n');
     workers_text (s);
@@ -158,7 +162,7 @@ void out_status (const dfs_status_t *s)
                 " marked for deletion, %" PRIu64 " replicas being deleted\n",
                 s->chunks_free, s->chunks_condemned, s->copies_dropping);
     reads_text (s);
-    for (size_t i = 0; i < s->n_notes; i++)
+    for (size_t i = dfs_status_health (s)->first_note; i < s->n_notes; i++)
         printf ("note: %s\n", s->notes[i]);
 }
 
@@ -257,6 +261,7 @@ json_t *out_status_json (const dfs_status_t *s)
     json_t *o = json_object ();
     json_object_set_new (o, "cluster", out_text (s->cluster));
     json_object_set_new (o, "health", out_text (s->health));
+    out_health_json (s, o);
     json_object_set_new (o, "epoch", out_text (s->epoch));
     json_object_set_new (o, "security", out_text (s->security));
     json_object_set_new (o, "brokers", out_brokers_json (s));

@@ -68,6 +68,7 @@ typedef struct cluster {
     char *master_key_file; /* absolute */
     char *master_key_command;
     uint64_t master_key_timeout_ns;
+    uint64_t master_key_recheck_ns; /* between runs of the command; 0: never */
     uint32_t replicas;
     uint32_t min_replicas;
     uint64_t chunk_size;

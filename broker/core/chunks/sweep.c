@@ -14,6 +14,7 @@
 #define CHECKS_MAX 4096 /* beyond this, a full sweep replaces the single checks */
 
 #define RETRY_DELAY (1 * SEC)
+#define DOUBT_AFTER (10 * SEC) /* then status says that a needed sweep is not done */
 
 /* The delay after which a full sweep refreshes outdated counts, unless one runs earlier
  * for another reason. */
@@ -48,7 +49,9 @@ typedef struct sweep {
     uint64_t held_until;
     uint64_t deaths_after; /* earlier deaths do not count toward a pause */
     /* Full sweeps. */
-    pass_tally_t tally; /* the counts of the running sweep */
+    pass_tally_t tally;  /* the counts of the running sweep */
+    bool counted;        /* one has been completed under this leader */
+    uint64_t doubted_at; /* of the first possible loss that none has covered, or 0 */
     uint64_t began;
     uint64_t took;                 /* the duration of the last sweep */
     uint64_t pass_at;              /* the time of the next periodic sweep */
@@ -155,6 +158,8 @@ static void end_sweep (core_t *core, bool complete)
         self->took = core->now - self->began;
         self->pass_at = core->now + core->config.pass_ns;
         if (complete) {
+            self->counted = true;
+            self->doubted_at = self->all_wanted && self->doubted_at ? self->began : 0;
             core->figures.surplus = self->tally.surplus;
             core->figures.stripes_weak = self->tally.weak;
             memcpy (core->figures.crowded, self->tally.crowded,
@@ -405,9 +410,14 @@ bool sweep_idle (const core_t *core)
 
 void sweep_status (const core_t *core, core_status_t *out)
 {
+    const sweep_t *self = core->sweep;
+
     /* Chunks that wait for a check may need repair. */
-    out->repair_queued += core->sweep->n_checks;
-    out->knows = core->sweep->known;
+    out->repair_queued += self->n_checks;
+    out->knows = self->known;
+    out->unchecked = core->leader &&
+                     (!self->counted ||
+                      (self->doubted_at && core->now > self->doubted_at + DOUBT_AFTER));
 }
 
 void sweep_flush (core_t *core)
@@ -422,6 +432,8 @@ void sweep_flush (core_t *core)
         self->pass_at = 0;
         self->all_wanted = true;
     }
+    if (core->any_lost && !self->doubted_at)
+        self->doubted_at = core->now;
     core->any_lost = false;
     /* Stripes on any worker may have become too weak for the new failure domains. */
     self->all_wanted |= core->domains_changed && policies_have_code (core);

@@ -54,13 +54,14 @@ typedef struct pin {
 /* The state that the files in this directory share. */
 typedef struct core_place {
     size_t pins;
-    list_t lru;      /* uploads, least recently touched first */
-    list_t durable;  /* durable pins, oldest first */
-    size_t requests; /* pending Place requests */
-    list_t dirty;    /* the requests that have something to send */
-    list_t ring;     /* uploaders with waiting pins */
-    map_t *uploaders; /* core_uploader_t by user */
-    uint64_t weight;  /* the sum of their weights */
+    uint32_t refused_policy; /* of the last write that found too few workers */
+    list_t lru;              /* uploads, least recently touched first */
+    list_t durable;          /* durable pins, oldest first */
+    size_t requests;         /* pending Place requests */
+    list_t dirty;            /* the requests that have something to send */
+    list_t ring;             /* uploaders with waiting pins */
+    map_t *uploaders;        /* core_uploader_t by user */
+    uint64_t weight;         /* the sum of their weights */
     size_t waiting;
     list_t notify; /* sessions that get a Durable message in this step */
 } core_place_t;

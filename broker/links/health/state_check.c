@@ -219,17 +219,3 @@ char *state_check_restart_note (const links_t *links, const journal_member_t *m)
         return links_printf (links, "broker %s: %s", m->name, text);
     return NULL;
 }
-
-char *state_check_clock_note (const links_t *links)
-{
-    int64_t ahead = links->time.ahead / (int64_t)SEC;
-
-    if (links->time.ahead == 0)
-        return NULL;
-    return links_printf (links,
-                         "the clock of broker %s is %lld s %s the other brokers: "
-                         "pruning and expiry are suspended until the clocks agree",
-                         links->config.broker->name,
-                         (long long)(ahead < 0 ? -ahead : ahead),
-                         ahead < 0 ? "behind" : "ahead of");
-}

@@ -37,8 +37,5 @@ void state_check_tick (links_t *links);
 char *state_check_broker_note (const links_t *links, const journal_member_t *m);
 /* Returns a status note if the next start of broker M would fail, or NULL. */
 char *state_check_restart_note (const links_t *links, const journal_member_t *m);
-/* Returns a status note if this broker's clock differs from the other clocks, or
- * NULL. */
-char *state_check_clock_note (const links_t *links);
 
 #endif

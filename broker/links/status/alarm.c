@@ -15,17 +15,20 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "broker/links/health/stall.h"
-#include "broker/links/status/status.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/shell.h"
 #include "common/thread/thread.h"
+#include "msgs/health/condition.h"
 #include "msgs/path.h"
-#include "msgs/verdict.h"
 
 #define COMMAND_TIMEOUT (60 * SEC)
 #define POLL_MS         50
+
+typedef struct verdict {
+    uint32_t state;
+    uint64_t conditions; /* the sum of the IDs of those that are not muted */
+} verdict_t;
 
 struct alarm {
     verdict_t reported;
@@ -97,7 +100,7 @@ alarm_t *alarm_new (void)
 {
     alarm_t *self = memory_zalloc (sizeof *self);
 
-    self->reported.state = VERDICT_UNKNOWN;
+    self->reported.state = SEVERITY_UNKNOWN;
     return self;
 }
 
@@ -117,15 +120,37 @@ static json_t *escaped (const char *text)
     return json_string (path_escape (text, strlen (text), shown, sizeof shown));
 }
 
+static json_t *date_or_null (uint64_t ns)
+{
+    const time_t second = (time_t)(ns / SEC);
+    char date[32];
+    struct tm tm;
+
+    strftime (date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", gmtime_r (&second, &tm));
+    return ns ? json_string (date) : json_null ();
+}
+
+static json_t *describe_condition (const Dfs__Condition *c)
+{
+    json_t *objects = json_array ();
+
+    for (size_t i = 0; i < c->n_objects; i++)
+        json_array_append_new (objects, escaped (c->objects[i]));
+    return json_pack ("{s:o, s:s, s:o, s:o, s:o, s:o, s:o}", "code", escaped (c->code),
+                      "severity", severity_name (c->severity), "objects", objects,
+                      "since", date_or_null (c->since_ns), "text", escaped (c->text),
+                      "remedy", escaped (c->remedy), "muted_until",
+                      date_or_null (c->muted_until_ns));
+}
+
 static json_t *describe (const links_t *links, const Dfs__ClusterStatusReply *status)
 {
     const alarm_t *self = links->alarm;
     json_t *notes = json_array (), *nodes = json_object ();
-    time_t now = (time_t)(clock_wall () / SEC);
-    char date[32];
-    struct tm tm;
+    json_t *conditions = json_array ();
 
-    strftime (date, sizeof date, "%Y-%m-%dT%H:%M:%SZ", gmtime_r (&now, &tm));
+    for (size_t i = 0; i < status->n_conditions; i++)
+        json_array_append_new (conditions, describe_condition (status->conditions[i]));
     for (size_t i = 0; i < status->n_notes; i++)
         json_array_append_new (notes, escaped (status->notes[i]));
     for (size_t i = 0; i < status->n_brokers; i++)
@@ -134,28 +159,24 @@ static json_t *describe (const links_t *links, const Dfs__ClusterStatusReply *st
     for (size_t i = 0; i < status->n_workers; i++)
         json_object_set_new (nodes, status->workers[i]->name,
                              json_string (status->workers[i]->state));
-    return json_pack (
-        "{s:o, s:s, s:s, s:s, s:o, s:s, s:s, s:I, s:I, s:o, s:o}", "summary",
-        escaped (self->sending.summary), "state", verdict_name (self->sending.state),
-        "previous_state", verdict_name (self->reported.state), "health", status->health,
-        "cluster", escaped (status->cluster), "broker", links->config.broker->name,
-        "time", date, "chunks_under_replicated",
-        (json_int_t)status->chunks_under_replicated, "chunks_lost",
-        (json_int_t)status->chunks_lost, "nodes", nodes, "notes", notes);
+    return json_pack ("{s:o, s:s, s:s, s:s, s:o, s:s, s:o, s:o, s:I, s:I, s:o, s:o}",
+                      "summary", escaped (status->summary), "state",
+                      severity_state (self->sending.state), "previous_state",
+                      severity_state (self->reported.state), "health", status->health,
+                      "cluster", escaped (status->cluster), "broker",
+                      links->config.broker->name, "time", date_or_null (clock_wall ()),
+                      "conditions", conditions, "chunks_under_replicated",
+                      (json_int_t)status->chunks_under_replicated, "chunks_lost",
+                      (json_int_t)status->chunks_lost, "nodes", nodes, "notes", notes);
 }
 
-static verdict_t judge (const Dfs__ClusterStatusReply *status)
+static verdict_t verdict_of (const Dfs__ClusterStatusReply *status)
 {
-    verdict_t verdict = {0};
+    verdict_t verdict = {.state = status->state};
 
-    for (size_t i = 0; i < status->n_brokers; i++)
-        verdict_add_broker (&verdict, status->brokers[i]->name,
-                            status->brokers[i]->role);
-    for (size_t i = 0; i < status->n_workers; i++) {
-        const Dfs__WorkerStatus *worker = status->workers[i];
-        verdict_add_worker (&verdict, worker->name, worker->state, worker->condition);
-    }
-    verdict_finish (&verdict, status->cluster, status->health);
+    for (size_t i = 0; i < status->n_conditions; i++)
+        if (!status->conditions[i]->muted_until_ns)
+            verdict.conditions += condition_id (status->conditions[i]);
     return verdict;
 }
 
@@ -163,7 +184,7 @@ static void start_run (links_t *links, const Dfs__ClusterStatusReply *status)
 {
     alarm_t *self = links->alarm;
 
-    log_info ("alarm", "state=%s", verdict_name (self->sending.state));
+    log_info ("alarm", "state=%s", severity_state (self->sending.state));
     self->command = memory_strdup (links->config.cluster->alarm_command);
     self->dir = memory_strdup (links->config.cluster->dir);
     self->details = describe (links, status);
@@ -183,7 +204,7 @@ static bool is_withheld (const links_t *links)
     return true;
 }
 
-void alarm_tick (links_t *links)
+void alarm_tick (links_t *links, const Dfs__ClusterStatusReply *status)
 {
     const cluster_t *cluster = links->config.cluster;
     alarm_t *self = links->alarm;
@@ -194,13 +215,12 @@ void alarm_tick (links_t *links)
         return;
     if (!cluster->alarm_command ||
         (links->role != JOURNAL_LEADER && links_leader (links))) {
-        *self = (alarm_t){.reported.state = VERDICT_UNKNOWN};
+        *self = (alarm_t){.reported.state = SEVERITY_UNKNOWN};
         return;
     }
-    arena_reset (links->scratch);
-    const Dfs__ClusterStatusReply *status = status_build (links, &links->stall->last);
-    self->sending = judge (status);
-    if (strcmp (self->sending.summary, self->reported.summary) == 0)
+    self->sending = verdict_of (status);
+    if (self->sending.state == self->reported.state &&
+        self->sending.conditions == self->reported.conditions)
         self->differs_since = 0;
     else if (self->differs_since == 0)
         self->differs_since = links->now;

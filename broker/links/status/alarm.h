@@ -13,6 +13,6 @@ alarm_t *alarm_new (void);
 /* Kills a command that is still running. */
 void alarm_destroy (alarm_t **self_p);
 /* Call this function once a second. */
-void alarm_tick (links_t *links);
+void alarm_tick (links_t *links, const Dfs__ClusterStatusReply *status);
 
 #endif

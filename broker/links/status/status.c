@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/links/conditions/conditions.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/status/lost_files.h"
@@ -214,14 +215,14 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
     out->rebalance_ended_ago_ns = core->rebalance_ended_ns;
 }
 
-Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail)
+Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail,
+                                       bool show_paths)
 {
     const core_status_t *core = &mail->core;
     Dfs__ClusterStatusReply *out;
 
     out = links_new_message (self, cluster_status_reply);
     out->cluster = links_strdup (self, self->config.cluster->name);
-    out->health = links_strdup (self, core_health_name (core->health));
     out->epoch = links_epoch (self);
     status_fill_brokers (self, mail, memory_resident (), out);
     fill_workers (self, mail, out);
@@ -235,6 +236,7 @@ Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail)
         if (out->workers[i]->id == core->fill_farthest_worker)
             out->fill_farthest_worker = out->workers[i]->name;
     upgrade_fill_status (self, out);
+    conditions_fill_status (self, mail, show_paths, out);
     status_notes (self, mail, out);
     out->policy = self->registry->directory->policy;
     out->security =
@@ -244,10 +246,11 @@ Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail)
 
 void status_reply (links_t *self, job_t *job, const mail_totals_t *mail)
 {
-    Dfs__ClusterStatusReply *out = status_build (self, mail);
+    const bool show_paths = registry_can_read_all (self->registry, job->user);
+    Dfs__ClusterStatusReply *out = status_build (self, mail, show_paths);
 
     lost_files_fill_status (self, out);
-    if (!registry_can_read_all (self->registry, job->user))
+    if (!show_paths)
         out->n_lost_paths = 0;
     reply_with (self, job, &out->base);
     job_release (job);

@@ -6,16 +6,14 @@
 
 #include "broker/links/context.h"
 
-/* Returns the status for the totals in MAIL, without the list of lost files. */
-Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail);
+/* Returns the status for the totals in MAIL, without the list of lost files. The
+ * conditions name paths only with SHOW_PATHS. */
+Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail,
+                                       bool show_paths);
 /* Replies to JOB and releases the caller's reference to it. MAIL holds the totals,
  * which may be cached. */
 void status_reply (links_t *self, job_t *job, const mail_totals_t *mail);
 
-/* Appends TEXT to the notes of OUT, unless TEXT is NULL or the list is full. */
-void status_add_note (links_t *self, Dfs__ClusterStatusReply *out, char *text);
-#define status_note(self, out, ...)                                                    \
-    status_add_note (self, out, links_printf (self, __VA_ARGS__))
 /* Adds the notes to a status that is otherwise complete. */
 void status_notes (links_t *self, const mail_totals_t *mail,
                    Dfs__ClusterStatusReply *out);
@@ -24,8 +22,5 @@ void status_notes (links_t *self, const mail_totals_t *mail,
  * this process in bytes. */
 void status_fill_brokers (links_t *self, const mail_totals_t *totals, uint64_t memory,
                           Dfs__ClusterStatusReply *out);
-/* Adds the notes about brokers, and returns their health. It is critical without a
- * quorum, and degraded without a leader or if a broker is down, faulty or no voter. */
-enum core_health status_broker_notes (links_t *self, Dfs__ClusterStatusReply *out);
 
 #endif

@@ -4,6 +4,7 @@
  * to return. */
 #include <string.h>
 
+#include "broker/links/conditions/node_reports.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/workers/backend.h"
 #include "msgs/check.h"
@@ -68,6 +69,9 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     for (size_t i = 0; i < in->n_stores && i < CORE_STORES; i++)
         add_usage (in->stores[i], out);
     links_step (self, &event);
+    if (in->report)
+        node_reports_store (
+            self, registry_worker_by_id (self->registry, in->worker)->name, in->report);
     for (size_t i = 0; i < in->n_hot && i < HOT_MAX; i++) {
         event_t hot = {.type = EVENT_HOT};
 

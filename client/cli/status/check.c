@@ -8,50 +8,52 @@
 
 #include "client/cli/util/status_query.h"
 #include "client/tool/output.h"
+#include "client/tool/output_health.h"
 #include "client/tool/tool.h"
-#include "msgs/verdict.h"
 
-static int print_verdict (const verdict_t *verdict, const char *data)
+/* TEXT replaces the summary of STATUS, and DATA follows it. */
+static int print_state (const dfs_status_t *status, const char *text, const char *data)
 {
-    char *line = tool_shown (verdict->summary);
+    const enum dfs_severity state = dfs_status_health (status)->state;
+    char *line = tool_shown (text);
 
     for (char *bar; (bar = strchr (line, '|'));)
         *bar = '/';
-    if (tool_common.json)
-        out_json (json_pack ("{s:s, s:s}", "state", verdict_name (verdict->state),
-                             "summary", line));
-    else if (!tool_common.quiet || verdict->state != VERDICT_OK)
+    if (tool_common.json) {
+        json_t *object = json_object ();
+
+        out_health_json (status, object);
+        json_object_set_new (object, "summary", json_string (line));
+        out_json (object);
+    } else if (!tool_common.quiet || state != DFS_SEVERITY_OK)
         printf ("%s%s\n", line, data);
     free (line);
-    return (int)verdict->state;
+    return (int)state;
 }
 
 int check_print_status (const dfs_status_t *status)
 {
-    verdict_t verdict = {0};
     char data[200];
 
-    for (size_t i = 0; i < status->n_brokers; i++)
-        verdict_add_broker (&verdict, status->brokers[i].name, status->brokers[i].role);
-    for (size_t i = 0; i < status->n_workers; i++) {
-        const dfs_worker_info_t *worker = &status->workers[i];
-        verdict_add_worker (&verdict, worker->name, worker->state, worker->condition);
-    }
-    verdict_finish (&verdict, status->cluster, status->health);
     snprintf (data, sizeof data,
               " | under_replicated=%" PRIu64 " lost=%" PRIu64 " stored=%" PRIu64
               "B available=%" PRIu64 "B",
               status->chunks_under_replicated, status->chunks_lost,
               status->bytes_stored, df_room (status));
-    return print_verdict (&verdict, data);
+    return print_state (status, dfs_status_health (status)->summary, data);
 }
 
 int check_print_error (const dfs_error_t *err)
 {
     bool is_down = dfs_error_status (err->code) == dfs_error_status (DFS_EUNAVAIL);
-    verdict_t verdict = {.state = is_down ? VERDICT_CRITICAL : VERDICT_UNKNOWN};
+    dfs_status_t status = {0};
+    char text[600];
 
-    snprintf (verdict.summary, sizeof verdict.summary, "DFS %s - %.480s",
-              verdict_name (verdict.state), err->text);
-    return print_verdict (&verdict, "");
+    if (is_down)
+        dfs_status_unreachable (&status, "", err->text, 0);
+    snprintf (text, sizeof text, "DFS %s %s",
+              is_down ? "CRITICAL - CLUSTER_UNREACHABLE:" : "UNKNOWN -", err->text);
+    const int state = print_state (&status, text, "");
+    dfs_status_clear (&status);
+    return state;
 }

@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "client/lib/admin/conditions.h"
 #include "common/memory.h"
 #include "msgs/usage.h"
 
@@ -26,6 +27,7 @@ typedef struct worker_details {
 typedef struct details {
     dfs_storage_t cluster;
     bool has_census;
+    dfs_health_t health;
     worker_details_t workers[];
 } details_t;
 
@@ -66,11 +68,14 @@ static void read_cluster (const Dfs__ClusterStatusReply *reply, dfs_storage_t *s
 dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply)
 {
     size_t n = reply->n_workers;
-    dfs_worker_info_t *workers = memory_zalloc (
-        n * sizeof *workers + sizeof (details_t) + n * sizeof (worker_details_t));
+    size_t size = n * (sizeof (dfs_worker_info_t) + sizeof (worker_details_t)) +
+                  sizeof (details_t);
+    dfs_worker_info_t *workers =
+        memory_zalloc (size + conditions_read (reply, NULL, &(dfs_health_t){0}));
     details_t *details = (void *)(workers + n);
 
     read_cluster (reply, &details->cluster);
+    conditions_read (reply, (char *)workers + size, &details->health);
     details->has_census = reply->has_workers_uncounted;
     for (size_t i = 0; i < n; i++) {
         const Dfs__WorkerStatus *from = reply->workers[i];
@@ -86,10 +91,16 @@ dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply)
 /* A status that was cleared has no details. */
 static const details_t *details_of (const dfs_status_t *status)
 {
-    static const details_t none;
+    static const details_t none = {
+        .health = {.state = DFS_SEVERITY_UNKNOWN, .summary = ""}};
 
     return status->workers ? (const void *)(status->workers + status->n_workers)
                            : &none;
+}
+
+const dfs_health_t *dfs_status_health (const dfs_status_t *status)
+{
+    return &details_of (status)->health;
 }
 
 bool storage_has_census (const dfs_status_t *status)

@@ -10,6 +10,7 @@
 
 #include "common/dfs_error.h"
 #include "msgs/rate_limit.h"
+#include "t/lib/core_health.h"
 #include "t/sim/core/cases.h"
 
 static void test_quiet (void **state)
@@ -123,7 +124,7 @@ static void test_two_workers_dead (void **state)
         core_status (world_core (world), &status);
         assert_true (status.under_replicated > 0);
         assert_int_equal (status.lost, 0);
-        assert_int_equal (status.health, HEALTH_DEGRADED);
+        assert_true (health_is (world_core (world), "degraded"));
         world_up (world, 0, BACK_WHOLE);
         cases_settle (world, 3);
         core_status (world_core (world), &status);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The cases of stripe_sim that convert chunks between replicas and stripes. */
+#include "t/lib/core_health.h"
 #include "t/sim/core/stripe_sim.h"
 
 void test_codes (void **state)
@@ -357,7 +358,7 @@ void test_tolerance (void **state)
         site->config.accepted = true;
         site_set_policy (site, config.replicas, site->config.code);
         require_stable (site, true);
-        REQUIRE (site, site_status (site).health == HEALTH_OK);
+        REQUIRE (site, health_is (site->core, "ok"));
         site_destroy (&site);
     }
 }
@@ -402,11 +403,11 @@ void test_weak_without_space (void **state)
         site_damage (site, 0, 0);
         require_stable (site, true);
         REQUIRE (site, site_status (site).stripes_weak == 4 &&
-                           site_status (site).health == HEALTH_DEGRADED);
+                           health_is (site->core, "degraded"));
         site->workers[3].ballast = 0;
         site_settle (site, false);
         site_run (site, 60 * SEC);
-        REQUIRE (site, site_status (site).health == HEALTH_OK);
+        REQUIRE (site, health_is (site->core, "ok"));
         site_destroy (&site);
     }
 }

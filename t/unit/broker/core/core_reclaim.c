@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Copies that are let go: what the leader tells the workers, on whose word it counts,
  * and when it does nothing. */
+#include "t/lib/core_health.h"
 #include "t/unit/broker/core/core_cluster.h"
 
 #include <string.h>
@@ -446,7 +447,7 @@ static void test_condemned_while_stuck (void **state)
     status = cluster_status (&c);
     assert_int_equal (status.under_replicated, 0);
     assert_int_equal (status.lost, 0);
-    assert_int_not_equal (status.health, HEALTH_CRITICAL);
+    assert_false (health_is (c.core, "critical"));
     cluster_free (&c);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Repair: what a death leaves is found by a scan, the most endangered goes first, a
  * failure is tried elsewhere, a mass death is held. */
+#include "t/lib/core_health.h"
 #include "t/unit/broker/core/core_cluster.h"
 
 #include <string.h>
@@ -54,9 +55,9 @@ static void test_dead_worker (void **state)
 
     (void)state;
     cluster_make (&c, NULL, 4, 2, 2, NULL);
-    assert_int_equal (status_of (&c).health, HEALTH_OK);
+    assert_true (health_is (c.core, "ok"));
     die (&c, 1, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).health, HEALTH_DEGRADED);
+    assert_true (health_is (c.core, "degraded"));
     look (&c, 3, copies, 1000);
     /* One has enough, one can be copied, one is lost. */
     assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 1);
@@ -68,7 +69,7 @@ static void test_dead_worker (void **state)
     assert_int_equal (order->target->member.port, 7004);
     assert_int_equal (status_of (&c).under_replicated, 2);
     assert_int_equal (status_of (&c).lost, 1);
-    assert_int_equal (status_of (&c).health, HEALTH_CRITICAL);
+    assert_true (health_is (c.core, "critical"));
     cluster_change (&c, 4, CHANGE_STORED, 1, 1000);
     assert_int_equal (status_of (&c).under_replicated, 1);
     assert_int_equal (status_of (&c).repair_done, 1);
@@ -368,7 +369,7 @@ static void test_drain (void **state)
     /* It is no repair: nothing is short of copies, and nobody is worried. */
     assert_int_equal (status_of (&c).under_replicated, 0);
     assert_int_equal (status_of (&c).moves, 1);
-    assert_int_equal (status_of (&c).health, HEALTH_OK);
+    assert_true (health_is (c.core, "ok"));
     assert_false (worker_of (&c, 1).drained);
     assert_int_equal (core_may_remove (c.core, 1), DFS_EINUSE);
     cluster_change (&c, 4, CHANGE_STORED, 1, 1000);
@@ -543,9 +544,9 @@ static void test_health (void **state)
     c.failures = 3;
     cluster_pass (&c, 5 * SEC, ALL & ~2ULL);
     assert_int_equal (c.failures, 0);
-    assert_int_equal (status_of (&c).health, HEALTH_DEGRADED); /* not looked at yet */
+    assert_true (health_is (c.core, "degraded")); /* not looked at yet */
     cluster_pass (&c, 2 * SEC, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).health, HEALTH_OK);
+    assert_true (health_is (c.core, "ok"));
     assert_int_equal (core_may_remove (c.core, 1), DFS_OK);
     cluster_free (&c);
 }

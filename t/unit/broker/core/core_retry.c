@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/repair.h"
+#include "t/lib/core_health.h"
 
 #define ALL   0xfffffffeULL
 #define RACKS "r1/a", "r1/b", "r1/c", "r1/d", "r1/e", "r1/f", "r2/g"
@@ -171,7 +172,7 @@ static void test_policy_lowered (void **state)
     play (&p, 30);
     assert_int_equal (status_of (&p).under_replicated, 0);
     assert_int_equal (status_of (&p).moves, 0);
-    assert_int_equal (status_of (&p).health, HEALTH_OK);
+    assert_true (health_is (p.c.core, "ok"));
     cluster_free (&p.c);
 }
 

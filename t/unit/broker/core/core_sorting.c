@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/core/chunks/repair.h"
+#include "t/lib/core_health.h"
 
 #define ALL  0xfffffffeULL
 #define MANY 1000 /* jobs: more than one step looks at */
@@ -67,7 +68,7 @@ static void test_lost (void **state)
     cluster_closed (&c, 1);
     cluster_pass (&c, 4 * SEC, ALL & ~2ULL);
     calm (&c);
-    assert_int_equal (status_of (&c).health, HEALTH_CRITICAL);
+    assert_true (health_is (c.core, "critical"));
     cluster_free (&c);
 }
 
@@ -88,7 +89,7 @@ static void test_lost_does_not_flicker (void **state)
     cluster_join (&c, 2, 0);
     for (int i = 0; i < 20; i++) {
         assert_int_equal (status_of (&c).lost, MANY);
-        assert_int_equal (status_of (&c).health, HEALTH_CRITICAL);
+        assert_true (health_is (c.core, "critical"));
         assert_int_equal (core_lost (c.core, keys, MANY), MANY);
         assert_int_equal (status_of (&c).lost_changes, changes);
         c.now += 1;

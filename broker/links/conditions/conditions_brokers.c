@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Finds the faults of the brokers and of their quorum. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/links/conditions/conditions.h"
+#include "broker/links/health/stall.h"
+#include "broker/links/health/state_check.h"
+
+/* A follower's clock is measured with the delay of the network and of both brokers. */
+#define CLOCK_TOLERANCE ((int64_t)(30 * SEC))
+
+static void check_quorum (links_t *links, const Dfs__ClusterStatusReply *out,
+                          condition_list_t *list)
+{
+    const char *leader = links_leader (links);
+    const size_t voters = links->voters;
+    size_t up = 0;
+
+    for (size_t i = 0; i < out->n_brokers; i++)
+        up += out->brokers[i]->voter && strcmp (out->brokers[i]->role, "down") != 0;
+    for (size_t i = 0; i < out->n_brokers; i++) {
+        const Dfs__BrokerStatus *b = out->brokers[i];
+
+        if (strcmp (b->role, "down") == 0)
+            condition_add (list, COND_BROKER_DOWN, b->name, "broker %s is down%s",
+                           b->name,
+                           up == voters / 2 + 1
+                               ? ": if one more fails, the cluster loses its quorum"
+                               : "");
+        else if (!b->voter)
+            condition_add (
+                list, COND_BROKER_NOT_VOTER, b->name,
+                "broker %s is not a voter, because it is new or has lost its data",
+                b->name);
+        else if (b->trouble)
+            condition_add (list, COND_METADATA_DAMAGED, b->name, "%s", b->trouble);
+    }
+    if (up < voters && up <= voters / 2)
+        condition_add (list, COND_NO_QUORUM, NULL,
+                       "no quorum: only %zu of %zu voting brokers are reachable, and a "
+                       "majority is needed",
+                       up, voters);
+    if (links->role == JOURNAL_LEADER)
+        return;
+    if (leader)
+        condition_add (list, COND_LEADER_UNREACHABLE, leader,
+                       "this status comes from broker %s, which is not the leader; the "
+                       "leader is %s",
+                       links->config.broker->name, leader);
+    else
+        condition_add (list, COND_NO_QUORUM, NULL,
+                       "there is no leader, so the cluster accepts no changes (this "
+                       "status comes from broker %s)",
+                       links->config.broker->name);
+}
+
+static enum condition_code code_of (enum journal_trouble trouble)
+{
+    return trouble == JOURNAL_WELL || trouble == JOURNAL_REFUSES
+               ? COND_BROKER_STALLED
+               : COND_BROKER_DISK_FAULT;
+}
+
+static void add_wrong_clock (condition_list_t *list, const char *name, int64_t ahead)
+{
+    condition_add (list, COND_CLOCK_WRONG, name,
+                   "the clock of broker %s is %lld s %s the other brokers: pruning and "
+                   "expiry are suspended while it leads",
+                   name, llabs (ahead / (int64_t)SEC),
+                   ahead < 0 ? "behind" : "ahead of");
+}
+
+static void check_self (links_t *links, const journal_stats_t *journal,
+                        condition_list_t *list)
+{
+    const char *name = links->config.broker->name, *stall = stall_note (links);
+
+    if (journal->why[0])
+        condition_add (list, code_of (journal->trouble), name, "broker %s: %s", name,
+                       journal->why);
+    if (stall)
+        condition_add (list, COND_BROKER_DISK_FAULT, name, "%s", stall);
+    if (links->role == JOURNAL_LEADER &&
+        (stall || code_of (journal->trouble) == COND_BROKER_DISK_FAULT))
+        condition_add (list, COND_WRITES_REFUSED, NULL,
+                       "writes are refused, because the leader cannot store metadata");
+    if (links->time.ahead)
+        add_wrong_clock (list, name, links->time.ahead);
+    if (links->time.jump)
+        condition_add (list, COND_CLOCK_WRONG, name,
+                       "the clock of broker %s has jumped by %lld s: pruning and "
+                       "expiry are suspended",
+                       name, (long long)links->time.jump / (long long)SEC);
+}
+
+static void check_peer (links_t *links, const journal_member_t *m,
+                        condition_list_t *list)
+{
+    const char *lacks_workers = worker_check_note (&links->check->workers, links, m);
+
+    if (lacks_workers)
+        condition_add (list, COND_BROKER_LACKS_WORKERS, m->name, "%s", lacks_workers);
+    if (m->stalled)
+        condition_add (list, COND_BROKER_STALLED, m->name,
+                       "broker %s is reachable, but makes no progress in storing the "
+                       "metadata log",
+                       m->name);
+    if (m->heard_ns > BROKER_DOWN_NS)
+        return;
+    if (m->trouble != JOURNAL_WELL)
+        condition_add (
+            list, code_of (m->trouble), m->name, "broker %s: %s", m->name,
+            m->trouble == JOURNAL_STUCK   ? "the journal disk is full or not responding"
+            : m->trouble == JOURNAL_HANGS ? "the metadata disk is not responding"
+            : m->trouble == JOURNAL_FULL
+                ? "the metadata disk is full"
+                : "cannot install the copy of the metadata that it needs to catch up");
+    if (m->clock_known && !links->time.ahead &&
+        (m->clock_off_ns > CLOCK_TOLERANCE || m->clock_off_ns < -CLOCK_TOLERANCE))
+        add_wrong_clock (list, m->name, m->clock_off_ns);
+}
+
+void conditions_brokers (links_t *links, const mail_totals_t *mail,
+                         Dfs__ClusterStatusReply *out, condition_list_t *list)
+{
+    journal_stats_t journal;
+
+    (void)mail;
+    journal_stats (links->journal, &journal);
+    check_quorum (links, out, list);
+    check_self (links, &journal, list);
+    for (size_t i = 0; i < journal.n_members; i++)
+        if (!journal.members[i].self)
+            check_peer (links, &journal.members[i], list);
+}

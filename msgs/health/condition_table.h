@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Declares every health condition. A file defines the macro X and then includes this
+ * table. Each row has these columns:
+ *
+ * - The code. Programs depend on it, so it never changes.
+ * - The severity: WARNING, CRITICAL, or UNKNOWN for a check that could not be made.
+ * - The effect (enum condition_effect).
+ * - The seconds for which the fault must last before the brokers list it.
+ * - The meaning.
+ * - The remedy. NAME stands for the first affected object, and DIR for the cluster
+ *   directory. Commands are in single quotes. */
+
+/* --- brokers --- */
+
+X (CLUSTER_UNREACHABLE, CRITICAL, BLOCKS, 0, "No broker responds.",
+   "Start the brokers with 'dfs-cluster start DIR'. If they run, check the network.")
+X (NO_QUORUM, CRITICAL, BLOCKS, 0,
+   "The brokers have no leader with a majority, so the cluster accepts no changes.",
+   "Start the missing brokers with 'dfs-cluster start DIR', and check that they can "
+   "reach each other.")
+X (LEADER_UNREACHABLE, UNKNOWN, BLOCKS, 0,
+   "The status comes from a follower, which does not check the chunks.",
+   "Check the network and the firewall between this machine and broker NAME.")
+X (BROKER_DOWN, WARNING, BLOCKS, 0, "A broker does not respond to the other brokers.",
+   "Start the broker with 'dfs-cluster start DIR NAME', or replace its host.")
+X (BROKER_NOT_VOTER, WARNING, BLOCKS, 0,
+   "A broker has no vote, because it is new or has lost its data.",
+   "Add it with 'dfs-client admin brokers replace NAME'.")
+X (BROKER_STALLED, WARNING, BLOCKS, 0,
+   "A broker is reachable, but does not keep up with the metadata log.",
+   "Check the log file, the disk and the network of broker NAME.")
+X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
+   "The journal or metadata disk of a broker is full or does not respond.",
+   "Free space on the disk of broker NAME, or replace the disk if the kernel log "
+   "shows errors.")
+X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
+   "The metadata of a broker is corrupt, or differs from that of the other brokers.",
+   "Stop broker NAME, move its data directory away, start it, and run 'dfs-client "
+   "admin brokers replace NAME'. If it is the only broker, restore a metadata backup.")
+X (CLOCK_WRONG, WARNING, DEGRADES, 0,
+   "The clock of a broker has jumped, or differs from those of the other brokers.",
+   "Correct the clock on the host of broker NAME, and run NTP there. If the new time "
+   "is right, restart the broker.")
+
+/* --- workers and chunks --- */
+
+X (WORKER_DEAD, WARNING, NONE, 0, "A worker is dead. Repair replaces its replicas.",
+   "Start the worker with 'dfs-cluster start DIR NAME', or replace or remove it.")
+X (WORKER_NOT_READY, WARNING, BLOCKS, 0,
+   "A worker sends no heartbeats or has not joined yet, but does not count as dead.",
+   "Start the worker with 'dfs-cluster start DIR NAME'. If it runs, check its host.")
+X (TOO_FEW_WORKERS, WARNING, BLOCKS, 0,
+   "Fewer workers are up than the default policy has replicas.",
+   "Start the missing workers with 'dfs-cluster start DIR', or add workers.")
+X (WRITES_REFUSED, CRITICAL, BLOCKS, 0,
+   "The cluster refuses writes, because too few workers accept chunks or the leader "
+   "cannot store metadata.",
+   "Start any missing workers with 'dfs-cluster start DIR', and resolve the "
+   "conditions about disks.")
+X (CHUNKS_UNAVAILABLE, CRITICAL, BLOCKS, 0,
+   "Some files are unreadable, because no live worker has their chunks.",
+   "Start any missing workers with 'dfs-cluster start DIR', and keep their disks. "
+   "List the affected files with 'dfs-client analyze'.")
+X (CHUNKS_UNDER_REPLICATED, WARNING, BLOCKS, 0, "Chunks lack a replica or a shard.",
+   "Wait for repair, or start any missing workers with 'dfs-cluster start DIR'. Stop "
+   "no other node meanwhile.")
+X (CHUNKS_UNCHECKED, UNKNOWN, BLOCKS, 0,
+   "The leader does not know yet whether every chunk has its replicas.",
+   "Start any missing workers with 'dfs-cluster start DIR', and wait for the check to"
+   " end.")
+X (LOCATIONS_REBUILDING, CRITICAL, BLOCKS, 0,
+   "Reads fail, because the leader is still learning which workers have the chunks.",
+   "Keep the workers and the leader running until the workers have reported their "
+   "chunks.")
+X (REPAIR_BLOCKED, WARNING, NONE, 3,
+   "No worker can take the replicas that repair or a drain has to create.",
+   "Start any missing workers with 'dfs-cluster start DIR', add workers, or free "
+   "space.")
+X (REPAIR_PAUSED, WARNING, NONE, 0,
+   "Repair is paused, because many workers became unreachable at once.",
+   "Check the network. If the workers will not return, run 'dfs-client admin repair "
+   "resume'.")
+X (REPLICAS_NOT_SPREAD, WARNING, DEGRADES, 0,
+   "The replicas of some chunks share a host or another failure domain.",
+   "Start any missing workers with 'dfs-cluster start DIR', and provide free space in"
+   " every failure domain. Repair then moves the replicas.")
+X (WORKERS_ON_ONE_HOST, WARNING, NONE, 0,
+   "The brokers run on several hosts, but all replicas are on one.",
+   "Add a worker on another host.")
+X (STRIPES_WEAK, WARNING, BLOCKS, 0,
+   "Erasure-coded chunks would survive fewer failures than their policy requires.",
+   "Start any missing workers with 'dfs-cluster start DIR', and keep a fifth of their"
+   " space free. Otherwise add workers, or set the policy to --code off.")
+X (CONVERSION_BLOCKED, WARNING, NONE, 0,
+   "Chunks stay replicated, although their policy asks for erasure coding or a "
+   "bucket.",
+   "Start or add the workers that the policy needs, free space, or change the policy.")
+X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
+   "If one host failed, the others would lack the space to replace its replicas.",
+   "Add disks or workers, or delete data.")
+
+/* --- maintenance --- */
+
+X (METADATA_BACKUP_OLD, WARNING, NONE, 15,
+   "No worker has a recent backup of the metadata.",
+   "Check the logs and the free space of the workers.")
+X (JOB_STUCK, WARNING, DEGRADES, 20,
+   "A background job, such as a restore or the removal of a tree, makes no progress.",
+   "Continue or end any suspended restore command, and resolve the conditions about "
+   "brokers. If the job stays stuck, report a bug.")
+X (RECLAIM_PAUSED, WARNING, NONE, 0,
+   "Reclaim is paused, so deleted files free no space.",
+   "Check that no files are missing, and then run 'dfs-client admin reclaim resume'.")
+X (HISTORY_LOCK_SHORTENING, WARNING, NONE, 0,
+   "An administrator has requested a shorter history lock.",
+   "If the change is not intended, set the old --lock of policy NAME again.")
+
+/* --- disks, buckets and keys --- */
+
+X (DISK_FULL, WARNING, BLOCKS, 0, "A disk of a worker is full.",
+   "Delete data, add workers, or raise the capacity of worker NAME.")
+X (DISK_READ_ONLY, WARNING, BLOCKS, 0,
+   "A disk of a worker refuses writes, or does not complete them.",
+   "Check the kernel log on the host of worker NAME, and replace the disk if it is "
+   "faulty.")
+X (DISK_FAILING, WARNING, BLOCKS, 0, "A disk of a worker has failed or is missing.",
+   "Mount or replace the disk of worker NAME.")
+X (RESTART_WOULD_FAIL, WARNING, BLOCKS, 0, "A node runs, but could not start again.",
+   "Restore the file or its permissions before node NAME stops.")
+X (MASTER_KEY_MISSING, WARNING, BLOCKS, 0, "A broker lacks the master key.",
+   "Restore the key on the host of broker NAME. Copy a key file with 'dfs-cluster "
+   "apply DIR'.")
+X (KEY_ROTATION_UNFINISHED, WARNING, NONE, 0,
+   "A rotation of the master key was interrupted.",
+   "Keep the old keys, and run the interrupted command again.")
+
+/* --- the network --- */
+
+X (BROKER_LACKS_WORKERS, WARNING, BLOCKS, 0,
+   "A follower is not connected to all workers, so it could not serve all replicas as"
+   " the leader.",
+   "Check the firewall of broker NAME, and the logs and cluster.cfg of the workers.")
+
+/* --- gateways and mirrors --- */
