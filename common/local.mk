@@ -33,7 +33,9 @@ common_libcommon_la_SOURCES = \
 	common/net/peername.c common/net/peername.h \
 	common/net/resolve.c common/net/resolve.h \
 	common/net/tcp_conn.c common/net/tcp_conn.h \
+	common/net/tcp_burst.c common/net/tcp_burst.h \
 	common/net/tcp_probe.c common/net/tcp_probe.h \
+	common/net/traffic.c common/net/traffic.h \
 	common/config/schema.c common/config/schema.h \
 	common/config/text.c common/config/text.h \
 	common/config/zpl.c common/config/zpl.h \

@@ -7,17 +7,21 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define PREFERENCE_NS (100 * MS) /* the wait for earlier addresses once one is open */
 #define TIMED_OUT_NS  (2 * SEC)  /* a refusal arrives sooner */
 #define EXPLAIN_MS    300
+#define CANCEL_MS     50
 
 /* Returns a socket whose connection attempt has started, or -1. */
 static int start_connect (const char *address, uint16_t port)
@@ -67,6 +71,31 @@ static size_t count_pending (const struct pollfd *items, size_t n)
     for (size_t i = 0; i < n; i++)
         pending += items[i].fd >= 0;
     return pending;
+}
+
+void tcp_probe_all (tcp_target_t *targets, size_t n, int timeout_ms,
+                    const atomic_bool *cancel)
+{
+    struct pollfd *items = memory_zalloc (n * sizeof *items);
+
+    for (size_t i = 0; i < n; i++) {
+        items[i].fd = start_connect (targets[i].address, targets[i].port);
+        items[i].events = POLLOUT;
+        targets[i].result = TCP_PORT_UNREACHABLE;
+    }
+    const uint64_t end = clock_mono () + (uint64_t)timeout_ms * MS;
+    for (bool last = false; !last && count_pending (items, n);) {
+        last = clock_mono () >= end || (cancel && *cancel);
+        int ready = poll (items, n, last ? 0 : CANCEL_MS);
+
+        for (size_t i = 0; i < n && ready > 0; i++)
+            if (items[i].revents)
+                targets[i].result = finish_connect (&items[i]);
+    }
+    for (size_t i = 0; i < n; i++)
+        if (items[i].fd >= 0)
+            close (items[i].fd);
+    free (items);
 }
 
 enum tcp_port tcp_probe_best (const char *const *addresses, size_t n, uint16_t port,
