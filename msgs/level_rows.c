@@ -383,6 +383,8 @@ const level_field_t level_fields[] = {
     {&dfs__rec_restore__descriptor, "first_reason", 4},
     {&dfs__rec_audit__descriptor, "reason", 4},
 
+    {&dfs__rec_seed__descriptor, "mutes", 4},
+
     /* An older client uses only the brokers in its configuration. */
     {&dfs__envelope__descriptor, "broker_list", LEVEL_FIRST},
 };

@@ -145,6 +145,9 @@
     X (CLUSTER_KEYS, cluster_keys, 3, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \
        CATALOG_STAYS, op_cluster_keys, audit_cluster_keys) \
+    X (MUTE, mute, 4, BY_CLIENT, check_nothing, admit_mute, \
+       content_none, cost_exempt, need_admin, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_mute, audit_mute) \
     /* Reclaim, which deletes only unreferenced chunks and surplus replicas. */ \
     X (CONDEMN, condemn, 1, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_request, need_admin, LOCKS_UNAFFECTED, \

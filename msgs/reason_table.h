@@ -649,7 +649,17 @@
        "here", NOT_FROZEN) \
     X (262, VAULT_ARCHIVE, (), \
        "the folder is end-to-end encrypted: download it with dfs-client on a machine " \
-       "that has the key", NOT_FROZEN)
+       "that has the key", NOT_FROZEN) \
+    /* Mutes of health conditions. */ \
+    X (263, MUTE_INVALID, (NUMBER, NUMBER), \
+       "the code must be printable text of 1 to {1} bytes, and the object of 1 to " \
+       "{2} bytes", NOT_FROZEN) \
+    X (264, MUTE_TOO_LONG, (), "a mute can last at most one year", NOT_FROZEN) \
+    X (265, NO_MUTE, (), "no such mute: see 'dfs-client admin health list'", \
+       NOT_FROZEN) \
+    X (266, TOO_MANY_MUTES, (NUMBER), \
+       "the cluster already has {1} mutes: remove some with 'dfs-client admin " \
+       "health unmute'", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
@@ -724,7 +734,9 @@
        NOT_FROZEN) \
     X (10032, AUDIT_RETENTION_VALUES, (NUMBER, TEXT, DURATION, DURATION), \
        "policy {2?{2}|{1}}: history of {3}, {4:without a lock|with a lock of {4}}", \
-       NOT_FROZEN)
+       NOT_FROZEN) \
+    X (10033, AUDIT_MUTE, (TEXT, TEXT, DURATION), \
+       "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

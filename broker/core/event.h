@@ -177,6 +177,7 @@ typedef struct event_place {
     bool look;  /* its client has no bytes yet: what is nowhere gets no grant */
     uint32_t user;   /* sessions with the same number share one part of the credit */
     uint32_t weight; /* of that part (msgs/rate_limit.h); 0: normal */
+    uint32_t test_worker; /* not 0: the items are test chunks for this worker */
 } event_place_t;
 
 typedef struct event_committed {
@@ -197,6 +198,8 @@ typedef struct event_piece {
     uint32_t avoid[CORE_AVOID];
     uint32_t n_avoid;
     bool second; /* somebody else sends it already, but slowly */
+    bool test;   /* the piece is of the test chunk with DIGEST, and not of a file */
+    uint8_t digest[32];
 } event_piece_t;
 
 typedef struct event_fetch {

@@ -9,6 +9,7 @@
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/admin/catalog_ops.h"
 #include "broker/namespace/admin/cluster_keys.h"
+#include "broker/namespace/admin/mutes.h"
 #include "broker/namespace/admin/policy.h"
 #include "broker/namespace/admin/upgrade.h"
 #include "broker/namespace/content/reclaim.h"

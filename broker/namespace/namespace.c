@@ -54,7 +54,7 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
     self->scratch = arena_new (SCRATCH_BUDGET);
     self->item = arena_new (4 * INLINE_MAX);
     self->leaf = arena_new (LEAF_BUDGET);
-    self->seed_arena = arena_new (64 * 1024);
+    self->seed_arena = arena_new (256 * 1024);
     self->digest = digest_new ();
     self->ring = calloc (HASH_RING, sizeof *self->ring);
     assert (self->ring);

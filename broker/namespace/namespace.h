@@ -288,6 +288,8 @@ int namespace_destination (namespace_t *self, const where_t *where,
                            dfs_error_t *err);
 /* Returns the master key and recovery key in force, borrowed until the next change. */
 const Dfs__ClusterKeys *namespace_cluster_keys (const namespace_t *self);
+/* Copies the mutes, including expired ones, into ARENA. Returns their number. */
+size_t namespace_mutes (const namespace_t *self, arena_t *arena, Dfs__Mute **mutes);
 /* Reads the directory key with the lowest ID above AFTER, which is borrowed until the
  * next lookup. Returns 1, 0 if there is none, or a negative code. */
 int namespace_next_key (namespace_t *self, uint64_t after, Dfs__DirKey **out,

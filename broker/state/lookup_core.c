@@ -6,6 +6,7 @@
 #include "broker/state/storage_private.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "msgs/test_chunk.h"
 
 #define EXTENT_PAGE   64 /* read at once for pieces that follow each other */
 #define EXTENTS_ARENA (64 * 1024 * 1024)
@@ -259,6 +260,12 @@ static int find_piece (tables_t *tables, arena_t *arena, extents_window_t *w,
                        const event_piece_t *piece, core_chunk_t *chunk,
                        dfs_error_t *err)
 {
+    if (piece->test) {
+        copykey_t test = {.domain = TEST_CHUNK_DOMAIN};
+
+        memcpy (test.digest, piece->digest, sizeof test.digest);
+        return lookup_chunk (tables, &test, chunk, err);
+    }
     const Dfs__Extent *e = in_window (w, piece);
 
     if (!e) {

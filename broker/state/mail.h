@@ -192,6 +192,8 @@ typedef struct mail_directory {
     Dfs__Policy *policy;  /* the cluster's default; NULL before the seed */
     Dfs__Policy **policies;
     size_t n_policies;
+    Dfs__Mute *mutes;
+    size_t n_mutes;
 } mail_directory_t;
 
 enum { TOTALS_QUOTAS = 8 };

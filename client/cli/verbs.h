@@ -41,6 +41,7 @@ int verb_snapshot (int argc, char **argv);
 int verb_mkdir (int argc, char **argv);
 int verb_rmdir (int argc, char **argv);
 int verb_status (int argc, char **argv);
+int verb_doctor (int argc, char **argv);
 int verb_trees (int argc, char **argv);
 int verb_clusters (int argc, char **argv);
 int verb_where (int argc, char **argv);

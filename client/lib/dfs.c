@@ -10,6 +10,7 @@
 #include "config.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -191,12 +192,8 @@ static const client_hooks_t hooks = {.interrupt = interrupt_remote,
                                      .wants_frames = get_receives,
                                      .receive_frames = get_receive};
 
-dfs_t *dfs_open (const dfs_options_t *options, dfs_error_t *err)
-{
-    return dfs_open_as (options, NULL, err);
-}
-
-dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *err)
+static dfs_t *open_handle (const dfs_options_t *options, const char *as,
+                           const char *broker, dfs_error_t *err)
 {
     static const dfs_options_t none = {0};
     dfs_error_t local;
@@ -215,6 +212,7 @@ dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *e
     self->log_arg = options->log_arg;
     self->trace_done = options->trace;
     self->trace_arg = options->trace_arg;
+    snprintf (self->only_broker, sizeof self->only_broker, "%s", broker);
     self->stale = options->stale;
     self->timeout_ms = options->timeout_ms;
     self->timeout_ns = options->timeout_ms ? options->timeout_ms * MS : TIMEOUT_DEFAULT;
@@ -232,6 +230,22 @@ dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *e
         return NULL;
     }
     return self;
+}
+
+dfs_t *dfs_open (const dfs_options_t *options, dfs_error_t *err)
+{
+    return open_handle (options, NULL, "", err);
+}
+
+dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *err)
+{
+    return open_handle (options, as, "", err);
+}
+
+dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
+                           dfs_error_t *err)
+{
+    return open_handle (options, NULL, broker, err);
 }
 
 void dfs_close (dfs_t **dfs_p)
@@ -264,6 +278,11 @@ void dfs_close (dfs_t **dfs_p)
 void client_limit_bandwidth (dfs_t *dfs, uint64_t rate)
 {
     atomic_store (&dfs->bandwidth.rate, rate);
+}
+
+const struct sock_identity *client_identity (const dfs_t *dfs)
+{
+    return &dfs->id;
 }
 
 const char *client_user (const dfs_t *dfs)

@@ -139,6 +139,19 @@ void dfs_status_unreachable (dfs_status_t *status, const char *cluster, const ch
 /* Returns "ok", "warning", "critical" or "unknown". */
 const char *dfs_severity_name (enum dfs_severity severity);
 
+typedef struct dfs_mute {
+    const char *code;
+    const char *object; /* NULL: all objects */
+    uint64_t until_ns;
+} dfs_mute_t;
+/* Mutes the condition CODE for OBJECT, or for all objects if that is NULL. A duration
+ * of 0 ends the mute. Requires an administrator and format level 4. */
+int dfs_mute (dfs_t *dfs, const char *code, const char *object, uint64_t duration_ns,
+              dfs_error_t *err);
+/* Calls EACH for every mute that has not expired. EACH returns 0 to continue. */
+int dfs_mutes (dfs_t *dfs, int (*each) (const dfs_mute_t *mute, void *arg), void *arg,
+               dfs_error_t *err);
+
 /* The live data on the workers that are not dead, by tier and stored form. */
 enum dfs_tier { DFS_TIER_SSD, DFS_TIER_HDD, DFS_TIER_BUCKET };
 enum dfs_form { DFS_FORM_PLAIN, DFS_FORM_COMPRESSED, DFS_FORM_SHARD };

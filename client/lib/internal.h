@@ -64,6 +64,24 @@ void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
 int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
                           dfs_error_t *err);
 
+/* --- diagnosing a cluster --- */
+
+/* Works like dfs_open, but the handle uses only BROKER. */
+dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
+                           dfs_error_t *err);
+/* Returns the keys with which DFS authenticates. */
+const struct sock_identity *client_identity (const dfs_t *dfs);
+/* Requests the status. The caller frees *REPLY, whose body is a ClusterStatusReply. */
+int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err);
+
+typedef struct test_chunk_times {
+    uint64_t write_ns, read_ns; /* 0: the step has not succeeded */
+} test_chunk_times_t;
+
+/* Stores SIZE random bytes durably on WORKER, and reads them back. */
+int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
+                         test_chunk_times_t *times, dfs_error_t *err);
+
 /* --- shutting down --- */
 
 /* Sends Flush with NUMBER. The caller frees *REPLY. To use the key of a node, open DFS

@@ -2,7 +2,7 @@ libdfs_sources = \
 	client/lib/abi.c \
 	client/lib/dfs.c \
 	client/lib/internal.h \
-	client/lib/join.c \
+	client/lib/join.c client/lib/test_chunk.c \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
@@ -19,6 +19,7 @@ libdfs_sources = \
 	client/lib/admin/health.c \
 	client/lib/admin/locate.c \
 	client/lib/admin/master_key_request.c \
+	client/lib/admin/mutes.c \
 	client/lib/admin/policy_variant.c \
 	client/lib/admin/reclaim.c \
 	client/lib/admin/statfs.c \

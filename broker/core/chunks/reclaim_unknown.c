@@ -9,6 +9,7 @@
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
 #include "msgs/reason.h"
+#include "msgs/test_chunk.h"
 
 #define COLLECT_MAX       512       /* chunks marked per worker and pass */
 #define PAUSE             (20 * MS) /* between two pages */
@@ -115,7 +116,8 @@ static void count_copy (core_t *core, const core_chunk_t *chunk, uint64_t birth)
         self->future++;
     if (chunk->recorded || birth >= self->old_index || chunks_find (core, &chunk->key))
         return;
-    self->unexplained += birth > self->accepted;
+    self->unexplained +=
+        birth > self->accepted && chunk->key.domain != TEST_CHUNK_DOMAIN;
     if (self->n_items < COLLECT_MAX)
         self->items[self->n_items++] =
             (core_reclaim_t){.key = chunk->key, .length = chunk->length};

@@ -255,6 +255,29 @@ static bool wait_for_turn (core_t *core, pin_t *pin, core_session_t *session)
     return wait (core, pin, session, false);
 }
 
+/* A test chunk goes to the worker that the client has named, regardless of policies. */
+static bool place_test_chunk (core_t *core, pin_t *pin, core_session_t *session,
+                              placement_t *placement)
+{
+    worker_t *worker = members_find (core, pin->test_worker);
+
+    if (!worker || !worker_live (worker) || worker->member.bucket)
+        refuse (core, pin, DFS_EUNAVAIL);
+    else if (worker->condition == CONDITION_FULL ||
+             worker_free_space (worker) < pin->length)
+        refuse (core, pin, DFS_ENOSPC);
+    else if (worker->condition != CONDITION_OK)
+        refuse (core, pin, DFS_EIO);
+    else if (!credit_fits (core, worker, placement->class, placement->credit))
+        return wait (core, pin, session, false);
+    else {
+        placement->chosen[placement->n_chosen++] = worker;
+        pin->promise = 1;
+        grants_issue (core, pin, session, placement, reply (core, pin));
+    }
+    return true;
+}
+
 bool place_try (core_t *core, pin_t *pin, core_session_t *session)
 {
     const core_policy_t *policy = uploads_policy (core, pin);
@@ -312,6 +335,8 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (session->n_grants > 0 &&
         session->outstanding + placement.credit > credit_session_cap (core, active))
         return wait (core, pin, session, false);
+    if (pin->test_worker)
+        return place_test_chunk (core, pin, session, &placement);
     placement.n_taken = health_replicas (core, &found, FOR_ANY, holders);
     for (size_t i = 0; i < placement.n_taken; i++)
         taken[i] = holders[i]->member.id;
@@ -404,6 +429,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     pin->since = core->now;
     pin->nowhere = false;
     pin->query_only = event->look;
+    pin->test_worker = event->test_worker;
     pin->prove = event->prove && !proved_before;
     pin->proved = proved_before;
     memcpy (pin->avoid, item->avoid, sizeof pin->avoid);

@@ -193,6 +193,10 @@ void uploads_unpin (core_t *core, pin_t *pin)
 
 void uploads_pin_durable (core_t *core, pin_t *pin)
 {
+    if (pin->test_worker) {
+        uploads_unpin (core, pin);
+        return;
+    }
     grants_end (core, pin);
     pin->state = PIN_DURABLE;
     list_remove (&pin->queue);

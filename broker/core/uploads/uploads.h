@@ -49,6 +49,7 @@ typedef struct pin {
     bool proved; /* a worker has verified the data from this upload */
     uint32_t avoid[CORE_AVOID];
     uint32_t n_avoid;
+    uint32_t test_worker; /* the only target of a test chunk, or 0 */
 } pin_t;
 
 /* The state that the files in this directory share. */
@@ -83,7 +84,8 @@ pin_t *uploads_pin_new (core_t *core, upload_t *upload, const copykey_t *key,
                         uint64_t length);
 /* Ends the grant of PIN, removes the pin from all queues, and frees it. */
 void uploads_unpin (core_t *core, pin_t *pin);
-/* Marks PIN as durable. The chunk stays pinned until the commit. */
+/* Marks PIN as durable. The chunk stays pinned until the commit. A test chunk has no
+ * commit, so its pin is freed. */
 void uploads_pin_durable (core_t *core, pin_t *pin);
 /* Returns the policy of PIN's upload, or the default policy if that no longer
  * exists. */

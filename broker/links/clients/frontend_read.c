@@ -189,6 +189,8 @@ static int parse_handles (links_t *self, const job_t *job, handle_t *out,
     const Dfs__Fetch *request = job->env->fetch;
 
     for (size_t i = 0; i < request->n_handles; i++) {
+        if (request->test && request->handles[i].len == sizeof (copykey_t){0}.digest)
+            continue;
         int rc = handle_unpack (request->handles[i].data, request->handles[i].len,
                                 self->config.handle_key, &out[i], err);
         if (rc < 0)
@@ -203,10 +205,10 @@ static int parse_handles (links_t *self, const job_t *job, handle_t *out,
     return DFS_OK;
 }
 
-static int parse_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_handles,
-                        event_piece_t *out, dfs_error_t *err)
+static int parse_piece (const Dfs__Piece *in, const Dfs__Fetch *request,
+                        const handle_t *handles, event_piece_t *out, dfs_error_t *err)
 {
-    if (in->handle >= n_handles)
+    if (in->handle >= request->n_handles)
         return fail (err, DFS_EPROTO,
                      "invalid Fetch request: a piece refers to a missing file handle");
     if (in->length == 0 || in->length > CHUNK_MAX || in->offset > CHUNK_MAX)
@@ -221,6 +223,9 @@ static int parse_piece (const Dfs__Piece *in, const handle_t *handles, size_t n_
     out->offset = in->offset;
     out->length = in->length;
     out->second = in->second;
+    out->test = request->test;
+    if (out->test)
+        memcpy (out->digest, request->handles[in->handle].data, sizeof out->digest);
     for (size_t i = 0; i < in->n_avoid && i < CORE_AVOID; i++)
         out->avoid[out->n_avoid++] = in->avoid[i];
     return DFS_OK;
@@ -242,8 +247,7 @@ int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
     pieces = links_alloc (self, request->n_pieces * sizeof *pieces);
     int rc = parse_handles (self, job, handles, &job->err);
     for (size_t i = 0; rc == DFS_OK && i < request->n_pieces; i++)
-        rc = parse_piece (request->pieces[i], handles, request->n_handles, &pieces[i],
-                          &job->err);
+        rc = parse_piece (request->pieces[i], request, handles, &pieces[i], &job->err);
     if (rc < 0)
         return rc;
     session_t *session = clients_get (self->clients, job->session);

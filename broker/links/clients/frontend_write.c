@@ -2,6 +2,7 @@
 /* Validates the write requests of clients, on the reactor thread. A Change request goes
  * to pending.h and becomes log entries. A Place request goes to the core, which chooses
  * workers for the chunks. */
+#include <ctype.h>
 #include <string.h>
 
 #include "broker/links/clients/frontend.h"
@@ -12,7 +13,9 @@
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
+#include "msgs/health/condition.h"
 #include "msgs/operation.h"
+#include "msgs/test_chunk.h"
 
 #define REQUESTS_MAX 256
 #define CHUNK_MAX    (64 * MIB)
@@ -82,6 +85,25 @@ static int admit_join (const admission_t *self, const Dfs__OpJoin *join,
                : fail (err, DFS_EPERM, "joining requires a valid invitation token");
 }
 
+/* Converts the code to upper case. A leader of a later release may have accepted a code
+ * that this one does not know, so any code can be unmuted. */
+static int admit_mute (const admission_t *self, Dfs__OpMute *mute, dfs_error_t *err)
+{
+    (void)self;
+    for (char *c = mute->code; *c; c++)
+        *c = (char)toupper ((unsigned char)*c);
+    const condition_kind_t *kind = condition_find (mute->code);
+    if (mute->duration_ns > 0 && !kind)
+        return fail (err, DFS_EINVAL,
+                     "no condition has this code: 'dfs-client status' shows the codes "
+                     "of the current conditions");
+    if (kind == &condition_kinds[COND_CLUSTER_UNREACHABLE])
+        return fail (err, DFS_EINVAL,
+                     "this condition cannot be muted, because the cluster itself "
+                     "stores the mutes");
+    return DFS_OK;
+}
+
 /* Performs the checks that depend on the session or the configuration. Permissions are
  * checked when the entry is applied. */
 static int admit_op (const admission_t *self, Dfs__Op *op, dfs_error_t *err)
@@ -135,7 +157,7 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
     return DFS_OK;
 }
 
-static int parse_item (const Dfs__PlaceItem *in, event_place_item_t *out,
+static int parse_item (const Dfs__PlaceItem *in, bool test, event_place_item_t *out,
                        dfs_error_t *err)
 {
     int rc = check_copykey (in->key, &out->key, err);
@@ -145,6 +167,9 @@ static int parse_item (const Dfs__PlaceItem *in, event_place_item_t *out,
     if (in->length == 0 || in->length > CHUNK_MAX)
         return fail (err, DFS_EPROTO,
                      "invalid Place request: the length of a chunk is out of range");
+    if (test != (out->key.domain == TEST_CHUNK_DOMAIN))
+        return fail (err, DFS_EPROTO,
+                     "invalid Place request: only a test chunk names its worker");
     out->length = in->length;
     for (size_t i = 0; i < in->n_avoid && i < CORE_AVOID; i++)
         out->avoid[out->n_avoid++] = in->avoid[i];
@@ -155,18 +180,19 @@ int frontend_place (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Place *message = job->env->place;
     event_place_item_t *items;
+    const bool test = message->test_worker != 0;
     uint32_t user = conn->session->user;
     const rate_account_t *account = throttle_account (self, conn->session);
 
     if (message->n_items == 0 || message->n_items > CORE_PLACE_ITEMS)
         return fail (&job->err, DFS_EPROTO,
                      "invalid Place request: the number of items is out of range");
-    if (frontend_keys_check_data (self, job, message->keys_checked, message->encrypted,
-                                  &job->err) < 0)
+    if (!test && frontend_keys_check_data (self, job, message->keys_checked,
+                                           message->encrypted, &job->err) < 0)
         return job->err.code;
     items = links_alloc (self, message->n_items * sizeof *items);
     for (size_t i = 0; i < message->n_items; i++)
-        if (parse_item (message->items[i], &items[i], &job->err) < 0)
+        if (parse_item (message->items[i], test, &items[i], &job->err) < 0)
             return job->err.code;
     event_t event = {
         .type = EVENT_PLACE,
@@ -174,6 +200,7 @@ int frontend_place (links_t *self, conn_t *conn, job_t *job)
                     .seq = job->env->seq,
                     .upload = message->upload,
                     .prove = registry_must_send_chunks (self->registry, user),
+                    .test_worker = message->test_worker,
                     .look = message->look,
                     .user = account->share,
                     .weight = account->weight,

@@ -21,4 +21,8 @@ conditions_subject_f conditions_disks;
 conditions_subject_f conditions_keys;
 conditions_subject_f conditions_maintenance;
 
+/* Marks the muted conditions in LIST, and adds the current mutes to OUT. */
+void conditions_apply_mutes (links_t *links, const condition_list_t *list,
+                             bool show_paths, Dfs__ClusterStatusReply *out);
+
 #endif

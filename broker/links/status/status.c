@@ -10,6 +10,7 @@
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/reply.h"
+#include "common/clock.h"
 #include "common/memory.h"
 
 static Dfs__FormUsage *usage_row (links_t *self, uint32_t tier, uint32_t form,
@@ -40,6 +41,9 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
     out->bytes_used = beat->used;
     out->bytes_free = beat->capacity > beat->used ? beat->capacity - beat->used : 0;
     message_set (out, id, w->member.id);
+    const Dfs__Member *member = registry_worker_by_id (self->registry, w->member.id);
+    if (member && member->has_key)
+        message_set (out, key, member->key);
     message_set (out, drained, w->drained);
     message_set (out, behind, w->behind);
     message_set (out, flaps, w->flaps);
@@ -204,6 +208,7 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
                                                   : 0},
         {"fill_mean", core->fill_mean},
         {"fill_farthest", core->fill_farthest},
+        {"clock_ns", clock_wall ()},
         {"uptime_ns", self->now - self->started},
     };
 

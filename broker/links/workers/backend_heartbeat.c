@@ -7,6 +7,7 @@
 #include "broker/links/conditions/node_reports.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/workers/backend.h"
+#include "common/clock.h"
 #include "msgs/check.h"
 
 #define HOT_MAX 16 /* the chunks that one heartbeat may name */
@@ -58,7 +59,9 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->stream_queued = in->stream_queued;
     out->interval_ns = in->interval_ns;
     out->away_ns = in->away_ns;
-    out->n_figures = counters_read (&in->base, out->figures, CORE_METRICS);
+    out->n_figures = counters_read (&in->base, out->figures, CORE_METRICS - 1);
+    out->figures[out->n_figures++] =
+        (named_counter_t){"clock_received_ns", clock_wall ()};
     if (in->trouble &&
         check_text (in->trouble, sizeof out->trouble - 1, "trouble", NULL) == DFS_OK)
         strcpy (out->trouble, in->trouble);

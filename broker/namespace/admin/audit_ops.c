@@ -187,6 +187,12 @@ static int audit_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
 
 /* --- the cluster --- */
 
+static int audit_mute (op_t *op, const Dfs__OpMute *mute, dfs_error_t *err)
+{
+    return RECORD (REASON_AUDIT_MUTE, mute->code, mute->object,
+                   reason_if (mute->duration_ns > 0, mute->duration_ns));
+}
+
 static int audit_member_set (op_t *op, const Dfs__OpMemberSet *set, dfs_error_t *err)
 {
     const Dfs__Member *m = set->member;

@@ -48,8 +48,7 @@ void users_parse_option (users_options_t *args, int key, const char *value)
         if (units_parse_duration (value, &args->for_ns, &err) < 0)
             tool_usage ("--for: %s", err.text);
         if (args->for_ns == 0)
-            tool_usage (
-                "--for: the lifetime of an invitation must be greater than zero");
+            tool_usage ("--for: the duration must be greater than zero");
     }
 }
 

@@ -12,6 +12,7 @@
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_backup.h"
 #include "client/cli/admin/admin_commands.h"
+#include "client/cli/admin/admin_health.h"
 #include "client/cli/admin/admin_reclaim.h"
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/admin/preview.h"
@@ -443,6 +444,8 @@ int verb_admin (int argc, char **argv)
         wish.limit.write = wish.people.write;
         return rate_limit_run (&wish.limit, argv + optind + 1, argc - optind - 1);
     }
+    if (strcmp (argv[optind], "health") == 0)
+        return admin_health (argv + optind + 1, argc - optind - 1, wish.people.for_ns);
     if (strcmp (argv[optind], "audit") == 0)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)

@@ -3,6 +3,7 @@
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
+#include "client/cli/admin/admin_health.h"
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/history/retention.h"
 
@@ -433,6 +434,7 @@ static const tool_verb_t backup_commands[] = {
 
 const tool_topic_t admin_topics[] = {
     {"Workers and brokers", "dfs-client-admin(1)", node_commands},
+    {"Health", "dfs-client-admin(1)", admin_health_commands},
     {"Policies", "dfs-client-admin(1)", policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},
     {"Encryption", "dfs-client-admin(1)", encryption_commands},

@@ -8,6 +8,7 @@
 #include "client/lib/get/get.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/test_chunk.h"
 
 #define FETCH_PIECES 256
 #define FETCH_ANY    2 /* a Fetch goes out with whatever waits while fewer are out */
@@ -101,6 +102,7 @@ uint64_t get_ask (get_t *get, get_piece_t *const *pieces, const uint64_t *ids, s
         body.cipher = aead_best ();
     }
     body.has_stored = body.stored = true;
+    body.has_test = body.test = pieces[0]->key.domain == TEST_CHUNK_DOMAIN;
     body.handles = handles;
     for (size_t i = 0; i < n; i++) {
         const get_piece_t *piece = pieces[i];

@@ -3,6 +3,7 @@
  * reports the space that history uses. Any thread may call these functions. */
 #include "client/lib/dfs_past.h"
 #include "client/lib/history/time_spec.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
 
@@ -42,14 +43,9 @@ int dfs_moment (dfs_t *dfs, const char *when, dfs_moment_t *moment, dfs_error_t 
 
 int dfs_past_space (dfs_t *dfs, dfs_past_space_t *space, dfs_error_t *err)
 {
-    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
-    Dfs__ClusterStatus body = DFS__CLUSTER_STATUS__INIT;
+    Dfs__Envelope *reply;
+    int rc = client_status_reply (dfs, &reply, err);
 
-    env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
-    env.cluster_status = &body;
-    int rc = client_query (dfs, &env, &reply, err);
-    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY)
-        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (rc == 0)
         *space = (dfs_past_space_t){
             .files = reply->cluster_status_reply->bytes_logical,

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/units.h"
+#include "msgs/test_chunk.h"
 
 #define WAIT_MIN (50 * MS)
 #define WAIT_MAX (1 * SEC)
@@ -43,6 +44,7 @@ put_chunk_t *put_chunk_new (put_t *put, put_file_t *file)
     assert (chunk);
     chunk->put = put;
     chunk->file = file;
+    chunk->key.domain = file->task->placement.test_worker ? TEST_CHUNK_DOMAIN : 0;
     if (op_hops (&put->op))
         chunk->since = clock_mono ();
     put->n_chunks++;

@@ -62,6 +62,8 @@ static void place_batch (put_t *put, size_t max, uint64_t now)
     body.has_look = body.look = look;
     body.has_keys_checked = body.keys_checked = key->checked;
     body.has_encrypted = body.encrypted = key->id != 0;
+    body.test_worker = first->file->task->placement.test_worker;
+    body.has_test_worker = body.test_worker != 0;
     body.items = list;
     body.n_items = n;
     env.body_case = DFS__ENVELOPE__BODY_PLACE;

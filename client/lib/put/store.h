@@ -76,6 +76,7 @@ typedef struct put_placement {
     write_key_t key;
     bool no_inline; /* the brokers have refused inline data */
     unsigned missing_retries, policy_retries;
+    uint32_t test_worker; /* not 0: store test chunks on this worker */
 } put_placement_t;
 
 /* Returns true if LENGTH bytes travel with the commit and are kept in the metadata,

@@ -78,6 +78,7 @@ struct dfs {
     sock_identity_t id;
     uint32_t timeout_ms; /* as it was asked for */
     bool stale;
+    char only_broker[64]; /* see client_open_broker; empty: any */
     void (*log) (int level, const char *line, void *arg);
     void *log_arg;
     dfs_trace_f *trace_done;

@@ -61,7 +61,7 @@ struct conn {
 };
 
 conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id,
-                  const char *user, const char *as, bool stale)
+                  const char *user, const char *as, bool stale, const char *only)
 {
     conn_t *self = calloc (1, sizeof *self);
     assert (self);
@@ -70,7 +70,7 @@ conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id
     self->id = id;
     self->user = user;
     self->as = as;
-    self->leader = leader_new (cluster);
+    self->leader = leader_new (cluster, only);
     self->stale = stale;
     self->backoff = RETRY_MIN;
     self->hello_wait = leader_brokers (self->leader) > 1 ? HELLO_FIRST : HELLO_WAIT;

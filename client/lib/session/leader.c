@@ -27,6 +27,7 @@ typedef struct attempt {
 struct leader {
     const cluster_t *cluster;
     broker_list_t brokers;
+    bool fixed;          /* the list never changes */
     attempt_t *attempts; /* one for each broker */
     size_t current;
     char picked[64]; /* the name of the broker that was picked last */
@@ -44,13 +45,19 @@ static void reset_attempts (leader_t *self)
     leader_hint (self, self->picked);
 }
 
-leader_t *leader_new (const cluster_t *cluster)
+leader_t *leader_new (const cluster_t *cluster, const char *only)
 {
     leader_t *self = memory_zalloc (sizeof *self);
 
     self->cluster = cluster;
     self->loaded_at = clock_mono ();
     broker_list_load (&self->brokers, cluster);
+    for (size_t i = 0; only && i < self->brokers.n; i++)
+        if (strcmp (self->brokers.all[i].name, only) == 0) {
+            self->brokers.all[0] = self->brokers.all[i];
+            self->brokers.n = 1;
+            self->fixed = true;
+        }
     reset_attempts (self);
     return self;
 }
@@ -68,7 +75,7 @@ void leader_destroy (leader_t **self_p)
 void leader_learn (leader_t *self, const Dfs__BrokerList *announced)
 {
     self->failures = 0;
-    if (broker_list_learn (&self->brokers, self->cluster, announced))
+    if (!self->fixed && broker_list_learn (&self->brokers, self->cluster, announced))
         reset_attempts (self);
 }
 
@@ -91,7 +98,7 @@ int leader_pick (leader_t *self, leader_address_t *address, dfs_error_t *err)
     address->cause[0] = 0;
     if (self->brokers.n == 0)
         return fail (err, DFS_ECONFIG, "%s lists no brokers", self->cluster->path);
-    if (self->failures >= self->brokers.n &&
+    if (!self->fixed && self->failures >= self->brokers.n &&
         clock_mono () - self->loaded_at > RELOAD_INTERVAL)
         reload (self);
     listed_broker_t *listed = &self->brokers.all[self->current];

@@ -23,8 +23,8 @@ typedef struct leader_address {
     char cause[100];
 } leader_address_t;
 
-/* Borrows CLUSTER. */
-leader_t *leader_new (const cluster_t *cluster);
+/* Borrows CLUSTER. If ONLY names a known broker, no other one is picked. */
+leader_t *leader_new (const cluster_t *cluster, const char *only);
 void leader_destroy (leader_t **self_p);
 /* Takes note of the brokers that the cluster has announced. */
 void leader_learn (leader_t *self, const Dfs__BrokerList *announced);

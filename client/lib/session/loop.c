@@ -427,7 +427,7 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
                      zmq_strerror (errno));
     dfs->loop->cpus = cpus < 1 ? 1 : (size_t)cpus;
     dfs->conn = conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as,
-                          dfs->stale);
+                          dfs->stale, *dfs->only_broker ? dfs->only_broker : NULL);
     dfs->requests = requests_new (dfs->conn);
     dfs->changes = changes_new (dfs->conn, dfs->requests);
     dfs->looks = lookup_batch_new ();

@@ -294,6 +294,24 @@ int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files
     return 0;
 }
 
+int dfs_mute (dfs_t *dfs, const char *code, const char *object, uint64_t duration_ns,
+              dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("mute %s %s %llu", code, object ? object : "-",
+                (unsigned long long)duration_ns);
+    return 0;
+}
+
+int dfs_mutes (dfs_t *dfs, int (*each) (const dfs_mute_t *mute, void *arg), void *arg,
+               dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    return each (&(dfs_mute_t){"WORKER_DEAD", "w1", 1}, arg);
+}
+
 int dfs_rate_limit_set (dfs_t *dfs, const char *name, const dfs_rate_limit_t *limit,
                         dfs_error_t *err)
 {
