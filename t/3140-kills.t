@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="A worker killed again and again under mixed load: what was acknowledged is there, what was removed is not"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/oracle.sh"
 
 rounds=4
 test -n "${DFS_LONG-}" && rounds=200
@@ -39,7 +40,7 @@ test_expect_success "$rounds rounds of kill -9 while it runs (KILLS_SEED=$seed r
 
 # A change whose answer was lost may have happened: the files say what was acknowledged,
 # and only a file whose last step was cut off may be one step further.
-test_expect_success 'the ledger is true, by content' '
+ledger_is_true () {
     while read -r what k; do
         case $what in
         del) test_expect_code 3 dfs-client stat /l$k || return 1 ;;
@@ -47,7 +48,8 @@ test_expect_success 'the ledger is true, by content' '
                 { test -e a$k && cat l$k a$k | cmp - x; }; } && rm -f x || return 1; } ;;
         esac
     done <ledger
-'
+}
+test_expect_success 'the ledger is true, by content' 'ledger_is_true'
 
 repaired () {
     dfs-client status --json >s.json && test "$(json chunks_under_replicated s.json)" -eq 0 &&
@@ -57,6 +59,8 @@ repaired () {
 test_expect_success 'and every copy is whole' '
     wait_until 60 repaired && all_verified_soon
 '
+
+test_expect_success 'the ledger survives a restart of all nodes' 'oracle ledger_is_true'
 
 test_expect_success 'it stops cleanly' 'cluster_down c'
 

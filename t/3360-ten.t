@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Ten workers, three copies: two die at once, then a soak of random kills (with DFS_LONG)"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/oracle.sh"
 test -z "$DFS_LONG" || test_set_prereq LONG
 seconds=${SOAK_SECONDS:-180}
 seed=${SOAK_SEED:-$$}
@@ -75,6 +76,8 @@ test_expect_success LONG "a soak of $seconds s (SOAK_SEED=$seed repeats the choi
     test "$(json chunks status.json)" -eq 320 && wait_until 300 status_is chunks_surplus 0 &&
     dfs-client verify --json / >v.json && test "$(json corrupt v.json)" -eq 0 && test "$(json missing v.json)" -eq 0
 '
+
+test_expect_success LONG 'the files survive a restart of all nodes' 'oracle all_there'
 
 test_expect_success LONG 'it stops cleanly' 'cluster_down c'
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="Conversions survive kills, and repair, scrub, drain and rebalancing keep stripes complete"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/oracle.sh"
 . "$srcdir/t/lib/stripes.sh"
 
 seed=${SEED:-1}
@@ -51,6 +52,8 @@ for round in $(seq $rounds); do
         wait_until 120 at_most 2 && reads_back
     '
 done
+
+test_expect_success 'the stripes survive a failover and a restart of all nodes' 'oracle reads_back'
 
 test_expect_success 'a damaged shard is never returned, and scrub has it replaced' '
     dfs-cluster stop c w1 && flip_bits w1 && dfs-cluster start c w1 && wait_until 30 worker_is w1 up && reads_back &&

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="A bad network between all of them: slow, lossy, half-open, with bits turned"
 . "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/oracle.sh"
 . "${srcdir:-.}/t/lib/hosts.sh"
 
 # Nodes listen at 10.99.0.1 and are known as 10.99.0.2, where a proxy stands before each;
@@ -9,7 +10,8 @@ test_description="A bad network between all of them: slow, lossy, half-open, wit
 client () {
     host_run 1 timeout 1200 dfs-client "$@"
 }
-verifier=client
+verifier=client oracle_host="host_run 1"
+test -z "$DFS_LONG" || test_set_prereq LONG
 proxy () { # NAME PORTS…
     proxy_name=$1
     shift
@@ -81,6 +83,25 @@ test_expect_success HOSTS 'bits are turned on the way: nothing wrong is believed
     all_verified &&
     client get -r -q /clean back.clean && diff -r tree back.clean
 '
+
+rounds_are_there () {
+    for name in clean late lossy stalled again cut flipped; do
+        rm -rf back && client get -r -q /$name back && diff -r tree back && client cat /$name.large | cmp - large || return 1
+    done
+}
+test_expect_success HOSTS 'everything survives a restart of all nodes' '
+    oracle rounds_are_there
+'
+
+# forward_only PORTS…: replaces the proxy of w2 and w3.
+forward_only () {
+    end_job $proxy_w && proxy w "$@"
+}
+for ports in 9011-9012 9120-9159; do
+    test_expect_success HOSTS,LONG "a firewall that passes only the ports $ports of two workers is reported or harmless" '
+        oracle_latent "forward_only $ports" "forward_only 9011-9012 9120-9159" rounds_are_there
+    '
+done
 
 test_expect_success HOSTS 'it stops cleanly' '
     host_run 1 dfs-cluster stop "$PWD/c" && cluster_clean c
