@@ -175,7 +175,7 @@ EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/core_health
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
 EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
 EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
-EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root
+EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
@@ -240,7 +240,7 @@ check-core:
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
-	@status=0; for part in check-full-counts check-encrypted check-sanitizers check-packages check-hosts; do \
+	@status=0; for part in check-full-counts check-health check-encrypted check-sanitizers check-packages check-hosts; do \
 		$(MAKE) $(AM_MAKEFLAGS) $$part || status=1; \
 	done; exit $$status
 # Hundreds of kills, thousands of seeds, long outages and a million files.
@@ -258,4 +258,5 @@ check-sanitizers:
 # One file runs at a time, so that the container image reuses the packages of the first file.
 check-packages:
 	$(MAKE) $(AM_MAKEFLAGS) -j1 check TESTS='$(PACKAGE_TESTS)' TEST_SUITE_LOG=packages.log
+include t/health/local.mk
 include t/hosts/local.mk

@@ -1,0 +1,35 @@
+# SPDX-License-Identifier: MPL-2.0
+# Fixtures and faults for the rows about brokers.
+
+lead () { # BROKER
+    wait_until 60 health_is ok && wait_until 60 leads_when_asked "$1"
+}
+three_brokers () { # [INIT OPTION…]
+    cluster --brokers 3 --workers 2 "$@" && lead b1
+}
+
+start_on_new_disk () { # BROKER
+    dfs-cluster stop c "$1" && rm -r "c/data/$1" && dfs-cluster mark --new c "$1" && dfs-cluster start c "$1"
+}
+alter_metadata () { # BROKER
+    dfs-cluster stop c "$1" && "$builddir/t/lib/alter" "c/data/$1" kept && dfs-cluster start c "$1" && dfs-client mkdir /new
+}
+
+# bad_disk_at DIRECTORY: starts three brokers. disk_fault then affects this directory of c/data.
+bad_disk_at () {
+    configure --brokers 3 --workers 2 && BADDISK=/data/$1/ BADDISK_SAYS=$PWD/fault preload baddisk launch && lead b1
+}
+disk_fault () {
+    echo "$*" >fault && dfs-client mkdir /new
+}
+
+# own_clock BROKER [INIT OPTION…]: starts a cluster in which clock_ahead sets the clock of that broker.
+own_clock () {
+    cluster "${@:2}" && with_clock dfs-cluster restart c "$1"
+}
+with_clock () { # COMMAND…
+    OTHERCLOCK_FILE=$PWD/clock preload otherclock "$@"
+}
+clock_ahead () { # SECONDS
+    truncate -s "$1" clock
+}

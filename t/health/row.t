@@ -1,0 +1,77 @@
+#!/bin/bash
+# SPDX-License-Identifier: MPL-2.0
+# Runs the row $HEALTH_ROW of table.sh. HEALTH_BUSY=1 lifts the time limit and the heartbeat timeout for
+# an overloaded machine. HEALTH_BROWSER=1 also watches the web page.
+test_description="A fault raises its condition in every interface, and the remedy clears it"
+: "${srcdir:=$(cd "$(dirname "$0")/../.." && pwd)}" "${builddir:=$srcdir/build}"
+
+if test -z "${MOUNTS_READY-}" && unshare -mn true 2>/dev/null; then
+    MOUNTS_READY=1 exec unshare -mn sh -c 'ip link set lo up && exec bash "$@"' sh "$0" "$@"
+fi
+. "$srcdir/t/lib/mounts.sh"
+. "$srcdir/t/lib/cluster.sh"
+. "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/stripes.sh"
+. "$srcdir/t/health/lib.sh"
+. "$srcdir/t/health/interfaces.sh"
+
+subject () {
+    row_section=$1
+}
+row () {
+    test "$1" = "$HEALTH_ROW" || return 0
+    code=${1%%.*} row_subject=$row_section row_fixture=$2 row_fault=$3 row_remedy=$4
+    for option in "${@:5}"; do
+        case $option in
+        object=* | needs=* | except=*) declare -g "$option" ;;
+        unhealthy | manual) declare -g "$option=t" ;;
+        *) error "row $1 has the unknown option $option" ;;
+        esac
+    done
+}
+unset code object needs except unhealthy manual
+. "$srcdir/t/health/table.sh"
+test -n "$code" || error "HEALTH_ROW names no row of t/health/table.sh"
+"$srcdir/scripts/conditions" --list >declared
+severity=$(sed -n "s/^$code //p" declared)
+test -n "$severity" || error "the condition $code is not declared"
+row_limit=30
+test -z "$HEALTH_BUSY" || row_limit=
+
+case $needs in *HOSTS*) test -z "$MOUNTS_READY" || . "$srcdir/t/lib/hosts.sh" ;; esac
+case $needs in *MOUNTS* | *EXT4ERR*) mounts_prereq && cleanup mounts_down ;; esac
+command -v promtool >/dev/null && test_set_prereq PROMTOOL
+test -n "$HEALTH_BROWSER" && CHROMIUM=$(command -v chromium) && export CHROMIUM &&
+    test -d "$srcdir/build-tools/node_modules/playwright-core" && test_set_prereq BROWSER
+# shellcheck source=/dev/null
+. "$srcdir/t/health/$row_subject.sh"
+
+# step TITLE CODE [PREREQUISITE]: each step depends on the one before, so a failure ends the row.
+step () {
+    step_needs=$needs${3:+,$3}
+    test_expect_success "${step_needs#,}" "$HEALTH_ROW: $1" "$2"
+    test "$test_failure" -eq 0 || test_done
+}
+all_is_well () {
+    test -n "$unhealthy" || wait_until 10 dfs-client status --check --timeout 3
+}
+save_remedy () {
+    grep -A 1 -E "^$severity $code\b" seen/status.txt >shown && sed "s/^/# /" shown >&5 &&
+        sed -n "s/^ *remedy: //p" shown >remedy && test -s remedy
+}
+diagnose_more () {
+    echo "--- conditions" && list_json >/dev/null && json conditions seen/status.json code objects text
+}
+
+step 'the cluster starts' "$row_fixture && open_interfaces"
+step 'no interface shows the condition' 'all_is_well && each_interface lacks'
+step 'the fault occurs' "$row_fault"
+step 'each interface shows the condition' 'each_interface shows $row_limit && save_remedy'
+test -z "$HEALTH_BROWSER" || step 'the page is still open' 'list_page' BROWSER
+case ,$except, in *,metrics,*) ;; *) step 'Prometheus fires an alert' 'alerts_are 1' PROMTOOL ;; esac
+step 'the remedy is applied' "$row_remedy"' && { test -n "$manual" || test -e remedy.used || test -z "$(printed_commands)"; }'
+step 'the condition clears in each interface' 'each_interface lacks $row_limit'
+step 'the alert ends' 'alerts_are 0' PROMTOOL
+step 'no other condition remains' 'all_is_well && cluster_clean c'
+
+test_done

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: MPL-2.0
+# Every condition of msgs/health/condition_table.h has at least one row here, which row.t runs:
+#
+#   row CODE[.VARIANT] FIXTURE FAULT REMEDY [OPTION…]
+#
+# FIXTURE, FAULT and REMEDY are shell code. They use the functions of lib.sh, and those of the file
+# that the preceding "subject" line names. The options are:
+#
+#   object=NAME      The condition must name this object.
+#   needs=A,B        The row needs these prerequisites. With HOSTS, it has a private network namespace.
+#   except=A,B       These interfaces cannot show the condition. A comment gives the reason.
+#   unhealthy        Other conditions may be present before the fault and after the remedy.
+#   manual           The commands in the printed remedy are meant for other causes than this fault.
+
+# Brokers and their quorum.
+subject brokers
+
+# The alarm command needs a running broker.
+row CLUSTER_UNREACHABLE 'cluster' 'dfs-cluster kill c b1' 'printed start' except=alarm
+row NO_QUORUM 'three_brokers' 'dfs-cluster kill c b1 && dfs-cluster kill c b2' 'printed start'
+# The leader runs the alarm command, and cannot know which clients fail to reach it.
+row LEADER_UNREACHABLE 'three_brokers --base-port 9000' 'block_port 9000' 'unblock_port 9000' \
+    object=b1 needs=HOSTS except=alarm
+row BROKER_DOWN 'three_brokers' 'dfs-cluster kill c b1' 'printed start' object=b1
+row BROKER_NOT_VOTER 'three_brokers' 'start_on_new_disk b3' 'printed replace' object=b3
+row BROKER_STALLED 'three_brokers --base-port 9000' 'block_port 9014 && dfs-client mkdir /new' 'unblock_port 9014' \
+    object=b3 needs=HOSTS
+row BROKER_DISK_FAULT 'bad_disk_at b1/namespace' 'disk_fault sync hang' 'rm fault' object=b1
+row BROKER_DISK_FAULT.journal 'bad_disk_at b3/journal' 'disk_fault sync hang' 'rm fault' object=b3
+row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'printed stop && mv c/data/b3 damaged && printed replace' object=b3
+row CLOCK_WRONG 'own_clock b3 --brokers 3 && lead b1' 'clock_ahead 3600' 'clock_ahead 0' object=b3 manual
+row CLOCK_WRONG.jump 'own_clock b1' 'clock_ahead 60' 'with_clock printed restart' object=b1
+
+# Workers, repair, conversions and retention.
+subject workers
+
+row WORKER_DEAD 'cluster' 'dfs-cluster kill c w1' 'printed start' object=w1
+row WORKER_NOT_READY 'configure && silence 10m && launch' 'dfs-cluster kill c w1 STOP' 'dfs-cluster kill c w1 CONT' object=w1 manual
+row TOO_FEW_WORKERS 'cluster --replicas 3' 'kill_workers w1' 'printed start'
+row CHUNKS_UNAVAILABLE 'cluster' 'kill_workers $(holders)' 'printed analyze | grep /file && printed start && file_is_intact'
+row CHUNKS_UNDER_REPLICATED 'cluster --workers 2' 'kill_workers w1' 'printed start'
+row CHUNKS_UNDER_REPLICATED.shard 'cluster --workers 4 && use_code 2+2 && wait_until 20 is_coded /file 4' 'kill_workers w1' 'printed start'
+row REPAIR_BLOCKED 'cluster --workers 2' 'kill_workers w1' 'printed start'
+row REPAIR_BLOCKED.drain 'cluster --workers 2' 'dfs-client admin drain w1' 'dfs-cluster add-worker c w3' manual
+row REPAIR_PAUSED 'cluster --workers 5 --replicas 3' 'kill_workers w1 w2' 'printed resume' unhealthy
+row REPAIR_PAUSED.return 'cluster --workers 5 --replicas 3' 'kill_workers w1 w2' 'dfs-cluster start c' manual
+row CONVERSION_BLOCKED 'cluster --workers 2' 'use_code 2+1' 'dfs-cluster add-worker c w3'
+row RECLAIM_PAUSED 'cluster' 'dfs-client admin reclaim undo' 'printed resume'
+row HISTORY_LOCK_SHORTENING 'cluster && set_policy --history 30d --lock 14d' 'set_policy --lock 1h' 'printed lock TIME=14d' object=default
+
+# Placement, space, refused writes, the location table, jobs and the metadata backup.
+subject core
+
+# Connections between nodes.
+subject network
+
+# Disks, buckets, scrubs, keys and the files that a restart needs.
+subject disks
+
+# Gateways, certificates and mirrors.
+subject services
