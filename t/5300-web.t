@@ -6,35 +6,6 @@ test_description="The web page, in a browser: files, servers, keys, and the line
 
 CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
     test_set_prereq BROWSER
-command -v node >/dev/null && test_set_prereq NODE
-
-test_expect_success NODE 'of a server that fell silent just now nobody says that its copies are made anew' '
-    mkdir page && cp "$srcdir"/client/gateway/web/*.js page/ && echo "{\"type\": \"module\"}" >page/package.json &&
-    cat >page/try.js <<-EOF && node page/try.js
-	import assert from "node:assert/strict";
-	import {safety} from "./safety.js";
-	const say = (state, missing) => safety({workers: [{name: "w2", state, condition: "ok", heard_ago_ms: 900}], brokers: [],
-	    chunks_lost: 0, chunks_under_replicated: missing, replicas: 2, repair: {eta_seconds: null}}, null).text;
-	assert.match(say("suspect", 0), /If a worker stays unreachable/);
-	assert.match(say("dead", 7), /7 chunks are being re-replicated/);
-	assert.match(say("dead", 0), /All data has been re-replicated/);
-	EOF
-'
-
-test_expect_success NODE 'the page names each problem of a conversion' '
-    cat >page/try.js <<-EOF && node page/try.js
-	import assert from "node:assert/strict";
-	import {conversions} from "./storage.js";
-	const idle = {queued: 0, active: 0, done: 0, bytes_done: 0, blocked: 0, no_domains: 0, no_space: 0};
-	const say = (coding, bucket, degraded = 0) =>
-	    conversions({coding: {...idle, ...coding}, to_bucket: {...idle, ...bucket}, stripes_degraded: degraded}).join(" ");
-	assert.equal(say({}, {}), "");
-	assert.equal(say({}, {}, 1), "1 stripe lacks a shard.");
-	assert.match(say({no_domains: 2}, {}), /^2 chunks .* too few failure domains/);
-	assert.match(say({no_space: 3}, {}), /^3 chunks .* nearly full/);
-	assert.match(say({}, {queued: 4, blocked: 5}), /^Moves to a bucket: 4 chunks queued.* 5 chunks cannot move/);
-	EOF
-'
 
 test_expect_success 'a cluster with a gateway' '
     cluster_up c --workers 3 --gateways 1 && web=http://127.0.0.1:$(gateway_port c g1 web) &&

@@ -50,6 +50,7 @@ figures_agree () {
 	dfs_storage_stored_bytes{tier="hdd",form="plain"} $((600000 - $(json storage.tiers.ssd.bytes_stored s.json)))
 	dfs_worker_state{worker="w2",state="up"} 1
 	dfs_broker_leads{broker="b1"} 1
+	dfs_cluster_state 0
 	dfs_cluster_health{state="ok"} 1
 	dfs_http_requests_total{door="web",operation="metrics",code="401"} 2
 	EOF
@@ -99,7 +100,7 @@ prometheus_answers () { # or has ended
     ! kill -0 $pid || curl -sf "http://127.0.0.1:$prometheus/-/ready"
 }
 no_alert () {
-    ask "ALERTS{alertname!=\"DfsNoRoomToRepair\"}" && grep "\"result\":\[\]" answer
+    ask ALERTS && grep "\"result\":\[\]" answer
 }
 test_expect_success PROMETHEUS 'Prometheus reads them, and each expression of the dashboard gives something' '
     cat >prometheus.yml <<-EOF &&
@@ -111,14 +112,19 @@ test_expect_success PROMETHEUS 'Prometheus reads them, and each expression of th
 	    static_configs: [{targets: ["${web#http://}", "$(node_metrics b1)", "$(node_metrics w1)"]}]
 	EOF
     prometheus_up && wait_until 60 has_answer "rate(dfs_worker_sent_bytes_total[1m])" &&
-    expressions >all && test $(wc -l <all) -gt 15 &&
+    expressions | grep -v dfs_condition >all && test $(wc -l <all) -gt 15 &&
     while IFS= read -r expression; do
         wait_until 20 has_answer "$expression" || return 1
     done <all
 '
 
-test_expect_success PROMETHEUS 'no alert of a healthy cluster is pending, but for room' '
-    { wait_until 60 no_alert || ! cat answer; } && end_job $pid
+test_expect_success PROMETHEUS 'no alert of a healthy cluster is pending' '
+    { wait_until 60 no_alert || ! cat answer; }
+'
+
+test_expect_success PROMETHEUS 'the dashboard lists a condition' '
+    dfs-client admin reclaim pause && wait_until 20 has_answer "$(expressions | grep dfs_condition)" && grep RECLAIM_PAUSED answer &&
+    end_job $pid
 '
 
 test_expect_success 'without a broker the gateway lives, and says that the cluster does not answer' '
@@ -126,7 +132,8 @@ test_expect_success 'without a broker the gateway lives, and says that the clust
         test "$(curl -s -o /dev/null -w "%{http_code}" "$web/health")" = 503
     } && wait_until 40 silent &&
     curl -sf -H "Authorization: Bearer $(cat token)" "$web/metrics" >metrics &&
-    grep -x "dfs_cluster_health{state=\"critical\"} 1" metrics &&
+    grep -x "dfs_cluster_health{state=\"critical\"} 1" metrics && grep -x "dfs_cluster_state 2" metrics &&
+    grep "^dfs_condition{code=.CLUSTER_UNREACHABLE" metrics &&
     grep -x "dfs_broker_leads{broker=\"b1\"} 0" metrics && test_must_fail grep "^dfs_files" metrics &&
     dfs-cluster start "$PWD/c" b1 && wait_until 40 curl -sf "$web/health"
 '

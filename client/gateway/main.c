@@ -63,7 +63,7 @@ static int start_cluster (void *ctx, dfs_error_t *err)
     tool_common.user = g->node->gateway.user;
     g->backend = backend_new (g->cluster->path, g->node->gateway.user, NULL);
     g->backend_pool = backend_pool_new (g->cluster->path, g->node->gateway.user);
-    g->status_cache = status_cache_new ();
+    g->status_cache = status_cache_new (g->cluster->name);
     g->stats = request_stats_new ();
     g->keyring = keyring_new (g->backend, g->key);
     return 0;

@@ -4,76 +4,98 @@
 groups:
   - name: dfs
     rules:
-      - alert: DfsDataLost
-        expr: dfs_chunks_lost > 0
+      # These two rules cover every condition that has no alert of its own below.
+      - alert: DfsCondition
+        expr: dfs_condition{severity="critical", muted="false", code!~"CHUNKS_UNAVAILABLE|NO_QUORUM|CLUSTER_UNREACHABLE"}
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} chunks have no replica on a live worker"
-          description: "Run `dfs-client status` to list affected files. They become readable again when a worker with a replica returns."
+          summary: "{{ $labels.code }}{{ with $labels.objects }} ({{ . }}){{ end }}"
+          description: &remedy "Run `dfs-client status` for the details and the remedy."
+      - alert: DfsCondition
+        expr: |
+          dfs_condition{severity!="critical", muted="false",
+            code!~"CHUNKS_UNDER_REPLICATED|CONVERSION_BLOCKED|WORKER_DEAD|BROKER_DOWN|NO_SPACE_FOR_REPAIR"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.code }}{{ with $labels.objects }} ({{ . }}){{ end }}"
+          description: *remedy
+      - alert: DfsDataLost
+        expr: dfs_condition{code="CHUNKS_UNAVAILABLE", muted="false"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Some files are unreadable"
+          description: *remedy
       - alert: DfsNoLeader
-        expr: sum without (broker) (dfs_broker_leads) == 0
+        expr: dfs_condition{code=~"NO_QUORUM|CLUSTER_UNREACHABLE", muted="false"}
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "The brokers have no leader, so the cluster cannot accept writes"
-          description: "Check that a majority of the brokers is running and that they can reach each other."
+          description: *remedy
       - alert: DfsCopiesMissing
-        expr: dfs_chunks_short_of_copies > 0
+        expr: dfs_condition{code="CHUNKS_UNDER_REPLICATED", muted="false"}
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} chunks are under-replicated, and repair has not caught up in 15 minutes"
-          description: "Run `dfs-client status` to see whether repair needs free space, more workers or more time."
+          summary: "Chunks are under-replicated, and repair has not caught up in 15 minutes"
+          description: *remedy
       - alert: DfsStripesDegraded
-        expr: dfs_stripes_degraded > 0
+        expr: |
+          dfs_condition{code="CHUNKS_UNDER_REPLICATED", muted="false"}
+            and ignoring (code, severity, objects, muted) dfs_stripes_degraded > 0
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} erasure-coded chunks lack a shard, and repair has not caught up in 30 minutes"
-          description: "Restart or replace dead workers. Run `dfs-client analyze --fail WORKER` before you stop another one."
+          summary: "Erasure-coded chunks lack a shard, and repair has not caught up in 30 minutes"
+          description: *remedy
       - alert: DfsConversionBlocked
-        expr: dfs_conversion_blocked_chunks > 0
+        expr: |
+          dfs_condition{code="CONVERSION_BLOCKED", muted="false"}
+            * ignoring (code, severity, objects, muted, to, reason) group_right (code) (dfs_conversion_blocked_chunks > 0)
         for: 6h
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} chunks cannot be converted ({{ $labels.reason }}), so they stay replicated"
-          description: "Run `dfs-client status` to see the cause. Add workers or space, check the bucket, or change the policy."
+          description: *remedy
       - alert: DfsWorkerDead
-        expr: dfs_worker_state{state="dead"} == 1
+        expr: label_replace(dfs_condition{code="WORKER_DEAD", muted="false"}, "worker", "$1", "objects", "(.*)")
         for: 5m
-        labels: {severity: warning}
+        labels: {severity: warning, state: dead}
         annotations:
           summary: "Worker {{ $labels.worker }} has been dead for 5 minutes"
-          description: "The other workers re-replicate its data. Restart or replace the worker."
+          description: *remedy
       - alert: DfsBrokerDown
         expr: |
-          dfs_broker_up == 0
-            and ignoring (broker) sum without (broker) (dfs_broker_up) > floor(count without (broker) (dfs_broker_up) / 2) + 1
+          label_replace(dfs_condition{code="BROKER_DOWN", muted="false"}, "broker", "$1", "objects", "(.*)")
+            and ignoring (code, severity, objects, muted, broker)
+              sum without (broker) (dfs_broker_up) > floor(count without (broker) (dfs_broker_up) / 2) + 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Broker {{ $labels.broker }} has been down for 5 minutes"
-          description: "The remaining brokers have a quorum and can tolerate one more failure. Restart or replace the broker."
+          description: *remedy
       - alert: DfsBrokerDown
         expr: |
-          dfs_broker_up == 0
-            and ignoring (broker) sum without (broker) (dfs_broker_up) <= floor(count without (broker) (dfs_broker_up) / 2) + 1
+          label_replace(dfs_condition{code="BROKER_DOWN", muted="false"}, "broker", "$1", "objects", "(.*)")
+            and ignoring (code, severity, objects, muted, broker)
+              sum without (broker) (dfs_broker_up) <= floor(count without (broker) (dfs_broker_up) / 2) + 1
+            or dfs_broker_up and ignoring (code, severity, objects, muted, broker) dfs_condition{code="CLUSTER_UNREACHABLE", muted="false"}
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "Broker {{ $labels.broker }} is down, and the cluster cannot tolerate another broker failure"
-          description: "Restart the broker. If its data is lost, replace it with: dfs-client admin brokers replace {{ $labels.broker }}"
+          description: *remedy
       - alert: DfsNoRoomToRepair
-        expr: |
-          dfs_worker_used_bytes + dfs_worker_free_bytes
-            > ignoring (worker) group_left sum without (worker) (dfs_worker_free_bytes)
-            and ignoring (worker) count without (worker) (dfs_worker_used_bytes) > 1
+        expr: label_replace(dfs_condition{code="NO_SPACE_FOR_REPAIR", muted="false"}, "worker", "$1", "objects", "(.*)")
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "The other workers lack the free space to take over if {{ $labels.worker }} fails"
-          description: "Add a worker or larger disks, so that repair can restore all replicas after a failure."
+          description: *remedy
+      # The remaining rules watch trends and the scraping itself.
       - alert: DfsFullSoon
         expr: predict_linear(sum without (worker) (dfs_worker_free_bytes)[6h:5m], 4 * 86400) < 0
         for: 1h
@@ -97,9 +119,9 @@ groups:
           summary: "{{ $value | humanizePercentage }} of {{ $labels.door }} requests are failing with a server error"
           description: "Check the gateway's log for the cause."
       - alert: DfsNotScraped
-        expr: absent(dfs_cluster_health)
+        expr: absent(dfs_cluster_state)
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "Prometheus is not receiving cluster metrics from any gateway"
-          description: "Check that a gateway is running and that Prometheus has its metrics token. See dfs-gateway(8)."
+          description: "Check that a gateway of dfs 0.4 or later is running and that Prometheus has its metrics token. See dfs-gateway(8)."

@@ -72,7 +72,7 @@ await step("without a login there is nothing to see but how to log in", async ()
 });
 await step("the link logs in, once", async () => {
     await page.goto(link);
-    await safety.filter({hasText: "Healthy: all data is fully replicated (2 replicas, 3 workers)."}).waitFor();
+    await safety.filter({hasText: "Healthy: no problems."}).waitFor();
     assert.equal(new URL(page.url()).hash, "");
     const other = await (await browser.newContext()).newPage();
     await other.goto(link);
@@ -304,14 +304,25 @@ await step("each view fits a telephone, in light and dark", async () => {
 });
 await step("within seconds it says that a server is silent, and when all is well again", async () => {
     run("dfs-cluster", "kill", cluster, "w2", "KILL");
-    await safety.filter({hasText: /^w2 (is|has been) unreachable.*All files are readable\./}).waitFor();
+    await safety.locator("[data-code=WORKER_DEAD]", {hasText: /warning since .*w2.*Remedy: .*w2/}).waitFor();
     await page.getByRole("link", {name: "Nodes", exact: true}).click();
-    await page.getByText("no action is needed").waitFor();
-    run("dfs-cluster", "kill", cluster, "w3", "KILL");
-    await page.getByText(/add a new worker: too few|keep its disks/).first().waitFor();
-    run("dfs-cluster", "start", cluster, "w3");
+    await page.locator(".card .trouble", {hasText: "w2"}).waitFor();
     run("dfs-cluster", "start", cluster, "w2");
-    await safety.filter({hasText: "all data is fully replicated"}).waitFor();
+    await safety.filter({hasText: "Healthy"}).waitFor();
+});
+await step("the state is unknown while the gateway does not respond", async () => {
+    run("dfs-cluster", "kill", cluster, "g1", "STOP");
+    await page.locator("#safety[data-state=UNKNOWN]").waitFor();
+    await page.getByText("The state of the nodes is unknown.").waitFor();
+    run("dfs-cluster", "kill", cluster, "g1", "CONT");
+    await safety.filter({hasText: "Healthy"}).waitFor();
+});
+await step("a state and a condition of a later release appear as text", async () => {
+    const markup = "<img src=x>";
+    const condition = {code: "LATER", severity: "warning", objects: [], since: null, text: markup, remedy: markup, muted_until: "2099-01-01T00:00:00Z"};
+    await page.route("**/api/1/status", (route) => route.fulfill({json: {status: null, state: "LATER", conditions: [condition]}}));
+    await safety.filter({hasText: /^Unknown.*LATER warning, muted until .*: <img src=x>Remedy: <img src=x>/}).waitFor();
+    await page.unrouteAll({behavior: "wait"});
 });
 await step("logging out ends it", async () => {
     await page.getByRole("button", {name: "Log out"}).click();

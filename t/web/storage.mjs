@@ -12,7 +12,7 @@ const page = await browser.newPage({viewport: {width: 1000, height: 700}, locale
 page.setDefaultTimeout(120000);
 
 await page.goto(process.argv[2] ?? "");
-await page.locator("#safety").filter({hasText: "fully replicated or erasure-coded"}).waitFor();
+await page.locator("#safety").filter({hasText: "Healthy"}).waitFor();
 await page.getByRole("link", {name: "Nodes", exact: true}).click();
 await page.locator(".card", {hasText: "w6"}).getByText("1.5 MiB in an S3 bucket").waitFor();
 assert.deepEqual(await page.locator(".storage tr", {hasText: "HDD · Erasure-coded"}).locator("td").allInnerTexts(),

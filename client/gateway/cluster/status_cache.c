@@ -25,6 +25,8 @@ typedef struct counter {
 } counter_t;
 
 struct status_cache {
+    const char *cluster;
+    uint64_t started; /* wall clock */
     look_t *look;
     pthread_t thread;
     pthread_mutex_t lock; /* guards the following members */
@@ -102,11 +104,13 @@ static void *run_thread (void *arg)
     return NULL;
 }
 
-status_cache_t *status_cache_new (void)
+status_cache_t *status_cache_new (const char *cluster)
 {
     status_cache_t *self = calloc (1, sizeof *self);
     assert (self);
     pthread_mutex_init (&self->lock, NULL);
+    self->cluster = cluster;
+    self->started = clock_wall ();
     self->look = look_new (INTERVAL, LEADER_MS);
     int rc = pthread_create (&self->thread, NULL, run_thread, self);
     assert (rc == 0);
@@ -135,11 +139,21 @@ bool status_cache_destroy (status_cache_t **self_p)
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg)
 {
     pthread_mutex_lock (&self->lock);
-    bool fresh = self->news.at && clock_mono () - self->news.at < MAX_AGE;
-    const char *why = fresh                 ? ""
-                      : self->news.err.code ? self->news.err.text
-                                            : "no broker has responded yet";
-    use (&self->status, fresh, why, arg);
+    if (self->news.at && clock_mono () - self->news.at < MAX_AGE)
+        use (&self->status, true, arg);
+    else {
+        dfs_status_t unreachable;
+
+        dfs_status_unreachable (&unreachable, self->cluster,
+                                self->news.err.code ? self->news.err.text
+                                                    : "no broker has responded yet",
+                                self->news.at ? self->news.wall : self->started);
+        dfs_status_t shown = unreachable;
+        shown.brokers = self->status.brokers;
+        shown.n_brokers = self->status.n_brokers;
+        use (&shown, false, arg);
+        dfs_status_clear (&unreachable);
+    }
     pthread_mutex_unlock (&self->lock);
 }
 

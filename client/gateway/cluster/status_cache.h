@@ -21,17 +21,17 @@ typedef struct status_cache_sample {
     double in, out;
 } status_cache_sample_t;
 
-status_cache_t *status_cache_new (void);
+/* Borrows CLUSTER, which is the name of the cluster. */
+status_cache_t *status_cache_new (const char *cluster);
 /* Returns false if a status request is still in flight, so that its thread could not be
  * stopped. The program should then call _exit. */
 bool status_cache_destroy (status_cache_t **self_p);
 
 /* status_cache_read calls USE with the cached status. FRESH is true if a broker replied
- * within the last seconds. Otherwise STATUS is the last reply (all zeros if there was
- * none), and WHY describes the problem. USE runs under the cache's lock, so it must
- * return quickly. */
-typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh,
-                                    const char *why, void *arg);
+ * within the last seconds. Otherwise STATUS has only the condition CLUSTER_UNREACHABLE
+ * and the last known brokers. USE runs under the cache's lock, so it must return
+ * quickly. */
+typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
 /* Copies the samples, oldest first, and returns their number. */
 size_t status_cache_samples (status_cache_t *self,

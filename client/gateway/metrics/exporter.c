@@ -2,9 +2,12 @@
 /* The cluster metrics come from the status cache, and are written under its lock. */
 #include "client/gateway/metrics/exporter.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/metrics/storage_metrics.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
 #include "common/metrics/metrics.h"
 #include "config.h"
 
@@ -131,20 +134,66 @@ static void write_workers (const dfs_status_t *s, FILE *file)
     }
 }
 
+/* The token for the metrics gives no permission to see paths. */
+static char *objects_label (const dfs_condition_t *c)
+{
+    char *label = memory_zalloc (1);
+
+    for (size_t i = 0; i < c->n_objects && !c->restricted; i++) {
+        char *object = tool_shown (c->objects[i]), *before = label;
+
+        label = memory_printf ("%s%s%s", before, i ? "," : "", object);
+        free (before);
+        free (object);
+    }
+    return label;
+}
+
+/* Conditions that differ only in their paths share a series. */
+static bool is_repeated (const dfs_health_t *health, const dfs_condition_t *c)
+{
+    for (const dfs_condition_t *other = health->conditions; other < c; other++)
+        if ((c->restricted || c->n_objects == 0) &&
+            (other->restricted || other->n_objects == 0) &&
+            !other->muted_until_ns == !c->muted_until_ns &&
+            strcmp (other->code, c->code) == 0)
+            return true;
+    return false;
+}
+
+static void write_conditions (const dfs_health_t *health, FILE *file)
+{
+    metrics_single (file, "dfs_cluster_state", "gauge",
+                    "The most severe condition that is not muted: 0 none, 1 warning, 2 "
+                    "critical, 3 unknown.",
+                    health->state);
+    metrics_family (file, "dfs_condition", "gauge",
+                    "1 for each current health condition.");
+    for (size_t i = 0; i < health->n_conditions; i++) {
+        const dfs_condition_t *c = &health->conditions[i];
+        char *code = tool_shown (c->code), *objects = objects_label (c);
+
+        if (!is_repeated (health, c))
+            metrics_value (file, "dfs_condition", 1, "code", code, "severity",
+                           dfs_severity_name (c->severity), "objects", objects, "muted",
+                           c->muted_until_ns ? "true" : "false", NULL);
+        free (code);
+        free (objects);
+    }
+}
+
 /* Without a fresh status, only the health and the brokers are reported. */
-static void write_cluster (const dfs_status_t *s, bool fresh, const char *why,
-                           void *arg)
+static void write_cluster (const dfs_status_t *s, bool fresh, void *arg)
 {
     const metrics_page_t *page = arg;
     FILE *file = page->file;
-    const char *health = fresh ? s->health : "critical";
-    (void)why;
     metrics_family (
         file, "dfs_cluster_health", "gauge",
         "1 for the current health state of the cluster, 0 for the other states.");
     for (size_t i = 0; i < COUNT (healths); i++)
-        metrics_value (file, "dfs_cluster_health", strcmp (health, healths[i]) == 0,
+        metrics_value (file, "dfs_cluster_health", strcmp (s->health, healths[i]) == 0,
                        "state", healths[i], NULL);
+    write_conditions (dfs_status_health (s), file);
     write_brokers (s, fresh, page);
     if (!fresh)
         return;

@@ -10,43 +10,54 @@
 #include "client/gateway/metrics/exporter.h"
 #include "client/gateway/web/api.h"
 #include "client/tool/output.h"
+#include "client/tool/output_health.h"
 #include "client/tool/output_storage.h"
 #include "common/units.h"
 
 #define WHAT_IF_CHUNKS 500000 /* in a larger cluster, a prediction uses a sample */
 
-static void describe (const dfs_status_t *status, bool fresh, const char *why,
-                      void *arg)
+static json_t *describe (const dfs_status_t *status, bool fresh)
 {
-    json_t *o = arg;
+    json_t *o = json_object ();
     json_object_set_new (o, "status", fresh ? out_status_json (status) : json_null ());
-    json_object_set_new (o, "reason", fresh ? json_null () : out_text (why));
+    json_object_set_new (
+        o, "reason",
+        fresh ? json_null ()
+              : out_text (dfs_status_health (status)->conditions[0].text));
+    out_health_json (status, o);
+    return o;
 }
 
-/* Requests the names of lost files as the user, so that the reply reveals only files
- * that the user may read. */
-static void add_lost_files (const gateway_t *gateway, json_t *status)
+/* All users share the cached status, unless it could name paths. */
+static void describe_shared (const dfs_status_t *status, bool fresh, void *arg)
 {
-    json_t *names = json_array ();
-    dfs_status_t own = {0};
-    if (json_integer_value (json_object_get (status, "files_lost")) > 0) {
-        dfs_t *dfs = backend_dfs (gateway->backend, NULL);
-        if (dfs && dfs_status (dfs, &own, NULL) == 0)
-            for (size_t i = 0; i < own.n_lost_files; i++)
-                json_array_append_new (names, out_text (own.lost_files[i]));
-        dfs_status_clear (&own);
-    }
-    json_object_set_new (status, "lost_files", names);
+    const dfs_health_t *health = dfs_status_health (status);
+    bool restricted = status->files_lost > 0;
+
+    for (size_t i = 0; i < health->n_conditions; i++)
+        restricted |= health->conditions[i].restricted;
+    *(json_t **)arg = restricted ? NULL : describe (status, fresh);
+}
+
+static json_t *describe_as_user (const gateway_t *gateway)
+{
+    dfs_error_t err = {0};
+    dfs_status_t status = {0};
+    dfs_t *dfs = backend_dfs (gateway->backend, &err);
+    const bool fresh = dfs && dfs_status (dfs, &status, &err) == 0;
+
+    if (!fresh)
+        dfs_status_unreachable (&status, gateway->cluster->name, err.text, 0);
+    json_t *o = describe (&status, fresh);
+    dfs_status_clear (&status);
+    return o;
 }
 
 void dashboard_status (const gateway_t *gateway, request_t *request)
 {
-    json_t *o = json_object ();
-    status_cache_read (gateway->status_cache, describe, o);
-    json_t *status = json_object_get (o, "status");
-    if (json_is_object (status))
-        add_lost_files (gateway, status);
-    api_reply_json (request, 200, o);
+    json_t *o;
+    status_cache_read (gateway->status_cache, describe_shared, &o);
+    api_reply_json (request, 200, o ? o : describe_as_user (gateway));
 }
 
 void dashboard_throughput (const gateway_t *gateway, request_t *request)
@@ -77,11 +88,9 @@ typedef struct loss {
     uint64_t at_risk; /* chunks that are already under-replicated */
 } loss_t;
 
-static void read_status (const dfs_status_t *status, bool fresh, const char *why,
-                         void *arg)
+static void read_status (const dfs_status_t *status, bool fresh, void *arg)
 {
     loss_t *loss = arg;
-    (void)why;
     loss->fresh = fresh;
     loss->replicas = status->replicas;
     loss->min_replicas = status->min_replicas;
@@ -174,11 +183,9 @@ void dashboard_drain (const gateway_t *gateway, request_t *request)
 
 /* --- monitoring endpoints --- */
 
-static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
-                        void *arg)
+static void copy_fresh (const dfs_status_t *status, bool fresh, void *arg)
 {
     (void)status;
-    (void)why;
     *(bool *)arg = fresh;
 }
 

@@ -173,11 +173,9 @@ void login_begin (const gateway_t *gateway, request_t *request)
     reply_send (request, 204, NULL, "", 0);
 }
 
-static void copy_fresh (const dfs_status_t *status, bool fresh, const char *why,
-                        void *arg)
+static void copy_fresh (const dfs_status_t *status, bool fresh, void *arg)
 {
     (void)status;
-    (void)why;
     *(bool *)arg = fresh;
 }
 

@@ -5,7 +5,7 @@ import {showAccess} from "./access.js";
 import {NotLoggedIn, call} from "./api.js";
 import {complain, make, need} from "./dom.js";
 import {showFiles} from "./files.js";
-import {safety} from "./safety.js";
+import {showHealth, showUnknown} from "./safety.js";
 import {showServers} from "./servers.js";
 import {showSnapshots} from "./snapshots.js";
 import {showSpeed} from "./speed.js";
@@ -16,12 +16,14 @@ import {showUsers} from "./users.js";
 /** @typedef {{update?: (status: Status | null) => void, leave?: () => void}} View */
 
 const STATUS_MS = 2000;
+const STALE_MS = 10000; /* an older status is not displayed */
 const top = need("top");
 let main = need("view");
 /** @type {View} */
 let view = {};
 let turn = 0; /* of those that were asked for */
-let waiting = 0;
+let waiting = 0, expiry = 0;
+let receivedAt = 0;
 
 function showLogin() {
     turn++;
@@ -44,35 +46,35 @@ function failed(error) {
         complain(error);
 }
 
-/** @param {Status | null} status @param {string | null} reason */
-function showSafety(status, reason) {
-    const {level, text, files} = safety(status, reason);
-    const line = need("safety");
-    const list = files?.length
-        ? make("details", {}, make("summary", {}, "Show affected files"), make("ul", {}, ...files.map((f) => make("li", {}, f))))
-        : null;
-    if (line.textContent === text + (list?.textContent ?? ""))
-        return; /* a screen reader would say it again */
-    line.className = level;
-    line.replaceChildren(text, ...(list ? [" ", list] : []));
+function dropStatus(reason = "The gateway has not sent a current status.") {
+    showUnknown(reason);
+    view.update?.(null);
 }
 
 async function refresh() {
     clearTimeout(waiting);
+    if (Date.now() - receivedAt > STALE_MS) /* timers stop while the computer sleeps */
+        dropStatus();
     try {
-        const {status, reason} = await call("GET", "status");
+        const reply = await call("GET", "status"), {status} = reply;
+        receivedAt = Date.now();
+        clearTimeout(expiry);
+        expiry = setTimeout(dropStatus, STALE_MS);
         top.hidden = false;
         if (status)
             need("cluster").textContent = document.title = status.cluster;
-        showSafety(status, reason);
+        showHealth(reply, status?.lost_files ?? []);
         view.update?.(status);
     } catch (error) {
         if (error instanceof NotLoggedIn) {
             showLogin();
             return;
         }
-        showSafety(null, error instanceof Error ? error.message : null);
+        receivedAt = Date.now();
+        clearTimeout(expiry);
+        dropStatus(error instanceof Error ? error.message : undefined);
     }
+    clearTimeout(waiting);
     waiting = setTimeout(refresh, document.hidden ? 10 * STATUS_MS : STATUS_MS);
 }
 

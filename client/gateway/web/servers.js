@@ -13,13 +13,6 @@ import {count, duration, list, size} from "./words.js";
 /** @type {Record<string, string>} */
 const states = {up: "Up", joining: "Joining the cluster", draining: "Draining: copying its data to the other workers", removed: "Removed"};
 
-/** @param {Worker} worker */
-function condition(worker) {
-    if (worker.trouble)
-        return worker.trouble;
-    return worker.condition === "ok" ? null : `The disk is ${worker.condition}.`;
-}
-
 /** Describes the repair that would follow a failure. @param {Loss} loss */
 function repair(loss) {
     const pieces = [];
@@ -101,7 +94,7 @@ function card(worker) {
     const update = (now, status) => {
         const total = now.bytes_used + now.bytes_free;
         const gone = now.state === "dead" || now.state === "suspect";
-        const ill = condition(now);
+        const ill = status.conditions.filter((c) => c.objects.some((name) => name.split(":")[0] === now.name)).map((c) => c.text).join("\n");
         title.textContent = now.name;
         draining = now.state === "draining";
         drain.textContent = draining ? "Return to service" : "Drain";
@@ -109,13 +102,13 @@ function card(worker) {
         state.textContent = gone ? `Unreachable${now.heard_ago_ms > 0 ? ` for ${duration(now.heard_ago_ms / 1000)}` : ""}`
             : draining && now.drained ? "Drained: safe to shut down" : states[now.state] ?? now.state;
         element.classList.toggle("gone", gone);
-        trouble.textContent = ill ?? "";
+        trouble.textContent = ill;
         trouble.hidden = !ill;
         full.hidden = gone || now.bucket;
         full.value = total > 0 ? now.bytes_used / total : 0;
         full.setAttribute("aria-label", `${now.name} is ${Math.round(full.value * 100)}% full`);
         const space = now.bucket ? `${size(now.bytes_by_tier.bucket)} in an S3 bucket` : `${size(now.bytes_used)} used, ${size(now.bytes_free)} free`;
-        room.textContent = gone ? without(status) : `${space}${
+        room.textContent = gone ? "" : `${space}${
             now.location === `local/${now.name}` ? "" : ` · ${now.location}`}`;
         button.hidden = now.state === "dead";
         if (gone)
@@ -124,45 +117,37 @@ function card(worker) {
     return {element, update};
 }
 
-/** What to do about a server that is gone. @param {import("./types.js").Status} status */
-function without({chunks_lost: lost, repair}) {
-    if (lost > 0)
-        return "Restart this worker, and keep its disks: they may hold the only replicas of the unreadable files.";
-    if (repair.no_room > 0)
-        return "If you cannot restart this worker, add capacity: the other workers do not have enough free space to re-replicate all of its data.";
-    if (repair.no_worker > 0)
-        return "If you cannot restart this worker, add a new worker: too few remain to hold all replicas.";
-    return "If you cannot restart this worker, no action is needed: the other workers re-replicate its data.";
-}
-
 /** @param {HTMLElement} main @returns {import("./main.js").View} */
 export function showServers(main) {
     const grid = make("div", {class: "cards"}), brokers = make("ul", {class: "brokers"});
     /** @type {Map<string, ReturnType<typeof card>>} */
     const cards = new Map();
     const storage = storageSection();
-    main.replaceChildren(make("h1", {}, "Workers"), grid, failuresForm(), storage.element, make("h2", {}, "Brokers"),
+    const missing = make("p", {hidden: true}, "The state of the nodes is unknown.");
+    const nodes = make("div", {}, grid, failuresForm(), storage.element, make("h2", {}, "Brokers"),
         make("p", {class: "note"}, "Brokers store the metadata. The cluster is available while a majority of the brokers is up."), brokers);
+    main.replaceChildren(make("h1", {}, "Workers"), missing, nodes);
     return {update(status) {
-        if (status)
-            storage.update(status);
-        const workers = status?.workers.filter((w) => w.state !== "removed") ?? [];
+        nodes.hidden = !status;
+        missing.hidden = !nodes.hidden;
+        if (!status)
+            return;
+        storage.update(status);
+        const workers = status.workers.filter((w) => w.state !== "removed");
         for (const worker of workers) {
             const there = cards.get(worker.name) ?? card(worker);
             if (!cards.has(worker.name)) {
                 cards.set(worker.name, there);
                 grid.append(there.element);
             }
-            if (status)
-                there.update(worker, status);
+            there.update(worker, status);
         }
         for (const [name, {element}] of cards)
-            if (status && !workers.some((w) => w.name === name)) {
+            if (!workers.some((w) => w.name === name)) {
                 element.remove();
                 cards.delete(name);
             }
-        if (status)
-            brokers.replaceChildren(...status.brokers.map((b) => make("li", {class: b.role}, make("strong", {}, b.name),
-                b.role === "down" ? " is down" : b.role === "leader" ? " is up (leader)" : " is up")));
+        brokers.replaceChildren(...status.brokers.map((b) => make("li", {class: b.role}, make("strong", {}, b.name),
+            b.role === "down" ? " is down" : b.role === "leader" ? " is up (leader)" : " is up")));
     }};
 }

@@ -30,20 +30,6 @@ function progress(title, {queued, active, done, bytes_done: bytes}) {
     return queued + active + done === 0 ? [] : [`${title}: ${count(queued, "chunk")} queued, ${active} active, ${done} done (${size(bytes)}).`];
 }
 
-/** Describes the conversions and their problems, in sentences. @param {import("./types.js").Storage} storage */
-export function conversions({coding, to_bucket: bucket, stripes_degraded: degraded}) {
-    const lines = [...progress("Erasure coding", coding), ...progress("Moves to a bucket", bucket)];
-    if (degraded > 0)
-        lines.push(`${count(degraded, "stripe lacks", "stripes lack")} a shard.`);
-    if (coding.no_domains > 0)
-        lines.push(`${count(coding.no_domains, "chunk")} cannot be erasure-coded, because too few failure domains accept shards.`);
-    if (coding.no_space > 0)
-        lines.push(`${count(coding.no_space, "chunk")} cannot be erasure-coded, because too many workers are nearly full.`);
-    if (bucket.blocked > 0)
-        lines.push(`${count(bucket.blocked, "chunk")} cannot move to a bucket, because no bucket accepts chunks.`);
-    return lines;
-}
-
 export function storageSection() {
     const summary = make("p", {}), body = make("tbody", {}), notes = make("div", {});
     const head = make("tr", {}, ...["Tier and form", "Data", "Stored", "Saved"].map((text) => make("th", {scope: "col"}, text)));
@@ -57,7 +43,8 @@ export function storageSection() {
         body.replaceChildren(...Object.entries(storage.tiers).flatMap(([tier, {forms}]) => Object.entries(forms)
             .filter(([, usage]) => usage.count > 0).map(([form, usage]) => row(`${titles[tier]} · ${titles[form]}`, usage))),
         row("Total", storage));
-        notes.replaceChildren(...conversions(storage).map((line) => make("p", {class: "note"}, line)));
+        notes.replaceChildren(...[...progress("Erasure coding", storage.coding), ...progress("Moves to a bucket", storage.to_bucket)]
+            .map((line) => make("p", {class: "note"}, line)));
     };
     return {element, update};
 }

@@ -16,8 +16,8 @@
  *
  * @typedef {{name: string, role: string, endpoint: string}} Broker
  *
- * @typedef {{name: string, state: string, condition: string, location: string,
- *   chunks: number, bytes_used: number, bytes_free: number, trouble: string | null, drained: boolean,
+ * @typedef {{name: string, state: string, location: string,
+ *   chunks: number, bytes_used: number, bytes_free: number, drained: boolean,
  *   heard_ago_ms: number, disk_permille: number, bucket: boolean,
  *   bytes_by_tier: {ssd: number, hdd: number, bucket: number}}} Worker
  *
@@ -28,13 +28,13 @@
  * @typedef {Usage & {tiers: Record<string, {forms: Record<string, Usage>}>, stripes_degraded: number,
  *   coding: Conversion & {no_domains: number, no_space: number}, to_bucket: Conversion}} Storage
  *
- * @typedef {{queued: number, active: number, waiting: number, no_worker: number,
- *   no_room: number, eta_seconds: number | null, held: boolean}} Repair
+ * @typedef {{code: string, severity: string, objects: string[], since: string | null, text: string,
+ *   remedy: string, muted_until: string | null}} Condition
  *
- * @typedef {{cluster: string, health: string, brokers: Broker[], workers: Worker[],
- *   files: number, bytes_logical: number, chunks_under_replicated: number,
- *   chunks_lost: number, files_lost: number, files_lost_known: boolean,
- *   lost_files: string[], repair: Repair, replicas: number, storage: Storage}} Status
+ * @typedef {{state: string, conditions: Condition[]}} Health
+ *
+ * @typedef {Health & {cluster: string, brokers: Broker[], workers: Worker[], files: number,
+ *   bytes_logical: number, lost_files: string[], replicas: number, storage: Storage}} Status
  *
  * The predicted effect of a failure.
  * @typedef {{unreadable_chunks: number, unreadable_bytes: number, degraded_chunks: number, exposed_chunks: number,
