@@ -9,8 +9,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/error.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 #define RECORD_MAX (64 * 1024)
 
@@ -59,8 +61,9 @@ static const struct {
     {                                                                                  \
         key, offsetof (mirror_record_t, member)                                        \
     }
-    FLAG ("home", is_primary), FLAG ("spread", spread),      FLAG ("lost", must_fence),
-    FLAG ("late", fenced),     FLAG ("people", syncs_users),
+    FLAG ("home", is_primary),    FLAG ("spread", spread),
+    FLAG ("lost", must_fence),    FLAG ("late", fenced),
+    FLAG ("people", syncs_users), FLAG ("summarized", summarized),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 
@@ -214,18 +217,49 @@ int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *record,
                : rc;
 }
 
+static int add_summary (dfs_upload_t *upload, const mirror_record_t *record,
+                        uint64_t mtime_ns, dfs_error_t *err)
+{
+    char *remote = memory_printf ("%s:%s", record->cluster, record->source);
+    const mirror_summary_t summary = {
+        .role = record->fenced       ? MIRROR_ROLE_OLD_PRIMARY
+                : record->is_primary ? MIRROR_ROLE_PRIMARY
+                                     : MIRROR_ROLE_MIRROR,
+        .path = record->path,
+        .remote = remote,
+        .error = record->error ? record->error : "",
+    };
+    size_t len;
+    char *value = mirror_summary_pack (&summary, mtime_ns, &len);
+    const int rc = dfs_upload_xattr (upload, MIRROR_SUMMARY_XATTR, value, len, err);
+
+    free (value);
+    free (remote);
+    return rc;
+}
+
 int mirror_record_save (dfs_t *dfs, mirror_record_t *record, dfs_error_t *err)
 {
+    record->summarized = true;
     char *file = mirror_record_file (record->path), *text = serialize (record);
     dfs_put_item_t item = {.dest = file,
                            .mode = 0644,
-                           .mtime_ns = UINT64_MAX,
+                           .mtime_ns = clock_wall (),
                            .if_version = record->record_version};
     const dfs_put_options_t options = {.flags = record->record_version
                                                     ? DFS_PUT_REPLACE
                                                     : DFS_PUT_CREATE | DFS_PUT_PARENTS};
-    int rc = dfs_put_memory (dfs, &item, text, strlen (text), &options, err);
+    dfs_error_t cause = {0};
+    dfs_upload_t *upload = dfs_upload_start (dfs, &item, &options, &cause);
+    int rc = upload ? add_summary (upload, record, item.mtime_ns, &cause) : cause.code;
 
+    if (rc == 0)
+        rc = dfs_upload_write (upload, text, strlen (text), &cause);
+    if (rc == 0)
+        rc = dfs_upload_commit (&upload, &item, &cause);
+    dfs_upload_discard (&upload);
+    if (rc < 0 && err)
+        *err = cause;
     if (rc == 0)
         record->record_version = item.version;
     free (text);
@@ -314,6 +348,18 @@ int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err
     if (rc < 0)
         mirror_records_clear (records);
     return rc;
+}
+
+int mirror_records_summarize (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err)
+{
+    for (size_t i = 0; i < records->n; i++) {
+        mirror_record_t *record = &records->all[i];
+        const int rc = record->summarized ? 0 : mirror_record_save (dfs, record, err);
+
+        if (rc < 0 && rc != DFS_ECONFLICT && rc != DFS_ENOENT)
+            return rc;
+    }
+    return 0;
 }
 
 void mirror_records_clear (mirror_records_t *records)

@@ -7,9 +7,9 @@
 #define CLIENT_LINK_MIRROR_RECORD_H
 
 #include "client/lib/dfs.h"
+#include "msgs/health/mirror_summary.h"
 
-#define MIRROR_RECORD_DIR "/.dfs/trees"
-#define MIRROR_NO_INODE   ((uint64_t)INT64_MAX)
+#define MIRROR_NO_INODE ((uint64_t)INT64_MAX)
 
 typedef struct mirror_record {
     char *path;    /* the local directory */
@@ -30,6 +30,7 @@ typedef struct mirror_record {
     bool fenced;
     /* the record has no directory, and imports the users of CLUSTER */
     bool syncs_users;
+    bool summarized; /* the file has a current summary for the brokers */
     /* The last remote version that was copied completely, and the time at which the
      * mirror last matched its primary. Both are 0 before the first complete round. */
     uint64_t version, time_ns;
@@ -55,6 +56,8 @@ typedef struct mirror_records {
 } mirror_records_t;
 
 int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
+/* Rewrites those of RECORDS that an earlier release has written, to add summaries. */
+int mirror_records_summarize (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
 void mirror_records_clear (mirror_records_t *records);
 
 /* Loads the record of PATH. Returns DFS_ENOENT if PATH has none. */

@@ -228,3 +228,49 @@ int64_t dfs_file_pass (dfs_file_t *file, uint64_t len, uint64_t offset,
     (void)arg;
     return fail (err, DFS_EVERSION, "the fake has no open files");
 }
+
+struct dfs_upload {
+    dfs_t *dfs;
+    dfs_put_item_t item;
+    dfs_put_options_t options;
+};
+
+dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
+                                const dfs_put_options_t *options, dfs_error_t *err)
+{
+    static dfs_upload_t upload;
+    (void)err;
+    upload = (dfs_upload_t){dfs, *item, *options};
+    upload.item.fd = memfd_create ("upload", MFD_CLOEXEC);
+    return &upload;
+}
+
+int dfs_upload_xattr (dfs_upload_t *upload, const char *name, const void *value,
+                      size_t size, dfs_error_t *err)
+{
+    (void)upload, (void)name, (void)value, (void)size, (void)err;
+    return 0;
+}
+
+int dfs_upload_write (dfs_upload_t *upload, const void *data, size_t len,
+                      dfs_error_t *err)
+{
+    return write (upload->item.fd, data, len) < 0 ? fail_errno (err, "upload") : 0;
+}
+
+int dfs_upload_commit (dfs_upload_t **upload_p, dfs_put_item_t *result,
+                       dfs_error_t *err)
+{
+    *result = (*upload_p)->item;
+    lseek (result->fd, 0, SEEK_SET);
+    int rc = dfs_put ((*upload_p)->dfs, result, 1, &(*upload_p)->options, err);
+    dfs_upload_discard (upload_p);
+    return rc;
+}
+
+void dfs_upload_discard (dfs_upload_t **upload_p)
+{
+    if (*upload_p)
+        close ((*upload_p)->item.fd);
+    *upload_p = NULL;
+}
