@@ -35,12 +35,13 @@ X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
    "shows errors.")
 X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
    "The metadata of a broker is corrupt, or differs from that of the other brokers.",
-   "Stop broker NAME, move its data directory away, start it, and run 'dfs-client "
-   "admin brokers replace NAME'. If it is the only broker, restore a metadata backup.")
+   "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
+   "move the data directory away, and run 'dfs-cluster replace --go DIR NAME'. If it "
+   "is the only broker, restore a metadata backup.")
 X (CLOCK_WRONG, WARNING, DEGRADES, 0,
    "The clock of a broker has jumped, or differs from those of the other brokers.",
    "Correct the clock on the host of broker NAME, and run NTP there. If the new time "
-   "is right, restart the broker.")
+   "is right, run 'dfs-cluster restart DIR NAME'.")
 
 /* --- workers and chunks --- */
 
@@ -113,7 +114,8 @@ X (RECLAIM_PAUSED, WARNING, NONE, 0,
    "Check that no files are missing, and then run 'dfs-client admin reclaim resume'.")
 X (HISTORY_LOCK_SHORTENING, WARNING, NONE, 0,
    "An administrator has requested a shorter history lock.",
-   "If the change is not intended, set the old --lock of policy NAME again.")
+   "If the change is not intended, set the old lock again with 'dfs-client admin "
+   "policy set NAME --lock TIME'.")
 
 /* --- disks, buckets and keys --- */
 
