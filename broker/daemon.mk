@@ -47,7 +47,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions_disks.c \
 	broker/links/conditions/conditions_keys.c \
 	broker/links/conditions/conditions_maintenance.c \
-	broker/links/conditions/mutes.c \
+	broker/links/conditions/conditions_mutes.c \
 	broker/links/conditions/node_reports.c broker/links/conditions/node_reports.h \
 	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \

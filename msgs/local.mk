@@ -26,7 +26,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/node.c msgs/node.h \
 	msgs/operation.c msgs/operation.h msgs/operation_table.h \
 	msgs/usage.h \
-	msgs/rate_limit.h \
+	msgs/rate_limit.h msgs/test_chunk.h \
 	msgs/path.c msgs/path.h \
 	msgs/reason.c msgs/reason.h msgs/reason_arguments.h msgs/reason_table.h \
 	msgs/reason_text.c \

@@ -22,6 +22,12 @@ static const tool_option_t status_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+static const tool_option_t doctor_options[] = {
+    {256, "report", "FILE",
+     "also save a report for a bug in the local FILE, without secrets or file names"},
+    {0, NULL, NULL, NULL},
+};
+
 const tool_verb_t status_verbs[] = {
     {.name = "status",
      .args = "",
@@ -39,6 +45,21 @@ const tool_verb_t status_verbs[] = {
          "a small storage overhead.",
      .examples = "dfs-client status\n"
                  "dfs-client status --json | jq .health\n"},
+    {.name = "doctor",
+     .args = "",
+     .help = "test the network and every node from this machine",
+     .options = doctor_options,
+     .json = true,
+     .run = verb_doctor,
+     .description =
+         "Test the name, ports, MTU, link, clock and version of every broker and "
+         "worker, and write and read test data through each worker. Name the host or "
+         "link at fault, and show the conditions of the cluster. The command needs no "
+         "permissions, and the workers delete the test data.\n\n"
+         "--timeout applies to each step (default: 5 seconds). The exit status is 0 "
+         "(OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN: a check could not run).",
+     .examples = "dfs-client doctor\n"
+                 "dfs-client doctor --report report.json\n"},
     {.name = "df",
      .args = "[PATH…]",
      .help = "show used and free space",

@@ -91,6 +91,13 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/status/terminal.c client/cli/status/terminal.h \
 	client/cli/status/verify.c \
 	client/cli/status/view.c client/cli/status/view.h \
+	client/cli/doctor/doctor.h \
+	client/cli/doctor/command.c \
+	client/cli/doctor/findings.c \
+	client/cli/doctor/network.c \
+	client/cli/doctor/nodes.c \
+	client/cli/doctor/output.c \
+	client/cli/doctor/transfers.c \
 	client/cli/admin/admin.c \
 	client/cli/admin/admin_assign.c \
 	client/cli/admin/admin_backup.c client/cli/admin/admin_backup.h \

@@ -236,6 +236,7 @@ dist_man_MANS += doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/ma
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \
+	doc/man/dfs_mute.3 \
 	doc/man/dfs_rate_limit.3 \
 	doc/man/dfs_where.3
 # The examples of the man pages, as programs of others see the library.

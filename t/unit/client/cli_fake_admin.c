@@ -294,6 +294,39 @@ int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files
     return 0;
 }
 
+/* doctor opens sockets of its own, so only shell tests run it. */
+dfs_t *client_open_broker (const dfs_options_t *options, const char *broker,
+                           dfs_error_t *err)
+{
+    (void)options, (void)broker, (void)err;
+    abort ();
+}
+
+void dfs_interrupt (dfs_t *dfs, pthread_t thread)
+{
+    (void)dfs, (void)thread;
+    abort ();
+}
+
+const struct sock_identity *client_identity (const dfs_t *dfs)
+{
+    (void)dfs;
+    abort ();
+}
+
+int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
+{
+    (void)dfs, (void)reply, (void)err;
+    abort ();
+}
+
+int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
+                         test_chunk_times_t *times, dfs_error_t *err)
+{
+    (void)dfs, (void)worker, (void)size, (void)times, (void)err;
+    abort ();
+}
+
 int dfs_mute (dfs_t *dfs, const char *code, const char *object, uint64_t duration_ns,
               dfs_error_t *err)
 {

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Checks the network between this machine and the nodes. */
+#include <string.h>
+
+#include "client/cli/doctor/doctor.h"
+#include "common/clock.h"
+#include "common/net/resolve.h"
+#include "common/units.h"
+
+#define OTHER_PORTS_MS    1500 /* a firewall may hide the ports that only nodes use */
+#define LOSSY_RETRANSMITS 3    /* about 1% of the packets of a measurement */
+
+static void check_name (const doctor_t *self, doctor_node_t *node)
+{
+    addresses_t parsed;
+
+    if (node->n_ports == 0) {
+        doctor_fault (node, FAULT_DOWN, "it is not running");
+    } else if (resolve_peer (node->host, node->ports[0].port, node->address,
+                             sizeof node->address, (int)self->options.timeout_ms,
+                             &node->error) < 0) {
+        node->address[0] = 0;
+        doctor_fault (node, FAULT_NAME, "%s", node->host);
+    } else {
+        node->local =
+            addresses_parse (node->address, &parsed) && addresses_find_local (&parsed);
+    }
+}
+
+static void check_ports (const doctor_t *self, doctor_node_t *node)
+{
+    bool responds = false;
+
+    tcp_probe_all (node->ports, node->n_needed, (int)self->options.timeout_ms, NULL);
+    if (node->n_ports > node->n_needed)
+        tcp_probe_all (node->ports + node->n_needed, node->n_ports - node->n_needed,
+                       OTHER_PORTS_MS, NULL);
+    for (size_t i = 0; i < node->n_ports; i++)
+        responds |= node->ports[i].result != TCP_PORT_UNREACHABLE;
+    if (!responds || node->ports[0].result == TCP_PORT_REFUSED) {
+        doctor_fault (node, responds ? FAULT_REFUSED : FAULT_UNREACHABLE, "%s:%u",
+                      node->address, node->ports[0].port);
+        return;
+    }
+    for (size_t i = 0; i < node->n_needed; i++)
+        if (node->ports[i].result <
+            (i < node->n_listening ? TCP_PORT_OPEN : TCP_PORT_REFUSED))
+            doctor_fault (node, FAULT_PORTS, "%s port %u", node->port_names[i],
+                          node->ports[i].port);
+}
+
+static enum net_result probe (const doctor_t *self, const doctor_node_t *node,
+                              bool measure, net_path_t *path)
+{
+    const net_probe_t request = {.address = node->address,
+                                 .port = node->ports[0].port,
+                                 .kind = node->broker ? SOCK_CLIENT : SOCK_UPLINK,
+                                 .identity = &self->identity,
+                                 .key = self->identity.secure ? node->key : NULL,
+                                 .measure = measure};
+
+    return net_probe (&request, path);
+}
+
+static void check_packets (const doctor_t *self, doctor_node_t *node)
+{
+    const uint64_t end = clock_mono () + self->options.timeout_ms * MS;
+    enum net_result result = NET_INCONCLUSIVE;
+
+    if (!self->has_identity || (self->identity.secure && !node->has_key)) {
+        doctor_fault (
+            node, FAULT_UNCHECKED,
+            "the MTU test needs an accepted user key and the node's public key");
+        return;
+    }
+    for (int i = 0; i < DOCTOR_ATTEMPTS && result != NET_OK && clock_mono () < end; i++)
+        result = probe (self, node, false, &node->path);
+    if (result == NET_MTU)
+        doctor_fault (node, FAULT_MTU, "this machine assumes an MTU of %u",
+                      node->path.mtu);
+    else if (result == NET_REJECTED)
+        doctor_fault (node, FAULT_HANDSHAKE, "it rejects the key of this user");
+    else if (result == NET_NO_HANDSHAKE)
+        doctor_fault (node, FAULT_HANDSHAKE, "no handshake on port %u",
+                      node->ports[0].port);
+    else if (result != NET_OK)
+        doctor_fault (node, FAULT_UNCHECKED, "the MTU test was inconclusive");
+    if (result != NET_OK)
+        node->path.mtu = 0;
+}
+
+static int request_status (dfs_t *dfs, doctor_node_t *node)
+{
+    int rc = dfs_status (dfs, &node->status, &node->error);
+    const uint64_t wall = clock_wall (), start = clock_mono ();
+
+    if (rc == 0)
+        rc = client_status_reply (dfs, &node->reply, &node->error);
+    if (rc < 0)
+        return rc;
+    const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
+    node->has_clock = reply->has_clock_ns;
+    node->clock_error_ns = (clock_mono () - start) / 2;
+    node->clock_offset_ns = (int64_t)(reply->clock_ns - wall - node->clock_error_ns);
+    for (size_t i = 0; i < reply->n_brokers; i++)
+        if (strcmp (reply->brokers[i]->name, node->name) == 0)
+            node->version = reply->brokers[i]->version;
+    return 0;
+}
+
+static void check_session (const doctor_t *self, doctor_node_t *node)
+{
+    dfs_options_t options = self->options;
+
+    if (!node->listed)
+        return;
+    options.stale = true;
+    dfs_t *dfs = client_open_broker (&options, node->name, &node->error);
+    if (!dfs || request_status (dfs, node) < 0)
+        doctor_fault (node, FAULT_HANDSHAKE, "%s", dfs ? "no status" : "no session");
+    dfs_close (&dfs);
+}
+
+void doctor_check_network (const doctor_t *self, doctor_node_t *node)
+{
+    static doctor_check_f *const steps[] = {check_name, check_ports, check_packets,
+                                            check_session};
+
+    for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+        if (doctor_is_usable (node) && doctor_has_time (self, node))
+            steps[i](self, node);
+}
+
+/* A link to another site may be slow by design. */
+static bool is_slow (const net_path_t *path)
+{
+    return path->capacity_kbit > 0 && path->capacity_kbit < NET_SLOW_KBIT &&
+           path->rtt_us < NET_LOCAL_US;
+}
+
+static void check_link (const doctor_t *self, doctor_node_t *node)
+{
+    int slow = 0, lossy = 0;
+
+    for (int i = 0; i < DOCTOR_ATTEMPTS && (slow == i || lossy == i); i++) {
+        net_path_t path;
+
+        if (!doctor_has_time (self, node))
+            return;
+        if (probe (self, node, true, &path) != NET_OK) {
+            doctor_fault (node, FAULT_UNCHECKED,
+                          "the test of the link was inconclusive");
+            return;
+        }
+        node->path = path;
+        slow += is_slow (&path);
+        lossy += path.retransmits >= LOSSY_RETRANSMITS;
+    }
+    if (slow == DOCTOR_ATTEMPTS)
+        doctor_fault (node, FAULT_SLOW_LINK, "about %u Mbit/s",
+                      (node->path.capacity_kbit + 500) / 1000);
+    else if (lossy == DOCTOR_ATTEMPTS)
+        doctor_fault (node, FAULT_LOSS, "%u retransmissions in a short burst",
+                      node->path.retransmits);
+}
+
+/* The measurements run one at a time, because they share the link of this machine. */
+void doctor_check_links (const doctor_t *self)
+{
+    for (size_t i = 0; i < self->n_nodes; i++) {
+        doctor_node_t *node = self->nodes[i];
+        const doctor_node_t *twin = NULL;
+
+        if (node->local || node->path.mtu == 0)
+            continue;
+        for (size_t k = 0; k < i && !twin; k++)
+            if (self->nodes[k]->path.mtu &&
+                strcmp (self->nodes[k]->address, node->address) == 0)
+                twin = self->nodes[k];
+        if (!twin) {
+            check_link (self, node);
+            continue;
+        }
+        node->path = twin->path;
+        for (enum fault fault = FAULT_SLOW_LINK; fault <= FAULT_LOSS; fault++)
+            if (twin->faults[fault])
+                doctor_fault (node, fault, "%s", twin->faults[fault]);
+    }
+}
