@@ -14,9 +14,9 @@
 #include "broker/journal/journal.h"
 #include "broker/links/links.h"
 #include "broker/peerlist.h"
+#include "broker/restart_check.h"
 #include "broker/state/storage.h"
 #include "common/clock.h"
-#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/rng.h"
@@ -25,7 +25,6 @@
 #include "config.h"
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster_settings.h"
-#include "msgs/auth/node_files.h"
 #include "msgs/level.h"
 #include "msgs/mark.h"
 #include "msgs/transport/sock.h"
@@ -54,6 +53,7 @@ struct broker {
     uint64_t disk; /* id of the data directory's disk */
     peerlist_t *peers;
     fence_t fence;
+    restart_check_t restart;
     char ready[128];
 };
 
@@ -152,7 +152,12 @@ static int on_check_state (const char *path, uint64_t index, void *arg,
 
 static int on_take_state (const char *path, uint64_t index, void *arg, dfs_error_t *err)
 {
-    return storage_install (((broker_t *)arg)->storage, path, index, err);
+    broker_t *self = arg;
+
+    self->restart.database = 0;
+    const int rc = storage_install (self->storage, path, index, err);
+    restart_check_note_database (&self->restart);
+    return rc;
 }
 
 /* With memory_durability only this keeps a namespace from being ahead of its log. */
@@ -250,6 +255,11 @@ static int start_node (void *ctx, dfs_error_t *err)
     }
     self->mail = mailbox_new ();
     self->master_keys = master_keys_new (cluster);
+    self->restart = (restart_check_t){.cluster = cluster,
+                                      .node = self->node,
+                                      .fatal = self->fatal,
+                                      .master_keys = self->master_keys,
+                                      .lock_fd = self->lock_fd};
     return DFS_OK;
 }
 
@@ -291,6 +301,7 @@ static int start_storage (void *ctx, dfs_error_t *err)
     memcpy (config.cluster_id, self->cluster->id, sizeof config.cluster_id);
     memcpy (config.handle_key, self->handle_key, sizeof config.handle_key);
     self->storage = storage_open (&config, err);
+    restart_check_note_database (&self->restart);
     return self->storage ? DFS_OK : err->code;
 }
 
@@ -394,31 +405,11 @@ static void stop_journal (void *ctx)
     peerlist_destroy (&self->peers);
 }
 
-static int recheck (void *ctx, dfs_error_t *err)
-{
-    broker_t *self = ctx;
-    const char *name = self->node->name;
-    char path[4200];
-
-    snprintf (path, sizeof path, "%s/lock", self->node->data[0]);
-    if (recheck_file (self->lock_fd, path, err) < 0) {
-        give_up (err, self);
-        return err->code;
-    }
-    cluster_t *fresh = node_files_check (self->cluster, "broker", name, err);
-    int rc =
-        fresh ? broker_check (fresh, cluster_broker (fresh, name), err) : err->code;
-    if (rc == DFS_OK)
-        rc = master_keys_check_source (self->master_keys, fresh, err);
-    cluster_destroy (&fresh);
-    return rc;
-}
-
 static int start_serving (void *ctx, dfs_error_t *err)
 {
     broker_t *self = ctx;
 
-    recheck_set (recheck, self);
+    restart_check_start (&self->restart, self->journal);
     return links_start (self->links, self->journal, self->storage, err);
 }
 

@@ -10,6 +10,7 @@
 #include "broker/context.h"
 #include "broker/namespace/fsck/dump.h"
 #include "common/daemon/daemon_options.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
@@ -322,5 +323,5 @@ int main (int argc, char **argv)
     int status = with_config (cluster, &options, signal_fd);
     cluster_destroy (&cluster);
     close (signal_fd);
-    return status;
+    return recheck_exit (status, argv);
 }

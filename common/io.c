@@ -408,6 +408,8 @@ int io_slurp (const char *path, size_t max, void **data, size_t *len, dfs_error_
     struct stat st;
     char *buf = NULL;
     ssize_t n = 0;
+    /* Daemons reread their files, and a new access time would wake an idle disk. */
+    fcntl (fd, F_SETFL, O_NOATIME);
     if (fstat (fd, &st) < 0 ||
         enter (IO_PREAD, fd, NULL, NULL, 0, (uint64_t)st.st_size, NULL, 0) ||
         (n = read_to_end (fd, &st, max, &buf)) < 0)

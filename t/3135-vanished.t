@@ -7,6 +7,11 @@ notes () {
     dfs-client status >status
     for note; do grep "$note" status || return 1; done
 }
+# An election creates the file again.
+misses_vote () {
+    mv c/data/b2/journal/vote away
+    grep "vote is missing" c/logs/b2.log
+}
 has_ended () {
     test ! -e "c/run/$1.ready"
 }
@@ -14,14 +19,23 @@ has_ended () {
 test_expect_success 'a missing key degrades the health until it is back' '
     cluster_up c --brokers 3 --workers 2 --master-key && random_file file 300000 1 && dfs-client put file /before &&
     mkdir away && mv c/keys/master-key c/keys/worker-w1_secret away &&
-    wait_until 60 notes degraded "w1: a restart would fail" "is only in memory" \
-        "b1: a restart would fail" "b2: a restart would fail" "b3: a restart would fail" &&
+    wait_until 60 notes degraded "w1: a restart would fail" "b1: .*only in memory" "b2: .*only in memory" "b3: .*only in memory" &&
+    dfs-client admin encryption status >out && test "$(grep -c "has the master key only in memory" out)" = 3 &&
     mv away/* c/keys && wait_until 60 health_is ok
+'
+
+test_expect_success 'the loss of single files is reported, also while nothing is written' '
+    mv c/data/b1/namespace/data.mdb c/data/b3/journal/0000000000000001.wal c/data/w1/volumes/*.vol away &&
+    rm -r c/data/w2/index &&
+    wait_until 60 notes "b1: a restart would fail" "DISK_FAILING.*w1: .*deleted" "DISK_INDEX_DAMAGED.*w2: " &&
+    wait_until 60 misses_vote && wait_until 60 grep "deleted, replaced.*01.wal" c/logs/b3.log &&
+    mv away/data.mdb c/data/b1/namespace && { mv -n away/vote c/data/b2/journal || :; } && mv away/*.wal c/data/b3/journal &&
+    mv away/*.vol c/data/w1/volumes && dfs-cluster restart c && wait_until 60 health_is ok && all_verified_soon
 '
 
 test_expect_success 'a worker acknowledges nothing in a directory that is gone, and uses it when it is back' '
     random_file other 300000 2 && mv c/data/w1 away && test_must_fail dfs-client put --timeout 3 other /lost &&
-    wait_until 60 notes " failing " "w1: " && wait_until 60 grep "recheck_failed.*data/w1" c/logs/w1.log &&
+    wait_until 60 notes " failing " "DISK_MISSING.*w1: " && test_must_fail dfs-client verify /before &&
     mv away/w1 c/data && wait_until 60 health_is ok && dfs-client put other /after && all_verified_soon
 '
 

@@ -43,7 +43,7 @@ test_expect_success 'the move succeeds when the bucket works' '
 for fault in "hang:timed out" ${DFS_LONG:+"fail:503" "garbage:wrong bytes"}; do
     test_expect_success "afterwards, the mode ${fault%:*} makes the file unavailable, and the errors name the bucket" '
         echo "${fault%:*}" >s3/mode && read_fails 6 "cannot read from the S3 bucket of worker cold: the bucket fails" &&
-        wait_until 30 status_says "cold: bucket: .*${fault#*:}" && grep degraded status &&
+        wait_until 30 status_says "cold: bucket: .*${fault#*:}" && grep "^critical BUCKET_UNREADABLE" status &&
         test_must_fail dfs-client verify /data && recovers && stored 1 0
     '
 done

@@ -13,7 +13,7 @@ start_move () {
 }
 # was_read N: the object of the last file was requested at least N times. The second read is that of the trim.
 was_read () {
-    test "$(grep -c "^GET .*$digest" s3/requests)" -ge "$1"
+    test "$(grep -c "^GET .*${digest}[^ ]* *$" s3/requests)" -ge "$1"
 }
 # read_days_ago N: reads /hot while the clock of the bucket worker is N days behind.
 read_days_ago () {

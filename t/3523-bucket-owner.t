@@ -51,7 +51,7 @@ test_expect_success 'the copy keeps its new chunks on its disks' '
 test_expect_success 'a worker with an outdated index lists the bucket, and downloads nothing' '
     dfs-cluster stop c cold && cp old-index/* c/data/cold/bucket-index && : >s3/requests && : >c/logs/cold.log &&
     dfs-cluster start c cold && wait_until 30 grep bucket_indexed c/logs/cold.log &&
-    wait_until 30 in_bucket 2 && wait_until 30 status_is health ok && ! grep "[.]v1" s3/requests && reads_back /new
+    wait_until 30 in_bucket 2 && wait_until 30 status_is health ok && ! grep "[.]v1 *$" s3/requests && reads_back /new
 '
 
 test_expect_success 'a copied data directory is not the owner' '

@@ -16,7 +16,7 @@ readable () {
 unavailable () {
     fails_with 5 "lacks the master key.*$1" dfs-client cat /acme/small &&
         fails_with 5 "$1" dfs-client put large /acme/new && fails_with 5 "$1" dfs-client put small /acme/new &&
-        status_says "cannot serve encrypted directories.*$1.*encryption recover" && grep -q degraded status &&
+        status_says "cannot serve encrypted directories.*$1.*encryption recover" && grep -q "^critical MASTER_KEY_UNAVAILABLE" status &&
         dfs-client put plain /plain && reads_as /plain plain && files_lack $MARKER c
 }
 

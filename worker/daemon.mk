@@ -32,6 +32,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/link_changes.c worker/links/link_handlers.c \
 	worker/links/link_orders.c \
 	worker/links/link_peer.c worker/links/link_private.h \
+	worker/links/link_report.c \
 	worker/links/link_send.c \
 	worker/links/metadata_backup.c worker/links/metadata_backup.h \
 	worker/links/notes.c worker/links/notes.h \

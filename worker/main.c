@@ -13,6 +13,7 @@
 #include "config.h"
 #include "msgs/auth/node_files.h"
 #include "msgs/mark.h"
+#include "msgs/node.h"
 #include "worker/bucket/bucket.h"
 #include "worker/context.h"
 #include "worker/offline.h"
@@ -139,26 +140,47 @@ static const metrics_server_family_t families[] = {
 typedef struct watched {
     const cluster_t *cluster;
     const cluster_node_t *node;
-    bool absent[CLUSTER_DISKS]; /* an earlier check found no label */
+    worker_t *worker;
+    uint64_t devices[CLUSTER_DISKS];
 } watched_t;
 
+static int recheck_permissions (const char *dir, uint32_t last_volume, dfs_error_t *err)
+{
+    char volume[32];
+
+    snprintf (volume, sizeof volume, "volumes/%08x.vol", last_volume);
+    const char *const names[] = {"dfs-lock", "store-state", "volumes", volume, "index/data.mdb",
+        "index/lock.mdb", "bucket-claim", "bucket-index/data.mdb", "bucket-index/lock.mdb", NULL};
+    return recheck_access (dir, names, err);
+}
+
 /* The store opens its disks only once, so a disk that is mounted late needs a restart.
- */
+ * A restart also releases a disk that only the sandbox still has mounted. A disk that
+ * has failed is reported as such, and not here. */
 static int recheck_disks (watched_t *self, dfs_error_t *err)
 {
     const cluster_node_t *node = self->node;
+    store_disk_t disks[CLUSTER_DISKS] = {0};
     int result = DFS_OK;
+    dfs_error_t why;
     mark_t mark;
 
+    if (worker_get_store (self->worker))
+        store_disks (worker_get_store (self->worker), disks, CLUSTER_DISKS);
     for (size_t i = 0; i < node->n_data; i++) {
-        int rc = mark_expect (node->data[i], self->cluster->id, "worker", node->name,
-                              &mark, err);
-        if (rc == DFS_OK && self->absent[i]) {
-            fail (err, DFS_EAGAIN, "the disk %s has become available", node->data[i]);
+        const char *dir = node->data[i];
+        int rc = mark_expect (dir, self->cluster->id, "worker", node->name, &mark, &why);
+
+        if (rc == DFS_OK && disks[i].fault == STORE_FAULT_MISSING) {
+            fail (err, DFS_EAGAIN, "the disk %s has become available", dir);
             return RECHECK_RESTART;
         }
-        self->absent[i] |= rc == DFS_ENOTMARKED;
-        result = rc < 0 ? rc : result;
+        if (rc == DFS_OK && recheck_host_mount (dir, &self->devices[i], err) < 0)
+            return RECHECK_RESTART;
+        if (rc == DFS_OK)
+            rc = recheck_permissions (dir, disks[i].last_volume, &why);
+        if (rc < 0 && (node->bucket.url || disks[i].condition < CONDITION_READ_ONLY))
+            result = fail (err, rc, "%s", why.text);
     }
     return result;
 }
@@ -185,7 +207,7 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
     dfs_error_t err = {0};
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
-    watched_t watched = {.cluster = cluster, .node = node};
+    watched_t watched = {.cluster = cluster, .node = node, .worker = worker};
     recheck_disks (&watched, &err);
     recheck_set (recheck, &watched);
     int rc = io_mkdir (cluster->run_dir, 0755, &err);

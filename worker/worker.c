@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/units.h"
 #include "msgs/config/cluster_settings.h"
 #include "msgs/mark.h"
 #include "worker/flow/ingest.h"
@@ -66,6 +67,11 @@ void worker_destroy (worker_t **self_p)
 void worker_set_store (worker_t *self, store_open_f *open)
 {
     self->open_store = open;
+}
+
+store_t *worker_get_store (const worker_t *self)
+{
+    return self->store;
 }
 
 fatal_t *worker_fatal (const worker_t *self)
@@ -176,6 +182,8 @@ static uint32_t cluster_incarnation (void *arg)
     return incarnation;
 }
 
+#define BUCKET_PROBE_EVERY (10 * SEC)
+
 static int start_store (void *ctx, dfs_error_t *err)
 {
     worker_t *self = ctx;
@@ -190,6 +198,7 @@ static int start_store (void *ctx, dfs_error_t *err)
                              .scrub_rate = self->cluster->scrub_rate,
                              .cache_size = self->cluster->cache_size,
                              .bucket = &node->bucket,
+                             .probe_every = BUCKET_PROBE_EVERY,
                              .level = format_level,
                              .incarnation = cluster_incarnation,
                              .changed = changed,

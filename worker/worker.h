@@ -34,6 +34,8 @@ void worker_reload (void *self);
 
 /* Where its threads say that they give up. */
 fatal_t *worker_fatal (const worker_t *self);
+/* Returns NULL unless the worker is running. */
+store_t *worker_get_store (const worker_t *self);
 uint16_t worker_port (const worker_t *self);
 size_t worker_welcomed (worker_t *self);
 

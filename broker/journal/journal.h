@@ -183,6 +183,7 @@ typedef struct journal_word {
     bool full;        /* no room: it leads only where nobody else has some */
     uint8_t master_key; /* 7 bits, which only the reactor interprets */
     bool cannot_restart;      /* a file for the next start is missing or invalid */
+    bool recheck_stalled;     /* the check of those files hangs */
     uint64_t missing_workers; /* bit ID % 64 of each worker that is not connected */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
@@ -228,5 +229,8 @@ typedef struct journal_stats {
 void journal_stats (journal_t *self, journal_stats_t *out);
 /* Another voter that is there and has no trouble: its id; 0: there is none. */
 uint64_t journal_other_well (const journal_stats_t *stats);
+
+/* Fails if a file that journal_open needs is missing or unusable. Any thread. */
+int journal_recheck (journal_t *self, dfs_error_t *err);
 
 #endif

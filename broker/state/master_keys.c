@@ -19,8 +19,9 @@
     (10 * SEC) /* clients retry for so long during the first attempt                   \
                 */
 #define RETRY_MIN         SEC
-#define COMMAND_RETRY_MAX (30 * SEC) /* a file is read again after RETRY_MIN */
+#define COMMAND_RETRY_MAX (15 * SEC) /* a file is read again after RETRY_MIN */
 #define WANTED            3
+#define IN_USE            2 /* the wanted keys without the next one */
 
 struct master_keys {
     pthread_mutex_t lock;
@@ -35,6 +36,9 @@ struct master_keys {
     uint64_t wanted[WANTED];
     key_list_t keys;
     master_keys_status_t status;
+    uint64_t recheck_ns;           /* between runs of a key command; 0: never */
+    uint64_t stored[KEY_LIST_MAX]; /* the IDs that the next start would find */
+    dfs_error_t source_error;      /* the reason why it would find none */
 };
 
 static bool lacks_wanted (const master_keys_t *self)
@@ -43,6 +47,29 @@ static bool lacks_wanted (const master_keys_t *self)
         if (self->wanted[i] && !key_list_master (&self->keys, self->wanted[i]))
             return true;
     return false;
+}
+
+static void record_source (master_keys_t *self, const key_list_t *keys,
+                           const dfs_error_t *err)
+{
+    memset (self->stored, 0, sizeof self->stored);
+    if (!err->code)
+        memcpy (self->stored, keys->ids, keys->n * sizeof *keys->ids);
+    self->source_error = *err;
+}
+
+/* Returns the ID of a key in use that the source lacks, or 0. */
+static uint64_t find_unstored (const master_keys_t *self)
+{
+    for (size_t i = 0; i < IN_USE; i++) {
+        bool stored = !self->wanted[i];
+
+        for (size_t k = 0; k < KEY_LIST_MAX; k++)
+            stored |= self->stored[k] == self->wanted[i];
+        if (!stored)
+            return self->wanted[i];
+    }
+    return 0;
 }
 
 /* --- the thread --- */
@@ -87,6 +114,7 @@ static void load (master_keys_t *self, const key_source_t *source)
         take_keys (self, &loaded);
     else
         self->status.n = 0;
+    record_source (self, &loaded, &err);
     self->status.trouble = err;
     self->status.tried = true;
     self->status.loading = self->requested;
@@ -108,15 +136,20 @@ static void *run (void *arg)
             self->new_source = (key_source_t){0};
         }
         /* Before the cluster is seeded, the ID of its key is not known. */
-        const bool retry = lacks_wanted (self) || (source.command && !self->wanted[0] &&
-                                                   self->status.n_eligible != 1);
-        if (self->requested)
-            delay = RETRY_MIN;
-        else if (thread_cond_wait (&self->changed, &self->lock,
-                                   retry ? delay : UINT64_MAX))
+        const bool repeats = source.command && self->recheck_ns;
+        const bool retry =
+            lacks_wanted (self) || (repeats && find_unstored (self)) ||
+            (source.command && !self->wanted[0] && self->status.n_eligible != 1);
+        if (!self->requested && thread_cond_wait (&self->changed, &self->lock,
+                                                  retry     ? delay
+                                                  : repeats ? self->recheck_ns
+                                                            : UINT64_MAX))
             continue;
+        if (self->requested || !retry)
+            delay = RETRY_MIN;
         else if (source.command)
             delay = 2 * delay < COMMAND_RETRY_MAX ? 2 * delay : COMMAND_RETRY_MAX;
+        source.quiet = !self->requested && !retry;
         load (self, &source);
     }
     pthread_mutex_unlock (&self->lock);
@@ -176,6 +209,7 @@ void master_keys_reload (master_keys_t *self, const cluster_t *cluster)
     if (cluster) {
         key_source_clear (&self->new_source);
         key_source_init (&self->new_source, cluster);
+        self->recheck_ns = cluster->master_key_recheck_ns;
     }
     request_load (self);
     pthread_mutex_unlock (&self->lock);
@@ -213,32 +247,36 @@ void master_keys_status (master_keys_t *self, master_keys_status_t *out)
     pthread_mutex_unlock (&self->lock);
 }
 
-int master_keys_check_source (master_keys_t *self, const cluster_t *cluster,
-                              dfs_error_t *err)
+void master_keys_recheck (master_keys_t *self, const cluster_t *cluster)
 {
-    pthread_mutex_lock (&self->lock);
-    const uint64_t id = self->wanted[0];
-    const bool held = id && key_list_master (&self->keys, id);
-    dfs_error_t why = self->status.trouble;
-    bool found = false;
-    for (size_t i = 0; i < self->status.n; i++)
-        found |= self->status.ids[i] == id;
-    pthread_mutex_unlock (&self->lock);
-    if (held && !cluster->master_key_command) {
-        key_source_t source;
-        key_list_t keys = {0};
+    key_source_t source;
+    key_list_t keys = {0};
+    dfs_error_t err = {0};
 
-        key_source_init (&source, cluster);
-        why.code = key_source_load (&source, NULL, &keys, &why);
-        found = why.code == DFS_OK && key_list_master (&keys, id);
-        key_list_clear (&keys);
-        key_source_clear (&source);
-    }
-    if (!held || found)
-        return DFS_OK;
-    return fail (err, DFS_ENOKEY,
-                 "the master key %016" PRIx64 " is only in memory: %.300s", id,
-                 why.code ? why.text : "the key source has a different key");
+    if (cluster->master_key_command)
+        return;
+    key_source_init (&source, cluster);
+    err.code = key_source_load (&source, NULL, &keys, &err);
+    pthread_mutex_lock (&self->lock);
+    record_source (self, &keys, &err);
+    pthread_mutex_unlock (&self->lock);
+    key_list_clear (&keys);
+    key_source_clear (&source);
+}
+
+int master_keys_check_source (master_keys_t *self, dfs_error_t *err)
+{
+    int rc = DFS_OK;
+
+    pthread_mutex_lock (&self->lock);
+    const uint64_t id = find_unstored (self);
+    if (id)
+        rc = fail (err, DFS_ENOKEY,
+                   "the master key %016" PRIx64 " is only in memory: %.300s", id,
+                   self->source_error.code ? self->source_error.text
+                                           : "the key source has a different key");
+    pthread_mutex_unlock (&self->lock);
+    return rc;
 }
 
 static int explain_missing (const master_keys_t *self, uint64_t id, dfs_error_t *err)

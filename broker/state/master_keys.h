@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Holds the master keys of a broker. Its own thread reads the key source, and retries
  * while a wanted key is missing. The broker never writes to the source. Any thread may
- * call these functions, and only master_keys_new and master_keys_destroy wait. */
+ * call these functions, and only master_keys_new, master_keys_destroy and
+ * master_keys_recheck wait. */
 #ifndef BROKER_STATE_MASTER_KEYS_H
 #define BROKER_STATE_MASTER_KEYS_H
 
@@ -22,19 +23,20 @@ typedef struct master_keys_status {
     bool loading;
     bool tried; /* the source has been read, or has failed, at least once */
     size_t n;
-    uint64_t ids[KEY_LIST_MAX]; /* of the keys that the source last provided */
+    uint64_t ids[KEY_LIST_MAX];  /* of the keys that the source last provided */
     bool eligible[KEY_LIST_MAX]; /* the key may become a new master key */
     size_t n_eligible;
-    dfs_error_t trouble;        /* of the last attempt */
+    dfs_error_t trouble; /* of the last attempt */
 } master_keys_status_t;
 
 /* Waits briefly for the first attempt to read the source of CLUSTER. */
 master_keys_t *master_keys_new (const cluster_t *cluster);
 void master_keys_destroy (master_keys_t **self_p);
-/* Fails if the master key is in memory, but no longer in the source that CLUSTER names.
- * This function reads a file. For a command, it uses the result of the last run. */
-int master_keys_check_source (master_keys_t *self, const cluster_t *cluster,
-                              dfs_error_t *err);
+/* Reads the key file that CLUSTER names, on the caller's thread, for the next function.
+ * The module's own thread repeats a key command instead. */
+void master_keys_recheck (master_keys_t *self, const cluster_t *cluster);
+/* Fails if the source lacked a master key in use when it was last read. */
+int master_keys_check_source (master_keys_t *self, dfs_error_t *err);
 /* Reads the source again. If CLUSTER is not NULL, it names the source from now on. */
 void master_keys_reload (master_keys_t *self, const cluster_t *cluster);
 /* Names the keys to load. They stay in memory even if the source loses them. */

@@ -6,18 +6,22 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sysexits.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
-#define INTERVAL (3 * SEC)
+#define INTERVAL      (3 * SEC)
+#define STALLED_AFTER (15 * SEC)
 
 static struct {
     recheck_f *check;
@@ -28,6 +32,7 @@ static struct {
     pthread_cond_t stopped;
     bool running, restart;
     dfs_error_t trouble;
+    atomic_uint_fast64_t began; /* the time at which the running check began, or 0 */
 } state = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
 void recheck_set (recheck_f *check, void *arg)
@@ -65,7 +70,9 @@ static void *run (void *arg)
         if (thread_cond_wait (&state.stopped, &state.lock, INTERVAL))
             continue;
         pthread_mutex_unlock (&state.lock);
+        state.began = clock_mono ();
         const int rc = state.check (arg, &err);
+        state.began = 0;
         pthread_mutex_lock (&state.lock);
         if (state.running && (rc == 0 || rc == previous))
             record (rc, &err);
@@ -109,6 +116,13 @@ bool recheck_trouble (char *text, size_t cap)
     return fails;
 }
 
+bool recheck_stalled (void)
+{
+    const uint64_t began = state.began;
+
+    return began && clock_mono () - began > STALLED_AFTER;
+}
+
 int recheck_exit (int status, char **argv)
 {
     if (!state.restart || status != 0)
@@ -135,4 +149,86 @@ int recheck_file (int fd, const char *path, dfs_error_t *err)
         return DFS_OK;
     return fail (err, DFS_EIO, "an open file was deleted, replaced or unmounted: %s",
                  path);
+}
+
+uint64_t recheck_inode (const char *dir, const char *name)
+{
+    char path[PATH_MAX];
+    struct statx named;
+
+    snprintf (path, sizeof path, "%s/%s", dir, name);
+    return statx (AT_FDCWD, path, 0, STATX_INO, &named) == 0 ? named.stx_ino : 0;
+}
+
+int recheck_access (const char *dir, const char *const *names, dfs_error_t *err)
+{
+    char path[PATH_MAX];
+
+    if (access (dir, R_OK | W_OK | X_OK) < 0)
+        return fail_errno (err, "cannot write to %s", dir);
+    for (; names && *names; names++) {
+        snprintf (path, sizeof path, "%s/%s", dir, *names);
+        if (access (path, R_OK | W_OK) < 0 && errno != ENOENT)
+            return fail_errno (err, "cannot write to %s", path);
+    }
+    return DFS_OK;
+}
+
+/* Returns the length of the mount point at the start of FIELD if PATH is at or below
+ * it, and 0 otherwise. The kernel escapes white space and backslashes in octal. */
+static size_t match_mount_point (const char *field, const char *path)
+{
+    size_t len = 0;
+
+    for (; *field && *field != ' '; field++) {
+        unsigned byte = (unsigned char)*field;
+
+        if (byte == '\\' && sscanf (field + 1, "%3o", &byte) == 1)
+            field += 3;
+        if (byte != (unsigned char)path[len++])
+            return 0;
+    }
+    return len == 1 || path[len] == '/' || !path[len] ? len : 0;
+}
+
+/* Returns the device that has PATH for process 1, or 0 if that is unknown. An idle
+ * automount is unknown, because the next access would mount it again. */
+static uint64_t host_device (const char *path)
+{
+    FILE *mounts = fopen ("/proc/1/mountinfo", "re");
+    size_t cap = 0, longest = 1;
+    uint64_t device = 0;
+    char *line = NULL;
+
+    if (!mounts)
+        return 0;
+    while (getline (&line, &cap, mounts) > 0) {
+        unsigned high, low;
+        int at = 0;
+
+        if (sscanf (line, "%*u %*u %u:%u %*s %n", &high, &low, &at) != 2)
+            continue;
+        const size_t len = match_mount_point (line + at, path);
+        if (len >= longest) {
+            longest = len;
+            device = strstr (line, " - autofs ") ? 0 : makedev (high, low);
+        }
+    }
+    free (line);
+    fclose (mounts);
+    return device;
+}
+
+int recheck_host_mount (const char *dir, uint64_t *device, dfs_error_t *err)
+{
+    char path[PATH_MAX];
+    const uint64_t found =
+        getenv ("NOTIFY_SOCKET") && realpath (dir, path) ? host_device (path) : 0;
+
+    if (!*device)
+        *device = found;
+    if (!found || found == *device)
+        return DFS_OK;
+    return fail (err, DFS_EIO, "the host has unmounted or replaced the disk of %s",
+                 dir);
 }

@@ -3,7 +3,9 @@
 #include "msgs/auth/node_files.h"
 
 #include <string.h>
+#include <unistd.h>
 
+#include "common/daemon/recheck.h"
 #include "msgs/auth/keys.h"
 
 cluster_t *node_files_check (const cluster_t *running, const char *role,
@@ -30,7 +32,19 @@ cluster_t *node_files_check (const cluster_t *running, const char *role,
          rc == DFS_OK && !user && cluster->secure && i < cluster->n_brokers; i++)
         rc = keys_load_public (cluster->keys_dir, "broker", cluster->brokers[i].name,
                                &pair, err);
+    if (rc == DFS_OK && !user && access (cluster->run_dir, F_OK) == 0)
+        rc = recheck_access (cluster->run_dir, NULL, err);
     if (rc < 0)
         cluster_destroy (&cluster);
     return cluster;
+}
+
+void node_files_conditions (condition_list_t *list, const char *node)
+{
+    char text[CONDITION_TEXT_MAX];
+
+    if (recheck_trouble (text, sizeof text))
+        condition_add (list, COND_RESTART_WOULD_FAIL, node, "%s: %s", node, text);
+    else if (recheck_stalled ())
+        condition_add (list, COND_RESTART_UNCHECKED, node, NODE_FILES_STALLED, node);
 }

@@ -41,7 +41,9 @@ static const schema_key_t cluster_keys[] = {
      NULL},
     {"master-key-command", SCHEMA_TEXT, offsetof (draft_t, c.master_key_command), NULL,
      0, 0, NULL},
-    /* This key is the last one, because cluster_dump omits it unless it is set. */
+    /* cluster_dump omits the last two keys unless needed, for older releases. */
+    {"master-key-recheck", SCHEMA_DURATION, offsetof (draft_t, c.master_key_recheck_ns),
+     "15s", 0, 0, NULL},
     {"master-key-timeout", SCHEMA_DURATION, offsetof (draft_t, c.master_key_timeout_ns),
      NULL, 100 * MS, 600 * SEC, NULL},
 };
@@ -426,8 +428,10 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     digest_hex (self->id, sizeof self->id, id);
     draft_t draft = {.c = *self, .id = id};
     fprintf (file, "cluster\n");
-    schema_print (cluster_keys, COUNT (cluster_keys) - !self->master_key_timeout_ns,
-                  &draft, 4, file);
+    const size_t omitted = self->master_key_timeout_ns ? 0
+                           : self->master_key_command  ? 1
+                                                       : 2;
+    schema_print (cluster_keys, COUNT (cluster_keys) - omitted, &draft, 4, file);
     for (size_t i = 0; i < COUNT (sections); i++) {
         if (sections[i].keys == alarm_keys && !self->alarm_command)
             continue; /* older releases refuse this section */

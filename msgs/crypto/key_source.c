@@ -148,7 +148,8 @@ static int run_command (const key_source_t *self, const atomic_bool *cancel,
     rc = rc ? fail (err, DFS_ENOKEY, "cannot run master-key-command: %s", strerror (rc))
             : collect (self, cancel, pid, ends[0], errors, text, &len, err);
     close (ends[0]);
-    relay_errors (errors);
+    if (rc < 0 || !self->quiet)
+        relay_errors (errors);
     close (errors);
     if (rc == DFS_OK)
         rc = key_list_parse (keys, text, len, "the output of master-key-command", err);

@@ -22,6 +22,7 @@ typedef struct key_source {
     char *command;
     char *dir; /* in which the command runs */
     uint64_t timeout_ns;
+    bool quiet; /* the error output of a successful command is not logged */
 } key_source_t;
 
 void key_source_init (key_source_t *self, const cluster_t *cluster);

@@ -121,20 +121,70 @@ X (HISTORY_LOCK_SHORTENING, WARNING, NONE, 0,
 
 X (DISK_FULL, WARNING, BLOCKS, 0, "A disk of a worker is full.",
    "Delete data, add workers, or raise the capacity of worker NAME.")
-X (DISK_READ_ONLY, WARNING, BLOCKS, 0,
-   "A disk of a worker refuses writes, or does not complete them.",
+X (DISK_READ_ONLY, WARNING, BLOCKS, 0, "A disk of a worker refuses writes.",
+   "Check the kernel log, and repair or replace the file system. Then run 'dfs-cluster "
+   "restart DIR NAME'.")
+X (DISK_STALLED, WARNING, BLOCKS, 10,
+   "A disk of a worker does not complete its writes.",
    "Check the kernel log on the host of worker NAME, and replace the disk if it is "
    "faulty.")
-X (DISK_FAILING, WARNING, BLOCKS, 0, "A disk of a worker has failed or is missing.",
-   "Mount or replace the disk of worker NAME.")
+X (DISK_FAILING, WARNING, BLOCKS, 0,
+   "A disk of a worker has failed, or has lost files.",
+   "Check the kernel log. If the disk is intact, fix the cause and run 'dfs-cluster "
+   "restart DIR NAME'. Otherwise wait for repair, stop the worker, mount an empty "
+   "disk, and run 'dfs-cluster replace DIR NAME'.")
+X (DISK_MISSING, WARNING, BLOCKS, 0,
+   "A data directory of a worker is not mounted, or was deleted.",
+   "Mount the disk, and the worker uses it again. If its data is gone, wait for "
+   "repair, and run 'dfs-cluster stop DIR NAME' and 'dfs-cluster replace DIR NAME'.")
+X (DISK_INDEX_DAMAGED, WARNING, DEGRADES, 0,
+   "The chunk index of a disk is damaged, or was deleted.",
+   "Run 'dfs-cluster restart DIR NAME', which rebuilds the index from the volumes.")
+X (DAMAGE_FOUND, WARNING, NONE, 0,
+   "A scrub or a read has found damaged replicas on a disk in the last 7 days.",
+   "Check the kernel log, and run 'dfs-client admin scrub NAME'. A scrub that finds no "
+   "more damage ends this warning. Replace the disk if the damage recurs.")
+X (SCRUB_OVERDUE, WARNING, NONE, 10,
+   "No scrub of a disk or bucket has been completed for 60 days.",
+   "Run 'dfs-client admin scrub NAME', and raise scrub/rate in cluster.cfg.")
+X (BUCKET_UNREADABLE, CRITICAL, DEGRADES, 3,
+   "A bucket does not serve chunks that have no replica on a disk.",
+   "Fix the reported cause at the provider, or in the bucket settings of worker NAME. "
+   "The worker then recovers by itself.")
+X (BUCKET_FAILING, WARNING, DEGRADES, 3,
+   "Requests to a bucket fail, but no file depends on them.",
+   "Fix the reported cause at the provider, or in the bucket settings of worker NAME. "
+   "The worker then recovers by itself.")
+X (BUCKET_NOT_OWNER, WARNING, DEGRADES, 0,
+   "A worker does not own its objects in the bucket, so it only reads them.",
+   "In a copy of a cluster, do nothing. In the real cluster, run 'dfs-cluster stop DIR "
+   "NAME', then 'dfs-worker --node NAME --take-over' on its host, and 'dfs-cluster "
+   "start DIR NAME'.")
 X (RESTART_WOULD_FAIL, WARNING, BLOCKS, 0, "A node runs, but could not start again.",
    "Restore the file or its permissions before node NAME stops.")
+X (RESTART_UNCHECKED, UNKNOWN, BLOCKS, 3,
+   "A node hangs while it reads the files that its next start needs.",
+   "Check the file systems that hold the configuration, the keys and the data of node "
+   "NAME.")
+X (NODE_UNCHECKED, UNKNOWN, NONE, 10,
+   "A node runs an earlier release, which does not check its files and peers.",
+   "Install the current release on the host of node NAME, and run 'dfs-cluster restart "
+   "DIR NAME'.")
+X (MASTER_KEY_IN_MEMORY, WARNING, BLOCKS, 4,
+   "A broker has the master key only in memory, and would lose it in a restart.",
+   "Restore the key file or the key command of broker NAME. If the key is lost, run "
+   "'dfs-client admin encryption recover --recovery-key FILE'.")
 X (MASTER_KEY_MISSING, WARNING, BLOCKS, 0, "A broker lacks the master key.",
-   "Restore the key on the host of broker NAME. Copy a key file with 'dfs-cluster "
-   "apply DIR'.")
-X (KEY_ROTATION_UNFINISHED, WARNING, NONE, 0,
+   "Restore the key file or the key command of broker NAME. The broker then loads the "
+   "key by itself.")
+X (MASTER_KEY_UNAVAILABLE, CRITICAL, DEGRADES, 0,
+   "No broker has the master key, so files with managed keys are unreadable.",
+   "Restore the key file or the key command. If the key is lost, run 'dfs-client admin "
+   "encryption recover --recovery-key FILE'.")
+X (KEY_ROTATION_UNFINISHED, WARNING, NONE, 10,
    "A rotation of the master key was interrupted.",
-   "Keep the old keys, and run the interrupted command again.")
+   "Keep the old keys, and repeat the interrupted command, such as 'dfs-client admin "
+   "encryption rotate'.")
 
 /* --- the network --- */
 

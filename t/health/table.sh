@@ -57,5 +57,37 @@ subject network
 # Disks, buckets, scrubs, keys and the files that a restart needs.
 subject disks
 
+row DISK_FULL 'second_disk' 'fill_disk' 'rm disk/filler' object=w1:2 needs=MOUNTS
+row DISK_READ_ONLY 'second_disk' 'echo 1 >"/sys/fs/ext4/$(mounts_device disk)/trigger_fs_error"' \
+    'repair_disk && printed restart' object=w1:2 needs=MOUNTS,EXT4ERR
+row DISK_STALLED 'configure --replicas 3 && with_bad_disk' 'hang_write' 'rm fault' object=w1
+row DISK_FAILING 'replicated' 'rm c/data/w1/volumes/*.vol' 'printed restart' object=w1
+row DISK_MISSING 'replicated' 'rm -r c/data/w1' 'printed stop && printed replace "replace=replace --go"' object=w1
+row DISK_MISSING.unmounted 'second_disk' 'umount -l disk' 'mount -o loop disk.img disk' object=w1:2 needs=MOUNTS manual
+row DISK_INDEX_DAMAGED 'replicated' 'rm -r c/data/w1/index' 'printed restart' object=w1
+row DAMAGE_FOUND 'replicated' 'find_damage' 'printed scrub' object=w1
+row SCRUB_OVERDUE 'configure --replicas 3 && no_scrub && launch' 'age_scrub' 'printed scrub' object=w1
+
+row BUCKET_UNREADABLE 'bucket 2' 'echo archived >s3/mode' 'rm s3/mode' object=cold
+row BUCKET_UNREADABLE.hanging 'bucket 2' 'echo hang >s3/mode' 'rm s3/mode' object=cold
+row BUCKET_FAILING 'bucket 3' 'echo archived >s3/mode' 'rm s3/mode' object=cold
+row BUCKET_NOT_OWNER 'bucket 2' 'replace_bucket_directory' 'printed stop && printed take-over && printed start' object=cold
+
+row RESTART_WOULD_FAIL 'cluster' 'chmod 644 c/keys/worker-w1_secret' 'chmod 600 c/keys/worker-w1_secret' object=w1
+row RESTART_WOULD_FAIL.permission 'unprivileged' 'chmod 400 c/data/w1/index/data.mdb' \
+    'chmod 600 c/data/w1/index/data.mdb' object=w1
+row RESTART_WOULD_FAIL.database 'cluster --brokers 3' 'pick_follower && mv c/data/$follower/namespace/data.mdb .' \
+    'mv data.mdb c/data/$follower/namespace'
+row RESTART_UNCHECKED 'cluster --brokers 3' 'pick_follower && hang_label $follower' 'release_label'
+row NODE_UNCHECKED 'release_3_cluster' 'start_old_worker' 'printed restart' object=w1 needs=OLD
+
+row MASTER_KEY_IN_MEMORY 'cluster --encrypt' 'dfs-client admin encryption new-key >c/keys/master-key' \
+    'printed recover FILE=init.out' object=b1
+row MASTER_KEY_IN_MEMORY.command 'key_command' 'mv secret away' 'mv away secret' object=b1 manual
+row MASTER_KEY_MISSING 'key_holders' 'sed -i /b2/d holders && dfs-cluster restart c b2' 'echo b2 >>holders' object=b2
+row MASTER_KEY_UNAVAILABLE 'cluster --encrypt' 'rm c/keys/master-key && dfs-cluster restart c b1' \
+    'printed recover FILE=init.out'
+row KEY_ROTATION_UNFINISHED 'cluster --encrypt' '! "$builddir/t/lib/rotate_crash" 2' 'printed rotate'
+
 # Gateways, certificates and mirrors.
 subject services

@@ -140,6 +140,8 @@ static enum MHD_Result get_object (request_t *request)
     size_t size, from = 0, last = SIZE_MAX;
     void *data;
 
+    if (is_chunk && in_mode (request, "archived"))
+        return refuse (request, 403, "InvalidObjectState");
     if (io_slurp (request->path, 128 << 20, &data, &size, NULL) < 0)
         return refuse (request, 404, "NoSuchKey");
     if (is_chunk && in_mode (request, "slow"))

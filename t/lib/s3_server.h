@@ -12,6 +12,7 @@
  *
  *   fail      Replies 503 to everything.
  *   deny      Replies 403 to everything.
+ *   archived  Replies 403 InvalidObjectState to the GET of a chunk.
  *   redirect  Replies 307 to everything, with the target /redirected on this server.
  *   hang      Does not reply until the mode changes.
  *   slow      Waits 3 seconds before it sends a chunk's object.
@@ -22,18 +23,15 @@
  *   readonly  Replies 403 to PUT and DELETE.
  *   mute      Executes PUT and DELETE, but replies 500.
  *   unlisted  Sends empty listings.
- *   distant   Delays a chunk's object by 150 ms, and logs OVERLAP if another is waiting.
- *   stall     Does not answer the PUT of a chunk until the mode changes.
- *   noplus    Replies 403 to a continuation token with a plus sign, which each one has.
- *   hosted    Serves the bucket "cold" in the virtual-hosted style.
- *   region    Replies that the bucket is in the region eu-west-1.
- *   idle      Replies 400 RequestTimeout to every other PUT.
- *   token     Requires a signed session token that ends with "/end+=".
- *   hollow    Replies 200 with an error to DELETE.
- *   versions  Sends version IDs. A DELETE without one moves the object to the file
- *             "noncurrent".
- *   locked    Works like "versions", but refuses the DELETE of a version, and a PUT
- *             without the correct Content-MD5.
+ *   distant   Delays a chunk's object by 150 ms, and logs OVERLAP if another is
+ * waiting. stall     Does not answer the PUT of a chunk until the mode changes. noplus
+ * Replies 403 to a continuation token with a plus sign, which each one has. hosted
+ * Serves the bucket "cold" in the virtual-hosted style. region    Replies that the
+ * bucket is in the region eu-west-1. idle      Replies 400 RequestTimeout to every
+ * other PUT. token     Requires a signed session token that ends with "/end+=". hollow
+ * Replies 200 with an error to DELETE. versions  Sends version IDs. A DELETE without
+ * one moves the object to the file "noncurrent". locked    Works like "versions", but
+ * refuses the DELETE of a version, and a PUT without the correct Content-MD5.
  *
  * In every mode, it refuses to delete an object whose file has no write permission. */
 #ifndef T_LIB_S3_SERVER_H

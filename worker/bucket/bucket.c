@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
+#include "common/units.h"
 #include "msgs/mark.h"
 #include "msgs/node.h"
 #include "worker/bucket/bucket_private.h"
@@ -98,16 +99,13 @@ static size_t bucket_disks (store_t *store, store_disk_t *out, size_t max)
         out->chunks += summary.usage[form].copies;
     if (out->used >= out->capacity)
         out->condition = CONDITION_FULL;
-    pthread_mutex_lock (&self->lock);
-    if (*self->trouble[ACCESS_READ] || *self->trouble[ACCESS_OWN] ||
-        *self->trouble[ACCESS_WRITE])
-        out->condition = CONDITION_READ_ONLY;
-    for (int access = 0; access < ACCESSES && !*out->trouble; access++)
-        memcpy (out->trouble, self->trouble[access], sizeof out->trouble);
-    pthread_mutex_unlock (&self->lock);
-    if (!*out->trouble && summary.listed_day == LEDGER_OUTDATED)
+    out->scrubbed_at = summary.listed_day * (86400 * SEC);
+    if (summary.listed_day == LEDGER_OUTDATED) {
+        out->fault = STORE_FAULT_BUCKET;
         strcpy (out->trouble, "bucket: the index is outdated, so chunks appear lost "
                               "until the listing ends");
+    }
+    bucket_describe_trouble (self, out);
     return 1;
 }
 

@@ -19,12 +19,15 @@
 /* Each kind of access has its own error, which only its own success clears. */
 enum bucket_access {
     ACCESS_READ,
+    ACCESS_OBJECT, /* a read of a chunk, whereas the label tests ACCESS_READ */
     ACCESS_OWN,
     ACCESS_WRITE,
     ACCESS_SCRUB,
     ACCESS_DELETE,
     ACCESSES
 };
+
+enum { BUCKET_UNREADABLE_MAX = 256 };
 
 /* The temporary files of uploads or of downloads. */
 typedef struct spool {
@@ -73,6 +76,9 @@ typedef struct bucket {
     bool down;    /* the last probe failed, so requests fail without being sent */
     bool suspect; /* a reader gave up on a request, so the monitor should probe */
     char trouble[ACCESSES][256];
+    object_t unreadable[BUCKET_UNREADABLE_MAX]; /* their last read has failed */
+    size_t n_unreadable;
+    uint64_t probing_since; /* monotonic clock; 0 unless a probe awaits its reply */
     spool_t uploads, downloads;
     uint64_t scrub_rate;
     uint64_t passes_requested;
@@ -122,6 +128,12 @@ BUCKET_FUNCTION (restore);
 /* Records the result RC of an access. For a failure, it also puts the bucket's URL into
  * ERR, which must not be NULL. Returns RC. */
 int bucket_note (bucket_t *self, enum bucket_access access, int rc, dfs_error_t *err);
+/* Works like bucket_note for a read of OBJECT. The error stays until each object that
+ * has failed was noted with DFS_OK. */
+int bucket_note_object (bucket_t *self, const object_t *object, int rc,
+                        dfs_error_t *err);
+/* Sets the condition, the fault and the trouble of OUT if the bucket has a problem. */
+void bucket_describe_trouble (bucket_t *self, store_disk_t *out);
 /* Returns DFS_EUNAVAIL if ACCESS is known to fail at present. */
 int bucket_usable (bucket_t *self, enum bucket_access access, dfs_error_t *err);
 /* Reads the small object NAME as a string. VERSION is that of s3_sink_t. */
@@ -169,6 +181,8 @@ int bucket_spool_open (bucket_t *self, dfs_error_t *err);
 int bucket_read_back (bucket_t *self, const object_t *object, dfs_error_t *err);
 /* Reads and checks all of OBJECT, and records the result. */
 int bucket_verify_object (bucket_t *self, const object_t *object, dfs_error_t *err);
+/* Reads only the CRC table of OBJECT, and records a failure. */
+int bucket_probe_object (bucket_t *self, const object_t *object);
 thread_task_f bucket_download_task, bucket_history_task;
 BUCKET_FUNCTION (open_chunk);
 BUCKET_FUNCTION (close_chunk);

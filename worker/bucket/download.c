@@ -100,6 +100,9 @@ static int transfer_and_record (download_t *self, dfs_error_t *err)
     rc = transfer (self, err);
     if (rc == DFS_EDAMAGED && (rc = bucket_read_label (bucket, err)) == DFS_OK)
         rc = transfer (self, err);
+    if (rc == DFS_EDAMAGED ||
+        (rc == DFS_OK && self->to - self->from == self->object.stored_len))
+        bucket_note_object (bucket, &self->object, DFS_OK, err);
     if (rc == DFS_EDAMAGED) {
         bucket_record_damage (bucket, &self->object, err);
         return wrap (err, "bucket %s", bucket->config.bucket->url);
@@ -108,7 +111,7 @@ static int transfer_and_record (download_t *self, dfs_error_t *err)
         return rc;
     if (rc != DFS_ECANCELED)
         err->code = DFS_EUNAVAIL;
-    return bucket_note (bucket, ACCESS_READ, err->code, err);
+    return bucket_note_object (bucket, &self->object, err->code, err);
 }
 
 int bucket_read_back (bucket_t *self, const object_t *object, dfs_error_t *err)
@@ -130,6 +133,15 @@ int bucket_verify_object (bucket_t *self, const object_t *object, dfs_error_t *e
     object_checker_destroy (&all.checker);
     return rc < 0 ? fail (err, rc, "%s", all.result.text)
                   : bucket_record_verified (self, object, err);
+}
+
+int bucket_probe_object (bucket_t *self, const object_t *object)
+{
+    download_t table = {.bucket = self, .object = *object, .fd = -1};
+    int rc = transfer_and_record (&table, &table.result);
+
+    object_checker_destroy (&table.checker);
+    return rc;
 }
 
 /* --- downloads --- */

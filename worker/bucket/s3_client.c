@@ -251,8 +251,12 @@ static const char *hint_for (long status, const char *code)
 {
     if (strcmp (code, "ExpiredToken") == 0)
         return ": renew the session token in the credentials file";
+    if (strcmp (code, "InvalidObjectState") == 0)
+        return ": the object is archived, so restore it and remove the lifecycle rule";
     if (status / 100 == 3)
         return ": redirects are not followed, so check the host and the region";
+    if (strcmp (code, "AccessDenied") == 0)
+        return ": check the permissions of the access key, and the bucket policy";
     if (status == 403 || strcmp (code, "AuthorizationHeaderMalformed") == 0)
         return ": check the credentials, the region and the clock";
     return status == 200 && !*code ? ": the server does not support ranges" : "";

@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
-#include "common/daemon/recheck.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
 #include "config.h"
@@ -160,36 +160,6 @@ static void fill_scrub (broker_link_t *self, const store_scrub_t *scrub,
     self->scrub_passed = scrub->passed;
 }
 
-/* Returns whether DISK is a full SSD whose chunks can move down to an HDD. That is the
- * normal state of a tier, and the worker still accepts chunks. */
-static bool overflows (const broker_link_t *self, const store_disk_t *disk)
-{
-    if (disk->disk_class != DISK_SSD || disk->condition != CONDITION_FULL)
-        return false;
-    for (size_t i = 0; i < self->n_disks; i++)
-        if (self->disks[i].usable && self->disks[i].disk_class == DISK_HDD &&
-            self->disks[i].condition == CONDITION_OK)
-            return true;
-    return false;
-}
-
-/* What is wrong with the first disk that has trouble; false when all are well. */
-static bool describe_trouble (const broker_link_t *self, char *text, size_t size)
-{
-    for (size_t i = 0; i < self->n_disks; i++) {
-        const store_disk_t *d = &self->disks[i];
-        if (d->usable && (d->condition == CONDITION_OK || overflows (self, d)) &&
-            !d->trouble[0])
-            continue;
-        snprintf (text, size, "%s: %s", d->dir,
-                  d->trouble[0] ? d->trouble
-                  : !d->usable  ? "the disk is not in use"
-                                : worker_condition_name (d->condition));
-        return true;
-    }
-    return false;
-}
-
 uint64_t beat_interval (const broker_link_t *self)
 {
     uint64_t interval = self->config.cluster->heartbeat_ns;
@@ -245,12 +215,15 @@ void send_heartbeat (broker_link_t *self, bool all)
     beat.has_cache_hits = beat.has_cache_misses = true;
     beat.cache_hits = flow.cache_hits;
     beat.cache_misses = flow.cache_misses;
-    char trouble[200];
     fill_scrub (self, &scrub, &beat);
+    beat.has_sealed_port = beat.has_stream_lo = beat.has_stream_hi = true;
+    beat.sealed_port = config->sealed_port;
+    beat.stream_lo = config->node->stream_lo;
+    beat.stream_hi = config->node->stream_hi;
+    beat.has_clock_ns = true;
+    beat.clock_ns = clock_wall ();
     hot_list_fill (&self->hot, &beat);
-    if (describe_trouble (self, trouble, sizeof trouble) ||
-        recheck_trouble (trouble, sizeof trouble))
-        beat.trouble = trouble;
+    link_report_conditions (self, &beat);
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     env.body_case = DFS__ENVELOPE__BODY_HEARTBEAT;
     env.heartbeat = &beat;

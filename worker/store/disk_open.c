@@ -131,6 +131,7 @@ disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache
         return self;
     }
     self->usable = true;
+    disk_watch_start (self);
     start_threads (self);
     rc = disk_report_missing (self, &err);
     if (rc < 0)

@@ -57,7 +57,8 @@ static int wipe (const char *dir, dfs_error_t *err)
     if (lock < 0)
         return lock;
     static const char *const files[] = {"store-state", "index-bad", "spare",
-                                        "bucket-claim", "dfs-mark"};
+                                        "last-scrub", "last-damage", "bucket-claim",
+                                        "dfs-mark"};
     int rc = clear (dir, "volumes", err);
     if (rc == 0)
         rc = clear (dir, "index", err);

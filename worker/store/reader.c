@@ -42,6 +42,7 @@ void disk_damaged (disk_t *disk, const copykey_t *key, const entry_t *entry)
     log_error ("chunk_damaged", "disk=%s chunk=%s volume=%08x offset=%llu", disk->dir,
                copykey_text (key, text), entry->volume,
                (unsigned long long)entry->offset);
+    disk->damage_found = true;
     commit_note (disk, RECORD_DAMAGED, key, &now, now.birth, 0, NULL, NULL);
 }
 
@@ -388,7 +389,10 @@ int disk_verify (disk_t *disk, const copykey_t *key, uint64_t *bytes, dfs_error_
     store_chunk_t *chunk = disk_open_chunk (disk, key, &rc, err);
     if (!chunk)
         return rc;
-    rc = hash_chunk (chunk, bytes, err);
+    dfs_error_t gone;
+    rc = disk_check_present (disk, chunk->volume, &gone) < 0
+             ? fail (err, DFS_EUNAVAIL, "%s", gone.text)
+             : hash_chunk (chunk, bytes, err);
     entry_t now;
     pthread_mutex_lock (&disk->lock);
     if (rc == 0 && index_get (disk->index, key, &now, NULL) == 1 &&

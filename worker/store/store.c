@@ -219,7 +219,16 @@ static void describe (disk_t *disk, store_disk_t *out)
         out->moved_down = atomic_load (&disk->moved_bytes);
     else
         out->moved_up = atomic_load (&disk->moved_bytes);
+    out->scrubbed_at = disk->scrubbed_at;
+    out->damaged_at = disk->damaged_at;
+    if (disk->trouble_code == DFS_ENOTMARKED ||
+        (disk->vanished && disk->condition == CONDITION_FAILING))
+        out->fault = STORE_FAULT_MISSING;
+    else if (disk->index_bad && disk->condition == CONDITION_OK)
+        out->fault = STORE_FAULT_INDEX;
     if (disk->usable) {
+        if (disk->n_volumes > 0)
+            out->last_volume = disk->volumes[disk->n_volumes - 1]->number;
         out->first_seq = index_first_seq (disk->index);
         out->last_seq = disk->durable.next_seq - 1;
         out->capacity = disk_capacity (disk);

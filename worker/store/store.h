@@ -68,6 +68,7 @@ typedef struct store_config {
     bool no_mover;          /* for tests: chunks change tiers only in store_move */
     uint16_t (*today) (void); /* for tests: replaces the day of the wall clock */
     const struct cluster_bucket *bucket; /* only for bucket_open */
+    uint64_t probe_every; /* only for bucket_open: ns between probes; 0: none */
     uint32_t (*level) (void *arg); /* only for bucket_open: the active format level */
     uint32_t (*incarnation) (void *arg); /* likewise: that of the cluster, or 0 */
     store_changed_f *changed;
@@ -242,6 +243,17 @@ int store_inventory (store_t *self, uint32_t disk, const copykey_t *after,
 
 /* --- state --- */
 
+/* What the trouble of a disk is, where its condition does not say that. */
+enum store_fault {
+    STORE_FAULT_NONE,
+    STORE_FAULT_MISSING, /* the directory or its label is absent */
+    STORE_FAULT_SLOW,    /* a write is pending, which a busy disk may cause */
+    STORE_FAULT_INDEX,
+    STORE_FAULT_BUCKET, /* the objects are still readable */
+    STORE_FAULT_BUCKET_READ,
+    STORE_FAULT_BUCKET_OWNER,
+};
+
 typedef struct store_disk {
     char dir[256];
     uint8_t id[16];
@@ -258,6 +270,10 @@ typedef struct store_disk {
     uint64_t moved_up;   /* stored bytes moved from here to an SSD since the open */
     bool usable;
     char trouble[256]; /* why not usable, or what is wrong */
+    enum store_fault fault;
+    uint32_t last_volume; /* the number of the newest volume, or 0 */
+    uint64_t scrubbed_at; /* wall clock ns of the last complete scrub; 0: not known */
+    uint64_t damaged_at;  /* of the last damage since a requested scrub found none */
 } store_disk_t;
 
 size_t store_disks (store_t *self, store_disk_t *out, size_t max);

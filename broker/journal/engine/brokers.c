@@ -238,6 +238,7 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->word.missing_workers =
         len >= at + 8 ? get_le64 (note->bytes + HELLO_SIZE + at) : 0;
     known->word.cannot_restart = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 1;
+    known->word.recheck_stalled = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 2;
 }
 
 /* The others went on to a level that this program does not know: it ends before it
@@ -351,10 +352,10 @@ void brokers_tick (journal_t *self, uint64_t now)
         memcpy (hello + len, self->version, strlen (self->version));
         len += strlen (self->version);
         /* A receiver ignores optional data that is longer than a version. */
-        if ((word.missing_workers || word.cannot_restart) &&
+        if ((word.missing_workers || word.cannot_restart || word.recheck_stalled) &&
             len + 10 < HELLO_SIZE + JOURNAL_VERSION) {
             put_le64 (hello + len + 1, word.missing_workers);
-            hello[len + 9] = word.cannot_restart;
+            hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1);
             len += 10;
         }
     }

@@ -90,6 +90,22 @@ static int join (journal_t *self, const journal_config_t *config, dfs_error_t *e
     return check_begin (self, err);
 }
 
+int journal_recheck (journal_t *self, dfs_error_t *err)
+{
+    const uint64_t first = wal_first (self->wal), last = wal_last (self->wal);
+    point_t point;
+    vote_t vote;
+    int rc = vote_load (self->dir, &vote, err);
+
+    if (rc == 0 && last > 0)
+        return fail (err, DFS_EDAMAGED, "%s/vote is missing", self->dir);
+    if (rc >= 0)
+        rc = point_load (self->dir, POINT_FILE, &point, err);
+    if (rc == 0 && first > 1)
+        return fail (err, DFS_EDAMAGED, "%s/" POINT_FILE " is missing", self->dir);
+    return rc < 0 ? rc : wal_recheck (self->wal, err);
+}
+
 int journal_open_log (journal_t *self, const journal_config_t *config, dfs_error_t *err)
 {
     snprintf (self->data, sizeof self->data, "%s", config->dir);

@@ -91,4 +91,7 @@ int wal_read (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
               wal_entries_t *out, dfs_error_t *err);
 void wal_entries_free (wal_entries_t *entries);
 
+/* Fails if the next start could not open a segment that is in use. Any thread. */
+int wal_recheck (wal_t *self, dfs_error_t *err);
+
 #endif

@@ -71,9 +71,9 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
     size_t n = 0;
 
     core_conditions (&mail->core, mail->workers, mail->n_workers, &list);
+    node_reports_list (links, &list);
     for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
         subjects[i](links, mail, out, &list);
-    node_reports_list (links, &list);
 
     links->faults = map_new (0);
     for (size_t i = 0; i < list.n; i++)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Exchanges the state of the master keys through journal_word_t.master_key. Two of its
- * bits say that a broker has or lacks the keys in use. The other five confirm the
+ * bits are the enum key_state of the keys in use. The other five confirm the
  * announced key, with a tag that is derived from the serial number. */
 #include "broker/links/health/key_check.h"
 
@@ -8,7 +8,7 @@
 
 #include "broker/links/health/state_check.h"
 
-enum { WORD_HAS = 1, WORD_LACKS = 2, WORD_TAG_SHIFT = 2, WORD_TAGS = 31 };
+enum { WORD_HAS = 1, WORD_STATE = 3, WORD_TAG_SHIFT = 2, WORD_TAGS = 31 };
 
 #define HANDOVER_INTERVAL (3 * SEC)
 
@@ -17,24 +17,26 @@ static unsigned next_tag (const keys_in_force_t *keys)
     return keys->serial % WORD_TAGS + 1;
 }
 
-static int check_keys_in_use (const links_t *links, dfs_error_t *err)
+static enum key_state own_state (const links_t *links, dfs_error_t *why)
 {
     const keys_in_force_t *keys = &links->bounds.keys;
-    int rc = master_keys_get (links->config.master_keys, keys->master, NULL, err);
+    master_keys_t *held = links->config.master_keys;
 
-    return rc < 0 || !keys->previous
-               ? rc
-               : master_keys_get (links->config.master_keys, keys->previous, NULL, err);
+    if (!keys->master)
+        return KEY_STATE_UNKNOWN;
+    if (master_keys_get (held, keys->master, NULL, why) < 0 ||
+        (keys->previous && master_keys_get (held, keys->previous, NULL, why) < 0))
+        return KEY_STATE_MISSING;
+    return master_keys_check_source (held, why) < 0 ? KEY_STATE_IN_MEMORY
+                                                    : KEY_STATE_STORED;
 }
 
 static uint8_t own_word (const links_t *links)
 {
     const keys_in_force_t *keys = &links->bounds.keys;
-    unsigned word = 0;
     dfs_error_t err;
+    unsigned word = own_state (links, &err);
 
-    if (keys->master)
-        word = check_keys_in_use (links, &err) == DFS_OK ? WORD_HAS : WORD_LACKS;
     if (master_keys_get (links->config.master_keys, keys->next, NULL, &err) == DFS_OK)
         word |= next_tag (keys) << WORD_TAG_SHIFT;
     return (uint8_t)word;
@@ -43,9 +45,12 @@ static uint8_t own_word (const links_t *links)
 static void log_change (const links_t *links, uint8_t word)
 {
     dfs_error_t err;
+    const enum key_state state = own_state (links, &err);
 
-    if (word & ~links->key_word & WORD_LACKS && check_keys_in_use (links, &err) < 0)
-        log_error ("master_key_missing", "err=\"%s\"", err.text);
+    if ((word ^ links->key_word) & WORD_STATE && state >= KEY_STATE_MISSING)
+        log_error (state == KEY_STATE_MISSING ? "master_key_missing"
+                                              : "master_key_in_memory",
+                   "err=\"%s\"", err.text);
 }
 
 /* Returns true if another broker can take over. */
@@ -83,8 +88,9 @@ void key_check_update (links_t *links)
         links->key_word = word;
         state_check_publish (links);
     }
-    master_keys_set_handover (
-        held, word & WORD_LACKS && links->role == JOURNAL_LEADER && hand_over (links));
+    master_keys_set_handover (held, (word & WORD_STATE) == KEY_STATE_MISSING &&
+                                        links->role == JOURNAL_LEADER &&
+                                        hand_over (links));
 }
 
 void key_check_fill_brokers (links_t *links, arena_t *arena, Dfs__MasterKeyReply *out)
@@ -108,23 +114,18 @@ void key_check_fill_brokers (links_t *links, arena_t *arena, Dfs__MasterKeyReply
         row->name = arena_dup (arena, name, strlen (name) + 1);
         message_tell (row, reachable, reachable);
         message_tell (row, holds_master, (word & WORD_HAS) != 0);
+        message_tell (row, only_in_memory, (word & WORD_STATE) == KEY_STATE_IN_MEMORY);
         message_tell (row, holds_next,
                       word >> WORD_TAG_SHIFT == next_tag (&links->bounds.keys));
     }
 }
 
-char *key_check_broker_note (const links_t *links, const journal_member_t *m)
+enum key_state key_check_state (const links_t *links, const journal_member_t *m,
+                                dfs_error_t *why)
 {
-    dfs_error_t err;
-
-    if (!m->self && m->connected && m->word.master_key & WORD_LACKS)
-        return links_printf (links,
-                             "broker %s lacks the master key, so it cannot serve "
-                             "encrypted directories (its log says why; 'dfs-cluster "
-                             "deploy' copies a key file)",
-                             m->name);
-    if (m->self && links->bounds.keys.master && check_keys_in_use (links, &err) < 0)
-        return links_printf (links, "broker %s cannot serve encrypted directories: %s",
-                             links->config.broker->name, err.text);
-    return NULL;
+    if (m->self)
+        return own_state (links, why);
+    fail (why, DFS_ENOKEY,
+          "the master key is only in memory (see master_key_in_memory in its log)");
+    return m->connected ? m->word.master_key & WORD_STATE : KEY_STATE_UNKNOWN;
 }

@@ -22,6 +22,7 @@ void state_check_publish (links_t *links)
                            .hangs = links->stalled,
                            .full = links->disk_full,
                            .cannot_restart = self->cannot_restart,
+                           .recheck_stalled = self->recheck_stalled,
                            .missing_workers = self->workers.missing,
                            .master_key = links->key_word};
 
@@ -156,9 +157,12 @@ void state_check_tick (links_t *links)
     journal_stats (links->journal, &journal);
     compare_clocks (links, &journal);
     const bool could_not_restart = self->cannot_restart;
+    const bool was_stalled = self->recheck_stalled;
+    self->recheck_stalled = recheck_stalled ();
     self->cannot_restart = recheck_trouble (NULL, 0);
     if (worker_check_tick (&self->workers, links, &journal) ||
-        self->cannot_restart != could_not_restart)
+        self->cannot_restart != could_not_restart ||
+        self->recheck_stalled != was_stalled)
         state_check_publish (links);
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
@@ -207,15 +211,5 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
                              "the metadata of broker %s differs from this broker's "
                              "after log entry %" PRIu64,
                              m->name, word.index);
-    return NULL;
-}
-
-char *state_check_restart_note (const links_t *links, const journal_member_t *m)
-{
-    char text[500] = "a restart would fail (see recheck_failed in its log)";
-
-    if (m->self ? recheck_trouble (text, sizeof text)
-                : m->connected && m->word.cannot_restart)
-        return links_printf (links, "broker %s: %s", m->name, text);
     return NULL;
 }

@@ -17,6 +17,7 @@ typedef struct state_check {
     uint64_t index;       /* last applied entry */
     uint64_t proposed_at; /* monotonic time of the last proposal of a hash */
     bool cannot_restart;  /* as last published */
+    bool recheck_stalled; /* likewise */
     bool diverged;        /* a majority has a different namespace */
     bool suspect;         /* differs from the log, but no majority has confirmed that */
 } state_check_t;
@@ -35,7 +36,5 @@ void state_check_compare_clocks (links_t *links);
 void state_check_tick (links_t *links);
 /* Returns a status note if the namespace of broker M is corrupt or differs, or NULL. */
 char *state_check_broker_note (const links_t *links, const journal_member_t *m);
-/* Returns a status note if the next start of broker M would fail, or NULL. */
-char *state_check_restart_note (const links_t *links, const journal_member_t *m);
 
 #endif

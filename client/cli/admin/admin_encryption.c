@@ -37,11 +37,12 @@ static void status_json (const Dfs__MasterKeyReply *status)
 
     for (size_t i = 0; i < status->n_brokers; i++) {
         const Dfs__BrokerKeyStatus *broker = status->brokers[i];
-        json_array_append_new (brokers, json_pack ("{s:o, s:b, s:b, s:b}", "name",
+        json_array_append_new (brokers, json_pack ("{s:o, s:b, s:b, s:b, s:b}", "name",
                                                    out_text (broker->name), "reachable",
                                                    broker->reachable, "has_master_key",
                                                    broker->holds_master, "has_next_key",
-                                                   broker->holds_next));
+                                                   broker->holds_next, "only_in_memory",
+                                                   broker->only_in_memory));
     }
     out_json (json_pack (
         "{s:o, s:o, s:o, s:s, s:s, s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o}",
@@ -59,9 +60,10 @@ static void status_json (const Dfs__MasterKeyReply *status)
 static void print_broker (const Dfs__ClusterKeys *keys, const Dfs__BrokerKeyStatus *b)
 {
     printf ("broker %-9s %s", b->name,
-            !b->reachable     ? "down"
-            : b->holds_master ? "has the master key"
-                              : "lacks the master key");
+            !b->reachable       ? "down"
+            : b->only_in_memory ? "has the master key only in memory: do not restart it"
+            : b->holds_master   ? "has the master key"
+                                : "lacks the master key");
     if (b->reachable && keys->next)
         printf (", %s the new key", b->holds_next ? "has" : "lacks");
     putchar ('\n');

@@ -41,12 +41,14 @@ void disk_fail (disk_t *self, int code, const char *text)
     pthread_cond_broadcast (&self->room);
 }
 
-int disk_check_present (const disk_t *self, const volume_t *vol, dfs_error_t *err)
+int disk_check_present (disk_t *self, const volume_t *vol, dfs_error_t *err)
 {
     char path[512];
 
     snprintf (path, sizeof path, "%s/dfs-lock", self->dir);
     int rc = recheck_file (self->lock_fd, path, err);
+    if (rc < 0)
+        self->vanished = true;
     if (rc == DFS_OK && vol && volume_path (self, vol->number, path, sizeof path) == 0)
         rc = recheck_file (vol->fd, path, err);
     return rc;

@@ -90,6 +90,7 @@ typedef struct disk {
     pthread_cond_t room; /* the filling batch was taken */
     pthread_cond_t tend; /* the keeper has something to do */
 
+    atomic_bool vanished; /* the data directory has left its path */
     atomic_bool usable; /* can be read */
     int condition;      /* enum worker_condition: FULL is worked out, the others stay */
     int trouble_code;
@@ -173,6 +174,15 @@ typedef struct disk {
     uint64_t pass_since; /* a pass is wanted or under way: its beginning, wall clock */
     bool pass_begins;    /* it has to start with the first copy */
     uint64_t round_at;   /* the keeper's: when the next background round begins */
+    uint64_t round_seq;  /* the next change when the last round began */
+    uint64_t round_oldest; /* the oldest verification that the round has left */
+    bool round_read;       /* the round has read a replica */
+    bool round_skipped;    /* the round could not check a replica */
+
+    /* watch.c: no lock */
+    atomic_uint_fast64_t scrubbed_at, damaged_at; /* as in store_disk_t */
+    atomic_bool damage_found;                     /* but not yet recorded */
+    uint64_t index_inode, volumes_changed;        /* the keeper's */
 } disk_t;
 
 /* A chunk that is open for reading. */
@@ -204,7 +214,7 @@ void disk_close (disk_t **self_p);
 void disk_fail (disk_t *self, int code, const char *text);
 /* Fails if the data directory, or VOL unless it is NULL, is no longer at its path. The
  * lock is not needed. */
-int disk_check_present (const disk_t *self, const volume_t *vol, dfs_error_t *err);
+int disk_check_present (disk_t *self, const volume_t *vol, dfs_error_t *err);
 /* The file system refused space: with a quota it does not say so before. Locked. */
 void disk_refused (disk_t *self, int code);
 /* What others are told: a disk that is full is full, whoever says so. */
@@ -401,6 +411,17 @@ void chunks_close_late (disk_t *disk);
 const uint32_t *chunk_crcs (const store_chunk_t *chunk); /* of a large one */
 /* As store_verify, on this disk. */
 int disk_verify (disk_t *self, const copykey_t *key, uint64_t *bytes, dfs_error_t *err);
+
+/* --- watch.c --- */
+
+/* Loads the times of the last scrub and damage, before the threads start. */
+void disk_watch_start (disk_t *self);
+/* Checks for deleted files, and records new damage. Only the keeper calls it. */
+void disk_watch (disk_t *self);
+/* Records the end of a complete scrub. */
+void disk_note_scrubbed (disk_t *self);
+/* Forgets the recorded damage if none was found after the wall clock time SINCE. */
+void disk_forget_damage (disk_t *self, uint64_t since);
 
 /* --- keeper.c, reclaim.c, compact.c, scrub.c --- */
 

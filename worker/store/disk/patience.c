@@ -76,6 +76,8 @@ void disk_tell_slow (const disk_t *self, store_disk_t *out)
         snprintf (out->trouble, sizeof out->trouble,
                   "the disk is slow: a write has been pending for %llu s",
                   (unsigned long long)(owed / SEC));
+    if (out->condition < CONDITION_READ_ONLY)
+        out->fault = STORE_FAULT_SLOW;
     int worse = owed < HUNG_AFTER ? CONDITION_READ_ONLY : CONDITION_FAILING;
     if (out->condition < worse)
         out->condition = worse;

@@ -87,6 +87,16 @@ static void quarantine (disk_t *self, uint64_t now)
         log_warn ("reclaim_failed", "disk=%s err=\"%s\"", self->dir, err.text);
 }
 
+/* Returns true if a new round would find no replica that was last verified before DUE.
+ * The walk through the index would only wake the disk. */
+static bool nothing_is_due (disk_t *self, uint64_t due)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool unchanged = self->round_seq == self->durable.next_seq;
+    pthread_mutex_unlock (&self->lock);
+    return unchanged && !self->round_skipped && self->round_oldest >= due;
+}
+
 /* A round looks through the whole index, and reads what is due. What came a moment ago
  * was hashed on its way in: it is read from the disk in the next round. */
 static void background_scrub (disk_t *self, uint64_t rate, uint64_t now, uint64_t since)
@@ -97,7 +107,10 @@ static void background_scrub (disk_t *self, uint64_t rate, uint64_t now, uint64_
     dfs_error_t err = {0};
     if (!self->scrub_resumes && clock_mono () < self->round_at)
         return;
-    int rc = disk_scrub (self, bytes, now > every ? now - every : 0, &err);
+    const uint64_t due = now > every ? now - every : 0;
+    int rc = !self->scrub_resumes && nothing_is_due (self, due)
+                 ? 1
+                 : disk_scrub (self, bytes, due, &err);
     if (rc < 0)
         log_warn ("scrub_failed", "disk=%s err=\"%s\"", self->dir, err.text);
     if (rc != 0)
@@ -166,6 +179,7 @@ void *keeper_main (void *arg)
             tend (self, clock_wall (), now - last < 10 * SEC ? now - last : 10 * SEC,
                   !pass);
             spare_keep (self);
+            disk_watch (self);
             last = now;
         }
     }

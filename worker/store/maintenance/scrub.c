@@ -30,6 +30,15 @@ static void count (disk_t *disk, uint64_t bytes, bool damaged)
     pthread_mutex_unlock (&disk->lock);
 }
 
+static void begin_round (disk_t *disk)
+{
+    pthread_mutex_lock (&disk->lock);
+    disk->round_seq = index_position (disk->index).next_seq;
+    pthread_mutex_unlock (&disk->lock);
+    disk->round_oldest = clock_wall ();
+    disk->round_read = disk->round_skipped = false;
+}
+
 static int scrub (disk_t *disk, uint64_t budget, uint64_t since, dfs_error_t *err)
 {
     copykey_t keys[PAGE];
@@ -37,24 +46,36 @@ static int scrub (disk_t *disk, uint64_t budget, uint64_t since, dfs_error_t *er
     assert (entries);
     uint64_t done = 0;
     int n = 1;
+    if (!disk->scrub_resumes)
+        begin_round (disk);
     while (n > 0 && done < budget) {
         n = next_page (disk, keys, entries, err);
         for (int i = 0; i < n && done < budget; i++) {
             disk->scrub_after = keys[i];
             disk->scrub_resumes = true;
-            if (entries[i].state != ENTRY_LIVE || entries[i].verified >= since)
+            if (entries[i].state != ENTRY_LIVE)
                 continue;
+            if (entries[i].verified >= since) {
+                if (entries[i].verified < disk->round_oldest)
+                    disk->round_oldest = entries[i].verified;
+                continue;
+            }
             uint64_t bytes = 0;
             int rc = disk_verify (disk, &keys[i], &bytes, NULL);
             if (rc == DFS_OK || rc == DFS_EDAMAGED || rc == DFS_EIO)
                 count (disk, bytes, rc < 0);
+            disk->round_read = true;
+            disk->round_skipped |= rc < 0 && rc != DFS_EDAMAGED && rc != DFS_ENOENT;
             done += bytes + 4096; /* tiny chunks cost a read each */
         }
     }
     free (entries);
+    disk->round_skipped |= n < 0;
     if (n != 0)
         return n < 0 ? n : 0;
     disk->scrub_resumes = false;
+    if (!disk->round_skipped)
+        disk_note_scrubbed (disk);
     pthread_mutex_lock (&disk->lock);
     disk->scrub.rounds++;
     pthread_mutex_unlock (&disk->lock);
@@ -80,6 +101,8 @@ int disk_pass (disk_t *disk, dfs_error_t *err)
         disk->scrub_resumes = disk->pass_begins = false;
     pthread_mutex_unlock (&disk->lock);
     int rc = scrub (disk, PASS_STEP, since, err);
+    if (rc == 1 && !disk->round_skipped)
+        disk_forget_damage (disk, since);
     if (rc != 0)
         commit_drain (disk); /* what it found is told before it ends */
     pthread_mutex_lock (&disk->lock);

@@ -78,6 +78,22 @@ static void a_failing_bucket_marks_nothing_and_recovers (void **state)
     fixture_put (f, 2, SMALL);
 }
 
+static void an_archived_object_is_found_and_stays_reported (void **state)
+{
+    fixture_t *f = *state;
+
+    fixture_put (f, 1, LARGE);
+    fixture_mode (f, "archived");
+    f->t.config.probe_every = 3600 * SEC; /* only one probe, at the start */
+    fixture_reopen (f);
+    WAIT_UNTIL (fixture_trouble_has (f, "remove the lifecycle rule"));
+    const size_t labels = fixture_requests (f->server_dir, "dfs-label");
+    WAIT_UNTIL (fixture_requests (f->server_dir, "dfs-label") >= labels + 2);
+    assert_int_equal (fixture_disk (f).fault, STORE_FAULT_BUCKET_READ);
+    fixture_mode (f, "ok");
+    expect_recovery (f);
+}
+
 static void broken_transfers_are_not_damage (void **state)
 {
     fixture_t *f = *state;
@@ -363,6 +379,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         FIXTURE_TEST (a_failing_bucket_marks_nothing_and_recovers),
+        FIXTURE_TEST (an_archived_object_is_found_and_stays_reported),
         FIXTURE_TEST (broken_transfers_are_not_damage),
         FIXTURE_TEST (a_stopped_server_is_unavailable),
         FIXTURE_TEST (a_hanging_bucket_blocks_only_its_requests),
