@@ -104,7 +104,7 @@ SHELL_TESTS += \
 	t/4300-people.t \
 	t/4310-rights.t \
 	t/4320-keys.t t/4340-owners.t t/4350-overviews.t t/5405-alarm.t \
-	t/5406-doctor.t t/5407-mute.t t/6015-doctor-network.t \
+	t/5407-mute.t t/5408-doctor.t t/6015-doctor-network.t \
 	t/4330-shut-out.t \
 	t/5000-json.t \
 	t/5010-library.t \

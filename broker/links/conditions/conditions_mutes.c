@@ -6,6 +6,14 @@
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/membership/registry.h"
 
+/* Returns true if OBJECT is OWNER or one of its parts, as the disk w1:2 is of w1. */
+static bool belongs_to (const char *object, const char *owner)
+{
+    const size_t len = strlen (owner);
+
+    return strncmp (object, owner, len) == 0 && (!object[len] || object[len] == ':');
+}
+
 /* Returns the end of the longest mute for OBJECT, which may be NULL, or 0. */
 static uint64_t object_muted_until (const Dfs__ClusterStatusReply *status,
                                     const char *code, const char *object)
@@ -16,13 +24,14 @@ static uint64_t object_muted_until (const Dfs__ClusterStatusReply *status,
         const Dfs__Mute *mute = status->mutes[i];
 
         if (mute->until_ns > until && strcmp (mute->code, code) == 0 &&
-            (!mute->object || (object && strcmp (mute->object, object) == 0)))
+            (!mute->object || (object && belongs_to (object, mute->object))))
             until = mute->until_ns;
     }
     return until;
 }
 
-/* A condition is muted only while all of its objects are. */
+/* A condition is muted only while all of its objects are. A part stands for the
+ * owner that precedes it. */
 static uint64_t muted_until (const Dfs__ClusterStatusReply *status,
                              const Dfs__Condition *c)
 {
@@ -32,7 +41,8 @@ static uint64_t muted_until (const Dfs__ClusterStatusReply *status,
     for (size_t i = 1; i < c->n_objects; i++) {
         const uint64_t other = object_muted_until (status, c->code, c->objects[i]);
 
-        until = other < until ? other : until;
+        if (other < until || (i == 1 && belongs_to (c->objects[1], c->objects[0])))
+            until = other;
     }
     return until;
 }

@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
 #include "common/memory.h"
@@ -381,22 +380,6 @@ static int copy_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
     free (packed);
     return *kept ? 0
                  : fail (err, DFS_ENOMEM, "not enough memory for the broker's reply");
-}
-
-int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__ClusterStatus body = DFS__CLUSTER_STATUS__INIT;
-
-    *reply = NULL;
-    env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
-    env.cluster_status = &body;
-    int rc = client_query (dfs, &env, reply, err);
-    if (rc == 0 && (*reply)->body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY)
-        return 0;
-    dfs__envelope__free_unpacked (*reply, NULL);
-    *reply = NULL;
-    return rc < 0 ? rc : fail (err, DFS_EPROTO, "unexpected reply type from broker");
 }
 
 int client_query (dfs_t *dfs, Dfs__Envelope *env, Dfs__Envelope **reply,

@@ -8,6 +8,7 @@
 #include "common/units.h"
 #include "msgs/node.h"
 #include "worker/store/disk/disk.h"
+#include "worker/store/maintenance/test_chunks.h"
 
 #define CHECKPOINT_EVERY SEC
 #define PENDING_WORK     16384
@@ -158,6 +159,7 @@ void *keeper_main (void *arg)
     disk_t *self = arg;
     uint64_t last = clock_mono ();
     unsigned tries = 0;
+    test_chunks_t test_chunks = {0};
     while (wait_turn (self)) {
         bool pass, begins;
         if (!look (self, &pass, &begins)) {
@@ -179,6 +181,7 @@ void *keeper_main (void *arg)
             tend (self, clock_wall (), now - last < 10 * SEC ? now - last : 10 * SEC,
                   !pass);
             spare_keep (self);
+            test_chunks_sweep (&test_chunks, self, now);
             disk_watch (self);
             last = now;
         }
