@@ -48,6 +48,8 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions_keys.c \
 	broker/links/conditions/conditions_maintenance.c \
 	broker/links/conditions/conditions_mutes.c \
+	broker/links/conditions/node_mirrors.c broker/links/conditions/node_mirrors.h \
+	broker/links/conditions/node_services.c broker/links/conditions/node_services.h \
 	broker/links/conditions/node_reports.c broker/links/conditions/node_reports.h \
 	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \

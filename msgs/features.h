@@ -39,6 +39,7 @@ enum {
     FEATURE_LOCKED_REPLICAS = 4,  /* locked data keeps its redundancy */
     FEATURE_ERASE_REPORT = 4,     /* an erasure stores its position and its outcome */
     FEATURE_RESTORE_PARENTS = 4,  /* any user restores a path without its parents */
+    FEATURE_NODE_REPORTS = 4,     /* of a program: it sends or accepts NodeReport */
     FEATURE_REASONS = 4,          /* results and audit records store no text */
     FEATURE_ASSIGN_AUDIT = 4,     /* the audit log records policy assignments */
 };

@@ -118,7 +118,7 @@ test_expect_success 'killed in the middle of a round, it goes on' '
 
 test_expect_success 'the home may be away for a while: that is said, and it goes on' '
     cluster_down away && wait_until 60 tree_is stuck && dfs-client trees && is_degraded () { dfs-client status >out && grep "^cluster home: degraded" out; } &&
-    wait_until 120 is_degraded && cat out && grep -q "^tree /docs: .*dfs-client trees" out && dfs-cluster start "$PWD/away" &&
+    wait_until 120 is_degraded && cat out && grep -q "^warning MIRROR_STUCK .*: /docs: " out && dfs-cluster start "$PWD/away" &&
     away dfs-client put docs/small /docs/later && wait_until 60 same_names /docs && wait_until 30 tree_is follower
 '
 

@@ -10,6 +10,9 @@ tree_is () { # STATE
 away_is () { # STATE
     away dfs-client trees --json >trees.json && test "$(json 0.here trees.json)" = "$1"
 }
+away_health () { # HEALTH
+    away dfs-client status >out && grep "^cluster away: $1" out
+}
 # To be waited for: the other cluster has a moment to answer.
 trees_say () { # LINE: one that begins so
     dfs-client trees >out && grep "^$1" out
@@ -62,14 +65,14 @@ test_expect_success 'when the home is lost, the copy takes over as it is' '
 test_expect_success 'the old home hears that it is none any more, takes no changes, and says what to do' '
     back_up && link_up && wait_until 60 away_is late && test_expect_code 1 away dfs-client put late /docs/refused 2>err && cat err && grep -q "read-only mirror of home:/docs: make the change on the primary" err &&
     away dfs-client trees >out && cat out && grep -q "^/docs: cluster home became the primary.*: dfs-client admin tree follow home:/docs /docs$" out &&
-    away dfs-client status >out && cat out && grep -q "^cluster away: degraded" out && grep -q "^tree /docs: another cluster became the primary" out &&
+    wait_until 30 away_health degraded && grep "^warning MIRROR_OLD_PRIMARY .*home:/docs became the primary" out &&
     wait_until 30 trees_say "/docs: cluster away is not mirroring this directory, and accepts no changes" && test_expect_code 4 away dfs-client admin tree take /docs --lost 2>err && cat err &&
     away dfs-client cat /docs/a/mine.txt | grep -x "mine 2"
 '
 
 test_expect_success 'it comes back: nothing that somebody made is gone, and both sides are equal' '
     away dfs-client admin tree follow home:/docs >out && cat out && grep -q "sent 4 locally changed files .* with 1 conflict (" out &&
-    wait_until 60 same_names /docs && wait_until 30 away_is follower && away dfs-client status >out && ! grep "^tree " out &&
+    wait_until 60 same_names /docs && wait_until 30 away_is follower && wait_until 30 away_health ok &&
     dfs-client get -r /docs/a got && (cd got && grep . *) >found && cat found &&
     cat >wanted <<-END &&
 	back.txt:back 2

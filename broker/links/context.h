@@ -110,6 +110,7 @@ struct links {
     struct registry *registry;
     struct keyring *keyring;
     struct lost_files *lost_files;
+    struct mirror_scan *mirror_scan;
     struct state_check *check;
     struct stall *stall;
     struct feed *feed;

@@ -10,6 +10,7 @@
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/conditions/node_reports.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
@@ -181,6 +182,7 @@ void links_destroy (links_t **self_p)
     }
     pending_destroy (&self->pending);
     feed_destroy (&self->feed);
+    node_mirrors_destroy (self);
     lost_files_destroy (&self->lost_files);
     arena_destroy (&self->broker_list_arena);
     alarm_destroy (&self->alarm);

@@ -9,6 +9,7 @@
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
+#include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/health/key_check.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
@@ -156,7 +157,7 @@ static void take_job (links_t *self, job_t *job)
         backend_backup_done (self, job);
     else if (job->session)
         frontend_lookup_done (self, job);
-    else
+    else if (!node_mirrors_page_done (self, job))
         lost_files_page_done (self, job);
 }
 

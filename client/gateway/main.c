@@ -14,6 +14,7 @@
 #include "client/gateway/http/tls.h"
 #include "client/gateway/s3/router.h"
 #include "client/gateway/web/router.h"
+#include "client/tool/reporter.h"
 #include "client/tool/tool.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/daemon_options.h"
@@ -132,10 +133,20 @@ static void stop_s3 (void *ctx)
     self->stuck |= !server_destroy (&self->s3);
 }
 
+static int start_reporter (void *ctx, dfs_error_t *err)
+{
+    const gateway_t *g = &((daemon_t *)ctx)->gateway;
+    const reporter_options_t options = {g->cluster->path, g->node->gateway.user,
+                                        "gateway", g->node->name, tls_conditions};
+
+    return reporter_start (&options, err);
+}
+
 static const daemon_module_t modules[] = {
     {"cluster", start_cluster, stop_cluster},
     {"s3", start_s3, stop_s3},
     {"web", start_web, stop_web}, /* after S3, because it reports the S3 port */
+    {"reporter", start_reporter, reporter_stop},
     {0},
 };
 

@@ -82,6 +82,9 @@ typedef struct test_chunk_times {
 int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
                          test_chunk_times_t *times, dfs_error_t *err);
 
+/* Sends the REPORT of a gateway or a dfs-link, unless the leader is too old for it. */
+int node_report_send (dfs_t *dfs, Dfs__NodeReport *report, dfs_error_t *err);
+
 /* --- shutting down --- */
 
 /* Sends Flush with NUMBER. The caller frees *REPLY. To use the key of a node, open DFS

@@ -17,6 +17,7 @@ libdfs_sources = \
 	client/lib/admin/flush.c \
 	client/lib/admin/conditions.c client/lib/admin/conditions.h \
 	client/lib/admin/health.c \
+	client/lib/admin/node_report.c \
 	client/lib/admin/locate.c \
 	client/lib/admin/master_key_request.c \
 	client/lib/admin/mutes.c \

@@ -35,5 +35,5 @@ bin_PROGRAMS += client/dfs-link
 client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
 	client/link/mirror_sync_private.h client/link/mirror_sync_round.c \
 	client/link/broker_refresh.c client/link/broker_refresh.h
-client_dfs_link_LDADD = client/link/liblink.a client/libdfs-internal.la msgs/libmsgs.la \
-	$(JANSSON_LIBS)
+client_dfs_link_LDADD = client/link/liblink.a client/tool/libdfstool.a \
+	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS)

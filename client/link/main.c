@@ -16,6 +16,7 @@
 #include "client/link/broker_refresh.h"
 #include "client/link/mirror_record.h"
 #include "client/link/mirror_sync.h"
+#include "client/tool/reporter.h"
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/daemon_options.h"
@@ -48,12 +49,12 @@ typedef struct supervisor {
     char last_error[508]; /* the last logged failure to load the records */
 } supervisor_t;
 
-static bool has_thread (const supervisor_t *self, const char *path)
+static const mirror_sync_t *find_thread (const supervisor_t *self, const char *path)
 {
     for (size_t i = 0; i < self->n; i++)
         if (strcmp (mirror_sync_path (self->all[i]), path) == 0)
-            return true;
-    return false;
+            return self->all[i];
+    return NULL;
 }
 
 static void reap_ended (supervisor_t *self)
@@ -66,6 +67,22 @@ static void reap_ended (supervisor_t *self)
         else
             self->all[kept++] = self->all[i];
     self->n = kept;
+}
+
+/* Records the facts that the brokers need, and that no mirror's thread can record in
+ * time. After a failure, the next scan tries again. */
+static void update_record (const supervisor_t *self, dfs_t *dfs,
+                           mirror_record_t *record)
+{
+    const mirror_sync_t *thread = find_thread (self, record->path);
+
+    if (record->is_primary || record->fenced) {
+        if (!record->summarized)
+            mirror_record_save (dfs, record, NULL);
+    } else if (thread && mirror_sync_is_waiting (thread) && !record->error) {
+        record->error = memory_printf ("cluster %s does not respond", record->cluster);
+        mirror_record_save (dfs, record, NULL);
+    }
 }
 
 static void scan_records (supervisor_t *self, dfs_t **dfs)
@@ -85,9 +102,10 @@ static void scan_records (supervisor_t *self, dfs_t **dfs)
         log_warn ("no_trees", "err=\"%s\"", err.text);
     }
     for (size_t i = 0; i < records.n; i++) {
-        const mirror_record_t *record = &records.all[i];
+        mirror_record_t *record = &records.all[i];
+        update_record (self, *dfs, record);
         if ((record->is_primary && !record->must_fence) || record->fenced ||
-            has_thread (self, record->path))
+            find_thread (self, record->path))
             continue;
         self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
         assert (self->all);
@@ -167,6 +185,15 @@ static void stop_refresh (void *ctx)
     pthread_join (self->refresh_thread, NULL);
 }
 
+static int start_reporter (void *ctx, dfs_error_t *err)
+{
+    const supervisor_t *self = ctx;
+    const reporter_options_t options = {self->cluster->path, self->user, "link",
+                                        self->name, NULL};
+
+    return reporter_start (&options, err);
+}
+
 static const char *ready_text (void *ctx)
 {
     static char text[32];
@@ -210,6 +237,7 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
     static const daemon_module_t modules[] = {
         {"links", start_supervisor, stop_supervisor},
         {"refresh", start_refresh, stop_refresh},
+        {"reporter", start_reporter, reporter_stop},
         {0}};
     supervisor_t self = {.cluster = cluster,
                          .name = options->node,

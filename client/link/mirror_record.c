@@ -350,18 +350,6 @@ int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err
     return rc;
 }
 
-int mirror_records_summarize (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err)
-{
-    for (size_t i = 0; i < records->n; i++) {
-        mirror_record_t *record = &records->all[i];
-        const int rc = record->summarized ? 0 : mirror_record_save (dfs, record, err);
-
-        if (rc < 0 && rc != DFS_ECONFLICT && rc != DFS_ENOENT)
-            return rc;
-    }
-    return 0;
-}
-
 void mirror_records_clear (mirror_records_t *records)
 {
     for (size_t i = 0; i < records->n; i++)

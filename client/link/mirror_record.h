@@ -56,8 +56,6 @@ typedef struct mirror_records {
 } mirror_records_t;
 
 int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
-/* Rewrites those of RECORDS that an earlier release has written, to add summaries. */
-int mirror_records_summarize (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err);
 void mirror_records_clear (mirror_records_t *records);
 
 /* Loads the record of PATH. Returns DFS_ENOENT if PATH has none. */

@@ -20,6 +20,7 @@
 #include "common/log.h"
 
 #define POLL_INTERVAL (1 * SEC) /* between checks for changes at the primary */
+#define POLL_OVERDUE  (5 * SEC)
 /* after a failure, pause this many times as long as the comparison took */
 #define BACKOFF_FACTOR 5
 #define PAUSE_MAX      (60 * SEC)
@@ -287,6 +288,13 @@ void mirror_sync_destroy (mirror_sync_t **self_p)
 const char *mirror_sync_path (const mirror_sync_t *self)
 {
     return self->path;
+}
+
+bool mirror_sync_is_waiting (const mirror_sync_t *self)
+{
+    const uint64_t polled_at = self->polled_at;
+
+    return polled_at && clock_mono () > polled_at + POLL_OVERDUE;
 }
 
 bool mirror_sync_has_ended (const mirror_sync_t *self)

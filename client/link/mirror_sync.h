@@ -23,5 +23,7 @@ void mirror_sync_destroy (mirror_sync_t **self_p);
 const char *mirror_sync_path (const mirror_sync_t *self);
 /* Returns true if the thread has ended, for example because its record was removed. */
 bool mirror_sync_has_ended (const mirror_sync_t *self);
+/* Returns true if the thread has waited for seconds for the reply to a poll. */
+bool mirror_sync_is_waiting (const mirror_sync_t *self);
 
 #endif

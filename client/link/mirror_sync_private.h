@@ -23,6 +23,7 @@ struct mirror_sync {
     char quoted_path[300]; /* PATH, quoted for the log */
     pthread_t thread;
     atomic_bool stop, ended;
+    atomic_ullong polled_at; /* start of the pending poll of the primary, or 0 */
     throttle_t throttle;
     /* Only the mirror's thread uses the following members. */
     dfs_t *local, *remote;

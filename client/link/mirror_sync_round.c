@@ -306,8 +306,10 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_moment_t moment = {0}, local = {0};
     uint64_t now = clock_wall ();
-    int rc = dfs_moment (self->remote, "0s", &moment, err);
 
+    self->polled_at = clock_mono ();
+    int rc = dfs_moment (self->remote, "0s", &moment, err);
+    self->polled_at = 0;
     if (rc < 0)
         return rc;
     bool changed = moment.version != self->record.version || self->last_error[0] ||

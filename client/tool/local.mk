@@ -15,6 +15,7 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/output_storage.c client/tool/output_storage.h \
 	client/tool/paths.c client/tool/paths.h \
 	client/tool/progress.c client/tool/progress.h \
+	client/tool/reporter.c client/tool/reporter.h \
 	client/tool/table.c client/tool/table.h \
 	client/tool/token_input.c client/tool/token_input.h \
 	client/tool/tool.c client/tool/tool.h \

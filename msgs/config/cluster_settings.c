@@ -32,8 +32,8 @@ static const struct rule {
     {"log/*", "bw", "", false},
     {"alarm/*", "b", "", false},
     {"brokers/*/@(host|port) *", "bw", "", false},
-    {"@(workers|gateways)/*", "b", "", false},
-    {"@(brokers|links)/*", "", "", false},
+    {"@(workers|gateways|links)/*", "b", "", false},
+    {"brokers/*", "", "", false},
     {"*", "", "bwgl", false},
 };
 

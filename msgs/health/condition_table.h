@@ -194,3 +194,33 @@ X (BROKER_LACKS_WORKERS, WARNING, BLOCKS, 0,
    "Check the firewall of broker NAME, and the logs and cluster.cfg of the workers.")
 
 /* --- gateways and mirrors --- */
+
+X (GATEWAY_DOWN, WARNING, NONE, 15, "A gateway is down, or cannot reach the leader.",
+   "Start the gateway with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
+X (CERTIFICATE_EXPIRING, WARNING, NONE, 0,
+   "The TLS certificate of a gateway is in the last tenth of its lifetime, and expires "
+   "within 14 days.",
+   "Renew the certificate file of gateway NAME, which loads it without a restart.")
+X (CERTIFICATE_INVALID, WARNING, NONE, 0,
+   "Clients reject the TLS certificate of a gateway, because it has expired or is not "
+   "valid yet.",
+   "Check the clock of gateway NAME, and replace its certificate file.")
+X (MIRROR_DAEMON_DOWN, WARNING, NONE, 15,
+   "A dfs-link is down, or cannot reach the leader.",
+   "Start the daemon with 'dfs-cluster start DIR NAME'. If it runs, check its log.")
+X (MIRROR_UNATTENDED, WARNING, DEGRADES, 15,
+   "A mirror is not updated, because no dfs-link runs.",
+   "List a daemon in the links section of cluster.cfg, and run 'dfs-cluster start "
+   "DIR'.")
+X (MIRROR_STUCK, WARNING, DEGRADES, 15, "A mirror or a takeover makes no progress.",
+   "Resolve the error that 'dfs-client trees' or the log of dfs-link shows. The daemon "
+   "then continues.")
+X (MIRROR_OLD_PRIMARY, WARNING, DEGRADES, 0,
+   "Another cluster has taken over a directory, and the changes here are not merged "
+   "yet.",
+   "Merge the changes and mirror the new primary with 'dfs-client admin tree follow "
+   "CLUSTER:PATH NAME'.")
+X (MIRROR_UNCHECKED, UNKNOWN, NONE, 15,
+   "The brokers cannot check a mirror, because an earlier release has written its "
+   "record.",
+   "Upgrade all nodes, including each dfs-link, and run 'dfs-client admin upgrade'.")

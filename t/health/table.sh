@@ -91,3 +91,23 @@ row KEY_ROTATION_UNFINISHED 'cluster --encrypt' '! "$builddir/t/lib/rotate_crash
 
 # Gateways, certificates and mirrors.
 subject services
+
+row GATEWAY_DOWN 'cluster --gateways 2' 'dfs-cluster kill c g2' 'printed start' object=g2
+row GATEWAY_DOWN.hung 'shared_gateways --security none' 'dfs-cluster kill c g2 STOP' 'dfs-cluster kill c g2 CONT' object=g2 manual
+row GATEWAY_DOWN.election 'shared_gateways --brokers 3 && leader_hangs' 'dfs-cluster kill c g2' 'printed start' object=g2
+row GATEWAY_DOWN.old 'shared_gateways && restart_old g2 && never_lists GATEWAY_DOWN' 'dfs-cluster kill c g2' 'printed start' \
+    object=g2 needs=OLD unhealthy
+row GATEWAY_DOWN.user 'cluster --gateways 2' 'start_as_other_user' 'end_job $other && printed start' object=g2
+row NODE_UNCHECKED.gateway 'cluster --gateways 2' 'restart_old g2' 'printed restart' object=g2 needs=OLD
+row RESTART_WOULD_FAIL.gateway 'tls_gateway' 'mv c/tls.key .' 'mv tls.key c' object=g2 manual
+row RESTART_WOULD_FAIL.link 'mirror' 'mv c/keys/user-link_secret .' 'mv user-link_secret c/keys' object=l1 manual
+row CERTIFICATE_EXPIRING 'tls_gateway' 'certificate "-85 days" "+5 days"' 'renew' object=g2
+row CERTIFICATE_INVALID 'tls_gateway' \
+    'certificate "-90 days" "-1 hour" && wait_until 10 grep certificate_expired c/logs/g2.log && renew_wrongly' 'renew' object=g2
+row MIRROR_DAEMON_DOWN 'mirror' 'dfs-cluster kill c l1' 'printed start' object=l1
+row MIRROR_UNATTENDED 'mirror' 'dfs-cluster stop c l1' 'path_is_restricted && printed start' object=/secret
+row MIRROR_STUCK 'mirror' 'away dfs-client mv /secret /moved' \
+    'path_is_restricted && ! grep "no progress" c/logs/l1.log && printed trees && away dfs-client mv /moved /secret' object=/secret
+row MIRROR_STUCK.outage 'mirror' 'dfs-cluster kill away b1 STOP' 'printed trees && dfs-cluster kill away b1 CONT' object=/secret
+row MIRROR_OLD_PRIMARY 'primary' 'take_over' 'path_is_restricted && printed follow CLUSTER=away PATH=/secret' object=/secret
+row MIRROR_UNCHECKED 'mirror' 'restart_old l1' 'dfs-cluster stop c l1 && printed upgrade' needs=OLD unhealthy

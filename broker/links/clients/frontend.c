@@ -7,6 +7,7 @@
 
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
+#include "broker/links/conditions/node_services.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
@@ -78,6 +79,8 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_CANCEL] = {frontend_cancel, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_PLACE] = {frontend_place, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_CLUSTER_STATUS] = {frontend_status, LINK_AUTHENTICATED, true},
+    [DFS__ENVELOPE__BODY_NODE_REPORT] = {node_services_report, LINK_AUTHENTICATED,
+                                         false},
     [DFS__ENVELOPE__BODY_BACKUP] = {frontend_lookup, LINK_ADMINS, true},
     [DFS__ENVELOPE__BODY_ADMIN] = {frontend_admin, LINK_ADMINS, false},
     [DFS__ENVELOPE__BODY_SCRUB] = {frontend_scrub, LINK_ADMINS, false},

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "broker/core/conditions.h"
+#include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/conditions/node_reports.h"
+#include "broker/links/conditions/node_services.h"
 #include "common/clock.h"
 #include "common/memory.h"
 
@@ -71,6 +73,8 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
     size_t n = 0;
 
     core_conditions (&mail->core, mail->workers, mail->n_workers, &list);
+    node_services_list (links, &list);
+    node_mirrors_list (links, &list);
     node_reports_list (links, &list);
     for (size_t i = 0; i < sizeof subjects / sizeof *subjects; i++)
         subjects[i](links, mail, out, &list);

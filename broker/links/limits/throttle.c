@@ -234,6 +234,7 @@ bool throttle_request (links_t *links, conn_t *conn, job_t *job)
     const size_t count = items_count (job->env);
 
     if (count == 0 || count > ITEMS_MAX ||
+        job->env->body_case == DFS__ENVELOPE__BODY_NODE_REPORT ||
         job->env->body_case == DFS__ENVELOPE__BODY_CANCEL)
         return false;
     const bool any_held = !list_empty (&self->queues);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/verbs.h"
+#include "client/link/mirror_record.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
@@ -107,6 +108,24 @@ static void explain (const node_versions_t *versions)
                   "can no longer open the cluster.\n");
 }
 
+static int upgrade_mirror_records (dfs_t *dfs)
+{
+    dfs_error_t err = {0};
+    mirror_records_t records;
+    int rc = mirror_records_load (dfs, &records, &err);
+
+    for (size_t i = 0; i < records.n && rc == 0; i++) {
+        if (!records.all[i].summarized)
+            rc = mirror_record_save (dfs, &records.all[i], &err);
+        if (rc == DFS_ECONFLICT) /* a dfs-link has just written the record */
+            rc = 0;
+    }
+    mirror_records_clear (&records);
+    return rc < 0 && rc != DFS_EPERM && rc != DFS_ENOTDIR
+               ? tool_fail ("cannot update the records of the mirrors", &err)
+               : 0;
+}
+
 int admin_upgrade (dfs_t *dfs, bool dry_run)
 {
     dfs_error_t err = {0};
@@ -125,6 +144,8 @@ int admin_upgrade (dfs_t *dfs, bool dry_run)
         if (status == 0 && !tool_common.json)
             tool_say ("the cluster is now at format level %u\n", versions.level.now);
     }
+    if (!dry_run && status == 0)
+        status = upgrade_mirror_records (dfs);
     if (tool_common.json)
         print_json (&versions, before);
     node_versions_clear (&versions);

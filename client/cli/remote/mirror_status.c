@@ -293,44 +293,21 @@ static void print_text (dfs_t *dfs, const row_t *rows, size_t n)
 
 /* --- status --- */
 
-/* Returns the reason why TREE is stuck, or NULL if it is not. */
-static const char *stuck_reason (const mirror_record_t *tree)
+json_t *mirror_status_stuck (const dfs_status_t *status)
 {
-    if (tree->fenced)
-        return "another cluster became the primary while this cluster was unreachable";
-    if (!tree->is_primary && clock_wall () <= tree->time_ns + STALE_AFTER)
-        return NULL;
-    return link_is_absent (tree) ? "no dfs-link is running for this mirror"
-                                 : tree->error;
-}
-
-json_t *mirror_status_stuck (dfs_t *dfs)
-{
+    const dfs_health_t *health = dfs_status_health (status);
     json_t *array = json_array ();
-    mirror_records_t trees;
 
-    if (mirror_records_load (dfs, &trees, NULL) < 0) /* the user may lack permission */
-        return array;
-    for (size_t i = 0; i < trees.n; i++) {
-        const char *why = stuck_reason (&trees.all[i]);
-        if (why)
+    for (size_t i = 0; i < health->n_conditions; i++) {
+        const dfs_condition_t *c = &health->conditions[i];
+
+        if (strncmp (c->code, "MIRROR_", strlen ("MIRROR_")) == 0 && c->restricted &&
+            c->n_objects > 0)
             json_array_append_new (array, json_pack ("{s:o, s:o}", "path",
-                                                     out_text (trees.all[i].path),
-                                                     "trouble", out_text (why)));
+                                                     out_text (c->objects[0]),
+                                                     "trouble", out_text (c->text)));
     }
-    mirror_records_clear (&trees);
     return array;
-}
-
-void mirror_status_print_stuck (const json_t *stuck)
-{
-    const json_t *tree;
-    size_t i;
-
-    json_array_foreach (stuck, i, tree)
-        printf ("tree %s: %s (see 'dfs-client trees')\n",
-                json_string_value (json_object_get (tree, "path")),
-                json_string_value (json_object_get (tree, "trouble")));
 }
 
 /* --- the command --- */

@@ -6,15 +6,15 @@
 
 #include <jansson.h>
 
+#include "client/lib/dfs_admin.h"
 #include "client/link/mirror_record.h"
 
 /* Returns the state of TREE as it appears in JSON, such as "follower", "stuck" or
  * "home". */
 const char *mirror_status_state (const mirror_record_t *tree);
 
-/* Returns a JSON array of the mirrors that have been stuck for a minute and of the
- * replaced primaries, each with the reason. The caller owns the array. */
-json_t *mirror_status_stuck (dfs_t *dfs);
-void mirror_status_print_stuck (const json_t *stuck);
+/* Returns the conditions in STATUS that name a mirror or a primary, as the JSON array
+ * "trees_stuck". The caller owns the array. */
+json_t *mirror_status_stuck (const dfs_status_t *status);
 
 #endif

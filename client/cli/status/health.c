@@ -19,14 +19,6 @@
 #include "client/tool/table.h"
 #include "common/units.h"
 
-static bool is_led (const dfs_status_t *status)
-{
-    for (size_t i = 0; i < status->n_brokers; i++)
-        if (strcmp (status->brokers[i].role, "leader") == 0)
-            return true;
-    return false;
-}
-
 int verb_status (int argc, char **argv)
 {
     dfs_status_t status;
@@ -42,22 +34,17 @@ int verb_status (int argc, char **argv)
     node_versions_t programs;
     node_versions_query (dfs, &programs,
                          &err); /* the rest is worth showing without them */
-    json_t *stuck = is_led (&status) ? mirror_status_stuck (dfs) : json_array ();
-    if (json_array_size (stuck) > 0 && strcmp (status.health, "ok") == 0)
-        snprintf (status.health, sizeof status.health, "degraded");
     if (check)
         exit_status = check_print_status (&status);
     else if (tool_common.json) {
         json_t *o = out_status_json (&status);
         node_versions_add_json (&programs, o);
-        json_object_set (o, "trees_stuck", stuck);
+        json_object_set_new (o, "trees_stuck", mirror_status_stuck (&status));
         out_json (o);
     } else {
         out_status (&status);
         node_versions_print (&programs);
-        mirror_status_print_stuck (stuck);
     }
-    json_decref (stuck);
     node_versions_clear (&programs);
     dfs_status_clear (&status);
     dfs_close (&dfs);

@@ -9,6 +9,7 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/config/cluster.h"
 #include "msgs/flush.h"
 
 #define LEADER_MS     6000 /* default timeout for finding the leader */
@@ -65,6 +66,16 @@ dfs_t *status_ask (dfs_status_t *status, dfs_error_t *err)
     dfs_error_t why = {0};
     options.user = FLUSH_NODE_USER;
     dfs = status_of (&options, status, &why);
+    char *path = dfs ? NULL : cluster_find (options.config, NULL);
+    cluster_t *cluster = path ? cluster_load_client (path, &(dfs_error_t){0}) : NULL;
+    for (size_t i = 0;
+         cluster && i <= cluster->n_gateways && !dfs && why.code == DFS_ECONFIG; i++) {
+        options.user = i < cluster->n_gateways ? cluster->gateways[i].gateway.user
+                                               : CLUSTER_LINK_USER;
+        dfs = status_of (&options, status, &why);
+    }
+    cluster_destroy (&cluster);
+    free (path);
     if (!dfs && why.code != DFS_ECONFIG)
         *err = why;
     return dfs;

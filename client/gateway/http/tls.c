@@ -16,6 +16,7 @@ enum { PEM_MAX = 1024 * 1024, CHAIN_MAX = 16, HOUR = 3600, WARN_DAYS = 14 };
 
 typedef struct identity {
     gnutls_datum_t chain, key; /* PEM */
+    time_t begin, end;         /* the validity of the first certificate */
 } identity_t;
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -50,26 +51,63 @@ static bool same_text (const gnutls_datum_t *a, const gnutls_datum_t *b)
     return a->data && a->size == b->size && memcmp (a->data, b->data, a->size) == 0;
 }
 
-/* Warns in the last tenth of the lifetime, and at most WARN_DAYS before its end. */
-static void check_expiry (const gnutls_datum_t *chain, time_t now)
+static int read_validity (identity_t *self)
 {
     gnutls_x509_crt_t leaf;
-    struct tm tm;
-    char date[32];
+    int rc = gnutls_x509_crt_init (&leaf);
 
-    if (gnutls_x509_crt_init (&leaf) < 0)
-        return;
-    if (gnutls_x509_crt_import (leaf, chain, GNUTLS_X509_FMT_PEM) == 0) {
-        const time_t end = gnutls_x509_crt_get_expiration_time (leaf);
-        const time_t lifetime = end - gnutls_x509_crt_get_activation_time (leaf);
-
-        strftime (date, sizeof date, "%FT%TZ", gmtime_r (&end, &tm));
-        if (end <= now)
-            log_error ("certificate_expired", "at=%s", date);
-        else if (end - now < lifetime / 10 && (end - now) / HOUR / 24 < WARN_DAYS)
-            log_warn ("certificate_expires", "at=%s", date);
+    if (rc < 0)
+        return rc;
+    if ((rc = gnutls_x509_crt_import (leaf, &self->chain, GNUTLS_X509_FMT_PEM)) == 0) {
+        self->begin = gnutls_x509_crt_get_activation_time (leaf);
+        self->end = gnutls_x509_crt_get_expiration_time (leaf);
     }
     gnutls_x509_crt_deinit (leaf);
+    return rc;
+}
+
+/* Returns true in the last tenth of the lifetime, at most WARN_DAYS before its end. */
+static bool expires_soon (time_t now)
+{
+    const time_t left = current.end - now;
+
+    return left < (current.end - current.begin) / 10 && left / HOUR / 24 < WARN_DAYS;
+}
+
+static const char *date_text (time_t when, char text[32])
+{
+    struct tm tm;
+
+    strftime (text, 32, "%FT%TZ", gmtime_r (&when, &tm));
+    return text;
+}
+
+static void log_expiry (time_t now)
+{
+    char date[32];
+
+    if (current.end <= now)
+        log_error ("certificate_expired", "at=%s", date_text (current.end, date));
+    else if (expires_soon (now))
+        log_warn ("certificate_expires", "at=%s", date_text (current.end, date));
+}
+
+void tls_conditions (condition_list_t *list, const char *node)
+{
+    const time_t now = time (NULL);
+    char date[32];
+
+    pthread_mutex_lock (&lock);
+    const bool early = now < current.begin, late = current.end <= now;
+    if (current.chain.data && (early || late || expires_soon (now)))
+        condition_add (
+            list, early || late ? COND_CERTIFICATE_INVALID : COND_CERTIFICATE_EXPIRING,
+            node, "gateway %s serves a certificate that %s %s", node,
+            early  ? "is not valid before"
+            : late ? "expired at"
+                   : "expires at",
+            date_text (early ? current.begin : current.end, date));
+    pthread_mutex_unlock (&lock);
 }
 
 int tls_load (const char *certificate, const char *key, dfs_error_t *err)
@@ -84,7 +122,7 @@ int tls_load (const char *certificate, const char *key, dfs_error_t *err)
     pthread_mutex_lock (&lock);
     const bool changed = rc == 0 && !(same_text (&current.chain, &next.chain) &&
                                       same_text (&current.key, &next.key));
-    if (changed && (rc = check_pair (&next)) < 0)
+    if (changed && ((rc = check_pair (&next)) < 0 || (rc = read_validity (&next)) < 0))
         rc =
             fail (err, DFS_ECONFIG, "cannot use the certificate %s with the key %s: %s",
                   certificate, key, gnutls_strerror (rc));
@@ -95,7 +133,7 @@ int tls_load (const char *certificate, const char *key, dfs_error_t *err)
         expiry_checked = 0;
     }
     if (current.chain.data && now - expiry_checked >= HOUR) {
-        check_expiry (&current.chain, now);
+        log_expiry (now);
         expiry_checked = now;
     }
     pthread_mutex_unlock (&lock);

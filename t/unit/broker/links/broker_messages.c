@@ -21,6 +21,7 @@ enum who {
     READERS,  /* users who can read the path */
     OPENERS,  /* the user who opened the file */
     ADMINS,
+    SERVICES, /* the user of the named gateway or mirroring daemon */
 };
 
 /* A message type that is missing from this switch is a compile error. */
@@ -64,6 +65,8 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_JOB_STATE:
     case DFS__ENVELOPE__BODY_FLUSH:
         return ADMINS;
+    case DFS__ENVELOPE__BODY_NODE_REPORT:
+        return SERVICES;
     case DFS__ENVELOPE__BODY__NOT_SET: /* replies, and messages between nodes */
     case DFS__ENVELOPE__BODY_WELCOME:
     case DFS__ENVELOPE__BODY_DIRECTORY:
@@ -281,7 +284,9 @@ static void each_message_has_its_senders (void **state)
                 print_message ("# %s: %s\n", field->name, dfs_error_name (code));
             assert_int_equal (code == DFS_EPERM, !may);
             assert_int_equal (send_one (invited, field, &fields, true), DFS_EPERM);
-            if (!shared)
+            if (who == SERVICES)
+                assert_int_equal (send_one (admin, field, &fields, true), DFS_EPERM);
+            else if (!shared)
                 assert_int_not_equal (send_one (admin, field, &fields, false),
                                       DFS_EPERM);
         }
