@@ -45,6 +45,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions.c broker/links/conditions/conditions.h \
 	broker/links/conditions/conditions_brokers.c \
 	broker/links/conditions/conditions_disks.c \
+	broker/links/conditions/conditions_hosts.c \
 	broker/links/conditions/conditions_keys.c \
 	broker/links/conditions/conditions_maintenance.c \
 	broker/links/conditions/conditions_mutes.c \

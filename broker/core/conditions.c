@@ -3,6 +3,7 @@
 #include "broker/core/conditions.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "common/units.h"
 
@@ -102,14 +103,18 @@ static void check_repair (const core_status_t *s, condition_list_t *list)
                        chunks (s->waiting_room), s->waiting_room == 1 ? "is" : "are");
 }
 
-static void check_placement (const core_status_t *s, condition_list_t *list)
+/* LOCATION is that of any worker, and serves as an example. */
+static void check_placement (const core_status_t *s, const char *location, condition_list_t *list)
 {
-    for (size_t level = 0; level < CORE_DOMAIN_LEVELS; level++)
+    for (size_t level = 0, len = 0; level < CORE_DOMAIN_LEVELS; level++) {
+        if (location[len])
+            len += 1 + strcspn (location + len + 1, "/");
         if (s->crowded[level] > 0)
             condition_add (list, COND_REPLICAS_NOT_SPREAD, NULL,
                            "placement rule not met: replicas are not in separate "
-                           "failure domains at location level %zu for " CHUNKS,
-                           level + 1, chunks (s->crowded[level]));
+                           "failure domains at location level %zu (such as %.*s) for " CHUNKS,
+                           level + 1, (int)len, location, chunks (s->crowded[level]));
+    }
     if (s->stripes_exposed > 0)
         condition_add (list, COND_STRIPES_WEAK, NULL,
                        "placement rule not met: %" PRIu64
@@ -158,6 +163,6 @@ void core_conditions (const core_status_t *status, const core_worker_status_t *w
     for (size_t i = 0; i < n_workers; i++)
         check_worker (status, &workers[i], list);
     check_repair (status, list);
-    check_placement (status, list);
+    check_placement (status, n_workers ? workers[0].member.location : "", list);
     check_conversion (status, list);
 }

@@ -72,7 +72,7 @@ void core_commit (core_t *core, core_commit_t *ask);
 
 typedef struct core_worker_status {
     core_member_t member;
-    uint64_t host;          /* equal for the workers of one machine */
+    uint64_t host;          /* from core_host_hash */
     int state;              /* enum worker_state */
     int condition;          /* enum worker_condition */
     event_heartbeat_t beat; /* the last one; without stores */
@@ -174,6 +174,8 @@ size_t core_lost (const core_t *core, copykey_t *out, size_t max);
 int core_worker_state (const core_t *self, uint32_t worker);
 /* Returns the location that placement uses, or "". It is valid until the next step. */
 const char *core_worker_location (const core_t *core, uint32_t id);
+/* Ignores case and a final dot. All loopback addresses are one host. */
+uint64_t core_host_hash (const char *host);
 /* May WORKER be removed? DFS_OK; DFS_ENOENT; DFS_EINUSE: data still depends on it. */
 int core_may_remove (const core_t *core, uint32_t worker);
 

@@ -35,9 +35,9 @@ static bool may_accept_chunks (const core_t *core, const worker_t *worker)
 /* Returns true if WORKER has chunks that the location table lacks. */
 static bool awaits_inventory (const worker_t *worker)
 {
-    for (size_t i = 0; i < worker->n_stores; i++)
+    for (size_t i = 0; i < worker->n_stores && !worker->synced; i++)
         if (worker->stores[i].store.chunks > 0 &&
-            (!worker->stores[i].known || worker->stores[i].inventory))
+            (worker->stores[i].blank || worker->stores[i].inventory))
             return true;
     return false;
 }
@@ -62,7 +62,9 @@ static void count_workers (const core_t *core, core_status_t *out)
             out->unchecked |=
                 core->now < worker->since + DEATH_COUNTS || !sweep_idle (core);
     }
-    if (!policy || !core->leader)
+    /* A cluster may do without workers, and hold only inline files and remote links. */
+    out->unchecked &= n > 0;
+    if (!policy || !core->leader || n == 0)
         return;
     out->replicas = policy->replicas;
     out->rebuilding = unlisted >= policy->replicas;

@@ -87,6 +87,7 @@ struct links {
     /* when a worker last had a nearly current metadata backup */
     uint64_t backup_confirmed_at;
     uint64_t backup_confirmed_index; /* the end of that backup */
+    uint64_t backup_due_index;       /* the next confirmation must reach this entry */
     map_t *worker_versions;          /* member ID → software version (upgrade.c) */
     Dfs__Worker **directory;         /* the workers, as last reported by the core */
     size_t n_directory;

@@ -3,6 +3,8 @@
  * negative code. */
 #include "broker/namespace/job_step.h"
 
+#include <stdlib.h>
+
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/ops/upload.h"
@@ -13,8 +15,20 @@
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/retention/erase.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "common/map.h"
+#include "common/memory.h"
 
 enum { STEP_MIN = 16 };
+
+/* Returns a value that changes with the position of JOB and with any stored record. */
+static uint64_t fingerprint (const op_t *op, const Dfs__RecJob *job)
+{
+    uint8_t *packed = memory_zalloc (dfs__rec_job__get_packed_size (job));
+    const uint64_t hash = map_hash_bytes (packed, dfs__rec_job__pack (job, packed));
+
+    free (packed);
+    return hash + (uint64_t)op->ns->sum;
+}
 
 int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
 {
@@ -35,6 +49,7 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         restore_gate_history (op, err) < 0)
         return DFS_EAGAIN;
     op->limit = step->max_records - 1; /* reserve one for the job's own record */
+    const uint64_t before = fingerprint (op, job);
     switch (job->kind) {
     case DFS__JOB_KIND__JOB_REMOVE_TREE:
         rc = job_remove_below (op, job->root, job->parent, &job->current, err);
@@ -68,6 +83,9 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         return broken (op->view, err, DFS_EVERSION, "a job has an unknown type",
                        step->job);
     }
+    op->ns->job_step_ns = op->time;
+    if (rc < 0 || (rc == 0 && fingerprint (op, job) == before))
+        op->ns->job_futile_ns = op->time;
     if (rc < 0)
         return rc;
     if (rc > 0) {
@@ -110,10 +128,10 @@ static bool follows_removal (namespace_t *self, uint64_t id)
     return false;
 }
 
-static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job)
+static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job, uint64_t now)
 {
     if (job->kind == DFS__JOB_KIND__JOB_RESTORE || job->restore)
-        return restore_needs_leader (job, self->counters[C_TIME]);
+        return restore_needs_leader (job, now);
     if (job->kind == DFS__JOB_KIND__JOB_ERASE &&
         table_size (&self->view, T_PAST_LOG) > 0)
         return false; /* OpPrune is still moving the history of level 1 to its queues */
@@ -123,22 +141,24 @@ static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job)
 }
 
 /* Returns the first job from FIRST on that the leader can advance, or 0. */
-static uint64_t find_ready (namespace_t *self, uint64_t first, int max)
+static uint64_t find_ready (namespace_t *self, uint64_t first, int max, uint64_t now)
 {
     Dfs__RecJob *job;
 
     for (uint64_t id = first; max-- > 0 && seek_job (self, &id, &job); id++)
-        if (!job || is_ready (self, id, job))
+        if (!job || is_ready (self, id, job, now))
             return id;
     return 0;
 }
 
-uint64_t namespace_next_job (namespace_t *self)
+uint64_t namespace_next_job (namespace_t *self, uint64_t now)
 {
+    if (now < self->counters[C_TIME])
+        now = self->counters[C_TIME];
     if (self->counters[C_JOBS] == 0 || state_begin (self, NULL) < 0)
         return 0;
     if (self->counters[C_RESTORE_JOB]) /* the others wait for it */
-        return find_ready (self, self->counters[C_RESTORE_JOB], 1);
-    const uint64_t id = find_ready (self, self->last_job + 1, JOBS_LOOKED);
-    return id ? id : find_ready (self, 0, JOBS_LOOKED);
+        return find_ready (self, self->counters[C_RESTORE_JOB], 1, now);
+    const uint64_t id = find_ready (self, self->last_job + 1, JOBS_LOOKED, now);
+    return id ? id : find_ready (self, 0, JOBS_LOOKED, now);
 }

@@ -233,6 +233,8 @@ void namespace_totals (const namespace_t *self, namespace_totals_t *out)
         .history_bytes = c[C_HISTORY_BYTES],
         .snapshot_bytes = c[C_KEPT_BYTES],
         .jobs = c[C_JOBS],
+        .job_step_ns = self->job_step_ns,
+        .job_futile_ns = self->job_futile_ns,
         .sessions = c[C_SESSIONS],
         .condemned = c[C_CONDEMNED],
         .drops = c[C_DROPS],

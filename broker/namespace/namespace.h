@@ -336,6 +336,8 @@ typedef struct namespace_totals {
     uint64_t snapshot_bytes; /* ...and those that only snapshots keep */
     uint64_t reader_holds;   /* from namespace_reader_holds */
     uint64_t jobs;           /* open ones */
+    uint64_t job_step_ns;    /* log time of the last step of any job */
+    uint64_t job_futile_ns;  /* of the last step that failed or changed nothing */
     uint64_t sessions;
     uint64_t condemned; /* chunks */
     uint64_t drops;     /* copies not confirmed gone */
@@ -349,8 +351,8 @@ void namespace_totals (const namespace_t *self, namespace_totals_t *out);
  * none, negative. */
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
                           arena_t *arena, Dfs__OpResult **result, dfs_error_t *err);
-/* Work the leader should propose: an open job (id > 0) or 0. */
-uint64_t namespace_next_job (namespace_t *self);
+/* Work the leader should propose at log time NOW: an open job (id > 0) or 0. */
+uint64_t namespace_next_job (namespace_t *self, uint64_t now);
 /* Answers the JobState request of USER for the job ID. */
 int namespace_job_state (namespace_t *self, uint64_t id, uint32_t user, arena_t *arena,
                          Dfs__JobStateReply *out, dfs_error_t *err);

@@ -86,7 +86,7 @@ X (REPLICAS_NOT_SPREAD, WARNING, DEGRADES, 0,
    "Start any missing workers with 'dfs-cluster start DIR', and provide free space in"
    " every failure domain. Repair then moves the replicas.")
 X (WORKERS_ON_ONE_HOST, WARNING, NONE, 0,
-   "The brokers run on several hosts, but all replicas are on one.",
+   "The cluster has several hosts, but all replicas are on one.",
    "Add a worker on another host.")
 X (STRIPES_WEAK, WARNING, BLOCKS, 0,
    "Erasure-coded chunks would survive fewer failures than their policy requires.",
@@ -102,10 +102,10 @@ X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
 
 /* --- maintenance --- */
 
-X (METADATA_BACKUP_OLD, WARNING, NONE, 15,
-   "No worker has a recent backup of the metadata.",
+X (METADATA_BACKUP_OLD, WARNING, NONE, 5,
+   "The metadata backup on one worker, or on all of them, is out of date.",
    "Check the logs and the free space of the workers.")
-X (JOB_STUCK, WARNING, DEGRADES, 20,
+X (JOB_STUCK, WARNING, DEGRADES, 10,
    "A background job, such as a restore or the removal of a tree, makes no progress.",
    "Continue or end any suspended restore command, and resolve the conditions about "
    "brokers. If the job stays stuck, report a bug.")

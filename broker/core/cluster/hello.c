@@ -108,6 +108,7 @@ static void welcome (core_t *core, worker_t *worker)
         marks[i].pages = store->page_limit = CHANGES_INITIAL_PAGES;
         store->mark = store->sent = marks[i].seq;
         store->known = true;
+        store->blank = marks[i].seq == 0;
         /* If the table is ahead of the store, the store was rolled back. The table then
          * describes a different history, and only an inventory can correct it. */
         store->listing = marks[i].seq > store->store.last_seq;

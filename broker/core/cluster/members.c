@@ -100,6 +100,8 @@ void worker_check_synced (core_t *core, worker_t *worker)
     if (worker->synced || !worker->welcomed || !worker_caught_up (worker))
         return;
     worker->synced = worker->synced_in_term = true;
+    for (size_t i = 0; i < worker->n_stores; i++)
+        worker->stores[i].blank = false;
     members_notify (core, worker, worker->state);
 }
 

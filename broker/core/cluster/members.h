@@ -23,6 +23,7 @@ typedef struct store_state {
     uint32_t gaps;        /* consecutive gaps without an applied report */
     uint64_t progress_at; /* the time of the last applied report, or of the hello */
     bool inventory;       /* an inventory is not yet completely applied */
+    bool blank;           /* the location table had nothing of it, and is catching up */
     bool listing;         /* the last page of an inventory has not arrived */
     bool numbered;        /* the inventory has numbered pages and flow control */
     uint64_t pages;       /* inventory pages received; 0: none has begun */

@@ -17,8 +17,7 @@ typedef struct host_group {
     uint32_t common; /* the leading components that all its workers share */
 } host_group_t;
 
-/* Ignores case and a final dot. All loopback addresses are one host. */
-static uint64_t hash_host (const char *host)
+uint64_t core_host_hash (const char *host)
 {
     uint64_t hash = 1;
 
@@ -131,7 +130,7 @@ void members_derive_domains (core_t *core)
 void members_set_location (core_t *core, worker_t *worker)
 {
     const domain_path_t path = domains_path (worker->member.location);
-    const uint64_t host = hash_host (worker->member.host);
+    const uint64_t host = core_host_hash (worker->member.host);
 
     core->members->stale = true;
     if (host == worker->host_hash && path.depth == worker->configured.depth &&

@@ -20,12 +20,15 @@ typedef struct fault {
     Dfs__Condition *current; /* valid while the list is built */
 } fault_t;
 
+/* clang-format off */
 static conditions_subject_f *const subjects[] = {
     conditions_brokers,
     conditions_disks,
+    conditions_hosts,
     conditions_keys,
     conditions_maintenance,
 };
+/* clang-format on */
 
 /* Moves the fault of C from PREVIOUS to the current faults, and returns true if it is
  * to be listed. A second report of the same fault extends the text of the first. */

@@ -18,6 +18,7 @@ typedef void (conditions_subject_f) (links_t *links, const mail_totals_t *mail,
                                      condition_list_t *list);
 conditions_subject_f conditions_brokers;
 conditions_subject_f conditions_disks;
+conditions_subject_f conditions_hosts;
 conditions_subject_f conditions_keys;
 conditions_subject_f conditions_maintenance;
 

@@ -4,6 +4,31 @@
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/membership/registry.h"
 
+/* The totals can be a second old. */
+#define JOB_PAUSE_MAX  (3 * SEC)
+#define BACKUP_AGE_MAX (60 * SEC)
+
+static void check_jobs (const namespace_totals_t *totals, uint64_t now,
+                        condition_list_t *list)
+{
+    if (totals->jobs > 0 && now < totals->job_futile_ns + JOB_PAUSE_MAX)
+        condition_add (list, COND_JOB_STUCK, NULL,
+                       "a background job repeats a step without progress");
+    else if (totals->jobs > 0 && now > totals->job_step_ns + JOB_PAUSE_MAX)
+        condition_add (list, COND_JOB_STUCK, NULL,
+                       "a background job is unfinished, but takes no steps");
+}
+
+/* A worker that fails to write its backup also reports that itself, and sooner. */
+static void check_backup (const links_t *links, condition_list_t *list)
+{
+    if (links->registry->n_workers > 0 && links_time_since (links, links->role_at) > BACKUP_AGE_MAX &&
+        links_time_since (links, links->backup_confirmed_at) > BACKUP_AGE_MAX)
+        condition_add (list, COND_METADATA_BACKUP_OLD, NULL,
+                       "no worker has updated its copy of the metadata for a minute: "
+                       "if all brokers are lost now, the later changes are lost");
+}
+
 static void check_lock (const Dfs__Policy *policy, uint64_t running,
                         condition_list_t *list)
 {
@@ -30,6 +55,10 @@ void conditions_maintenance (links_t *links, const mail_totals_t *mail,
     const mail_directory_t *directory = links->registry->directory;
 
     (void)out;
+    if (links->leads) {
+        check_jobs (&mail->totals, links_log_time (links), list);
+        check_backup (links, list);
+    }
     if (mail->hold.held)
         condition_add (list, COND_RECLAIM_PAUSED, NULL, "reclaim is paused: %s",
                        mail->hold.why);

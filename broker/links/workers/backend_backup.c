@@ -9,7 +9,6 @@
 #include "broker/links/workers/backend.h"
 
 #define BACKUP_WORKERS 3
-#define LATE_NS        (60 * SEC)
 
 /* Returns true if A and B are in the same top-level failure domain. */
 static bool same_domain (const Dfs__Member *a, const Dfs__Member *b)
@@ -62,7 +61,9 @@ int backend_backup (links_t *self, conn_t *conn, job_t *job)
         return refuse (self, job, DFS_ENOTLEADER);
     if (!is_backup_worker (self, conn->worker))
         return refuse (self, job, DFS_EEXIST);
-    if (request->after && request->after >= self->bounds.keys.changed) {
+    if (request->after && request->after >= self->bounds.keys.changed &&
+        request->after >= self->backup_due_index) {
+        self->backup_due_index = self->log_index;
         self->backup_confirmed_at = self->now;
         self->backup_confirmed_index = request->after;
     }
@@ -100,9 +101,5 @@ char *backend_backup_warning (const links_t *self)
         return links_printf (self,
                              "no worker has confirmed a copy of the metadata yet: if "
                              "all brokers are lost now, the metadata may be lost");
-    if (self->now < self->backup_confirmed_at + LATE_NS)
-        return NULL;
-    return links_printf (self,
-                         "no worker has updated its copy of the metadata for a minute: "
-                         "if all brokers are lost now, the later changes are lost");
+    return NULL;
 }

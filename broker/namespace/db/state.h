@@ -225,6 +225,7 @@ struct namespace
     uint64_t then, then_ns;  /* the moment that was asked about last, and its log time */
     uint64_t altered;        /* last entry that changed what is told of the past */
     uint64_t last_job;         /* that had a step; not part of the state */
+    uint64_t job_step_ns, job_futile_ns; /* likewise; see namespace_totals_t */
     uint64_t ways_durable;   /* view.ways_epoch at the last commit */
     catalog_t catalog;
     bool directory;            /* the last entry was about members, users, policies */

@@ -16,6 +16,7 @@ int job_write (op_t *op, uint64_t id, const Dfs__RecJob *job, enum put_how how,
                dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
+    op->ns->job_step_ns = op->time;
     return table_write (op, T_JOB, key, key_id (key, id), &job->base, how, err);
 }
 

@@ -246,7 +246,7 @@ static void restore (history_model_t *self)
 
 static void step_jobs (history_model_t *self, uint32_t records)
 {
-    uint64_t job = namespace_next_job (self->fx.ns);
+    uint64_t job = namespace_next_job (self->fx.ns, 0);
 
     if (job)
         assert_ok (ns_code (ns_step (&self->fx, job, records)));
@@ -277,7 +277,7 @@ void history_model_change (history_model_t *self, world_t *world)
 
 void history_model_settle (history_model_t *self, world_t *world)
 {
-    while (namespace_next_job (self->fx.ns)) {
+    while (namespace_next_job (self->fx.ns, 0)) {
         step_jobs (self, 10000);
         tell (self, world);
     }

@@ -25,7 +25,7 @@ static Dfs__Op *job_step (world_t *w)
 {
     Dfs__OpJobStep *step = message_new (w->arena, op_job_step);
 
-    step->job = namespace_next_job (w->fx.ns);
+    step->job = namespace_next_job (w->fx.ns, 0);
     step->max_records = step_size (w);
     if (!step->job)
         return NULL;

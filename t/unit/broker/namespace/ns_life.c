@@ -124,7 +124,7 @@ static void small_trees_go_at_once (void **state)
     Dfs__OpResult *r = ns_rm_tree (fx, "/t");
     assert_ok (ns_code (r));
     assert_false (r->has_job);
-    assert_int_equal (namespace_next_job (fx->ns), 0);
+    assert_int_equal (namespace_next_job (fx->ns, 0), 0);
     namespace_totals_t totals;
     namespace_totals (fx->ns, &totals);
     assert_int_equal (totals.files, 0);
@@ -145,7 +145,7 @@ static void large_trees_go_by_a_job (void **state)
     Dfs__OpResult *r = ns_rm_tree (fx, "/t");
     assert_ok (ns_code (r));
     uint64_t job = r->job;
-    assert_int_equal (job, namespace_next_job (fx->ns));
+    assert_int_equal (job, namespace_next_job (fx->ns, 0));
     assert_code (ns_stat_code (fx, "/t/d1/e/f1"), DFS_ENOENT);
     assert_ok (ns_mkdir (fx, "/t")); /* the name is free again */
     assert_ok (namespace_commit (fx->ns, NULL));
@@ -154,7 +154,7 @@ static void large_trees_go_by_a_job (void **state)
     uint64_t before = UINT64_MAX;
     assert_code (ns_code (ns_step (fx, job, 4)), DFS_EINVAL);
     assert_code (ns_code (ns_step (fx, job + 1, 100)), DFS_ENOENT);
-    for (int i = 0; namespace_next_job (fx->ns); i++) {
+    for (int i = 0; namespace_next_job (fx->ns, 0); i++) {
         uint64_t applied = namespace_applied (fx->ns);
         r = ns_step (fx, job, 100 + 50 * i);
         assert_ok (ns_code (r));

@@ -99,7 +99,7 @@ static void trees_go_whatever_their_depth (void **state)
     assert_ok (ns_rm (fx, "/a"));
     little_scratch (fx, 3 << 19); /* of all levels at once it would take more */
     assert_ok (ns_code (ns_rm_tree (fx, "/t")));
-    for (uint64_t job; (job = namespace_next_job (fx->ns)) != 0;) {
+    for (uint64_t job; (job = namespace_next_job (fx->ns, 0)) != 0;) {
         arena_reset (fx->arena);
         assert_ok (ns_code (ns_step (fx, job, 4096)));
     }

@@ -113,9 +113,9 @@ void ns_random_op (ns_fixture_t *fx, rng_t *rng, Dfs__Op *op)
         op->prune->max_records = 16 + (uint32_t)rng_below (rng, 2000);
         break;
     case 14:
-        if (namespace_next_job (fx->ns)) {
+        if (namespace_next_job (fx->ns, 0)) {
             MAKE (JOB_STEP, job_step, job_step);
-            op->job_step->job = namespace_next_job (fx->ns);
+            op->job_step->job = namespace_next_job (fx->ns, 0);
             op->job_step->max_records = 16 + (uint32_t)rng_below (rng, 500);
             break;
         }

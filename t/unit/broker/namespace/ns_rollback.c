@@ -53,7 +53,7 @@ int rollback_step (ns_fixture_t *fx, rollback_t *self)
 
 void finish_jobs (ns_fixture_t *fx)
 {
-    for (uint64_t job; (job = namespace_next_job (fx->ns));)
+    for (uint64_t job; (job = namespace_next_job (fx->ns, 0));)
         assert_ok (ns_code (ns_step (fx, job, 4096)));
 }
 

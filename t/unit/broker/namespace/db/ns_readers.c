@@ -130,7 +130,7 @@ static void what_was_taken_away_is_not_told (void **state)
     assert_ok (ns_put (fx, "r", "/d/f", "C"));
     assert_ok (erase (fx, "/"));
     assert_true (namespace_readers_know (fx->ns, at)); /* the job deletes the records */
-    assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns), 4096)));
+    assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns, 0), 4096)));
     assert_false (namespace_readers_know (fx->ns, at));
     assert_ok (namespace_commit (fx->ns, NULL));
     assert_true (namespace_readers_know (fx->ns, at));

@@ -102,7 +102,7 @@ static Dfs__JobStateReply job_state (ns_fixture_t *fx, uint64_t job)
 /* Runs all jobs in steps of MAX records, of which there may be at most STEPS. */
 static void run_jobs (ns_fixture_t *fx, uint32_t max, int steps)
 {
-    for (uint64_t job; (job = namespace_next_job (fx->ns)); steps--) {
+    for (uint64_t job; (job = namespace_next_job (fx->ns, 0)); steps--) {
         assert_true (steps > 0);
         assert_ok (ns_code (ns_step (fx, job, max)));
     }
@@ -461,7 +461,7 @@ static void a_long_job_starves_no_other (void **state)
     const uint64_t first = start_erasure (fx, "/srv")->job;
     const uint64_t second = start_erasure (fx, "/secret")->job;
     for (int i = 0; i < 4; i++)
-        assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns), 100)));
+        assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns, 0), 100)));
     assert_true (job_state (fx, first).running);
     assert_false (job_state (fx, second).running);
     assert_false (is_referenced (fx, 'X'));

@@ -361,7 +361,7 @@ static bool one_ends_soon (ns_fixture_t *fx)
     op.snapshot_remove = &what;
     what.name = name;
     assert_ok (ns_code (ns_apply (fx, &op)));
-    while ((job = namespace_next_job (fx->ns)))
+    while ((job = namespace_next_job (fx->ns, 0)))
         assert_ok (ns_code (ns_step (fx, job, 4096)));
     return true;
 }

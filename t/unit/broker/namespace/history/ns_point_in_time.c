@@ -146,7 +146,7 @@ static void finish_jobs (ns_fixture_t *fx)
     uint64_t job;
     fx->time += 3600 * SECOND; /* clients have abandoned their jobs */
     ns_prune (fx, 0, 16);      /* an entry advances the log time */
-    while ((job = namespace_next_job (fx->ns))) {
+    while ((job = namespace_next_job (fx->ns, 0))) {
         arena_reset (fx->arena);
         assert_ok (ns_code (ns_step (fx, job, 10000)));
     }

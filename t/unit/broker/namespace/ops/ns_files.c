@@ -249,8 +249,8 @@ static void trees_of_pages_grow_at_the_right_edge (void **state)
         c->size = 2000ULL * full;
         Dfs__OpResult *r = ns_commit (fx, c);
         assert_ok (ns_code (r));
-        while (namespace_next_job (fx->ns))
-            assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns), 5000)));
+        while (namespace_next_job (fx->ns, 0))
+            assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns, 0), 5000)));
         for (int i = 0; i < 200; i++) {
             assert_ok (ns_put (fx, "a", path, i % 50 ? "C" : "DEF"));
             strcat (want, i % 50 ? "C" : "DEF");
@@ -371,7 +371,7 @@ static void long_uploads_leave_a_job (void **state)
     assert_int_equal (ns_faults (fx), 0);
     uint64_t job;
     int steps = 0;
-    while ((job = namespace_next_job (fx->ns)) != 0) {
+    while ((job = namespace_next_job (fx->ns, 0)) != 0) {
         assert_ok (ns_code (ns_step (fx, job, 500)));
         assert_true (++steps < 100);
     }

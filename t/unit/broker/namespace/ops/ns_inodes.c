@@ -186,8 +186,8 @@ static void walks_from_an_inode (void **state)
     assert_code (
         ns_code (make (fx, last, "new", DFS__FILE_TYPE__FILE_REGULAR, true, NULL)),
         DFS_ESTALE);
-    while (namespace_next_job (fx->ns))
-        ns_step (fx, namespace_next_job (fx->ns), 10000);
+    while (namespace_next_job (fx->ns, 0))
+        ns_step (fx, namespace_next_job (fx->ns, 0), 10000);
     assert_code (stat_code (fx, last, ""), DFS_ESTALE);
 }
 

@@ -153,7 +153,7 @@ static int restore (ns_fixture_t *fx, const char *path, const char *to, uint64_t
 static void finish_jobs (ns_fixture_t *fx)
 {
     uint64_t job;
-    while ((job = namespace_next_job (fx->ns)))
+    while ((job = namespace_next_job (fx->ns, 0)))
         assert_ok (ns_code (ns_step (fx, job, 4096)));
 }
 
@@ -318,7 +318,7 @@ static void half_a_tree_does_not_stay (void **state)
     uint64_t job = result->goes_on;
     assert_true (job > 0);
     /* the job belongs to its client */
-    assert_int_equal (namespace_next_job (fx->ns), 0);
+    assert_int_equal (namespace_next_job (fx->ns, 0), 0);
     assert_code (ns_code (ns_step (fx, job, 4096)), DFS_EAGAIN);
     fx->session = 4;
     assert_code (ns_code (restore_step (fx, "/t", "/t", 0, job)), DFS_EINVAL);
@@ -326,7 +326,7 @@ static void half_a_tree_does_not_stay (void **state)
     assert_code (ns_code (restore_step (fx, "/t", "/other", 0, job)), DFS_EINVAL);
     fx->time += 700 * SECOND;
     assert_ok (ns_mkdir (fx, "/x"));
-    assert_int_equal (namespace_next_job (fx->ns), job);
+    assert_int_equal (namespace_next_job (fx->ns, 0), job);
     finish_jobs (fx);
     assert_code (ns_code (restore_step (fx, "/t", "/t", 0, job)), DFS_ESTALE);
     assert_int_equal (ns_faults (fx), 0);
@@ -398,7 +398,7 @@ static unsigned finish_with_crashes (ns_fixture_t *fx, uint32_t max)
     unsigned steps = 0;
     uint64_t job;
 
-    for (crash (fx); (job = namespace_next_job (fx->ns)); crash (fx)) {
+    for (crash (fx); (job = namespace_next_job (fx->ns, 0)); crash (fx)) {
         assert_ok (ns_code (ns_step (fx, job, max)));
         assert_true (++steps < 10000);
     }

@@ -180,7 +180,7 @@ static void end_jobs (ns_fixture_t *fx)
 {
     uint64_t job;
     fx->time += 3600 * SECOND; /* clients have abandoned their restores */
-    while ((job = namespace_next_job (fx->ns)) != 0)
+    while ((job = namespace_next_job (fx->ns, 0)) != 0)
         ns_step (fx, job, 500);
 }
 

@@ -49,13 +49,13 @@ static uint32_t replicas_of (ns_fixture_t *fx, char tag)
 
 static void step (ns_fixture_t *fx)
 {
-    assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns), STEP)));
+    assert_ok (ns_code (ns_step (fx, namespace_next_job (fx->ns, 0), STEP)));
 }
 
 /* Completes all jobs and prunes all history. */
 static void settle (ns_fixture_t *fx)
 {
-    while (namespace_next_job (fx->ns))
+    while (namespace_next_job (fx->ns, 0))
         step (fx);
     while (namespace_oldest_past (fx->ns) != UINT64_MAX)
         assert_ok (ns_code (ns_prune (fx, fx->time, 10000)));
@@ -154,7 +154,7 @@ static void new_content_ends_the_recount (void **state)
     step (fx);
     assert_ok (ns_put (fx, "r", "/f", "Y"));
     step (fx);
-    assert_int_equal (namespace_next_job (fx->ns), 0);
+    assert_int_equal (namespace_next_job (fx->ns, 0), 0);
     settle (fx);
     assert_int_equal (ns_refs (fx, 'A') + ns_refs (fx, 'Z'), 0);
 }
@@ -193,7 +193,7 @@ static void history_follows_a_large_file_after_the_last_step (void **state)
 
     make_file (fx);
     assign (fx, "/f", 1, DFS_OK);
-    while (namespace_next_job (fx->ns))
+    while (namespace_next_job (fx->ns, 0))
         step (fx);
     assert_ok (ns_code (ns_prune (fx, 0, 10000))); /* only frees the old pages */
     assert_int_equal (replicas_of (fx, 'Z'), 2);

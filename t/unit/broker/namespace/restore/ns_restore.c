@@ -187,7 +187,7 @@ static void a_lost_client_leaves_all_or_nothing (void **state)
     rollback_t r = {.path = "/t", .at = now (fx)};
     put_files (fx, "/t", "B");
     assert_ok (rollback_step (fx, &r));
-    assert_int_equal (namespace_next_job (fx->ns), 0);
+    assert_int_equal (namespace_next_job (fx->ns, 0), 0);
     fx->time += 40 * SECOND;
     assert_code (ns_put (fx, "c", "/t/new", "A"), DFS_EAGAIN);
     finish_jobs (fx);
