@@ -98,6 +98,16 @@ static void check_scrub (const broker_link_t *self, condition_list_t *list, size
     }
 }
 
+static void check_backup (broker_link_t *self, condition_list_t *list)
+{
+    const char *name = self->config.node->name;
+    dfs_error_t err;
+
+    if (self->names && metadata_backup_fails (self->names, &err))
+        condition_add (list, COND_METADATA_BACKUP_OLD, name,
+                       "worker %s cannot update its metadata backup: %s", name, err.text);
+}
+
 /* Brokers keep only the start of a long report, so the scrubs come last. */
 void link_report_conditions (broker_link_t *self, Dfs__Heartbeat *beat)
 {
@@ -106,6 +116,7 @@ void link_report_conditions (broker_link_t *self, Dfs__Heartbeat *beat)
 
     arena_reset (self->arena);
     node_files_conditions (&list, self->config.node->name);
+    check_backup (self, &list);
     for (size_t i = 0; i < self->n_disks; i++) {
         const char *trouble = trouble_of (self, &self->disks[i]);
 

@@ -39,6 +39,7 @@ struct metadata_backup {
     bool in_flight; /* a request is waiting for its reply */
     bool idle;      /* the job thread has no reply to process */
     bool busy;
+    dfs_error_t failure; /* stays until an update is complete */
     /* The members below belong to the job thread. */
     char path[PATH_MAX], part[PATH_MAX + 8];
     int fd; /* -1 if no file is open */
@@ -218,7 +219,8 @@ static void run_job (void *job, void *arg)
     }
     uint64_t wait =
         handle_reply (self, reply->has_code && reply->code > 0 ? NULL : reply, &err);
-    if (wait == FAILED) {
+    const bool failed = wait == FAILED;
+    if (failed) {
         if (self->retry < POLL_NS) /* a lasting failure is logged a few times only */
             log_warn ("names_not_kept", "err=\"%s\"", err.text);
         wait = self->retry = !self->retry                ? RETRY_NS
@@ -229,6 +231,8 @@ static void run_job (void *job, void *arg)
     if (self->backup)
         backup_next_request (self->backup, &next);
     pthread_mutex_lock (&self->lock);
+    if (failed || wait == POLL_NS)
+        self->failure = failed ? err : (dfs_error_t){0};
     self->next = next;
     self->next_at = clock_mono () + wait;
     self->busy = wait == 0;
@@ -288,6 +292,14 @@ bool metadata_backup_busy (metadata_backup_t *self)
     bool busy = self->busy;
     pthread_mutex_unlock (&self->lock);
     return busy;
+}
+
+bool metadata_backup_fails (metadata_backup_t *self, dfs_error_t *err)
+{
+    pthread_mutex_lock (&self->lock);
+    *err = self->failure;
+    pthread_mutex_unlock (&self->lock);
+    return err->code < 0;
 }
 
 metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,

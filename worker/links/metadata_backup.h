@@ -33,5 +33,7 @@ void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *rep
 /* Returns true while a transfer is in progress, so that the next request is due at
  * once. */
 bool metadata_backup_busy (metadata_backup_t *self);
+/* Returns true and fills ERR if the last attempt to update the backup has failed. */
+bool metadata_backup_fails (metadata_backup_t *self, dfs_error_t *err);
 
 #endif

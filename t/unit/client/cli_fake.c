@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "msgs/health/condition.h"
 #include "t/unit/client/cli_fake_private.h"
 
 struct dfs {
@@ -169,6 +170,26 @@ int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err)
     status->n_unmet = 1;
     *status->unmet = (dfs_unmet_t){.level = 2, .example = "dc1/rack1", .chunks = 20};
     return 0;
+}
+
+const dfs_health_t *dfs_status_health (const dfs_status_t *status)
+{
+    static const dfs_health_t none = {.summary = ""};
+
+    (void)status;
+    return &none;
+}
+
+void dfs_status_unreachable (dfs_status_t *status, const char *cluster, const char *why,
+                             uint64_t since_ns)
+{
+    (void)status, (void)cluster, (void)why, (void)since_ns;
+    abort (); /* tests with a real cluster cover this case */
+}
+
+const char *dfs_severity_name (enum dfs_severity severity)
+{
+    return severity_name (severity);
 }
 
 const dfs_storage_t *dfs_status_storage (const dfs_status_t *status)
