@@ -105,6 +105,7 @@ libdfs_sources = \
 	client/lib/remote/xattr_set.c client/lib/remote/xattr_set.h \
 	client/lib/route/remote_links.c client/lib/route/remote_links.h \
 	client/lib/route/routes.c client/lib/route/routes.h \
+	client/lib/session/status_reply.c \
 	client/lib/session/async.c client/lib/session/async.h \
 	client/lib/session/at.c client/lib/session/at.h \
 	client/lib/session/call.c \
