@@ -52,6 +52,15 @@ test_expect_success 'mutes survive a failover and a restart' '
     dfs-cluster stop c && dfs-cluster start c && wait_until 60 mutes_are_kept && cluster_down c
 '
 
+test_expect_success 'a disk is muted by its own name or by that of its worker' '
+    cluster_make two --workers 1 --replicas 1 && patient &&
+    sed -i "s|^ *data = data/w1\$|&\n        data = second|" two/cluster.cfg && dfs-worker --node w1 --format two/second &&
+    dfs-cluster start two && mv two/second two/moved && wait_until 60 status_says "DISK_MISSING.*second" &&
+    health mute DISK_MISSING w --for 1h -q && health mute DISK_MISSING w1:1 --for 1h | grep " 0 muted" &&
+    health mute DISK_MISSING w1:2 --for 1h | grep " 0 not muted" && health unmute DISK_MISSING &&
+    health mute DISK_MISSING w1 --for 1h | grep " 0 not muted" && cluster_down two
+'
+
 test_expect_success 'the number of mutes is limited, and a metadata backup has them all' '
     cluster_up one --workers 1 --replicas 1 && long=$(printf %01020d 0) &&
     for i in $(seq 100); do health mute -q WORKER_DEAD "$long$i" --for 1d || return 1; done &&

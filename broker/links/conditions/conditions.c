@@ -89,6 +89,7 @@ void conditions_fill_status (links_t *links, const mail_totals_t *mail, bool sho
     list.n = n;
     map_destroy (&previous, free);
 
+    conditions_apply_mutes (links, &list, show_paths, out);
     for (size_t i = 0; i < list.n; i++)
         if (list.items[i]->restricted && !show_paths)
             hide_paths (links, list.items[i]);
