@@ -14,6 +14,11 @@ test_expect_success 'a cluster with a gateway, whose nodes have figures of their
     random_file f 300000 1 && dfs-client put f /f
 '
 
+test_expect_success 'status works on a host that has only the key of a gateway' '
+    mkdir host && cp -a c/cluster.cfg c/keys host && ln -s ../c/run host && rm host/keys/broker-*_secret host/keys/worker-*_secret host/keys/user-admin_secret &&
+    dfs-client status --config host/cluster.cfg >out && grep "^cluster c: " out && test_must_fail dfs-client ls / --config host/cluster.cfg
+'
+
 # node_metrics NODE: where its figures are; the kernel has picked the port.
 node_metrics () {
     sed -n "s/.* metrics node=$1 .*port=/127.0.0.1:/p" "c/logs/$1.log"

@@ -3,6 +3,7 @@
 # condition, which begins with its code. It fails if the interface gives no valid reply.
 
 interfaces="json text user check alarm metrics api"
+observer=observer # a fixture without security sets this to admin
 
 list_json () {
     dfs-client status --timeout 3 --json >seen/status.json
@@ -13,7 +14,7 @@ list_text () {
     test -s seen/status.txt && sed -nE "s/^(warning|critical|unknown) ([A-Z0-9_]+)\b.*/\2 \1/p" seen/status.txt
 }
 list_user () {
-    dfs-client status --timeout 3 --json --user observer >seen/user.json
+    dfs-client status --timeout 3 --json --user "$observer" >seen/user.json
     json conditions seen/user.json code severity
 }
 list_check () {
@@ -51,12 +52,13 @@ find_gateway () {
     web=${web_scheme:-http}://127.0.0.1:$(gateway_port c g1 web)
 }
 observer_link () {
-    find_gateway && observer_login=$(dfs-client login --user observer) && echo "$web/#${observer_login#*#}"
+    find_gateway && observer_login=$(dfs-client login --user "$observer") && echo "$web/#${observer_login#*#}"
 }
 
 # Logs in as a user without permissions.
 open_interfaces () {
-    mkdir seen && dfs-client admin user add -q observer --here && metrics_token=$(dfs-client login --metrics) &&
+    mkdir seen && { test "$observer" = admin || dfs-client admin user add -q observer --here; } &&
+        metrics_token=$(dfs-client login --metrics) &&
         find_gateway && link=$(observer_link) &&
         wait_until 30 api POST login -kf -c cookies --data-binary "${link#*#login=}" || return
     test_have_prereq BROWSER || return 0

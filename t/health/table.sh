@@ -109,7 +109,8 @@ row KEY_ROTATION_UNFINISHED 'cluster --encrypt' '! "$builddir/t/lib/rotate_crash
 subject services
 
 row GATEWAY_DOWN 'cluster --gateways 2' 'dfs-cluster kill c g2' 'printed start' object=g2
-row GATEWAY_DOWN.hung 'shared_gateways --security none' 'dfs-cluster kill c g2 STOP' 'dfs-cluster kill c g2 CONT' object=g2 manual
+row GATEWAY_DOWN.hung 'shared_gateways --security none && observer=admin' \
+    'dfs-cluster kill c g2 STOP' 'dfs-cluster kill c g2 CONT' object=g2 manual
 row GATEWAY_DOWN.election 'shared_gateways --brokers 3 && leader_hangs' 'dfs-cluster kill c g2' 'printed start' object=g2
 row GATEWAY_DOWN.old 'shared_gateways && restart_old g2 && never_lists GATEWAY_DOWN' 'dfs-cluster kill c g2' 'printed start' \
     object=g2 needs=OLD unhealthy
