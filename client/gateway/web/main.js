@@ -131,7 +131,8 @@ async function start() {
         }
     }
     goOn();
-    await showView();
+    /* The health must also appear if the view cannot load, as during an outage. */
+    await Promise.all([refresh(), showView()]);
 }
 
 need("logout").addEventListener("click", async () => {
