@@ -15,7 +15,7 @@ test_expect_success 'the reference is current (make update-conditions writes it)
 
 for row in WORKER_DEAD NO_QUORUM; do
     test_expect_success "$row appears in each interface, and its remedy clears it" '
-        HEALTH_ROW=$row HEALTH_BUSY=1 builddir=$builddir bash "$srcdir/t/health/row.t" >out 2>&1 || ! sed "s/^/# /" out >&5
+        { HEALTH_ROW=$row HEALTH_BUSY=1 builddir=$builddir bash "$srcdir/t/health/row.t" >out 2>&1 || ! sed "s/^/# /" out >&5; }
     '
 done
 

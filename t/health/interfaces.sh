@@ -6,19 +6,19 @@ interfaces="json text user check alarm metrics api"
 observer=observer # a fixture without security sets this to admin
 
 list_json () {
-    dfs-client status --timeout 3 --json >seen/status.json
+    dfs-client status --timeout 2 --json $json_options >seen/status.json
     json conditions seen/status.json code severity objects
 }
 list_text () {
-    dfs-client status --timeout 3 >seen/status.txt
+    dfs-client status --timeout 2 >seen/status.txt
     test -s seen/status.txt && sed -nE "s/^(warning|critical|unknown) ([A-Z0-9_]+)\b.*/\2 \1/p" seen/status.txt
 }
 list_user () {
-    dfs-client status --timeout 3 --json --user "$observer" >seen/user.json
+    dfs-client status --timeout 2 --json $json_options --user "$observer" >seen/user.json
     json conditions seen/user.json code severity
 }
 list_check () {
-    dfs-client status --timeout 3 --check >seen/check.txt
+    dfs-client status --timeout 2 --check >seen/check.txt
     case $?:$(cat seen/check.txt) in
     "0:DFS OK "*) ;;
     "1:DFS WARNING "*) check_codes warning ;;
@@ -52,7 +52,7 @@ find_gateway () {
     web=${web_scheme:-http}://127.0.0.1:$(gateway_port c g1 web)
 }
 observer_link () {
-    find_gateway && observer_login=$(dfs-client login --user "$observer") && echo "$web/#${observer_login#*#}"
+    find_gateway && observer_login=$(dfs-client login --user "$observer" | grep -m 1 "#login=") && echo "$web/#${observer_login#*#}"
 }
 
 # Logs in as a user without permissions.
@@ -62,7 +62,7 @@ open_interfaces () {
         find_gateway && link=$(observer_link) &&
         wait_until 30 api POST login -kf -c cookies --data-binary "${link#*#login=}" || return
     test_have_prereq BROWSER || return 0
-    link=$(observer_link) && { node "$srcdir/t/health/page.mjs" "$link" page.codes & } && browser=$! &&
+    link=$(observer_link) && { node "$srcdir/t/health/page.mjs" "$link" page.codes "$code" & } && browser=$! &&
         interfaces="$interfaces page"
 }
 

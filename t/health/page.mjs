@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: MPL-2.0
-// page.mjs LINK FILE: keeps the web interface open, and keeps the codes of its visible conditions in FILE.
+// page.mjs LINK FILE CODE: keeps the web interface open, and keeps the codes of its visible conditions in
+// FILE. CODE has to appear first in the open page, and then again after a reload.
 import assert from "node:assert/strict";
 import {renameSync, writeFileSync} from "node:fs";
 import {createRequire} from "node:module";
 
-const [link, file] = process.argv.slice(2);
+const [link, file, code] = process.argv.slice(2);
 const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
 const {chromium} = require("playwright-core");
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
+const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    // These options halve the CPU time of the start.
+    "--disable-software-rasterizer",
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,SpareRendererForSitePerProcess"];
 const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args});
 const page = await browser.newPage({ignoreHTTPSErrors: true});
 page.setDefaultTimeout(120000);
@@ -15,9 +19,14 @@ page.on("pageerror", assert.fail);
 browser.on("disconnected", () => process.exit());
 
 await page.goto(link);
-await page.getByRole("link", {name: "Nodes", exact: true}).waitFor();
-for (;;) {
+for (let reloaded = false; ;) {
+    await page.locator("#safety").waitFor();
     const lines = await page.locator("[data-code]:visible").evaluateAll((all) => all.map((e) => `${e.dataset.code}\n`));
+    if (!reloaded && lines.includes(`${code}\n`)) {
+        reloaded = true;
+        await page.reload();
+        continue;
+    }
     writeFileSync(`${file}.new`, lines.join(""));
     renameSync(`${file}.new`, file);
     await page.waitForTimeout(1000);

@@ -55,9 +55,16 @@ step () {
 all_is_well () {
     test -n "$unhealthy" || wait_until 10 dfs-client status --check --timeout 3
 }
+field_of_condition () { # KEY
+    json conditions seen/status.json code "$1" objects | grep -m 1 "^$code .*${object:+\"$object\"}" | sed 's/^[^ ]* //; s/ \[\(".*"\)\?\]$//'
+}
 save_remedy () {
-    grep -A 1 -E "^$severity $code\b" seen/status.txt >shown && sed "s/^/# /" shown >&5 &&
-        sed -n "s/^ *remedy: //p" shown >remedy && test -s remedy
+    field_of_condition remedy >remedy && test -s remedy && echo "# $(field_of_condition text). $(cat remedy)" >&5 &&
+        case ,$except, in *,text,*) ;; *) grep -F "remedy: $(cat remedy)" seen/status.txt ;; esac
+}
+# A restart can hide a condition until its delay has passed again.
+stays_clear () {
+    wait_clock && ! wait_at_most $((row_limit - (wait_now - each_start) / 100)) eval 'list_json | grep "^$code "'
 }
 diagnose_more () {
     echo "--- conditions" && list_json >/dev/null && json conditions seen/status.json code objects text
@@ -67,11 +74,13 @@ step 'the cluster starts' "$row_fixture && open_interfaces"
 step 'no interface shows the condition' 'all_is_well && each_interface lacks'
 step 'the fault occurs' "$row_fault"
 step 'each interface shows the condition' 'each_interface shows $row_limit && save_remedy'
-test -z "$HEALTH_BROWSER" || step 'the page is still open' 'list_page' BROWSER
 case ,$except, in *,metrics,*) ;; *) step 'Prometheus fires an alert' 'alerts_are 1' PROMTOOL ;; esac
+step 'the condition persists' 'wait_until 5 shows json'
 step 'the remedy is applied' "$row_remedy"' && { test -n "$manual" || test -e remedy.used || test -z "$(printed_commands)"; }'
 step 'the condition clears in each interface' 'each_interface lacks $row_limit'
 step 'the alert ends' 'alerts_are 0' PROMTOOL
+test -z "$HEALTH_BROWSER" || step 'the page has had no error' 'list_page && end_job $browser' BROWSER
+test -z "$row_limit" || step 'the condition does not return' 'stays_clear'
 step 'no other condition remains' 'all_is_well && cluster_clean c'
 
 test_done

@@ -15,8 +15,8 @@
 # Brokers and their quorum.
 subject brokers
 
-# The alarm command needs a running broker.
-row CLUSTER_UNREACHABLE 'cluster' 'dfs-cluster kill c b1' 'printed start' except=alarm
+# The alarm command needs a running broker. So does status, unless it has --check.
+row CLUSTER_UNREACHABLE 'cluster && json_options=--check' 'dfs-cluster kill c b1' 'printed start' except=alarm,text
 row NO_QUORUM 'three_brokers' 'dfs-cluster kill c b1 && dfs-cluster kill c b2' 'printed start'
 # The leader runs the alarm command, and cannot know which clients fail to reach it.
 row LEADER_UNREACHABLE 'three_brokers --base-port 9000' 'block_port 9000' 'unblock_port 9000' \
