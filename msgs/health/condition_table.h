@@ -87,7 +87,7 @@ X (REPLICAS_NOT_SPREAD, WARNING, DEGRADES, 0,
    " every failure domain. Repair then moves the replicas.")
 X (WORKERS_ON_ONE_HOST, WARNING, NONE, 0,
    "The cluster has several hosts, but all replicas are on one.",
-   "Add a worker on another host.")
+   "Add or undrain a worker on another host.")
 X (STRIPES_WEAK, WARNING, BLOCKS, 0,
    "Erasure-coded chunks would survive fewer failures than their policy requires.",
    "Start any missing workers with 'dfs-cluster start DIR', and keep a fifth of their"

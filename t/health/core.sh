@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: MPL-2.0
 # Fixtures and faults for placement, space, refused writes, the location table, jobs and backups.
 
-put_works () { # [OPTION…]
-    random_file new 200000 new && dfs-client put "$@" new /new
+put_works () { # DIRECTORY
+    random_file new 200000 new && dfs-client put new "$1"
 }
-put_fails () { # [OPTION…]
-    wait_until 20 worker_is w1 dead && ! put_works "$@"
+put_fails () { # DIRECTORY
+    wait_until 20 worker_is w1 dead && ! put_works "$1" 2>err && grep -E "replicas|workers" err
 }
 three_replicas () {
-    dfs-client admin policy create three --replicas 3 --min-replicas 3
+    dfs-client admin policy create three --replicas 3 --min-replicas 3 && dfs-client mkdir /three &&
+        dfs-client admin policy assign three /three
 }
 
 restart_broker_without () { # WORKER
@@ -26,10 +27,8 @@ slow_reports () {
 }
 
 on_hosts () { # HOSTS OF THE WORKERS
-    network 2 && cluster --base-port 9000 --brokers-on 10.88.0.2 --workers-on "$1" --gateways-on 10.88.0.100
-}
-retire () { # WORKER
-    dfs-client admin drain "$1" && wait_until 30 status_says "$1 is drained" && dfs-cluster remove-worker c "$1"
+    network 2 && configure --base-port 9000 --service-directory none --brokers-on 10.88.0.2 --workers-on "$1" \
+        --gateways-on 10.88.0.100 && dfs-cluster mark "$PWD/c" && launch
 }
 
 coded_in_three_racks () {

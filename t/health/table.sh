@@ -51,18 +51,19 @@ row HISTORY_LOCK_SHORTENING 'cluster && set_policy --history 30d --lock 14d' 'se
 # Placement, space, refused writes, the location table, jobs and the metadata backup.
 subject core
 
-row WRITES_REFUSED 'cluster --workers 2' 'dfs-cluster kill c w1 && put_fails' 'printed start && put_works'
-row WRITES_REFUSED.policy 'cluster && three_replicas' 'dfs-cluster kill c w1 && put_fails --policy three' \
-    'printed start && put_works --policy three'
+row WRITES_REFUSED 'cluster --workers 2' 'dfs-cluster kill c w1 && put_fails /' 'printed start && put_works /'
+row WRITES_REFUSED.policy 'cluster && three_replicas' 'dfs-cluster kill c w1 && put_fails /three' \
+    'printed start && put_works /three'
 row CHUNKS_UNCHECKED 'configure && patient && launch' 'restart_broker_without w1' 'printed start'
-row LOCATIONS_REBUILDING 'cluster --base-port 9000 --inline-max 0 && many_files 4000' \
+row LOCATIONS_REBUILDING 'cluster --base-port 9000 --workers 1 --inline-max 0 && many_files 8000' \
     'dfs-cluster stop c b1 && rm -r c/data/b1/locations && slow_reports && dfs-cluster start c b1' \
     'tc qdisc del dev lo root' needs=HOSTS
 row REPLICAS_NOT_SPREAD 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'dfs-cluster kill c w3' 'printed start' needs=HOSTS
-row WORKERS_ON_ONE_HOST 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'retire w3' \
-    'dfs-cluster add-worker --host 10.88.0.2 c' object=10.88.0.1 needs=HOSTS
+row WORKERS_ON_ONE_HOST 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'dfs-client admin drain w3' \
+    'dfs-client admin undrain w3' object=10.88.0.1 needs=HOSTS
 row STRIPES_WEAK 'coded_in_three_racks' 'dfs-cluster kill c w5 && dfs-cluster kill c w6' 'printed start'
-row NO_SPACE_FOR_REPAIR 'small_workers' 'random_file large 145000000 2 && dfs-client put large /' 'dfs-cluster add-worker c'
+row NO_SPACE_FOR_REPAIR 'small_workers' 'random_file large 145000000 2 && dfs-client put large /' \
+    'dfs-cluster add-worker c w4'
 row METADATA_BACKUP_OLD 'backups_on_bad_disks' 'echo "grow ENOSPC" >says && many_files 100' 'rm says'
 row JOB_STUCK 'changed_tree' 'suspend_restore' 'kill -CONT $restorer && wait $restorer'
 row JOB_STUCK.killed 'changed_tree' 'suspend_restore' 'end_job $restorer KILL'

@@ -117,6 +117,15 @@ static bool no_room (int fd, off_t end)
            fails (said_of ("grow", fd));
 }
 
+ssize_t write (int fd, const void *buf, size_t len)
+{
+    const off_t offset = lseek (fd, 0, SEEK_CUR);
+
+    return offset >= 0 && no_room (fd, offset + (off_t)len)
+               ? -1
+               : syscall (SYS_write, fd, buf, len);
+}
+
 ssize_t pwrite (int fd, const void *buf, size_t len, off_t offset)
 {
     return no_room (fd, offset + (off_t)len)

@@ -76,7 +76,7 @@ static const core_worker_status_t *only_host (const mail_totals_t *mail)
     for (size_t i = 0; i < mail->n_workers; i++) {
         const core_worker_status_t *w = &mail->workers[i];
 
-        if (w->member.bucket)
+        if (w->member.bucket || w->member.draining)
             continue;
         if (first && first->host != w->host)
             return NULL;
@@ -102,6 +102,6 @@ void conditions_hosts (links_t *links, const mail_totals_t *mail,
     for (size_t i = 0; only && i < cluster->n_brokers; i++)
         if (core_host_hash (cluster->brokers[i].host) != only->host)
             condition_add (list, COND_WORKERS_ON_ONE_HOST, only->member.host,
-                           "all workers run on %s, so no file would survive its loss",
+                           "all replicas go to %s, so no file would survive its loss",
                            only->member.host);
 }
