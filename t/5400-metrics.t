@@ -127,9 +127,10 @@ test_expect_success PROMETHEUS 'no alert of a healthy cluster is pending' '
     { wait_until 60 no_alert || ! cat answer; }
 '
 
-test_expect_success PROMETHEUS 'the dashboard lists a condition' '
-    dfs-client admin reclaim pause && wait_until 20 has_answer "$(expressions | grep dfs_condition)" && grep RECLAIM_PAUSED answer &&
-    end_job $pid
+test_expect_success PROMETHEUS 'the dashboard lists a condition, and a mute shows in the metrics' '
+    dfs-client admin reclaim undo && wait_until 20 has_answer "$(expressions | grep dfs_condition)" && grep RECLAIM_PAUSED answer &&
+    dfs-client admin health mute RECLAIM_PAUSED --for 1h &&
+    wait_until 20 has_answer "dfs_condition{muted=\"true\"} and on () dfs_cluster_state == 0" && end_job $pid
 '
 
 test_expect_success 'without a broker the gateway lives, and says that the cluster does not answer' '

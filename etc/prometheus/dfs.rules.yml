@@ -89,11 +89,11 @@ groups:
           summary: "Broker {{ $labels.broker }} is down, and the cluster cannot tolerate another broker failure"
           description: *remedy
       - alert: DfsNoRoomToRepair
-        expr: label_replace(dfs_condition{code="NO_SPACE_FOR_REPAIR", muted="false"}, "worker", "$1", "objects", "(.*)")
+        expr: dfs_condition{code="NO_SPACE_FOR_REPAIR", muted="false"}
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The other workers lack the free space to take over if {{ $labels.worker }} fails"
+          summary: "The other workers lack the free space to take over if the largest host fails"
           description: *remedy
       # The remaining rules watch trends and the scraping itself.
       - alert: DfsFullSoon

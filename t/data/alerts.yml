@@ -24,7 +24,7 @@ tests:
       - {series: 'dfs_condition{code="CONVERSION_BLOCKED",severity="warning",muted="true"}', values: '1x400'}
       - {series: 'dfs_condition{code="WORKER_DEAD",severity="warning",objects="w2",muted="true"}', values: '1x400'}
       - {series: 'dfs_condition{code="BROKER_DOWN",severity="warning",objects="b3",muted="true"}', values: '1x400'}
-      - {series: 'dfs_condition{code="NO_SPACE_FOR_REPAIR",severity="warning",objects="w1",muted="true"}', values: '1x400'}
+      - {series: 'dfs_condition{code="NO_SPACE_FOR_REPAIR",severity="warning",muted="true"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_A",severity="critical",muted="true"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_B",severity="unknown",objects="g1",muted="true"}', values: '1x400'}
       - {series: 'dfs_stripes_degraded', values: '1x400'}
@@ -44,7 +44,7 @@ tests:
       - {series: 'dfs_condition{code="CONVERSION_BLOCKED",severity="warning",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="WORKER_DEAD",severity="warning",objects="w2",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="BROKER_DOWN",severity="warning",objects="b3",muted="false"}', values: '1x400'}
-      - {series: 'dfs_condition{code="NO_SPACE_FOR_REPAIR",severity="warning",objects="w1",muted="false"}', values: '1x400'}
+      - {series: 'dfs_condition{code="NO_SPACE_FOR_REPAIR",severity="warning",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_A",severity="critical",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_B",severity="unknown",objects="g1",muted="false"}', values: '1x400'}
       - {series: 'dfs_stripes_degraded', values: '1x400'}
@@ -108,8 +108,8 @@ tests:
       - alertname: DfsNoRoomToRepair
         eval_time: 16m
         exp_alerts:
-          - exp_labels: {severity: warning, muted: "false", code: NO_SPACE_FOR_REPAIR, objects: w1, worker: w1}
-            exp_annotations: {summary: "The other workers lack the free space to take over if w1 fails", description: *remedy}
+          - exp_labels: {severity: warning, muted: "false", code: NO_SPACE_FOR_REPAIR}
+            exp_annotations: {summary: "The other workers lack the free space to take over if the largest host fails", description: *remedy}
   - name: no broker responds
     interval: 1m
     input_series:
