@@ -27,7 +27,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/limits/throttle_queue.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/key_check.c broker/links/health/key_check.h \
-	broker/links/health/worker_check.c broker/links/health/worker_check.h \
+	broker/links/health/network.c broker/links/health/network.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
 	broker/links/health/timekeeper.c broker/links/health/timekeeper.h \
@@ -51,6 +51,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/conditions/conditions_mutes.c \
 	broker/links/conditions/node_mirrors.c broker/links/conditions/node_mirrors.h \
 	broker/links/conditions/node_services.c broker/links/conditions/node_services.h \
+	broker/links/conditions/conditions_network.c \
 	broker/links/conditions/node_reports.c broker/links/conditions/node_reports.h \
 	broker/links/status/alarm.c broker/links/status/alarm.h \
 	broker/links/status/lost_files.c broker/links/status/lost_files.h \
@@ -124,6 +125,9 @@ t_unit_broker_links_broker_rates_SOURCES = t/unit/broker/links/broker_rates.c
 t_unit_broker_links_broker_rates_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_links_broker_throttle_SOURCES = t/unit/broker/links/broker_throttle.c
 t_unit_broker_links_broker_throttle_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/broker/links/broker_network
+t_unit_broker_links_broker_network_SOURCES = t/unit/broker/links/broker_network.c
+t_unit_broker_links_broker_network_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_users
 t_unit_broker_links_broker_users_SOURCES = t/unit/broker/links/broker_users.c $(broker_rig)
 t_unit_broker_links_broker_users_LDADD = $(journal_libs) $(CMOCKA_LIBS)

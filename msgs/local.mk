@@ -66,6 +66,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/transport/bad_peers.c msgs/transport/bad_peers.h \
 	msgs/transport/envelope.c msgs/transport/envelope.h \
 	msgs/transport/frame_link.c msgs/transport/frame_link.h \
+	msgs/health/path_fault.h \
 	msgs/transport/net_probe.c msgs/transport/net_probe.h \
 	msgs/transport/message_limit.c msgs/transport/message_limit.h \
 	msgs/transport/sock.c msgs/transport/sock.h \

@@ -148,7 +148,7 @@ rates shares
 items
 throttle
 node
-worker
+network
 state
 stall
 key

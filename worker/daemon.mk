@@ -36,6 +36,8 @@ worker_libworker_a_SOURCES = \
 	worker/links/link_send.c \
 	worker/links/metadata_backup.c worker/links/metadata_backup.h \
 	worker/links/notes.c worker/links/notes.h \
+	worker/links/peer_check.c worker/links/peer_check.h \
+	worker/links/peer_list.c worker/links/peer_list.h \
 	worker/links/pulse.c worker/links/pulse.h \
 	worker/links/sequence.c worker/links/sequence.h
 worker_libs = worker/libworker.a msgs/libmsgs.la $(CZMQ_LIBS)

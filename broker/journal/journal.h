@@ -184,7 +184,7 @@ typedef struct journal_word {
     uint8_t master_key; /* 7 bits, which only the reactor interprets */
     bool cannot_restart;      /* a file for the next start is missing or invalid */
     bool recheck_stalled;     /* the check of those files hangs */
-    uint64_t missing_workers; /* bit ID % 64 of each worker that is not connected */
+    uint32_t traffic_mbit;    /* on the busiest network interface of its host */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
  * somebody to take it. */
@@ -205,6 +205,7 @@ typedef struct journal_member {
     uint64_t sent;    /* bytes of a state on its way there... */
     uint64_t to_send; /* ...of these; 0: none */
     journal_word_t word;
+    uint32_t unconnected; /* bit I: it has no TCP connection to members[I] */
     uint8_t level;                 /* highest that its program knows; 0: not heard */
     char version[JOURNAL_VERSION]; /* of its program; "": release 1, or not heard */
     bool clock_known;              /* it said so lately */

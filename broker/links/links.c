@@ -12,6 +12,7 @@
 #include "broker/links/clients/reads.h"
 #include "broker/links/conditions/node_mirrors.h"
 #include "broker/links/conditions/node_reports.h"
+#include "broker/links/health/network.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
 #include "broker/links/limits/throttle.h"
@@ -84,6 +85,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->pending = pending_new ();
     self->lost_files = lost_files_new ();
     self->alarm = alarm_new ();
+    self->network = network_new ();
     self->faults = map_new (0);
     self->node_reports = map_new (0);
     self->reads = reads_new ();
@@ -187,6 +189,7 @@ void links_destroy (links_t **self_p)
     arena_destroy (&self->broker_list_arena);
     alarm_destroy (&self->alarm);
     map_destroy (&self->faults, free);
+    network_destroy (&self->network);
     node_reports_destroy (self);
     reads_destroy (&self->reads);
     throttle_destroy (&self->throttle);

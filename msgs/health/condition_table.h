@@ -188,10 +188,32 @@ X (KEY_ROTATION_UNFINISHED, WARNING, NONE, 10,
 
 /* --- the network --- */
 
-X (BROKER_LACKS_WORKERS, WARNING, BLOCKS, 0,
-   "A follower is not connected to all workers, so it could not serve all replicas as"
-   " the leader.",
-   "Check the firewall of broker NAME, and the logs and cluster.cfg of the workers.")
+X (BROKER_LACKS_WORKERS, WARNING, BLOCKS, 12,
+   "A follower is not connected to all workers, or is still receiving their lists of "
+   "chunks. It could not serve all replicas as the leader.",
+   "Check the firewall of broker NAME, and the logs and cluster.cfg of the workers. If "
+   "the broker is new, wait.")
+X (NETWORK_UNREACHABLE, WARNING, BLOCKS, 8,
+   "Running nodes cannot connect to each other. The objects are one host, or the two "
+   "ends of a path.",
+   "Check the firewall, the routes, the name resolution and the switch port of NAME and "
+   "of the other host. Both need the same cluster.cfg.")
+X (PORT_CLOSED, WARNING, DEGRADES, 8,
+   "A node runs and its host responds, but one of its ports is closed to other nodes.",
+   "Open the port or the range in the firewall of node NAME, for clients and workers.")
+X (NETWORK_MTU, WARNING, BLOCKS, 6,
+   "Small packets arrive, but full-size packets are lost. The objects are one host, or "
+   "the two ends of a path.",
+   "Set the same MTU on NAME, on its switch port and on the other hosts. Allow the ICMP "
+   "messages for path MTU discovery.")
+X (NETWORK_SLOW, WARNING, NONE, 8,
+   "The link of a host carries less than 150 Mbit/s, while other hosts at its site reach "
+   "at least 300 Mbit/s.",
+   "Check the cable, the switch port and the speed that ethtool shows on NAME.")
+X (WORKER_DUPLICATE, WARNING, BLOCKS, 0,
+   "Two processes use the name and key of one worker, for example on a cloned machine.",
+   "Stop the process that does not run on the host of worker NAME, and disable its "
+   "service.")
 
 /* --- gateways and mirrors --- */
 

@@ -33,16 +33,6 @@ enum net_result {
     NET_INCONCLUSIVE,
 };
 
-/* The values of PathFault.kind. */
-enum path_fault {
-    PATH_OK,
-    PATH_UNREACHABLE, /* no port of the peer responds */
-    PATH_PORT_CLOSED,
-    PATH_MTU,
-    PATH_UNRESOLVED, /* the peer's host name has no address */
-};
-#define PATH_FAULTS_MAX 32 /* in one NetworkReport */
-
 /* Blocks for at most 8 s. PATH is filled if the result is NET_OK or NET_MTU. */
 enum net_result net_probe (const net_probe_t *probe, net_path_t *path);
 

@@ -71,6 +71,29 @@ row JOB_STUCK.killed 'changed_tree' 'suspend_restore' 'end_job $restorer KILL'
 # Connections between nodes.
 subject network
 
+row BROKER_LACKS_WORKERS 'rack 1,2,3 1,2,3' 'firewall add 3 9001 to 10.88.0.2' \
+    'only "BROKER_LACKS_WORKERS (b3)" && firewall del 3 9001 to 10.88.0.2' object=b3 needs=HOSTS
+row NETWORK_UNREACHABLE 'rack 1 1,2,3' 'host_hush 2 3' \
+    'only "NETWORK_UNREACHABLE (10.88.0.2, 10.88.0.3)" && host_hear 2 3' object=10.88.0.2 needs=HOSTS
+row NETWORK_UNREACHABLE.followers 'rack 1,2,3 4,5' 'host_hush 2 3' \
+    'only "NETWORK_UNREACHABLE (10.88.0.2, 10.88.0.3)" && host_hear 2 3' object=10.88.0.2 needs=HOSTS
+row NETWORK_UNREACHABLE.host 'rack 1 2,3,4' 'host_hush 4 2 3' \
+    'only "NETWORK_UNREACHABLE (10.88.0.4)" && host_hear 4 2 3' object=10.88.0.4 needs=HOSTS
+row PORT_CLOSED 'rack 1 1,2,3' 'firewall add 2 9010' \
+    'only "PORT_CLOSED (w2)" && firewall del 2 9010' object=w2 needs=HOSTS
+row PORT_CLOSED.streams 'rack 1 1,2,3' 'firewall add 2 20000-20999' \
+    'only "PORT_CLOSED (w2)" && firewall del 2 20000-20999' object=w2 needs=HOSTS
+row PORT_CLOSED.clients 'rack 1,2,3 1,2,3' 'firewall add 3 9000' \
+    'only "PORT_CLOSED (b3)" && firewall del 3 9000' object=b3 needs=HOSTS
+row NETWORK_MTU 'rack 1 1,2,3' 'port_mtu 2 1400' \
+    'port_mtu 2 1500' object=10.88.0.2 needs=HOSTS
+row NETWORK_SLOW 'rack 1,2,3 1,2,3' 'port_speed 2 100mbit' \
+    'only "NETWORK_SLOW (10.88.0.2)" && port_speed 2 1gbit' object=10.88.0.2 needs=HOSTS
+row NETWORK_SLOW.broker 'rack 1 2,3,4' 'port_speed 1 10mbit' \
+    'only "NETWORK_SLOW (10.88.0.1)" && port_speed 1 1gbit' object=10.88.0.1 needs=HOSTS
+row WORKER_DUPLICATE 'rack 1 1,2,3' 'start_clone' \
+    'grep "10.88.0.1.* and .*10.88.0.5" shown && stop_clone' object=w1 needs=HOSTS
+
 # Disks, buckets, scrubs, keys and the files that a restart needs.
 subject disks
 

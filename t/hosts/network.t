@@ -64,7 +64,7 @@ test_expect_success 'it returns at another address, and takes the place of a sec
 
 test_expect_success 'health names a follower that lacks a worker' '
     wait_until 30 leads b1 && block "ip saddr $(host_address store2) tcp dport 9001" store3 &&
-    timed "the note appears" wait_until 12 status_has "broker b3 is not connected to w2, so" &&
+    timed "the note appears" wait_until 12 status_has "broker b3 lacks the connection or the chunk list of w2, so" &&
     health_is degraded && test_expect_code 1 dfs-client status --check &&
     unblock store3 && timed "the note disappears" wait_until 30 healthy
 '

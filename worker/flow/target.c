@@ -418,6 +418,7 @@ static void read_monitor (target_t *self, uint64_t now)
         if (up || self->connected)
             self->progress = now;
         if (self->connected && !up) {
+            directory_set_failed (self->config->directory, self->id);
             log_info ("forward_lost", "peer=%s", self->member.name);
             send_again (self);
             disconnect (self);
@@ -445,6 +446,7 @@ bool target_watch (target_t *self, uint64_t now)
         patience = SLOW_NS;
     if (self->waiting.head && !writable (self, now) && now > self->progress &&
         now - self->progress > patience) {
+        directory_set_failed (self->config->directory, self->id);
         log_warn ("forward_unreachable", "peer=%s id=%u chunks=%zu", self->member.name,
                   self->id, self->waiting.n);
         while (self->waiting.head)

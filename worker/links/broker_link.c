@@ -194,7 +194,10 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
     self->n_disks = store_disks (config->store, self->disks, LINK_DISKS);
     self->condition = condition_of (self);
     self->now = clock_mono ();
+    self->peer_list = peer_list_new ();
     if (brokers_start (self, err) == DFS_OK &&
+        (self->peer_check = peer_check_new (self->peer_list, config->directory,
+                                            config->identity, &self->welcomed, err)) &&
         (self->dial = thread_pool_new_serial (dial_work, free, self, err)) &&
         (self->history = thread_pool_new_serial (history_work, free, self, err)) &&
         (self->names = metadata_backup_new ((const char *const *)config->node->data,
@@ -214,6 +217,8 @@ void broker_link_destroy (broker_link_t **self_p)
     if (!self)
         return;
     actor_destroy (&self->actor);
+    peer_check_destroy (&self->peer_check);
+    peer_list_destroy (&self->peer_list);
     thread_pool_destroy (&self->dial);
     thread_pool_destroy (&self->history);
     metadata_backup_destroy (&self->names);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@ struct directory {
     size_t n_keys;
     member_t *members;
     size_t n_members;
+    _Atomic uint32_t failed;
     uint32_t level;
     uint64_t log_time; /* as heard … */
     uint64_t heard_at; /* … at this moment of the monotonic clock */
@@ -130,6 +132,16 @@ member_t *directory_members (directory_t *self, size_t *n)
         memcpy (out, self->members, *n * sizeof *out);
     pthread_mutex_unlock (&self->lock);
     return out;
+}
+
+void directory_set_failed (directory_t *self, uint32_t id)
+{
+    self->failed = id;
+}
+
+uint32_t directory_take_failed (directory_t *self)
+{
+    return atomic_exchange (&self->failed, 0);
 }
 
 /* Under the lock. NOW may be a little older than the last message. */

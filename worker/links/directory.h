@@ -49,6 +49,11 @@ bool directory_member (directory_t *self, uint32_t id, member_t *out);
 /* A copy of all members, returned owned; *N is their number. */
 member_t *directory_members (directory_t *self, size_t *n);
 
+/* Records that a transfer to worker ID has failed, so that it is probed next. */
+void directory_set_failed (directory_t *self, uint32_t id);
+/* Returns and forgets the last such ID, or returns 0. */
+uint32_t directory_take_failed (directory_t *self);
+
 /* Log time as last heard, going on with the monotonic clock NOW; 0 when never heard. It
  * never goes back. */
 void directory_set_log_time (directory_t *self, uint64_t log_time_ns, uint64_t now);

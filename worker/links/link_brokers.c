@@ -64,6 +64,7 @@ static bool apply (broker_link_t *self, const cluster_t *cluster, const keypair_
 {
     bool kept[LINK_BROKERS] = {false}, added = false;
 
+    peer_list_configure (self->peer_list, cluster, keys);
     for (size_t i = 0; i < self->n; i++) {
         peer_t *peer = &self->peers[i];
         const cluster_node_t *node = cluster_broker (cluster, peer->node->name);

@@ -166,6 +166,19 @@ static void trim (broker_link_t *self)
     }
 }
 
+bool changes_current (const broker_link_t *self, const peer_t *peer)
+{
+    for (size_t disk = 0; disk < self->n_disks; disk++) {
+        const position_t *p = &peer->positions[disk];
+
+        if (self->disks[disk].usable && p->state != POSITION_OFF &&
+            (p->state == POSITION_LISTING ||
+             p->acked + UNACKED_MAX < last_change (self, disk)))
+            return false;
+    }
+    return peer->welcomed;
+}
+
 bool changes_known (const broker_link_t *self, size_t disk, uint64_t seq)
 {
     for (size_t i = 0; seq && i < self->n; i++) {

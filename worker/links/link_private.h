@@ -19,6 +19,7 @@
 #include "worker/links/broker_link.h"
 #include "worker/links/hot_list.h"
 #include "worker/links/metadata_backup.h"
+#include "worker/links/peer_check.h"
 #include "worker/links/pulse.h"
 #include "worker/links/sequence.h"
 
@@ -74,6 +75,8 @@ struct broker_link {
     arena_t *arena;
     hot_list_t hot;
     pulse_t *pulse;
+    peer_list_t *peer_list;
+    peer_check_t *peer_check;
     metadata_backup_t *names;
     thread_pool_t *dial;    /* looks names up */
     thread_pool_t *history; /* reads changes and inventories */
@@ -194,6 +197,8 @@ void changes_page (broker_link_t *self, const result_t *page);
 /* Sends what is due to everybody. */
 void changes_feed (broker_link_t *self);
 void changes_stop (peer_t *peer);
+/* Returns true if the broker is connected, and knows all but the latest replicas. */
+bool changes_current (const broker_link_t *self, const peer_t *peer);
 /* Every broker that is there has applied the changes of DISK up to SEQ. */
 bool changes_known (const broker_link_t *self, size_t disk, uint64_t seq);
 void history_work (void *job, void *arg);

@@ -224,6 +224,10 @@ void send_heartbeat (broker_link_t *self, bool all)
     beat.clock_ns = clock_wall ();
     hot_list_fill (&self->hot, &beat);
     link_report_conditions (self, &beat);
+    beat.network = peer_check_report (self->peer_check, self->arena, self->now);
+    for (size_t i = 0; i < self->n; i++)
+        if (changes_current (self, &self->peers[i]))
+            message_add (self->arena, beat.network, brokers, self->peers[i].node->name);
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     env.body_case = DFS__ENVELOPE__BODY_HEARTBEAT;
     env.heartbeat = &beat;

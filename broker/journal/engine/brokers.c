@@ -235,8 +235,9 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     memcpy (known->version, note->bytes + HELLO_SIZE, len);
     known->version[len] = 0;
     size_t at = strlen (known->version) + 1;
-    known->word.missing_workers =
-        len >= at + 8 ? get_le64 (note->bytes + HELLO_SIZE + at) : 0;
+    uint64_t network = len >= at + 8 ? get_le64 (note->bytes + HELLO_SIZE + at) : 0;
+    known->unconnected = (uint32_t)network;
+    known->word.traffic_mbit = (uint32_t)(network >> 32);
     known->word.cannot_restart = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 1;
     known->word.recheck_stalled = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 2;
 }
@@ -281,6 +282,8 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
     known->keys = flags & HELLO_KEYS;
     known->last = last;
     note_program (known, flags, note);
+    if (known->list != list_number (self))
+        known->unconnected = 0;
     check_level (self, known);
     if (id != known->id && id != self->id) {
         log_info ("broker_heard", "peer=%s id=%016llx empty=%d", known->name,
@@ -352,9 +355,9 @@ void brokers_tick (journal_t *self, uint64_t now)
         memcpy (hello + len, self->version, strlen (self->version));
         len += strlen (self->version);
         /* A receiver ignores optional data that is longer than a version. */
-        if ((word.missing_workers || word.cannot_restart || word.recheck_stalled) &&
-            len + 10 < HELLO_SIZE + JOURNAL_VERSION) {
-            put_le64 (hello + len + 1, word.missing_workers);
+        if (len + 10 < HELLO_SIZE + JOURNAL_VERSION) {
+            put_le32 (hello + len + 1, brokers_unconnected (self));
+            put_le32 (hello + len + 5, word.traffic_mbit);
             hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1);
             len += 10;
         }

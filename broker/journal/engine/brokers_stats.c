@@ -82,6 +82,33 @@ static bool is_stalled (journal_t *self, uint64_t now, const journal_member_t *m
     return now > known->progress_at + STALL_MS;
 }
 
+uint32_t brokers_unconnected (journal_t *self)
+{
+    uint32_t bits = 0;
+
+    for (size_t i = 0; self->peers && i < self->n_known; i++)
+        if (strcmp (self->known[i].name, self->name) != 0 &&
+            !peers_connected (self->peers, self->known[i].name))
+            bits |= 1u << i;
+    return bits;
+}
+
+/* Converts positions in the list of brokers to positions among the members. */
+static void fill_unconnected (journal_t *self, journal_stats_t *out, journal_member_t *m)
+{
+    const known_t *from = brokers_known (self, m->name);
+    const uint32_t bits = m->self ? brokers_unconnected (self)
+                          : from  ? from->unconnected
+                                  : 0;
+
+    for (size_t i = 0; bits && i < out->n_members; i++) {
+        const known_t *to = brokers_known (self, out->members[i].name);
+
+        if (to && bits >> (to - self->known) & 1)
+            m->unconnected |= 1u << i;
+    }
+}
+
 void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
 {
     raft_server_info_t s[JOURNAL_MEMBERS];
@@ -114,6 +141,8 @@ void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
         fill_member (self, now, m);
     }
     out->n_members = k;
+    for (size_t i = 0; i < k; i++)
+        fill_unconnected (self, out, &out->members[i]);
 }
 
 uint64_t journal_other_well (const journal_stats_t *stats)

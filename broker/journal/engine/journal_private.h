@@ -64,6 +64,7 @@ typedef struct known {
     uint8_t level; /* highest that its program knows; 0: not heard */
     char version[JOURNAL_VERSION];
     journal_word_t word;
+    uint32_t unconnected; /* its brokers_unconnected, if it has the same list */
     int64_t clock_off; /* ns: its wall clock less ours, at its last hello */
     uint64_t progress;    /* changes when it receives entries or parts of a snapshot */
     uint64_t progress_at; /* ms: when it last did so, or lacked nothing */
@@ -278,5 +279,7 @@ void brokers_ask_replace (journal_t *self, const note_t *note, uint64_t now);
 void brokers_work (journal_t *self, uint64_t now);
 void brokers_answer (journal_t *self, uint64_t cookie, int code, const char *text);
 void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out);
+/* Returns bit I for each broker known[I] to which this broker has no TCP connection. */
+uint32_t brokers_unconnected (journal_t *self);
 
 #endif

@@ -304,6 +304,13 @@ void peers_work (peers_t *self, const zmq_pollitem_t *items)
     want_addresses (self);
 }
 
+bool peers_connected (peers_t *self, const char *name)
+{
+    const peer_t *link = peer_of (self, name);
+
+    return link && link->up;
+}
+
 void peers_send (peers_t *self, const char *name, enum peers_kind kind,
                  const void *bytes, size_t len)
 {

@@ -66,6 +66,8 @@ uint64_t peers_deadline (const peers_t *self);
 /* Handles the events in ITEMS after the poll. */
 void peers_work (peers_t *self, const zmq_pollitem_t *items);
 
+/* Returns true if the connection for sending to broker NAME is established. */
+bool peers_connected (peers_t *self, const char *name);
 /* BYTES are copied. */
 void peers_send (peers_t *self, const char *name, enum peers_kind kind,
                  const void *bytes, size_t len);

@@ -21,6 +21,7 @@ conditions_subject_f conditions_disks;
 conditions_subject_f conditions_hosts;
 conditions_subject_f conditions_keys;
 conditions_subject_f conditions_maintenance;
+conditions_subject_f conditions_network;
 
 /* Marks the muted conditions in LIST, and adds the current mutes to OUT. */
 void conditions_apply_mutes (links_t *links, const condition_list_t *list,

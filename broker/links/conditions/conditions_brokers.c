@@ -97,10 +97,6 @@ static void check_self (links_t *links, const journal_stats_t *journal,
 static void check_peer (links_t *links, const journal_member_t *m,
                         condition_list_t *list)
 {
-    const char *lacks_workers = worker_check_note (&links->check->workers, links, m);
-
-    if (lacks_workers)
-        condition_add (list, COND_BROKER_LACKS_WORKERS, m->name, "%s", lacks_workers);
     if (m->stalled)
         condition_add (list, COND_BROKER_STALLED, m->name,
                        "broker %s is reachable, but makes no progress in storing the "

@@ -23,7 +23,7 @@ void state_check_publish (links_t *links)
                            .full = links->disk_full,
                            .cannot_restart = self->cannot_restart,
                            .recheck_stalled = self->recheck_stalled,
-                           .missing_workers = self->workers.missing,
+                           .traffic_mbit = self->traffic.mbit,
                            .master_key = links->key_word};
 
     if (self->votes.n_own > 0) {
@@ -160,7 +160,8 @@ void state_check_tick (links_t *links)
     const bool was_stalled = self->recheck_stalled;
     self->recheck_stalled = recheck_stalled ();
     self->cannot_restart = recheck_trouble (NULL, 0);
-    if (worker_check_tick (&self->workers, links, &journal) ||
+    const uint32_t traffic = self->traffic.mbit;
+    if (traffic_mbit (&self->traffic, links->now) != traffic ||
         self->cannot_restart != could_not_restart ||
         self->recheck_stalled != was_stalled)
         state_check_publish (links);

@@ -8,11 +8,11 @@
 
 #include "broker/links/context.h"
 #include "broker/links/health/hash_votes.h"
-#include "broker/links/health/worker_check.h"
+#include "common/net/traffic.h"
 
 typedef struct state_check {
     hash_votes_t votes;
-    worker_check_t workers;
+    traffic_t traffic;
     uint8_t hash[16];     /* hash of the namespace after `index` */
     uint64_t index;       /* last applied entry */
     uint64_t proposed_at; /* monotonic time of the last proposal of a hash */

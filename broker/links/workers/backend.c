@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/links/health/network.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/membership/upgrade.h"
 #include "broker/links/transport/dispatch.h"
@@ -257,6 +258,7 @@ static void register_worker (links_t *self, conn_t *conn, const job_t *job,
     map_put (self->clients->senders, conn->sender, conn);
     map_put (self->workers, conn->worker, conn);
     locality_peer_address (conn->fd, conn->address);
+    network_hello (self, conn, hello->incarnation);
 }
 
 int backend_hello (links_t *self, conn_t *conn, job_t *job)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/links/conditions/node_reports.h"
+#include "broker/links/health/network.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
@@ -72,6 +73,7 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     for (size_t i = 0; i < in->n_stores && i < CORE_STORES; i++)
         add_usage (in->stores[i], out);
     links_step (self, &event);
+    network_heartbeat (self, in);
     if (in->report)
         node_reports_store (
             self, registry_worker_by_id (self->registry, in->worker)->name, in->report);

@@ -1,0 +1,43 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="The network probes distinguish a saturated link from a slow one"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "${srcdir:-.}/t/lib/hosts.sh"
+. "${srcdir:-.}/t/health/network.sh"
+
+site_client 1 120
+floods=
+flood () { # HOST listen|connect
+    ip netns exec "$hosts_prefix-$1" python3 "$srcdir/t/lib/flood.py" "$2" 10.88.0.2 >"$2.out" 2>&1 &
+    floods="$floods $!"
+}
+stop_floods () {
+    for flood_pid in $floods; do kill "$flood_pid"; done
+    floods=
+}
+cleanup stop_floods
+shows () {
+    client status --check | grep -E "$1"
+}
+
+test_expect_success HOSTS 'three workers run on their own hosts' '
+    site_up 4 && on 1 dfs-cluster init "$S" --service-directory none --host 10.88.0.1 \
+        --workers-on 10.88.0.1,10.88.0.2,10.88.0.3 && patient h1/cluster.cfg && on 1 dfs-cluster apply "$S"
+'
+test -n "$hosts_n" && port_speed 2 250mbit && test_set_prereq LINE
+
+test_expect_success LINE 'a link that another program saturates raises no condition' '
+    flood 2 listen && wait_until 10 grep ready listen.out && flood 4 connect &&
+    ! wait_at_most 30 shows "NETWORK_|PORT_CLOSED" &&
+    host_run sw tc -s qdisc show dev p2 | grep "dropped [1-9]"
+'
+
+test_expect_success LINE 'the same load does not hide a slow port' '
+    port_speed 2 100mbit && wait_until 30 shows "NETWORK_SLOW \(10.88.0.2\)" && stop_floods
+'
+
+test_expect_success HOSTS 'the nodes stop cleanly' '
+    on 1 dfs-cluster stop "$S" && site_clean 1 2 3
+'
+
+test_done
