@@ -32,7 +32,8 @@ test_expect_success 'a mute for one worker does not hide another' '
     health mute worker_Dead w1 --for 1h >out && grep "1 muted, 1 not muted" out && dead_are w2 &&
     test_expect_code 1 dfs-client status --check && status_says "WORKER_DEAD .*muted until" &&
     test_expect_code 5 health unmute --user anna WORKER_DEAD w1 &&
-    health mute WORKER_DEAD --for 1h && wait_until 60 dfs-client status --check &&
+    health mute WORKER_DEAD --for 1h && health mute REPAIR_PAUSED --for 1h &&
+    wait_until 60 dfs-client status --check && health unmute REPAIR_PAUSED &&
     health unmute worker_dead && dead_are "w1 w2" && dfs-client admin audit >audit &&
     grep "admin health mute WORKER_DEAD w1 --for 1h" audit && grep "admin health unmute WORKER_DEAD$" audit
 '
@@ -54,7 +55,7 @@ test_expect_success 'mutes survive a failover and a restart' '
 
 test_expect_success 'a disk is muted by its own name or by that of its worker' '
     cluster_make two --workers 1 --replicas 1 && patient &&
-    sed -i "s|^ *data = data/w1\$|&\n        data = second|" two/cluster.cfg && dfs-worker --node w1 --format two/second &&
+    sed -i "s|^ *data = data/w1\$|&, second|" two/cluster.cfg && dfs-worker --node w1 --format "$PWD/two/second" &&
     dfs-cluster start two && mv two/second two/moved && wait_until 60 status_says "DISK_MISSING.*second" &&
     health mute DISK_MISSING w --for 1h -q && health mute DISK_MISSING w1:1 --for 1h | grep " 0 muted" &&
     health mute DISK_MISSING w1:2 --for 1h | grep " 0 not muted" && health unmute DISK_MISSING &&

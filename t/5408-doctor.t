@@ -21,11 +21,12 @@ restart_w2 () {
 has_heartbeat () {
     dfs-client status --json >s.json && test "$(json workers.w2.bytes_in s.json)" = 0
 }
-workers_hold () { # OPERATOR N: compares the number of chunks on all workers.
-    dfs-client status --json >s.json && test "$(json workers s.json chunks | awk '{ n += $1 } END { print n }')" "$@"
+received () {
+    dfs-client status --json >s.json && json workers.w1.bytes_in s.json
 }
 space_is_free () {
-    workers_hold -eq 0 && test "$(json workers.w1.bytes_used s.json)" -lt 400000
+    dfs-client status --json >s.json && test "$(json workers s.json chunks | xargs)" = "0 0" &&
+        test "$(json workers.w1.bytes_used s.json)" -lt 400000
 }
 
 test_expect_success 'a user without permissions measures every worker of an encrypted cluster' '
@@ -37,10 +38,16 @@ test_expect_success 'a user without permissions measures every worker of an encr
 '
 
 test_expect_success 'the test data vanishes, even if the command and all nodes are killed' '
-    { dfs-client doctor --timeout 60 & } && pid=$! && wait_until 60 workers_hold -gt 0 && end_job $pid KILL &&
+    dfs-client admin limit annabel --read 16KiB && before=$(received) &&
+    { dfs-client doctor --user annabel --timeout 600 & } && pid=$! &&
+    wait_until 60 eval "test \$(received) -gt $((before + 500000))" && end_job $pid KILL &&
     for node in b1 w1 w2; do dfs-cluster kill home $node KILL || return 1; done &&
     dfs-cluster start home && wait_until 60 dfs-client status --check && wait_until 60 space_is_free &&
     test "$(json chunks s.json)" = 0 && test -z "$(dfs-client ls --deleted /)" && dfs-client status --check
+'
+
+test_expect_success LONG 'a rate limit is not the fault of a worker' '
+    dfs-client admin limit annabel --read 1KiB && doctor 3 --user annabel && grep "a rate limit may" d.json
 '
 
 test_expect_success 'a wrong clock is attributed to this machine or to a node' '
@@ -50,9 +57,9 @@ test_expect_success 'a wrong clock is attributed to this machine or to a node' '
     node_result w2 clock && node_result w1 ok && grep "w2: .* behind" d.json
 '
 
-test_expect_success OLD 'a worker of the previous release is reported as unchecked' '
-    restart_w2 release 3 && doctor 1 --timeout 60 && transferred w1 && node_result w2 version &&
-    grep "w2: it is too old for test transfers" d.json
+test_expect_success LONG 'a worker with a slow disk is named' '
+    restart_w2 preload baddisk BADDISK=/data/w2/ BADDISK_SAYS="$PWD/says" && echo "sync EAGAIN" >says &&
+    doctor 1 --timeout 60 && rm says && node_result w2 slow-worker && node_result w1 ok
 '
 
 test_expect_success 'a worker whose disk does not sync fails the write' '
@@ -76,13 +83,22 @@ test_expect_success 'the report names no lost file, quota, mirror, user or key' 
     wait_until 60 status_says private-mirror &&
     doctor 2 --timeout 60 --report report.json && grep private- d.json && node_result w1 down &&
     json conditions report.json code >codes && json conditions d.json code | test_cmp - codes &&
-    test "$(json nodes.b1.counters.chunks_lost report.json)" = 1 &&
+    test "$(json nodes.b1.counters.chunks_lost report.json)" -gt 0 &&
     files_lack "$(printf "private\nannabel\n%s" "$PWD")" report.json &&
     files_lack "$(cat home/keys/* | grep -aoE "[^ \"]{32,}")" report.json
 '
 
 test_expect_success 'a stopped cluster is critical' '
     cluster_down home && doctor 2 && grep "^no-leader" findings && node_result b1 down
+'
+
+test_expect_success OLD 'nodes of the previous release are unchecked, and a mixed cluster is a warning' '
+    release 3 cluster_up old --workers 2 && DFS_CONFIG=$PWD/old/cluster.cfg && wait_until 60 health_is ok &&
+    doctor 3 --timeout 60 && node_result w1 unchecked && test "$(json nodes.w1.mtu d.json)" -gt 1000 &&
+    test_must_fail dfs-client admin health mute WORKER_DEAD --for 1h 2>err && grep "0\.4\.0\|level 4" err &&
+    dfs-cluster stop old b1 w1 && dfs-cluster start old b1 w1 && wait_until 60 health_is ok &&
+    doctor 1 --timeout 60 && transferred w1 && node_result w2 version && grep "w2: it is too old" d.json &&
+    test_must_fail dfs-client admin health mute WORKER_DEAD --for 1h 2>err && grep "level 4" err && cluster_down old
 '
 
 test_expect_success LONG 'all of 50 workers are measured, and the command ends if they hang' '

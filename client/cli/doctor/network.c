@@ -8,7 +8,10 @@
 #include "common/units.h"
 
 #define OTHER_PORTS_MS    1500 /* a firewall may hide the ports that only nodes use */
-#define LOSSY_RETRANSMITS 3    /* about 1% of the packets of a measurement */
+#define BURSTS_MIN 5 /* if none of them loses packets */
+#define BURSTS_MAX 12
+#define LOSSY_BURSTS 4
+#define LOSSY_RETRANSMITS 3    /* about 1% of the packets of a burst */
 
 static void check_name (const doctor_t *self, doctor_node_t *node)
 {
@@ -140,28 +143,31 @@ static bool is_slow (const net_path_t *path)
 
 static void check_link (const doctor_t *self, doctor_node_t *node)
 {
-    int slow = 0, lossy = 0;
+    int bursts = 0, slow = 0, lossy = 0;
 
-    for (int i = 0; i < DOCTOR_ATTEMPTS && (slow == i || lossy == i); i++) {
+    for (int i = 0; i < (lossy ? BURSTS_MAX : BURSTS_MIN) && doctor_has_time (self, node); i++) {
         net_path_t path;
 
-        if (!doctor_has_time (self, node))
-            return;
-        if (probe (self, node, true, &path) != NET_OK) {
-            doctor_fault (node, FAULT_UNCHECKED,
-                          "the test of the link was inconclusive");
-            return;
-        }
+        if (probe (self, node, true, &path) != NET_OK)
+            continue;
         node->path = path;
+        bursts++;
         slow += is_slow (&path);
         lossy += path.retransmits >= LOSSY_RETRANSMITS;
+        if (slow == DOCTOR_ATTEMPTS && slow == bursts) {
+            doctor_fault (node, FAULT_SLOW_LINK, "about %u Mbit/s", (path.capacity_kbit + 500) / 1000);
+            return;
+        }
+        if (lossy == LOSSY_BURSTS) {
+            doctor_fault (node, FAULT_LOSS, "%d of %d bursts had losses", lossy, bursts);
+            return;
+        }
+        /* Further bursts to another site would take too long. */
+        if (path.rtt_us >= NET_LOCAL_US && !lossy)
+            return;
     }
-    if (slow == DOCTOR_ATTEMPTS)
-        doctor_fault (node, FAULT_SLOW_LINK, "about %u Mbit/s",
-                      (node->path.capacity_kbit + 500) / 1000);
-    else if (lossy == DOCTOR_ATTEMPTS)
-        doctor_fault (node, FAULT_LOSS, "%u retransmissions in a short burst",
-                      node->path.retransmits);
+    if (bursts < DOCTOR_ATTEMPTS)
+        doctor_fault (node, FAULT_UNCHECKED, "the test of the link was inconclusive");
 }
 
 /* The measurements run one at a time, because they share the link of this machine. */
