@@ -4,6 +4,7 @@ test_description="dfs-client doctor tests every node, leaves nothing behind, and
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
 . "$srcdir/t/lib/releases.sh"
+. "$srcdir/t/lib/bucket.sh"
 . "$srcdir/t/lib/doctor.sh"
 
 test -z "${DFS_LONG-}" || test_set_prereq LONG
@@ -90,6 +91,12 @@ test_expect_success 'the report names no lost file, quota, mirror, user or key' 
 
 test_expect_success 'a stopped cluster is critical' '
     cluster_down home && doctor 2 && grep "^no-leader" findings && node_result b1 down
+'
+
+test_expect_success 'a cluster without security, with a draining worker and a bucket, has no findings' '
+    s3_start && cluster_up c --security none && add_bucket cold && dfs-client admin drain w3 &&
+    wait_until 60 dfs-client status --check && doctor 0 --timeout 60 && transferred w1 w2 w3 &&
+    node_result cold ok && objects_are 0 && cluster_down c && s3_stop
 '
 
 test_expect_success OLD 'nodes of the previous release are unchecked, and a mixed cluster is a warning' '

@@ -44,6 +44,7 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
     const Dfs__Member *member = registry_worker_by_id (self->registry, w->member.id);
     if (member && member->has_key)
         message_set (out, key, member->key);
+    message_set (out, sealed_port, w->member.sealed_port); /* may change at a restart */
     message_set (out, drained, w->drained);
     message_set (out, behind, w->behind);
     message_set (out, flaps, w->flaps);

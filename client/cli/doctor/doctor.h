@@ -91,6 +91,8 @@ typedef struct doctor {
 void doctor_add_brokers (doctor_t *self);
 /* Chooses the best status, and adds the remaining nodes from it. */
 void doctor_add_members (doctor_t *self);
+/* Returns true if NODE is the leader according to its own status. */
+bool doctor_leads (const doctor_node_t *node);
 void doctor_clear (doctor_t *self);
 /* Records a fault, or extends its details. These become part of the report, so they
  * must not contain any text of an error. */

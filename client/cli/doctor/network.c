@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks the network between this machine and the nodes. */
+#include <poll.h>
 #include <string.h>
 
 #include "client/cli/doctor/doctor.h"
@@ -8,10 +9,11 @@
 #include "common/units.h"
 
 #define OTHER_PORTS_MS    1500 /* a firewall may hide the ports that only nodes use */
-#define BURSTS_MIN 5 /* if none of them loses packets */
-#define BURSTS_MAX 12
-#define LOSSY_BURSTS 4
-#define LOSSY_RETRANSMITS 3    /* about 1% of the packets of a burst */
+#define STATUS_POLL_MS    200
+#define BURSTS_MIN        5 /* if none of them loses packets */
+#define BURSTS_MAX        12
+#define LOSSY_BURSTS      4
+#define LOSSY_RETRANSMITS 3 /* about 1% of the packets of a burst */
 
 static void check_name (const doctor_t *self, doctor_node_t *node)
 {
@@ -111,6 +113,35 @@ static int request_status (dfs_t *dfs, doctor_node_t *node)
     return 0;
 }
 
+/* A worker that has just connected has not reported its clock and its ports yet. */
+static bool lacks_heartbeats (const doctor_node_t *node)
+{
+    const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
+
+    for (size_t i = 0;
+         reply->has_clock_ns && doctor_leads (node) && i < reply->n_workers; i++)
+        if (strcmp (reply->workers[i]->state, "up") == 0 &&
+            !reply->workers[i]->has_clock_received_ns)
+            return true;
+    return false;
+}
+
+static int await_status (const doctor_t *self, dfs_t *dfs, doctor_node_t *node)
+{
+    const uint64_t end = clock_mono () + self->options.timeout_ms * MS;
+    int rc;
+
+    while ((rc = request_status (dfs, node)) == 0 && lacks_heartbeats (node) &&
+           clock_mono () < end) {
+        dfs_status_clear (&node->status);
+        dfs__envelope__free_unpacked (node->reply, NULL);
+        node->reply = NULL;
+        node->version = NULL;
+        poll (NULL, 0, STATUS_POLL_MS);
+    }
+    return rc;
+}
+
 static void check_session (const doctor_t *self, doctor_node_t *node)
 {
     dfs_options_t options = self->options;
@@ -119,7 +150,7 @@ static void check_session (const doctor_t *self, doctor_node_t *node)
         return;
     options.stale = true;
     dfs_t *dfs = client_open_broker (&options, node->name, &node->error);
-    if (!dfs || request_status (dfs, node) < 0)
+    if (!dfs || await_status (self, dfs, node) < 0)
         doctor_fault (node, FAULT_HANDSHAKE, "%s", dfs ? "no status" : "no session");
     dfs_close (&dfs);
 }
@@ -145,7 +176,8 @@ static void check_link (const doctor_t *self, doctor_node_t *node)
 {
     int bursts = 0, slow = 0, lossy = 0;
 
-    for (int i = 0; i < (lossy ? BURSTS_MAX : BURSTS_MIN) && doctor_has_time (self, node); i++) {
+    for (int i = 0;
+         i < (lossy ? BURSTS_MAX : BURSTS_MIN) && doctor_has_time (self, node); i++) {
         net_path_t path;
 
         if (probe (self, node, true, &path) != NET_OK)
@@ -155,11 +187,13 @@ static void check_link (const doctor_t *self, doctor_node_t *node)
         slow += is_slow (&path);
         lossy += path.retransmits >= LOSSY_RETRANSMITS;
         if (slow == DOCTOR_ATTEMPTS && slow == bursts) {
-            doctor_fault (node, FAULT_SLOW_LINK, "about %u Mbit/s", (path.capacity_kbit + 500) / 1000);
+            doctor_fault (node, FAULT_SLOW_LINK, "about %u Mbit/s",
+                          (path.capacity_kbit + 500) / 1000);
             return;
         }
         if (lossy == LOSSY_BURSTS) {
-            doctor_fault (node, FAULT_LOSS, "%d of %d bursts had losses", lossy, bursts);
+            doctor_fault (node, FAULT_LOSS, "%d of %d bursts had losses", lossy,
+                          bursts);
             return;
         }
         /* Further bursts to another site would take too long. */

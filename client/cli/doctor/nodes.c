@@ -158,17 +158,24 @@ static void add_worker (doctor_t *self, const Dfs__WorkerStatus *worker)
     node->clock_error_ns = self->source->clock_error_ns;
 }
 
-/* The leader's own status is the best, and then that of a broker that knows a leader.
- */
-static int rank (const doctor_node_t *node)
+/* The quality of a broker's status. */
+enum rank { RANK_NONE, RANK_NO_LEADER, RANK_FOLLOWER, RANK_LEADER };
+
+static enum rank rank (const doctor_node_t *node)
 {
     if (!node || !node->reply)
-        return 0;
+        return RANK_NONE;
     const Dfs__ClusterStatusReply *reply = node->reply->cluster_status_reply;
     for (size_t i = 0; i < reply->n_brokers; i++)
         if (strcmp (reply->brokers[i]->role, "leader") == 0)
-            return strcmp (reply->brokers[i]->name, node->name) == 0 ? 3 : 2;
-    return 1;
+            return strcmp (reply->brokers[i]->name, node->name) == 0 ? RANK_LEADER
+                                                                     : RANK_FOLLOWER;
+    return RANK_NO_LEADER;
+}
+
+bool doctor_leads (const doctor_node_t *node)
+{
+    return rank (node) == RANK_LEADER;
 }
 
 void doctor_add_members (doctor_t *self)

@@ -64,17 +64,19 @@ static void print_nodes (const doctor_t *self)
         add_text (table, doctor_node_result (node));
     }
     table_destroy (&table);
-    putchar ('\n');
+    printf ("this machine runs dfs %s\n\n", dfs_version ());
 }
 
 static void print_transfers (const doctor_t *self)
 {
     table_t *table = table_new ("lrrrr", stdout);
+    bool buckets = false;
 
     table_row (table, "WORKER", "WRITE LATENCY", "READ LATENCY", "WRITE", "READ", NULL);
     for (size_t i = 0; i < self->n_nodes; i++) {
         const doctor_node_t *node = self->nodes[i];
 
+        buckets |= node->worker && node->worker->bucket;
         if (!node->worker || node->worker->bucket)
             continue;
         add_text (table, node->name);
@@ -87,6 +89,9 @@ static void print_transfers (const doctor_t *self)
         add_value (table, node->read_rate, 1, (double)node->read_rate / MIB, " MiB/s");
     }
     table_destroy (&table);
+    if (buckets)
+        puts ("note: workers with a bucket get no test data, because clients do not "
+              "write to them");
     if (self->rate_limited)
         puts ("note: a rate limit may have lowered the throughput");
     putchar ('\n');
