@@ -49,6 +49,7 @@ struct metadata_backup {
     uint64_t replaced;     /* the index of PATH while PART is written, or 0 */
     uint64_t retry;        /* the last delay after a failure; 0 after a success */
     uint64_t initial_size; /* file size when the backup was completed or resumed */
+    uint64_t synced_size;
 };
 
 /* --- the file --- */
@@ -59,6 +60,7 @@ static void close_file (metadata_backup_t *self)
     if (self->fd >= 0)
         io_close (self->fd);
     self->fd = -1;
+    self->synced_size = 0;
 }
 
 static int begin_file (metadata_backup_t *self, dfs_error_t *err)
@@ -138,8 +140,11 @@ static int set_aside_unreadable (metadata_backup_t *self, dfs_error_t *err)
 /* Syncs the backup. A new backup then replaces the previous file. */
 static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 {
-    int rc = io_fdatasync (self->fd, err);
+    /* Even a sync without new data would wake an idle disk. */
+    const uint64_t size = backup_written (self->backup);
+    int rc = size == self->synced_size ? DFS_OK : io_fdatasync (self->fd, err);
 
+    self->synced_size = rc < 0 ? 0 : size;
     if (rc < 0 || self->complete)
         return rc;
     if (self->unreadable)

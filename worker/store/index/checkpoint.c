@@ -168,6 +168,7 @@ void index_thaw (index_t *self, bool written)
 {
     if (!written)
         return; /* still frozen: the next write tries again */
+    self->quarantined_from = 0;
     entry_table_clear (self->cold);
     change_log_free (&self->cold_log);
     self->position = self->cold_position;

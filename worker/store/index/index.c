@@ -385,6 +385,8 @@ static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
     MDB_val k, v;
     int n = 0;
     rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
+    if (rc == MDB_NOTFOUND || (rc == 0 && k.mv_size == ROW_LEN))
+        self->quarantined_from = rc == 0 ? get_be64 (k.mv_data) : UINT64_MAX;
     for (; rc == 0 && n < (int)max; rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT)) {
         if (k.mv_size != ROW_LEN)
             continue;
@@ -407,6 +409,9 @@ static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
 int index_expired (index_t *self, uint64_t before, copykey_t *keys, entry_t *entries,
                    size_t max, dfs_error_t *err)
 {
+    /* Each LMDB reader writes to the lock file, which would keep an idle disk awake. */
+    if (before <= self->quarantined_from)
+        return 0;
     INDEX_GUARDED (self, err, expired_stored (self, before, keys, entries, max, err));
 }
 

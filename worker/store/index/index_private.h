@@ -39,6 +39,7 @@ struct index {
     bool usage_unsaved; /* USAGE was counted at the open, and needs a checkpoint */
     uint64_t first_seq; /* of the changes that are kept */
     uint64_t cold_first_seq;
+    uint64_t quarantined_from; /* no stored quarantine began earlier; 0: not known */
 };
 
 /* Adds ENTRY to the usage counters (SIGN 1) or removes it (SIGN -1), if it is live.
