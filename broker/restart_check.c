@@ -54,6 +54,8 @@ static int check (void *arg, dfs_error_t *err)
     }
     if (recheck_host_mount (dir, &self->device, err) < 0)
         return RECHECK_RESTART;
+    if (recheck_file_system (path, err) < 0)
+        return err->code;
     cluster_t *fresh = node_files_check (self->cluster, "broker", name, err);
     if (!fresh)
         return err->code;

@@ -174,6 +174,17 @@ int recheck_access (const char *dir, const char *const *names, dfs_error_t *err)
     return DFS_OK;
 }
 
+int recheck_file_system (const char *path, dfs_error_t *err)
+{
+    const int fd = open (path, O_WRONLY | O_CLOEXEC);
+
+    if (fd >= 0)
+        close (fd);
+    else if (errno == EROFS || errno == EIO)
+        return fail_errno (err, "cannot write to %s", path);
+    return DFS_OK;
+}
+
 /* Returns the length of the mount point at the start of FIELD if PATH is at or below
  * it, and 0 otherwise. The kernel escapes white space and backslashes in octal. */
 static size_t match_mount_point (const char *field, const char *path)

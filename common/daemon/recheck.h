@@ -39,6 +39,10 @@ uint64_t recheck_inode (const char *dir, const char *name);
 /* Fails unless this process can read and write DIR, and those of the NAMES in it that
  * exist. NAMES ends with NULL, or is NULL. */
 int recheck_access (const char *dir, const char *const *names, dfs_error_t *err);
+/* Fails if the file system has become read-only or has shut down after an error. Newer
+ * kernels reveal that only to a writer, so the function opens the file PATH for
+ * writing. That causes no I/O, but it releases POSIX locks on the file. */
+int recheck_file_system (const char *path, dfs_error_t *err);
 /* The sandbox of a systemd unit keeps a file system that the host has unmounted. This
  * function fails if the host no longer has DIR on the device that the first call stored
  * in *DEVICE, which starts as 0. */

@@ -12,14 +12,14 @@ replicated () {
 
 # File permissions apply to the nodes, even if root runs the test.
 unprivileged () {
-    configure --replicas 3 "$@" && as_mortal dfs-cluster start "$PWD/c" && launch
+    configure --replicas 3 "$@" && as_mortal dfs-cluster start "$PWD/c" b1 w1 && launch
 }
 
 # Gives w1 a second disk, which is an ext4 file system on ./disk.
 second_disk () {
     truncate -s 64M disk.img && mounts_loop "$PWD/disk.img" "$PWD/disk" -e remount-ro && configure &&
-        sed -i "s|^ *data = data/w1\$|&\n        data = ../disk/w1|" c/cluster.cfg &&
-        dfs-worker --node w1 --format c/../disk/w1 && launch
+        sed -i "s|^ *data = data/w1\$|&, ../disk/w1|" c/cluster.cfg &&
+        mkdir disk/w1 && dfs-worker --node w1 --format "$PWD/c/../disk/w1" && launch
 }
 
 fill_disk () {
@@ -47,6 +47,11 @@ find_damage () {
     flip_bits w1 && dfs-client admin scrub w1 && wait_until 30 test -e c/data/w1/last-damage && dfs-cluster restart c w1
 }
 
+# The replicas of a deleted volume count as damage.
+scrub_until_clean () {
+    wait_until 30 status_says DAMAGE_FOUND && dfs-client admin scrub w1
+}
+
 # bucket REPLICAS: /file has moved to the bucket of the worker "cold".
 bucket () {
     s3_start && configure --replicas "$1" && sed -i "s/history = .*/history = 1s\n    upload-timeout = 3s\n    reclaim-grace = 3s/" c/cluster.cfg &&
@@ -59,12 +64,13 @@ replace_bucket_directory () {
 
 # The cluster stays at format level 3, so that a worker of release 3 can join it.
 release_3_cluster () {
-    release 3 configure && cp c/cluster.cfg new.cfg && sed "/^alarm/,\$d" new.cfg | tee c/old.cfg >c/cluster.cfg &&
+    export DFS_CONFIG="$PWD/c/cluster.cfg" && release 3 configure &&
+        cp c/cluster.cfg new.cfg && sed "/^alarm/,\$d" new.cfg | tee c/old.cfg >c/cluster.cfg &&
         release 3 launch && dfs-cluster stop c && cp new.cfg c/cluster.cfg && launch
 }
 
 start_old_worker () {
-    dfs-cluster stop c w1 && { release 3 dfs-worker --config "$PWD/c/old.cfg" --node w1 2>>c/logs/w1.log & }
+    dfs-cluster stop c w1 && { "$(release_prefix 3)/bin/dfs-worker" --config "$PWD/c/old.cfg" --node w1 2>>c/logs/w1.log & }
 }
 
 key_command () {

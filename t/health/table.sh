@@ -101,7 +101,7 @@ row DISK_FULL 'second_disk' 'fill_disk' 'rm disk/filler' object=w1:2 needs=MOUNT
 row DISK_READ_ONLY 'second_disk' 'echo 1 >"/sys/fs/ext4/$(mounts_device disk)/trigger_fs_error"' \
     'repair_disk && printed restart' object=w1:2 needs=MOUNTS,EXT4ERR
 row DISK_STALLED 'configure --replicas 3 && with_bad_disk' 'hang_write' 'rm fault' object=w1
-row DISK_FAILING 'replicated' 'rm c/data/w1/volumes/*.vol' 'printed restart' object=w1
+row DISK_FAILING 'replicated' 'rm c/data/w1/volumes/*.vol' 'printed restart && scrub_until_clean' object=w1
 row DISK_MISSING 'replicated' 'rm -r c/data/w1' 'printed stop && printed replace "replace=replace --go"' object=w1
 row DISK_MISSING.unmounted 'second_disk' 'umount -l disk' 'mount -o loop disk.img disk' object=w1:2 needs=MOUNTS manual
 row DISK_INDEX_DAMAGED 'replicated' 'rm -r c/data/w1/index' 'printed restart' object=w1
@@ -119,7 +119,7 @@ row RESTART_WOULD_FAIL.permission 'unprivileged' 'chmod 400 c/data/w1/index/data
 row RESTART_WOULD_FAIL.database 'cluster --brokers 3' 'pick_follower && mv c/data/$follower/namespace/data.mdb .' \
     'mv data.mdb c/data/$follower/namespace'
 row RESTART_UNCHECKED 'cluster --brokers 3' 'pick_follower && hang_label $follower' 'release_label'
-row NODE_UNCHECKED 'release_3_cluster' 'start_old_worker' 'printed restart' object=w1 needs=OLD
+row NODE_UNCHECKED 'release_3_cluster' 'start_old_worker' 'end_job $! && printed restart' object=w1 needs=OLD
 
 row MASTER_KEY_IN_MEMORY 'cluster --encrypt' 'dfs-client admin encryption new-key >c/keys/master-key' \
     'printed recover FILE=init.out' object=b1

@@ -7,7 +7,7 @@ add_disks () {
     host_add_disk "$1" /mnt/a && host_add_disk "$1" /mnt/b
 }
 has_note () {
-    dfs-client status | grep "note: .*$1"
+    dfs-client status | grep "$1"
 }
 
 test_expect_success 'a rotation of the master key needs no chown, and survives a reboot' '
@@ -22,7 +22,8 @@ test_expect_success 'a rotation of the master key needs no chown, and survives a
 test_expect_success 'unreadable files degrade the health, and apply repairs them' '
     root_on store1 chown root /etc/dfs/keys/master-key && root_on store2 chmod 0 /etc/dfs/cluster.cfg &&
     root_on store3 rm /etc/dfs/keys/worker-w3_secret &&
-    for node in b1 b2 w2 w3; do wait_until 30 has_note "$node: a restart would fail" || return 1; done &&
+    wait_until 30 has_note "b1: .*only in memory" &&
+    for node in b2 w2 w3; do wait_until 30 has_note "$node: a restart would fail" || return 1; done &&
     health_is degraded && ws dfs-cluster apply office && wait_until 30 healthy
 '
 
@@ -34,6 +35,12 @@ test_expect_success 'the journal selects the unchanged lines by priority' '
 test_expect_success 'a worker uses a second disk that is mounted late' '
     writer_start && root_on store2 "sed -i \"/mnt.b/s/nofail/noauto/\" /etc/fstab" && host_reboot store2 &&
     wait_until 60 has_note "w2: /mnt/b" && root_on store2 mount /mnt/b && wait_until 60 healthy && writer_check
+'
+
+test_expect_success 'a worker releases a disk that the host has unmounted, and uses it when it is back' '
+    root_on store2 umount -l /mnt/b && wait_until 30 has_note "DISK_MISSING.*w2: /mnt/b" &&
+    root_on store2 journalctl -t dfs-worker | grep "the host has unmounted" &&
+    root_on store2 mount /mnt/b && wait_until 60 healthy && writer_check
 '
 
 test_expect_success 'a worker notices that the content of a disk was deleted' '

@@ -89,7 +89,7 @@ static void check_scrub (const broker_link_t *self, condition_list_t *list, size
         return;
     if (disk->damaged_at && days_since (disk->damaged_at) < DAMAGE_DAYS)
         add (self, list, i, COND_DAMAGE_FOUND,
-             "damaged replicas were found (see chunk_damaged in the log)");
+             "replicas were damaged or missing (see the log of the worker)");
     if (disk->chunks > 0 && disk->scrubbed_at &&
         days_since (disk->scrubbed_at) >= SCRUB_OVERDUE_DAYS) {
         snprintf (text, sizeof text, "no scrub has been completed for %u days",
@@ -105,7 +105,8 @@ static void check_backup (broker_link_t *self, condition_list_t *list)
 
     if (self->names && metadata_backup_fails (self->names, &err))
         condition_add (list, COND_METADATA_BACKUP_OLD, name,
-                       "worker %s cannot update its metadata backup: %s", name, err.text);
+                       "worker %s cannot update its metadata backup: %s", name,
+                       err.text);
 }
 
 /* Brokers keep only the start of a long report, so the scrubs come last. */

@@ -117,6 +117,9 @@ void disk_watch (disk_t *self)
     const uint64_t index = recheck_inode (self->dir, INDEX_FILE);
     const bool index_gone = index ? index != self->index_inode : errno == ENOENT;
     long missing = 0;
+    char path[PATH_SIZE];
+    dfs_error_t err;
+    const int rc = recheck_file_system (path_of (self, "dfs-lock", path), &err);
 
     if (atomic_exchange (&self->damage_found, false))
         self->damaged_at = touch (self, DAMAGE_FILE);
@@ -127,6 +130,8 @@ void disk_watch (disk_t *self)
         self->volumes_changed = missing < 0 ? 0 : changed;
     }
     pthread_mutex_lock (&self->lock);
+    if (rc < 0)
+        disk_fail (self, rc, err.text);
     if (missing > 0)
         disk_fail (self, DFS_EIO, "a volume file was deleted");
     if (index_gone && self->condition == CONDITION_OK) {

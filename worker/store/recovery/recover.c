@@ -338,8 +338,7 @@ int disk_recover (disk_t *disk, dfs_error_t *err)
         log_warn ("index_rebuild", "disk=%s why=%s", disk->dir,
                   pos.batch ? "ahead-of-volumes" : "absent-or-incomplete");
         if (pos.batch)
-            snprintf (disk->trouble, sizeof disk->trouble,
-                      "the newest volume file was missing or truncated at startup");
+            disk->damage_found = true; /* the newest volume is missing or truncated */
         rc = start_over (disk, err);
         pos = (position_t){.next_seq = 1};
     }
@@ -416,10 +415,7 @@ int disk_report_missing (disk_t *disk, dfs_error_t *err)
             break;
     }
     if (lost)
-        snprintf (disk->trouble, sizeof disk->trouble,
-                  "%llu chunks were missing at startup: a volume file is missing or "
-                  "truncated",
-                  (unsigned long long)lost);
+        disk->damage_found = true;
     pthread_mutex_unlock (&disk->lock);
     free (keys);
     free (entries);
