@@ -13,7 +13,7 @@ test_expect_success 'the reference is current (make update-conditions writes it)
     "$srcdir/scripts/conditions" >expected && test_cmp expected "$srcdir/doc/reference/conditions.md"
 '
 
-for row in WORKER_DEAD NO_QUORUM; do
+for row in WORKER_DEAD NO_QUORUM DISK_MISSING MASTER_KEY_IN_MEMORY GATEWAY_DOWN; do
     test_expect_success "$row appears in each interface, and its remedy clears it" '
         { HEALTH_ROW=$row HEALTH_BUSY=1 builddir=$builddir bash "$srcdir/t/health/row.t" >out 2>&1 || ! sed "s/^/# /" out >&5; }
     '
