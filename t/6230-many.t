@@ -118,8 +118,9 @@ test_expect_success 'a cluster without workers is a map of the others' '
     cluster_down map && DFS_CONFIG=$own
 '
 
+# The local cluster is degraded, because its mirror has no daemon.
 test_expect_success 'a silent cluster holds up nobody, and says why' '
-    cluster_down away && wait_until 30 clusters_say "away *unreachable" "away: ." "home (local) *ok" && cat out && row_is away.health silent
+    cluster_down away && wait_until 30 clusters_say "away *unreachable" "away: ." "home (local) *degraded" && cat out && row_is away.health silent
 '
 
 test_expect_success 'it stops' 'cluster_down home'
