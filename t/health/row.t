@@ -59,7 +59,7 @@ field_of_condition () { # KEY
     json conditions seen/status.json code "$1" objects | grep -m 1 "^$code .*${object:+\"$object\"}" | sed 's/^[^ ]* //; s/ \[\(".*"\)\?\]$//'
 }
 save_remedy () {
-    field_of_condition remedy >remedy && test -s remedy && echo "# $(field_of_condition text). $(cat remedy)" >&5 &&
+    field_of_condition remedy >remedy && test -s remedy && field_of_condition text >shown && echo "# $(cat shown). $(cat remedy)" >&5 &&
         case ,$except, in *,text,*) ;; *) grep -F "remedy: $(cat remedy)" seen/status.txt ;; esac
 }
 # A restart can hide a condition until its delay has passed again.
