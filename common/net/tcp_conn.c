@@ -31,6 +31,13 @@ uint16_t tcp_conn_local_port (int fd)
                                                                 : 0;
 }
 
+void tcp_conn_defer_accept (int fd)
+{
+    const int seconds = 3;
+
+    setsockopt (fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds);
+}
+
 void tcp_conn_shutdown (int fd)
 {
     shutdown (fd, SHUT_RDWR);

@@ -13,6 +13,9 @@
 bool tcp_conn_bytes_read (int fd, uint64_t *bytes);
 /* Returns the local port of FD, or 0 if it has none. */
 uint16_t tcp_conn_local_port (int fd);
+/* Lets the listening socket FD ignore a new connection until it sends data, or for
+ * some seconds. */
+void tcp_conn_defer_accept (int fd);
 /* Shuts down both directions of FD, so that its owner sees a closed connection. */
 void tcp_conn_shutdown (int fd);
 

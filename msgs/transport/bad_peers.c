@@ -4,6 +4,7 @@
 
 #include "common/log.h"
 #include "common/net/peername.h"
+#include "common/net/tcp_conn.h"
 #include "common/units.h"
 #include "msgs/transport/bad_peers.h"
 #include "msgs/transport/sock.h"
@@ -70,6 +71,10 @@ void bad_peers_event (bad_peers_t *self, const char *socket_name,
                       const struct sock_event *event, uint64_t now)
 {
     switch (event->event) {
+    case ZMQ_EVENT_LISTENING:
+        /* A probe (tcp_probe.h) from an overloaded host sends its reset late. */
+        tcp_conn_defer_accept (event->value);
+        break;
     case ZMQ_EVENT_ACCEPTED:
         on_accept (self, event->value);
         break;

@@ -36,7 +36,7 @@ typedef struct bad_peers {
 #define BAD_PEERS_EVENTS                                                               \
     (ZMQ_EVENT_ACCEPTED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |     \
      ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |           \
-     ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)
+     ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_LISTENING)
 
 /* Processes a monitor event. Pass every event, in order. A zeroed bad_peers_t is ready
  * for use. SOCKET_NAME identifies the socket in the log. */

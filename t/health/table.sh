@@ -83,6 +83,8 @@ row PORT_CLOSED 'rack 1 1,2,3' 'firewall add 2 9010' \
     'only "PORT_CLOSED (w2)" && firewall del 2 9010' object=w2 needs=HOSTS
 row PORT_CLOSED.streams 'rack 1 1,2,3' 'firewall add 2 20000-20999' \
     'only "PORT_CLOSED (w2)" && firewall del 2 20000-20999' object=w2 needs=HOSTS
+row PORT_CLOSED.local 'rack 1 1,1' 'host_run 1 sh -c "ip rule add pref 9 lookup local && ip rule del pref 0" && firewall add 1 9011' \
+    'only "PORT_CLOSED (w2)" && firewall del 1 9011' object=w2 needs=HOSTS
 row PORT_CLOSED.clients 'rack 1,2,3 1,2,3' 'firewall add 3 9000' \
     'only "PORT_CLOSED (b3)" && firewall del 3 9000' object=b3 needs=HOSTS
 row NETWORK_MTU 'rack 1 1,2,3' 'port_mtu 2 1400' \

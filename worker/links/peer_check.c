@@ -105,14 +105,14 @@ static void set_fault (peer_check_t *self, probed_peer_t *peer, enum path_fault 
     }
 }
 
-/* Returns true if PEER has an address on another host. An address is kept while it
+/* Returns true if PEER has an address. An address is kept while it
  * works, so that an idle cluster sends no DNS queries. */
 static bool resolve (peer_check_t *self, probed_peer_t *peer)
 {
     addresses_t found = {.n = 1};
 
     if (peer->address[0] && peer->fault == PATH_OK)
-        return !peer->local;
+        return true;
     int rc = resolve_peer (peer->node.host, burst_port (peer), found.all[0], ADDRESS_TEXT,
                            RESOLVE_MS, NULL);
     if (rc < 0) {
@@ -121,10 +121,8 @@ static bool resolve (peer_check_t *self, probed_peer_t *peer)
         return false;
     }
     memcpy (peer->address, found.all[0], ADDRESS_TEXT);
-    peer->local = addresses_find_local (&found) != NULL;
-    if (peer->local)
-        set_fault (self, peer, PATH_OK, 0);
-    return !peer->local;
+    peer->local |= addresses_find_local (&found) != NULL;
+    return true;
 }
 
 static size_t count_ports (const probed_peer_t *peer)
@@ -140,7 +138,7 @@ static bool is_closed (const peer_check_t *self, const probed_peer_t *peer,
     /* A firewall may keep workers from the client ports, but then from all of them. */
     if (is_broker (peer) && target->port == peer->node.port) {
         for (size_t i = 0; i < self->n_peers; i++)
-            if (self->peers[i].serves_clients)
+            if (self->peers[i].serves_clients && !self->peers[i].local)
                 return true;
         return false;
     }
@@ -268,7 +266,7 @@ static bool needs_burst (const peer_check_t *self, const probed_peer_t *peer)
         if (!is_broker (&self->peers[i]) && self->peers[i].open &&
             strcmp (self->peers[i].address, peer->address) == 0)
             return false;
-    return peer->open && !peer->wrong_mtu;
+    return peer->open && !peer->local && !peer->wrong_mtu;
 }
 
 static probed_peer_t *choose_peer (peer_check_t *self)

@@ -125,9 +125,10 @@ probed_peer_t *peer_list_update (peer_list_t *self, directory_t *directory, size
         const member_t *node =
             at < n_workers ? &workers[at] : &self->settings->brokers[at - n_workers];
 
-        if (node->port == 0 || strcmp (node->host, workers[own].host) == 0)
+        if (node->port == 0 || cluster_is_loopback (node->host))
             continue;
         fill_peer (self, node, &peers[*n]);
+        peers[*n].local |= strcmp (node->host, workers[own].host) == 0;
         map_put (by_name, name_key (node->name), &peers[(*n)++]);
     }
     map_destroy (&self->by_name, NULL);

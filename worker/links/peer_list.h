@@ -17,7 +17,7 @@ typedef struct probed_peer {
     member_t node;        /* a broker has the ID 0 and its first port */
     uint16_t stream_port; /* one of a worker's stream ports, or 0 */
     char address[ADDRESS_TEXT]; /* empty until the host name is resolved */
-    bool local;                 /* the node runs on this host */
+    bool local;                 /* it runs on this host, and gets no bursts */
 
     /* The results of the connection attempts. */
     enum path_fault fault;
