@@ -17,7 +17,7 @@ b1_leads () {
 firewall () {
     firewall_verb=$1 firewall_host=$2
     shift 2
-    host_run "$firewall_host" ip rule "$firewall_verb" ipproto tcp sport "$@" blackhole
+    host_run "$firewall_host" ip rule "$firewall_verb" pref 1 ipproto tcp sport "$@" blackhole
 }
 
 # port_speed HOST RATE, port_mtu HOST BYTES: configures the host's port on the switch.
