@@ -38,7 +38,8 @@ test -n "$severity" || error "the condition $code is not declared"
 row_limit=30
 test -z "$HEALTH_BUSY" || row_limit=
 
-case $needs in *HOSTS*) test -z "$MOUNTS_READY" || . "$srcdir/t/lib/hosts.sh" ;; esac
+# The names of the hosts would be invalid in other mount namespaces, so they stay private.
+case $needs in *HOSTS*) test -n "$MOUNTS_READY" && mount --mkdir -t tmpfs none /run/netns && . "$srcdir/t/lib/hosts.sh" ;; esac
 case $needs in *MOUNTS* | *EXT4ERR*) mounts_prereq && cleanup mounts_down ;; esac
 command -v promtool >/dev/null && test_set_prereq PROMTOOL
 test -n "$HEALTH_BROWSER" && CHROMIUM=$(command -v chromium) && export CHROMIUM &&
