@@ -98,7 +98,8 @@ X (CONVERSION_BLOCKED, WARNING, NONE, 0,
    "Start or add the workers that the policy needs, free space, or change the policy.")
 X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
    "If one host failed, the others would lack the space to replace its replicas.",
-   "Add disks or workers, or delete data.")
+   "Delete data, or add disks or workers. The space of the largest host does not "
+   "count, so spread new space over several hosts.")
 
 /* --- maintenance --- */
 
