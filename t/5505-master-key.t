@@ -67,7 +67,14 @@ test_expect_success 'the recovery key replaces a lost master key' '
 
 test_expect_success 'a command provides the key' '
     mv c/keys/master-key secret && echo "cat ../secret" >c/key.sh && cluster_key master-key-command "sh key.sh" &&
-    restart c && readable && key_status_is source command
+    restart c && readable && key_status_is source command &&
+    dfs-broker --dump-config >dump && files_lack master-key-recheck dump
+'
+
+test_expect_success 'the command is repeated, so a key that it no longer prints is reported' '
+    cluster_key master-key-recheck 1s && restart c && readable && mv secret away &&
+    wait_until 30 key_status_is brokers.b1.only_in_memory true && readable &&
+    mv away secret && wait_until 30 key_status_is brokers.b1.only_in_memory false
 '
 
 test_expect_success 'a command that fails or hangs is reported and retried' '

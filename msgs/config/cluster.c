@@ -41,7 +41,7 @@ static const schema_key_t cluster_keys[] = {
      NULL},
     {"master-key-command", SCHEMA_TEXT, offsetof (draft_t, c.master_key_command), NULL,
      0, 0, NULL},
-    /* cluster_dump omits the last two keys unless needed, for older releases. */
+    /* cluster_dump omits the last two keys at their defaults, for older releases. */
     {"master-key-recheck", SCHEMA_DURATION, offsetof (draft_t, c.master_key_recheck_ns),
      "15s", 0, 0, NULL},
     {"master-key-timeout", SCHEMA_DURATION, offsetof (draft_t, c.master_key_timeout_ns),
@@ -428,10 +428,12 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     digest_hex (self->id, sizeof self->id, id);
     draft_t draft = {.c = *self, .id = id};
     fprintf (file, "cluster\n");
-    const size_t omitted = self->master_key_timeout_ns ? 0
-                           : self->master_key_command  ? 1
-                                                       : 2;
-    schema_print (cluster_keys, COUNT (cluster_keys) - omitted, &draft, 4, file);
+    const size_t always = COUNT (cluster_keys) - 2;
+    schema_print (cluster_keys, always, &draft, 4, file);
+    if (self->master_key_recheck_ns != 15 * SEC)
+        schema_print (cluster_keys + always, 1, &draft, 4, file);
+    if (self->master_key_timeout_ns)
+        schema_print (cluster_keys + always + 1, 1, &draft, 4, file);
     for (size_t i = 0; i < COUNT (sections); i++) {
         if (sections[i].keys == alarm_keys && !self->alarm_command)
             continue; /* older releases refuse this section */
