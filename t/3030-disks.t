@@ -20,7 +20,7 @@ untroubled () {
 test_expect_success 'without a mark it is left out and named; the other disk serves and takes' '
     { dfs-worker --node w1 >w1.log 2>&1 & echo $! >w1.pid; } &&
     wait_until 60 worker_is w1 up && wait_until 60 troubled &&
-    wait_until 10 grep -q "disk_left_out.*w1b" w1.log && dfs-client status | grep -q "^note: w1: .*w1b" &&
+    wait_until 10 grep -q "disk_left_out.*w1b" w1.log && dfs-client status | grep -q "^warning DISK_.* w1: .*w1b" &&
     random_file two 8000000 2 && dfs-client put two /two && dfs-client get /two back &&
     cmp two back && end_job "$(cat w1.pid)"
 '

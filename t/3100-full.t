@@ -35,7 +35,7 @@ fill () {
     return 1
 }
 called_full () {
-    condition_is w1 full && health_is degraded && dfs-client status >text && grep "w1" text | grep -q full
+    condition_is w1 full && health_is critical && dfs-client status >text && grep "w1" text | grep -q full
 }
 test_expect_success MOUNTS 'it fills: a put that finds no second place fails and leaves nothing; the worker is called full' '
     fill && test $n -ge 8 && wait_until 60 called_full && test_expect_code 3 dfs-client stat /f$i && all_there $n

@@ -63,7 +63,7 @@ test_expect_success EXT4ERR 'what it has is still read, and is soon on two other
 '
 
 test_expect_success EXT4ERR 'the second disk of w2 fails: it alone is left out, w2 goes on' '
-    break_disk 2 && puts_until left_out && wait_until 60 worker_is w2 up && wait_until 60 condition_is w2 ok && dfs-client status | grep "^note: w2: .*w2b"
+    break_disk 2 && puts_until left_out && wait_until 60 worker_is w2 up && wait_until 60 condition_is w2 ok && dfs-client status | grep "^warning DISK_.* w2: .*w2b"
 '
 
 test_expect_success EXT4ERR 'what only it had is made anew from other copies' '

@@ -21,11 +21,11 @@ repaired () {
         test "$(json repair.waiting s.json)" -eq 0 && test "$(json repair.queued s.json)" -eq 0 && test "$(json repair.active s.json)" -eq 0
 }
 troubled () { # WORD: in what status says of w1
-    dfs-client status >text && grep "^note: w1: " text | grep -q "$1"
+    dfs-client status >text && grep "^warning DISK_.* w1: " text | grep -q "$1"
 }
 
 untroubled () {
-    dfs-client status >text && ! grep -q "^note: w1: .*w1b" text
+    dfs-client status >text && ! grep -q "^warning DISK_.* w1: .*w1b" text
 }
 
 test_expect_success 'a second worker process on the same directories is refused, the first goes on' '

@@ -23,10 +23,10 @@ test_expect_success FREEZE 'three workers, one on a file system that can be froz
 '
 
 slow () {
-    dfs-client status >text && grep "^note: w1: " text | grep -q slow
+    dfs-client status >text && grep "^warning DISK_.* w1: " text | grep -q slow
 }
 quick () {
-    dfs-client status >text && ! grep "^note: w1: " text | grep -q slow
+    dfs-client status >text && ! grep "^warning DISK_.* w1: " text | grep -q slow
 }
 # Read-only while it is slow, failing when it has been for half a minute.
 passed_over () {

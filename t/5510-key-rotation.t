@@ -61,7 +61,7 @@ for state in none announced rewrapping rewrapping none; do
         dfs-client mkdir --encrypt managed /during$step && dfs-client put small /during$step/ &&
         if test $step -ge 2; then cp printed recovery; fi &&
         if test $state = rewrapping; then
-            status_says "rotation of the master key is not finished" && ! key_status_is keys_to_rewrap 0
+            wait_until 30 status_says "rotation of the master key is not finished" && ! key_status_is keys_to_rewrap 0
         fi &&
         dfs-client admin encryption rotate && finished && ! key_status_is master_key $old
     '

@@ -64,8 +64,11 @@ static void add (const broker_link_t *self, condition_list_t *list, size_t disk,
                  enum condition_code code, const char *text)
 {
     const char *name = self->config.node->name;
-    Dfs__Condition *c = condition_add (list, code, name, "%s: %s: %s", name,
-                                       self->disks[disk].dir, text);
+    const char *dir = self->disks[disk].dir;
+    Dfs__Condition *c =
+        strstr (text, dir)
+            ? condition_add (list, code, name, "%s: %s", name, text)
+            : condition_add (list, code, name, "%s: %s: %s", name, dir, text);
     char object[128];
 
     snprintf (object, sizeof object, "%s:%zu", name, disk + 1);
