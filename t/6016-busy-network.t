@@ -6,16 +6,6 @@ test_description="The network probes distinguish a saturated link from a slow on
 . "${srcdir:-.}/t/health/network.sh"
 
 site_client 1 120
-floods=
-flood () { # HOST listen|connect
-    ip netns exec "$hosts_prefix-$1" python3 "$srcdir/t/lib/flood.py" "$2" 10.88.0.2 >"$2.out" 2>&1 &
-    floods="$floods $!"
-}
-stop_floods () {
-    for flood_pid in $floods; do kill "$flood_pid"; done
-    floods=
-}
-cleanup stop_floods
 shows () {
     client status --check | grep -E "$1"
 }
@@ -39,7 +29,7 @@ test_expect_success HOSTS 'a node does not log a connection attempt whose reset 
 test -n "$hosts_n" && port_speed 2 250mbit && test_set_prereq LINE
 
 test_expect_success LINE 'a link that another program saturates raises no condition' '
-    flood 2 listen && wait_until 10 grep ready listen.out && flood 4 connect &&
+    saturate 2 4 24 &&
     ! wait_at_most 30 shows "NETWORK_|PORT_CLOSED" &&
     host_run sw tc -s qdisc show dev p2 | grep "dropped [1-9]"
 '

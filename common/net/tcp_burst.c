@@ -27,6 +27,12 @@
 #define SLICES_MIN 6 /* for a measurement */
 #define TIMEOUT_NS (1800 * MS)
 
+/* A burst below this speed was held up by the network, and not by the receiver, if it
+ * has lost this many packets or has waited in a queue. */
+#define CONGESTED_KBIT   10000
+#define CONGESTED_LOSSES 3
+#define CONGESTED_US     5000
+
 typedef struct burst {
     int fd;
     size_t sent, total;
@@ -129,9 +135,16 @@ static void compute_speeds (burst_t *self, uint64_t start, net_path_t *path)
         continue;
     while (acked < SLICES && self->acked_at[acked] > start)
         acked++;
-    if (acked < SLICES_MIN)
+    if (acked == SLICES)
+        path->throughput_kbit = kbit (self->total, self->acked_at[acked - 1] - start);
+    else if (count_acked (self) < self->sent && self->total > SLICE)
+        path->throughput_kbit = kbit (count_acked (self), clock_wall () - start);
+    /* The intervals are then few, and the recovery of lost packets distorts them. */
+    if (path->throughput_kbit < CONGESTED_KBIT &&
+        (path->retransmits >= CONGESTED_LOSSES || path->rtt_us >= CONGESTED_US))
+        path->capacity_kbit = path->throughput_kbit;
+    if (path->capacity_kbit || acked < SLICES_MIN)
         return;
-    path->throughput_kbit = kbit (acked * SLICE, self->acked_at[acked - 1] - start);
     /* The first half opens the congestion window and uses up the allowance of a traffic
      * shaper. An interval does not count if this thread has delayed the slice. */
     for (size_t i = acked / 2; i < acked; i++)

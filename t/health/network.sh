@@ -29,6 +29,21 @@ port_mtu () {
     host_run sw ip link set "p$1" mtu "$2"
 }
 
+# saturate HOST OTHER CONNECTIONS: fills the path between two hosts until stop_floods.
+saturate () {
+    flood "$1" listen "10.88.0.$1" "$3" && wait_until 10 grep ready listen.out && flood "$2" connect "10.88.0.$1" "$3"
+}
+flood () {
+    ip netns exec "$hosts_prefix-$1" python3 "$srcdir/t/lib/flood.py" "$2" "$3" "$4" >"$2.out" 2>&1 &
+    floods="$floods $!"
+}
+stop_floods () {
+    for flood_pid in $floods; do end_job "$flood_pid"; done
+    floods=
+}
+floods=
+cleanup stop_floods
+
 # only SUMMARY: the check names exactly these conditions and objects.
 only () {
     dfs-client status --check >check.out

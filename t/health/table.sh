@@ -93,6 +93,8 @@ row NETWORK_SLOW 'rack 1,2,3 1,2,3' 'port_speed 2 100mbit' \
     'only "NETWORK_SLOW (10.88.0.2)" && port_speed 2 1gbit' object=10.88.0.2 needs=HOSTS
 row NETWORK_SLOW.broker 'rack 1 2,3,4' 'port_speed 1 10mbit' \
     'only "NETWORK_SLOW (10.88.0.1)" && port_speed 1 1gbit' object=10.88.0.1 needs=HOSTS
+row NETWORK_SLOW.saturated 'rack 1 1,2,3' 'port_speed 2 10mbit && saturate 2 5 2' \
+    'stop_floods && port_speed 2 1gbit' object=10.88.0.2 needs=HOSTS
 row WORKER_DUPLICATE 'rack 1 1,2,3' 'start_clone' \
     'grep "10.88.0.1.* and .*10.88.0.5" shown && stop_clone' object=w1 needs=HOSTS
 

@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Saturates both directions of a link until it is killed: flood.py listen|connect ADDRESS."""
+"""Saturates both directions of a link until it is killed: flood.py listen|connect ADDRESS CONNECTIONS."""
 
 import socket
 import sys
 import threading
 
-CONNECTIONS = 24
+CONNECTIONS = int(sys.argv[3])
 BUFFER = bytearray(1 << 20)
 
 

@@ -227,6 +227,9 @@ static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
     publish_faults (self);
     if (result != NET_OK)
         return;
+    /* A peer counts as distant while all of its round trips have included a queue, so
+     * the first pass over the peers is quick. */
+    self->hurry |= !peer->rtt_us && path.rtt_us;
     if (!peer->rtt_us || path.rtt_us < peer->rtt_us)
         peer->rtt_us = path.rtt_us;
     if (peer->rtt_us >= NET_LOCAL_US)
