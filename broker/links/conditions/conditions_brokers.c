@@ -41,6 +41,9 @@ static void check_quorum (links_t *links, const Dfs__ClusterStatusReply *out,
                        "no quorum: only %zu of %zu voting brokers are reachable, and a "
                        "majority is needed",
                        up, voters);
+    if (links->role == JOURNAL_LEADER && !links->leads)
+        condition_add (list, COND_CHUNKS_UNCHECKED, NULL,
+                       "the new leader is still applying the metadata log");
     if (links->role == JOURNAL_LEADER)
         return;
     if (leader)

@@ -9,6 +9,8 @@
 #include "broker/links/status/status.h"
 #include "broker/links/workers/backend.h"
 #include "msgs/features.h"
+#include "msgs/health/condition.h"
+#include "msgs/path.h"
 
 #define STATUS_NOTES           64
 #define REBALANCE_NOTE_SECONDS 600 /* how long a finished rebalance is shown */
@@ -121,13 +123,21 @@ static void note_locks (links_t *self, Dfs__ClusterStatusReply *out)
     }
 }
 
+/* Clients print notes as they are, but a condition can quote any file name. */
+static char *printable (links_t *self, const char *text)
+{
+    char shown[4 * CONDITION_TEXT_MAX];
+
+    return links_strdup (self, path_escape (text, strlen (text), shown, sizeof shown));
+}
+
 void status_notes (links_t *self, const mail_totals_t *mail,
                    Dfs__ClusterStatusReply *out)
 {
     const core_status_t *core = &mail->core;
 
     for (size_t i = 0; i < out->n_conditions; i++)
-        status_add_note (self, out, out->conditions[i]->text);
+        status_add_note (self, out, printable (self, out->conditions[i]->text));
     note_metadata (self, out);
     note_locks (self, out);
     if (core->surplus > 0)
