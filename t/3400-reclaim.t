@@ -82,7 +82,7 @@ test_expect_success 'a namespace of before holds it; an operator lets it go on' 
     random_file later 32000000 later && dfs-client put later /later && dfs-cluster stop "$PWD/c" &&
     rm -rf c/data/b1 && cp -r b1.before c/data/b1 && dfs-cluster start "$PWD/c" &&
     wait_until 60 reclaim_is held true && dfs-client admin reclaim status >r.txt && grep -q "^reclaim is paused:" r.txt &&
-    dfs-client status >s.txt && grep -q "note: reclaim is paused" s.txt && dfs-client get /keep - | cmp - keep &&
+    dfs-client status >s.txt && grep -q "RECLAIM_PAUSED .*: reclaim is paused" s.txt && dfs-client get /keep - | cmp - keep &&
     dfs-client admin reclaim resume && wait_until 10 reclaim_is held false && wait_until 90 copies_below 40 &&
     dfs-client get /keep - | cmp - keep
 '

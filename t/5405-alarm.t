@@ -37,25 +37,30 @@ test_expect_success 'logrotate makes every node continue in a new file, which "l
 '
 
 test_expect_success 'a dead worker is a warning even after repair' '
-    dfs-cluster kill c w1 && wait_until 60 alarm_says "^DFS WARNING.*: worker w1 is dead$" &&
-    test "$(json health seen.json) $(json nodes.w1 seen.json)" = "ok dead" && check_says 1 "w1 is dead" && dfs-client status
+    dfs-cluster kill c w1 && wait_until 60 alarm_says "^DFS WARNING.*: WORKER_DEAD (w1)$" &&
+    test "$(json health seen.json) $(json nodes.w1 seen.json)" = "ok dead" && check_says 1 "WORKER_DEAD (w1)" && dfs-client status
 '
 
 test_expect_success 'the example commands deliver a mail and a webhook' '
     receive smtp && "$srcdir/etc/alarm/alarm-mail" root@localhost "smtp://127.0.0.1:$(cat port)" --noproxy "*" <seen.json &&
-    wait $sink && grep "^Subject: DFS WARNING.*w1 is dead" received && grep chunks_lost received &&
+    wait $sink && grep "^Subject: DFS WARNING.*WORKER_DEAD (w1)" received && grep chunks_lost received &&
     receive http && "$srcdir/etc/alarm/alarm-webhook" "http://127.0.0.1:$(cat port)" --noproxy "*" <seen.json &&
-    wait $sink && json text received | grep "w1 is dead"
+    wait $sink && json text received | grep "WORKER_DEAD (w1)"
+'
+
+test_expect_success 'a mute ends the alarm, which still lists the condition' '
+    dfs-client admin health mute WORKER_DEAD w1 --for 1h && wait_until 60 alarm_says "^DFS OK.*1 muted" &&
+    test "$(json conditions.0.code seen.json)" = WORKER_DEAD && dfs-client admin health unmute WORKER_DEAD
 '
 
 test_expect_success 'unreadable files are critical, and the recovery is reported' '
-    dfs-cluster kill c w2 && dfs-cluster kill c w3 && wait_until 60 alarm_says "^DFS CRITICAL.*unreadable" &&
-    check_says 2 unreadable && dfs-cluster start c && wait_until 60 alarm_says "^DFS OK"
+    dfs-cluster kill c w2 && dfs-cluster kill c w3 && wait_until 60 alarm_says "^DFS CRITICAL.*CHUNKS_UNAVAILABLE" &&
+    check_says 2 CHUNKS_UNAVAILABLE && dfs-cluster start c && wait_until 60 alarm_says "^DFS OK"
 '
 
 test_expect_success 'the remaining brokers report the loss of the leader and of the quorum' '
-    first=$(who_leads) && dfs-cluster kill c $first && wait_until 60 alarm_says "^DFS WARNING.*broker $first is down" &&
-    dfs-cluster kill c "$(who_leads)" && wait_until 60 alarm_says "^DFS CRITICAL.*no leader" && check_says 2 "^DFS CRITICAL"
+    first=$(who_leads) && dfs-cluster kill c $first && wait_until 60 alarm_says "^DFS WARNING.*BROKER_DOWN ($first)" &&
+    dfs-cluster kill c "$(who_leads)" && wait_until 60 alarm_says "^DFS CRITICAL.*NO_QUORUM" && check_says 2 "^DFS CRITICAL"
 '
 
 test_expect_success 'a removed broker that starts again sends no alarm' '
