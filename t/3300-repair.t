@@ -105,7 +105,7 @@ some_lost () {
 test_expect_success 'chunks without a live copy: critical, their files are listed, exit 7; they heal when a worker is back' '
     dfs-client cp /big /big-too &&
     kill -KILL $(for n in w1 w2 w3; do cluster_pid c $n; done) &&
-    wait_until 30 status_has health critical && test "$(json chunks_lost status.json)" -gt 0 &&
+    wait_until 30 status_says "^critical CHUNKS_UNAVAILABLE" && status_has health critical && test "$(json chunks_lost status.json)" -gt 0 &&
     wait_until 30 lost_files -ge 2 && test "$(json lost_files.0 status.json)" = /big &&
     test "$(json lost_files.1 status.json)" = /big-too && dfs-client status >s.txt &&
     grep -q "^lost: [0-9]* files" s.txt && grep -q "^  /big-too$" s.txt &&

@@ -52,7 +52,7 @@ test_expect_success 'alone it refuses with the reason, and still says how it is'
     dfs-cluster init "$PWD/a" --base-port 0 --brokers 1 --workers 1 --replicas 1 && start_on_disk a &&
     DFS_CONFIG=$PWD/a/cluster.cfg && export DFS_CONFIG && wait_until 60 health_is ok && put_n=0 && put_new && dfs-client status &&
     echo sync hang >hang && { dfs-client put --timeout 2 file /late; true; } && wait_until 60 said "broker b1: the metadata disk is not responding" && cat text &&
-    grep "its statistics are [0-9]* s old" text && grep "  [12] files, 1 directories" text && health_is degraded &&
+    grep "its statistics are [0-9]* s old" text && grep "  [12] files, 1 directories" text && health_is critical &&
     test_expect_code 6 dfs-client stat --timeout 2 /f1 2>err && cat err && grep "metadata disk of broker b1 is not responding" err
 '
 

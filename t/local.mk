@@ -13,7 +13,7 @@ AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; 
 	builddir='$(abs_top_builddir)'; export builddir;
 # The files that wait longest for timers start first, so that the others run meanwhile.
 LONGEST_TESTS = \
-	t/6016-busy-network.t \
+	t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t \
 	t/6250-mid-round.t t/3400-reclaim.t t/6550-room.t \
 	t/3500-codes.t t/3501-code-faults.t

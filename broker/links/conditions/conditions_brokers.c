@@ -26,7 +26,7 @@ static void check_quorum (links_t *links, const Dfs__ClusterStatusReply *out,
             condition_add (list, COND_BROKER_DOWN, b->name, "broker %s is down%s",
                            b->name,
                            up == voters / 2 + 1
-                               ? ": if one more fails, the cluster loses its quorum"
+                               ? links_printf (links, "; %zu of %zu voting brokers are up: if one more fails, the cluster loses its quorum", up, voters)
                                : "");
         else if (!b->voter)
             condition_add (

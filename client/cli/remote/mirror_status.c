@@ -310,6 +310,34 @@ json_t *mirror_status_stuck (const dfs_status_t *status)
     return array;
 }
 
+static const char *stuck_reason (const mirror_record_t *tree)
+{
+    if (tree->fenced)
+        return "another cluster became the primary while this cluster was unreachable";
+    if (!tree->is_primary && clock_wall () <= tree->time_ns + STALE_AFTER)
+        return NULL;
+    return link_is_absent (tree) ? "no dfs-link is running for this mirror"
+                                 : tree->error;
+}
+
+json_t *mirror_status_stuck_records (dfs_t *dfs)
+{
+    json_t *array = json_array ();
+    mirror_records_t trees;
+
+    if (mirror_records_load (dfs, &trees, NULL) < 0) /* the user may lack permission */
+        return array;
+    for (size_t i = 0; i < trees.n; i++) {
+        const char *why = stuck_reason (&trees.all[i]);
+        if (why)
+            json_array_append_new (array, json_pack ("{s:o, s:o}", "path",
+                                                     out_text (trees.all[i].path),
+                                                     "trouble", out_text (why)));
+    }
+    mirror_records_clear (&trees);
+    return array;
+}
+
 /* --- the command --- */
 
 int verb_trees (int argc, char **argv)

@@ -16,5 +16,8 @@ const char *mirror_status_state (const mirror_record_t *tree);
 /* Returns the conditions in STATUS that name a mirror or a primary, as the JSON array
  * "trees_stuck". The caller owns the array. */
 json_t *mirror_status_stuck (const dfs_status_t *status);
+/* Builds the same array from the records, for a leader before release 4, which does not
+ * check mirrors. */
+json_t *mirror_status_stuck_records (dfs_t *dfs);
 
 #endif

@@ -18,6 +18,32 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
+#include "msgs/features.h"
+
+static bool has_old_leader (const dfs_status_t *status, const node_versions_t *programs)
+{
+    for (size_t i = 0; i < status->n_brokers; i++)
+        for (size_t k = 0; k < programs->n; k++)
+            if (strcmp (status->brokers[i].role, "leader") == 0 &&
+                strcmp (status->brokers[i].name, programs->all[k].node) == 0)
+                return programs->all[k].level < FEATURE_NODE_REPORTS;
+    return false;
+}
+
+/* Returns the stuck mirrors under a leader of an earlier release. As that release's
+ * client did, it makes them a warning in STATUS, which owns the health. */
+static json_t *check_old_mirrors (dfs_t *dfs, dfs_status_t *status)
+{
+    dfs_health_t *health = (dfs_health_t *)(uintptr_t)dfs_status_health (status);
+    json_t *stuck = mirror_status_stuck_records (dfs);
+
+    if (json_array_size (stuck) > 0 && strcmp (status->health, "ok") == 0) {
+        snprintf (status->health, sizeof status->health, "degraded");
+        health->state = DFS_SEVERITY_WARNING;
+        health->summary = "DFS WARNING - a mirror is stuck (see 'dfs-client trees')";
+    }
+    return stuck;
+}
 
 int verb_status (int argc, char **argv)
 {
@@ -34,17 +60,22 @@ int verb_status (int argc, char **argv)
     node_versions_t programs;
     node_versions_query (dfs, &programs,
                          &err); /* the rest is worth showing without them */
+    const bool old = has_old_leader (&status, &programs);
+    json_t *stuck = old ? check_old_mirrors (dfs, &status) : mirror_status_stuck (&status);
     if (check)
         exit_status = check_print_status (&status);
     else if (tool_common.json) {
         json_t *o = out_status_json (&status);
         node_versions_add_json (&programs, o);
-        json_object_set_new (o, "trees_stuck", mirror_status_stuck (&status));
+        json_object_set (o, "trees_stuck", stuck);
         out_json (o);
     } else {
         out_status (&status);
         node_versions_print (&programs);
+        if (old && json_array_size (stuck) > 0)
+            puts ("note: a mirror is stuck (see 'dfs-client trees')");
     }
+    json_decref (stuck);
     node_versions_clear (&programs);
     dfs_status_clear (&status);
     dfs_close (&dfs);
