@@ -152,6 +152,7 @@ SHELL_TESTS += \
 	t/6295-private.t \
 	t/6296-mirror-admin.t \
 	t/6297-mirror-safety.t \
+	t/6298-mirror-old-leader.t \
 	t/6500-past.t \
 	t/6510-restore.t \
 	t/6520-snapshots.t \
