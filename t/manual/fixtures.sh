@@ -30,5 +30,5 @@ ssh () {
 }
 
 healthy () {
-    dfs-client status --json | grep -q '"health": *"ok"'
+    dfs-client status --json | grep '"health": *"ok"' >/dev/null
 }
