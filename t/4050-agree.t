@@ -56,16 +56,21 @@ test_expect_success LONG 'the leader itself has other records: it finds that by 
     wait_until 60 said "metadata of broker $b differs from that of the other brokers" && test "$(leader)" != $b && files_go_on && mend $b
 '
 
+only_clock_is_wrong () {
+    dfs-client status --check | grep ": CLOCK_WRONG (b1) |"
+}
+
 # Overwritten a moment ago: what nothing refers to any more, but for the past.
 test_expect_success LONG 'a leader whose clock is not that of the others prunes nothing, and says so' '
-    dfs-cluster stop c b1 && with_clock 3600 dfs-cluster start c b1 && wait_until 60 health_is ok &&
+    dfs-cluster stop c b1 && with_clock 3600 dfs-cluster start c b1 && wait_until 60 only_clock_is_wrong &&
     dfs-client admin brokers transfer b1 && wait_until 60 said "clock of broker b1 is 3[56][0-9]* s ahead of the other brokers" &&
     random_file big 200000 1 && dfs-client put big /big && random_file big 200000 2 && dfs-client put big /big &&
     ! wait_at_most 5 freed && dfs-client cat /big >out && cmp big out && health_is degraded && files_go_on
 '
 
 test_expect_success LONG 'one whose clock is right does it' '
-    dfs-client admin brokers transfer b2 && wait_until 60 freed && wait_until 60 health_is ok && ! said "clock of broker"
+    dfs-client admin brokers transfer b2 && wait_until 60 freed && wait_until 60 only_clock_is_wrong &&
+    dfs-cluster restart c b1 && wait_until 60 health_is ok && ! said "clock of broker"
 '
 
 test_expect_success 'the brokers agree at the end' '

@@ -165,9 +165,19 @@ void doctor_check_network (const doctor_t *self, doctor_node_t *node)
             steps[i](self, node);
 }
 
-/* A link to another site may be slow by design. */
+/* Returns true near 10 or 100 Mbit/s. */
+static bool is_ethernet_speed (uint32_t kbit)
+{
+    return (kbit > 7000 && kbit < 12000) || (kbit > 70000 && kbit < 120000);
+}
+
+/* A link to another site may be slow by design. Losses slow down any link, so they
+ * point to a slow port only at a speed that a port can negotiate. */
 static bool is_slow (const net_path_t *path)
 {
+    if (path->retransmits >= LOSSY_RETRANSMITS &&
+        !is_ethernet_speed (path->capacity_kbit))
+        return false;
     return path->capacity_kbit > 0 && path->capacity_kbit < NET_SLOW_KBIT &&
            path->rtt_us < NET_LOCAL_US;
 }
