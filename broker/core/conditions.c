@@ -104,16 +104,18 @@ static void check_repair (const core_status_t *s, condition_list_t *list)
 }
 
 /* LOCATION is that of any worker, and serves as an example. */
-static void check_placement (const core_status_t *s, const char *location, condition_list_t *list)
+static void check_placement (const core_status_t *s, const char *location,
+                             condition_list_t *list)
 {
     for (size_t level = 0, len = 0; level < CORE_DOMAIN_LEVELS; level++) {
         if (location[len])
             len += 1 + strcspn (location + len + 1, "/");
         if (s->crowded[level] > 0)
-            condition_add (list, COND_REPLICAS_NOT_SPREAD, NULL,
-                           "placement rule not met: replicas are not in separate "
-                           "failure domains at location level %zu (such as %.*s) for " CHUNKS,
-                           level + 1, (int)len, location, chunks (s->crowded[level]));
+            condition_add (
+                list, COND_REPLICAS_NOT_SPREAD, NULL,
+                "placement rule not met: replicas are not in separate "
+                "failure domains at location level %zu (such as %.*s) for " CHUNKS,
+                level + 1, (int)len, location, chunks (s->crowded[level]));
     }
     if (s->stripes_exposed > 0)
         condition_add (list, COND_STRIPES_WEAK, NULL,

@@ -128,7 +128,8 @@ static bool follows_removal (namespace_t *self, uint64_t id)
     return false;
 }
 
-static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job, uint64_t now)
+static bool is_ready (namespace_t *self, uint64_t id, const Dfs__RecJob *job,
+                      uint64_t now)
 {
     if (job->kind == DFS__JOB_KIND__JOB_RESTORE || job->restore)
         return restore_needs_leader (job, now);

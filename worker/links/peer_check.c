@@ -22,7 +22,8 @@
 #define ROUND_PEERS   16
 #define BATCH_MAX     (ROUND_PEERS + PATH_FAULTS_MAX)
 #define FAILURES_MIN  2  /* before a fault is reported */
-#define DISTANT_EVERY 64 /* one of this many bursts to another site has the full size */
+#define DISTANT_EVERY 64 /* one of this many bursts to another site has the full size  \
+                          */
 
 enum { BROKER_CLIENT_PORT, BROKER_WORKER_PORT, BROKER_PORTS = 4 };
 
@@ -82,7 +83,8 @@ static void publish_faults (peer_check_t *self)
         if (peer->wrong_mtu)
             *fault = (struct fault){"", PATH_MTU, burst_port (peer), peer->burst_at};
         else if (peer->failures >= FAILURES_MIN)
-            *fault = (struct fault){"", peer->fault, peer->failed_port, peer->failed_at};
+            *fault =
+                (struct fault){"", peer->fault, peer->failed_port, peer->failed_at};
         else
             continue;
         memcpy (fault->peer, peer->node.name, sizeof fault->peer);
@@ -113,8 +115,8 @@ static bool resolve (peer_check_t *self, probed_peer_t *peer)
 
     if (peer->address[0] && peer->fault == PATH_OK)
         return true;
-    int rc = resolve_peer (peer->node.host, burst_port (peer), found.all[0], ADDRESS_TEXT,
-                           RESOLVE_MS, NULL);
+    int rc = resolve_peer (peer->node.host, burst_port (peer), found.all[0],
+                           ADDRESS_TEXT, RESOLVE_MS, NULL);
     if (rc < 0) {
         if (rc != DFS_ETIMEOUT)
             set_fault (self, peer, PATH_UNRESOLVED, 0);
@@ -143,17 +145,19 @@ static bool is_closed (const peer_check_t *self, const probed_peer_t *peer,
         return false;
     }
     /* Stream ports other than the AEAD port listen only during a download. */
-    return target->result == TCP_PORT_UNREACHABLE || target->port != peer->stream_port ||
-           target->port == peer->node.sealed_port;
+    return target->result == TCP_PORT_UNREACHABLE ||
+           target->port != peer->stream_port || target->port == peer->node.sealed_port;
 }
 
-static void judge_ports (peer_check_t *self, probed_peer_t *peer, const tcp_target_t *targets)
+static void judge_ports (peer_check_t *self, probed_peer_t *peer,
+                         const tcp_target_t *targets)
 {
     bool responds = false;
     uint16_t closed = 0;
 
     peer->open = targets[burst_port (peer) - peer->node.port].result == TCP_PORT_OPEN;
-    peer->serves_clients = is_broker (peer) && targets[BROKER_CLIENT_PORT].result == TCP_PORT_OPEN;
+    peer->serves_clients =
+        is_broker (peer) && targets[BROKER_CLIENT_PORT].result == TCP_PORT_OPEN;
     peer->wrong_mtu &= peer->open;
     for (size_t i = 0; i < count_ports (peer); i++) {
         responds |= targets[i].result != TCP_PORT_UNREACHABLE;
@@ -184,7 +188,8 @@ static void check_ports (peer_check_t *self, const probed_peer_t *hinted)
         for (size_t k = 0; k < count_ports (peer); k++)
             targets[n_targets++] = (tcp_target_t){
                 .address = peer->address,
-                .port = k && !is_broker (peer) ? peer->stream_port : (uint16_t)(peer->node.port + k)};
+                .port = k && !is_broker (peer) ? peer->stream_port
+                                               : (uint16_t)(peer->node.port + k)};
     }
     self->next_connect += ROUND_PEERS;
     tcp_probe_all (targets, n_targets, CONNECT_MS, &self->stopping);
@@ -194,7 +199,8 @@ static void check_ports (peer_check_t *self, const probed_peer_t *hinted)
 
 /* --- bursts --- */
 
-static void publish_speed (peer_check_t *self, const probed_peer_t *peer, const net_path_t *path)
+static void publish_speed (peer_check_t *self, const probed_peer_t *peer,
+                           const net_path_t *path)
 {
     pthread_mutex_lock (&self->lock);
     memcpy (self->results.measured, peer->node.name, sizeof self->results.measured);
@@ -211,7 +217,8 @@ static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
         .kind = is_broker (peer) ? SOCK_WORKER : SOCK_UPLINK,
         .identity = self->identity,
         .key = peer->node.key,
-        .measure = measure && (peer->rtt_us < NET_LOCAL_US || ++peer->bursts % DISTANT_EVERY == 0),
+        .measure = measure &&
+                   (peer->rtt_us < NET_LOCAL_US || ++peer->bursts % DISTANT_EVERY == 0),
         .cancel = &self->stopping};
     net_path_t path;
     enum net_result result = net_probe (&probe, &path);
@@ -252,7 +259,8 @@ static void recheck_mtu (peer_check_t *self)
         probed_peer_t *oldest = NULL;
 
         for (size_t i = 0; i < self->n_peers; i++)
-            if (self->peers[i].wrong_mtu && (!oldest || self->peers[i].burst_at < oldest->burst_at))
+            if (self->peers[i].wrong_mtu &&
+                (!oldest || self->peers[i].burst_at < oldest->burst_at))
                 oldest = &self->peers[i];
         if (!oldest)
             return;

@@ -18,6 +18,7 @@ peer_check_t *peer_check_new (peer_list_t *list, directory_t *directory,
                               const atomic_size_t *welcomed, dfs_error_t *err);
 void peer_check_destroy (peer_check_t **self_p);
 /* Returns the latest results in ARENA, without the list of brokers. */
-Dfs__NetworkReport *peer_check_report (peer_check_t *self, arena_t *arena, uint64_t now);
+Dfs__NetworkReport *peer_check_report (peer_check_t *self, arena_t *arena,
+                                       uint64_t now);
 
 #endif

@@ -60,7 +60,8 @@ void peer_list_destroy (peer_list_t **self_p)
 void peer_list_configure (peer_list_t *self, const cluster_t *cluster,
                           const keypair_t *keys)
 {
-    settings_t *next = memory_zalloc (sizeof *next + cluster->n_brokers * sizeof (member_t));
+    settings_t *next =
+        memory_zalloc (sizeof *next + cluster->n_brokers * sizeof (member_t));
 
     next->n_brokers = cluster->n_brokers;
     for (size_t i = 0; i < cluster->n_brokers; i++) {
@@ -85,19 +86,21 @@ void peer_list_configure (peer_list_t *self, const cluster_t *cluster,
 /* Without a range, the kernel picks the AEAD port as it picks the stream ports. */
 static uint16_t choose_stream_port (const peer_list_t *self, const member_t *node)
 {
-    const uint16_t *last = map_get (self->settings->stream_ports, name_key (node->name));
+    const uint16_t *last =
+        map_get (self->settings->stream_ports, name_key (node->name));
 
     if (!last)
         return 0;
     return *last ? *last : node->sealed_port;
 }
 
-static void fill_peer (const peer_list_t *self, const member_t *node, probed_peer_t *out)
+static void fill_peer (const peer_list_t *self, const member_t *node,
+                       probed_peer_t *out)
 {
     const probed_peer_t *old = map_get (self->by_name, name_key (node->name));
 
-    if (old && strcmp (old->node.host, node->host) == 0 && old->node.port == node->port &&
-        old->node.sealed_port == node->sealed_port)
+    if (old && strcmp (old->node.host, node->host) == 0 &&
+        old->node.port == node->port && old->node.sealed_port == node->sealed_port)
         *out = *old;
     out->node = *node;
     out->stream_port = choose_stream_port (self, node);

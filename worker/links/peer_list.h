@@ -14,17 +14,17 @@
 typedef struct peer_list peer_list_t;
 
 typedef struct probed_peer {
-    member_t node;        /* a broker has the ID 0 and its first port */
-    uint16_t stream_port; /* one of a worker's stream ports, or 0 */
+    member_t node;              /* a broker has the ID 0 and its first port */
+    uint16_t stream_port;       /* one of a worker's stream ports, or 0 */
     char address[ADDRESS_TEXT]; /* empty until the host name is resolved */
     bool local;                 /* it runs on this host, and gets no bursts */
 
     /* The results of the connection attempts. */
     enum path_fault fault;
     uint16_t failed_port;
-    unsigned failures;  /* consecutive */
-    uint64_t failed_at; /* the first of them */
-    bool open;          /* the port for bursts accepts connections */
+    unsigned failures;   /* consecutive */
+    uint64_t failed_at;  /* the first of them */
+    bool open;           /* the port for bursts accepts connections */
     bool serves_clients; /* a broker's client port does so */
 
     /* The results of the bursts. */

@@ -9,7 +9,7 @@
 
 #include "broker/journal/engine/journal_private.h"
 
-#define CLOCK_MS 5000 /* how long a reported clock offset stays valid */
+#define CLOCK_MS 5000  /* how long a reported clock offset stays valid */
 #define STALL_MS 10000 /* without progress, after which a follower is reported */
 
 enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t cap)
@@ -94,7 +94,8 @@ uint32_t brokers_unconnected (journal_t *self)
 }
 
 /* Converts positions in the list of brokers to positions among the members. */
-static void fill_unconnected (journal_t *self, journal_stats_t *out, journal_member_t *m)
+static void fill_unconnected (journal_t *self, journal_stats_t *out,
+                              journal_member_t *m)
 {
     const known_t *from = brokers_known (self, m->name);
     const uint32_t bits = m->self ? brokers_unconnected (self)

@@ -26,7 +26,8 @@ static conditions_subject_f *const subjects[] = {
     conditions_disks,
     conditions_hosts,
     conditions_keys,
-    conditions_maintenance, conditions_network,
+    conditions_maintenance,
+    conditions_network,
 };
 /* clang-format on */
 

@@ -23,11 +23,14 @@ static void check_quorum (links_t *links, const Dfs__ClusterStatusReply *out,
         const Dfs__BrokerStatus *b = out->brokers[i];
 
         if (strcmp (b->role, "down") == 0)
-            condition_add (list, COND_BROKER_DOWN, b->name, "broker %s is down%s",
-                           b->name,
-                           up == voters / 2 + 1
-                               ? links_printf (links, "; %zu of %zu voting brokers are up: if one more fails, the cluster loses its quorum", up, voters)
-                               : "");
+            condition_add (
+                list, COND_BROKER_DOWN, b->name, "broker %s is down%s", b->name,
+                up == voters / 2 + 1
+                    ? links_printf (links,
+                                    "; %zu of %zu voting brokers are up: if one more "
+                                    "fails, the cluster loses its quorum",
+                                    up, voters)
+                    : "");
         else if (!b->voter)
             condition_add (
                 list, COND_BROKER_NOT_VOTER, b->name,

@@ -22,7 +22,8 @@ static void check_jobs (const namespace_totals_t *totals, uint64_t now,
 /* A worker that fails to write its backup also reports that itself, and sooner. */
 static void check_backup (const links_t *links, condition_list_t *list)
 {
-    if (links->registry->n_workers > 0 && links_time_since (links, links->role_at) > BACKUP_AGE_MAX &&
+    if (links->registry->n_workers > 0 &&
+        links_time_since (links, links->role_at) > BACKUP_AGE_MAX &&
         links_time_since (links, links->backup_confirmed_at) > BACKUP_AGE_MAX)
         condition_add (list, COND_METADATA_BACKUP_OLD, NULL,
                        "no worker has updated its copy of the metadata for a minute: "

@@ -59,16 +59,19 @@ static bool lacks_broker (const network_node_t *worker, const char *broker)
 
 /* --- collecting paths --- */
 
-static void add_path (survey_t *self, const network_node_t *from, const network_node_t *to,
-                      enum path_fault kind, uint32_t port)
+static void add_path (survey_t *self, const network_node_t *from,
+                      const network_node_t *to, enum path_fault kind, uint32_t port)
 {
     if (self->n_paths < PATHS_MAX)
-        self->paths[self->n_paths++] = (path_t){.from = from, .to = to, .kind = kind, .port = port};
+        self->paths[self->n_paths++] =
+            (path_t){.from = from, .to = to, .kind = kind, .port = port};
 }
 
-static bool counts (const survey_t *self, const network_node_t *to, const Dfs__PathFault *fault)
+static bool counts (const survey_t *self, const network_node_t *to,
+                    const Dfs__PathFault *fault)
 {
-    const cluster_node_t *broker = cluster_broker (self->links->config.cluster, to->name);
+    const cluster_node_t *broker =
+        cluster_broker (self->links->config.cluster, to->name);
 
     switch (fault->kind) {
     case PATH_MTU: /* the node has completed a handshake */
@@ -97,27 +100,31 @@ static void collect_worker (survey_t *self, const network_node_t *worker)
     }
 }
 
-static void collect_broker (survey_t *self, const journal_member_t *m, const network_node_t *from)
+static void collect_broker (survey_t *self, const journal_member_t *m,
+                            const network_node_t *from)
 {
     for (size_t i = 0; i < self->journal.n_members; i++) {
         const journal_member_t *other = &self->journal.members[i];
-        const cluster_node_t *to = cluster_broker (self->links->config.cluster, other->name);
+        const cluster_node_t *to =
+            cluster_broker (self->links->config.cluster, other->name);
 
         if (to && m->unconnected >> i & 1 && other->heard_ns < HEARD_NS)
-            add_path (self, from, network_node (self->links, to->name), PATH_UNREACHABLE,
-                      to->port ? to->port + 4u : 0);
+            add_path (self, from, network_node (self->links, to->name),
+                      PATH_UNREACHABLE, to->port ? to->port + 4u : 0);
     }
 }
 
 /* --- naming the cause --- */
 
 /* Returns 0, 1 or 2 if HOST has paths with this fault to no, one or several hosts. */
-static int count_partners (const survey_t *self, const network_host_t *host, enum path_fault kind)
+static int count_partners (const survey_t *self, const network_host_t *host,
+                           enum path_fault kind)
 {
     const network_host_t *first = NULL;
 
     for (const path_t *p = self->paths; p < self->paths + self->n_paths; p++) {
-        const network_host_t *other = p->from->host == host ? p->to->host : p->from->host;
+        const network_host_t *other =
+            p->from->host == host ? p->to->host : p->from->host;
 
         if (p->kind != kind || (p->from->host != host && p->to->host != host))
             continue;
@@ -129,8 +136,8 @@ static int count_partners (const survey_t *self, const network_host_t *host, enu
 }
 
 /* Returns true if the hosts of A and B have a path with this fault. */
-static bool has_fault (const survey_t *self, const network_node_t *a, const network_node_t *b,
-                       enum path_fault kind)
+static bool has_fault (const survey_t *self, const network_node_t *a,
+                       const network_node_t *b, enum path_fault kind)
 {
     for (const path_t *p = self->paths; p < self->paths + self->n_paths; p++)
         if (p->kind == kind && ((p->from->host == a->host && p->to->host == b->host) ||
@@ -159,8 +166,10 @@ static void choose_objects (const survey_t *self, path_t *path)
 
 static const char *port_purpose (const links_t *links, const path_t *path)
 {
-    const cluster_node_t *broker = cluster_broker (links->config.cluster, path->to->name);
-    const cluster_node_t *worker = cluster_worker (links->config.cluster, path->to->name);
+    const cluster_node_t *broker =
+        cluster_broker (links->config.cluster, path->to->name);
+    const cluster_node_t *worker =
+        cluster_worker (links->config.cluster, path->to->name);
 
     if (broker && path->port == broker->port)
         return " (the port for clients)";
@@ -168,7 +177,8 @@ static const char *port_purpose (const links_t *links, const path_t *path)
         return "";
     if (!worker->stream_lo)
         return " (set stream-ports, because downloads use arbitrary ports otherwise)";
-    return links_printf (links, " (stream-ports %u-%u)", worker->stream_lo, worker->stream_hi);
+    return links_printf (links, " (stream-ports %u-%u)", worker->stream_lo,
+                         worker->stream_hi);
 }
 
 static char *describe (const links_t *links, const path_t *path)
@@ -179,9 +189,10 @@ static char *describe (const links_t *links, const path_t *path)
         : path->port ? links_printf (links, "cannot connect to port %u of", path->port)
                      : "cannot connect to";
 
-    return links_printf (links, "%s on %s %s %s on %s%s", path->from->name,
-                         path->from->host->name, verb, path->to->name, path->to->host->name,
-                         path->kind == PATH_PORT_CLOSED ? port_purpose (links, path) : "");
+    return links_printf (
+        links, "%s on %s %s %s on %s%s", path->from->name, path->from->host->name, verb,
+        path->to->name, path->to->host->name,
+        path->kind == PATH_PORT_CLOSED ? port_purpose (links, path) : "");
 }
 
 static void report_path (survey_t *self, path_t *path)
@@ -192,19 +203,22 @@ static void report_path (survey_t *self, path_t *path)
     choose_objects (self, path);
     for (path_t *first = self->paths; first < path; first++) {
         if (!first->condition || first->kind != path->kind ||
-            first->objects[0] != path->objects[0] || first->objects[1] != path->objects[1])
+            first->objects[0] != path->objects[0] ||
+            first->objects[1] != path->objects[1])
             continue;
         if (++first->count <= EXAMPLES_MAX)
-            first->condition->text = links_printf (
-                self->links, "%s; %s", first->condition->text,
-                first->count < EXAMPLES_MAX ? describe (self->links, path) : "more paths are affected");
+            first->condition->text =
+                links_printf (self->links, "%s; %s", first->condition->text,
+                              first->count < EXAMPLES_MAX ? describe (self->links, path)
+                                                          : "more paths are affected");
         return;
     }
-    path->condition = condition_add (self->list,
-                                     path->kind == PATH_MTU           ? COND_NETWORK_MTU
-                                     : path->kind == PATH_PORT_CLOSED ? COND_PORT_CLOSED
-                                                                      : COND_NETWORK_UNREACHABLE,
-                                     path->objects[0], "%s", describe (self->links, path));
+    path->condition =
+        condition_add (self->list,
+                       path->kind == PATH_MTU           ? COND_NETWORK_MTU
+                       : path->kind == PATH_PORT_CLOSED ? COND_PORT_CLOSED
+                                                        : COND_NETWORK_UNREACHABLE,
+                       path->objects[0], "%s", describe (self->links, path));
     if (path->objects[1])
         condition_add_object (self->list, path->condition, path->objects[1]);
 }
@@ -222,22 +236,25 @@ static void check_follower (const survey_t *self, const network_node_t *broker)
         if (lacks_broker (worker, broker->name) &&
             !has_fault (self, worker, broker, PATH_UNREACHABLE) &&
             !has_fault (self, worker, broker, PATH_MTU) && ++n <= NAMED_MAX)
-            names = links_printf (self->links, "%s%s%s", names, n > 1 ? ", " : "", worker->name);
+            names = links_printf (self->links, "%s%s%s", names, n > 1 ? ", " : "",
+                                  worker->name);
     }
     if (n)
-        condition_add (self->list, COND_BROKER_LACKS_WORKERS, broker->name,
-                       "broker %s lacks the connection or the chunk list of %s%s, so it "
-                       "could not serve all replicas as the leader",
-                       broker->name, names, n > NAMED_MAX ? " and others" : "");
+        condition_add (
+            self->list, COND_BROKER_LACKS_WORKERS, broker->name,
+            "broker %s lacks the connection or the chunk list of %s%s, so it "
+            "could not serve all replicas as the leader",
+            broker->name, names, n > NAMED_MAX ? " and others" : "");
 }
 
 static void check_speed (const survey_t *self, const network_host_t *host)
 {
     if (host->slow)
-        condition_add (self->list, COND_NETWORK_SLOW, host->name,
-                       "the network link of %s carries only about %u Mbit/s, while other "
-                       "hosts are much faster",
-                       host->name, (host->slow_kbit + 500) / 1000);
+        condition_add (
+            self->list, COND_NETWORK_SLOW, host->name,
+            "the network link of %s carries only about %u Mbit/s, while other "
+            "hosts are much faster",
+            host->name, (host->slow_kbit + 500) / 1000);
 }
 
 /* One late Hello may come from a process that has ended, so it takes two. */
@@ -247,10 +264,11 @@ static bool check_duplicate (const survey_t *self, const network_node_t *worker)
         return false;
     const char *a = worker->processes[0].address;
     const char *b = worker->processes[1].address;
-    condition_add (self->list, COND_WORKER_DUPLICATE, worker->name,
-                   "two processes, at %s and %s, claim to be worker %s, whose host is %s",
-                   strcmp (a, b) < 0 ? a : b, strcmp (a, b) < 0 ? b : a, worker->name,
-                   worker->host->name);
+    condition_add (
+        self->list, COND_WORKER_DUPLICATE, worker->name,
+        "two processes, at %s and %s, claim to be worker %s, whose host is %s",
+        strcmp (a, b) < 0 ? a : b, strcmp (a, b) < 0 ? b : a, worker->name,
+        worker->host->name);
     return true;
 }
 
@@ -271,7 +289,8 @@ void conditions_network (links_t *links, const mail_totals_t *mail,
 
         if (!broker || m->heard_ns >= HEARD_NS)
             continue;
-        network_set_traffic (broker->host, m->self ? links->check->traffic.mbit : m->word.traffic_mbit);
+        network_set_traffic (broker->host, m->self ? links->check->traffic.mbit
+                                                   : m->word.traffic_mbit);
         check_speed (&self, broker->host);
         collect_broker (&self, m, broker);
         if (leader && strcmp (leader, m->name) != 0 && m->part == JOURNAL_VOTER)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A slow probe has two ends, and other traffic can slow it down too. It therefore counts
- * against a host only if the other end is a witness: a host that is known to be fast,
- * and is not busy. One fast probe, or fast traffic, clears a host. */
+/* A slow probe has two ends, and other traffic can slow it down too. It therefore
+ * counts against a host only if the other end is a witness: a host that is known to be
+ * fast, and is not busy. One fast probe, or fast traffic, clears a host. */
 #include "broker/links/health/network.h"
 
 #include <stdio.h>
@@ -61,8 +61,9 @@ static void *find_or_add (map_t *map, const char *name, size_t size)
 network_node_t *network_node (links_t *links, const char *name)
 {
     const Dfs__Member *worker = registry_worker (links->registry, name);
-    const cluster_node_t *listed = worker ? cluster_worker (links->config.cluster, name)
-                                          : cluster_broker (links->config.cluster, name);
+    const cluster_node_t *listed = worker
+                                       ? cluster_worker (links->config.cluster, name)
+                                       : cluster_broker (links->config.cluster, name);
 
     if (!worker && !listed)
         return NULL;
@@ -91,7 +92,8 @@ void network_hello (links_t *links, const conn_t *conn, uint64_t incarnation)
     }
     memmove (node->processes + 1, node->processes, at * sizeof *node->processes);
     node->processes[0].incarnation = incarnation;
-    peername_text (conn->fd, node->processes[0].address, sizeof node->processes->address);
+    peername_text (conn->fd, node->processes[0].address,
+                   sizeof node->processes->address);
 }
 
 static void clear (network_host_t *host)
@@ -115,10 +117,11 @@ static void add_slow_probe (network_host_t *host, const network_host_t *other,
                             const Dfs__PathSpeed *speed)
 {
     const uint32_t traffic = host->traffic_mbit * 1000;
-    const uint32_t kbit = traffic > speed->capacity_kbit ? traffic : speed->capacity_kbit;
+    const uint32_t kbit =
+        traffic > speed->capacity_kbit ? traffic : speed->capacity_kbit;
 
-    if (!other->fast_kbit || other->slow || other->traffic_mbit * 1000 >= NET_FAST_KBIT ||
-        kbit >= NET_SLOW_KBIT)
+    if (!other->fast_kbit || other->slow ||
+        other->traffic_mbit * 1000 >= NET_FAST_KBIT || kbit >= NET_SLOW_KBIT)
         return;
     /* The probe has waited in a queue that other hosts have filled. */
     if (speed->rtt_us >= NET_LOCAL_US && host->traffic_mbit < BUSY_MBIT)
@@ -144,28 +147,33 @@ static void add_probe (network_host_t *host, const network_host_t *other,
     }
 }
 
-void network_add_speed (network_host_t *a, network_host_t *b, const Dfs__PathSpeed *speed)
+void network_add_speed (network_host_t *a, network_host_t *b,
+                        const Dfs__PathSpeed *speed)
 {
     add_probe (a, b, speed);
     add_probe (b, a, speed);
 }
 
-static Dfs__NetworkReport *copy_report (links_t *links, const Dfs__NetworkReport *report)
+static Dfs__NetworkReport *copy_report (links_t *links,
+                                        const Dfs__NetworkReport *report)
 {
-    uint8_t *bytes = links_alloc (links, dfs__network_report__get_packed_size (report) + 1);
+    uint8_t *bytes =
+        links_alloc (links, dfs__network_report__get_packed_size (report) + 1);
 
-    return dfs__network_report__unpack (NULL, dfs__network_report__pack (report, bytes), bytes);
+    return dfs__network_report__unpack (NULL, dfs__network_report__pack (report, bytes),
+                                        bytes);
 }
 
 void network_heartbeat (links_t *links, const Dfs__Heartbeat *beat)
 {
-    network_node_t *node =
-        network_node (links, registry_worker_by_id (links->registry, beat->worker)->name);
+    network_node_t *node = network_node (
+        links, registry_worker_by_id (links->registry, beat->worker)->name);
     const Dfs__NetworkReport *report = beat->network;
 
     if (!node || beat->incarnation != node->processes[0].incarnation)
         return;
-    const uint32_t known = node->report && node->report->speed ? node->report->speed->number : 0;
+    const uint32_t known =
+        node->report && node->report->speed ? node->report->speed->number : 0;
     node->heard_at = links->now;
     node->interval_ns = beat->interval_ns;
     dfs__network_report__free_unpacked (node->report, NULL);
@@ -176,8 +184,9 @@ void network_heartbeat (links_t *links, const Dfs__Heartbeat *beat)
     if (!report->speed)
         return;
     network_set_traffic (node->host, report->traffic_mbit);
-    network_node_t *peer =
-        report->speed->number != known ? network_node (links, report->speed->peer) : NULL;
+    network_node_t *peer = report->speed->number != known
+                               ? network_node (links, report->speed->peer)
+                               : NULL;
     if (peer) {
         peer->reached_at = links->now;
         network_add_speed (node->host, peer->host, report->speed);

@@ -46,6 +46,7 @@ void network_hello (links_t *links, const conn_t *conn, uint64_t incarnation);
 void network_heartbeat (links_t *links, const Dfs__Heartbeat *beat);
 void network_set_traffic (network_host_t *host, uint32_t mbit);
 /* Records a probe between the hosts A and B. */
-void network_add_speed (network_host_t *a, network_host_t *b, const Dfs__PathSpeed *speed);
+void network_add_speed (network_host_t *a, network_host_t *b,
+                        const Dfs__PathSpeed *speed);
 
 #endif

@@ -10,8 +10,10 @@
 
 static const Dfs__PathSpeed fast = {.throughput_kbit = 800000, .capacity_kbit = 950000};
 static const Dfs__PathSpeed slow = {.throughput_kbit = 90000, .capacity_kbit = 95000};
-static const Dfs__PathSpeed starved = {.throughput_kbit = 40000, .capacity_kbit = 2000000};
-static const Dfs__PathSpeed queued = {.throughput_kbit = 9000, .capacity_kbit = 12000, .rtt_us = 9000};
+static const Dfs__PathSpeed starved = {.throughput_kbit = 40000,
+                                       .capacity_kbit = 2000000};
+static const Dfs__PathSpeed queued = {
+    .throughput_kbit = 9000, .capacity_kbit = 12000, .rtt_us = 9000};
 
 static network_host_t a, b, c;
 
