@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -21,6 +22,7 @@
 
 #define CMDLINE_MAX (64 * 1024)
 #define POLL_MS     20
+#define LOCK_MS     30000
 
 void process_pause (unsigned ms)
 {
@@ -145,7 +147,23 @@ static bool try_pid (const cluster_t *cluster, const node_t *node, pid_t pid,
     return true;
 }
 
-bool process_find (const cluster_t *cluster, const node_t *node, process_t *p)
+/* Locks run/NAME.lock, and returns its descriptor. Returns -1 if the file cannot be
+ * opened. A holder that hangs only delays the caller, so that status and stop work. */
+static int lock_node (const cluster_t *cluster, const node_t *node, int open_flags)
+{
+    char *path = node_path (cluster->run_dir, node->config->name, ".lock");
+    const int fd =
+        open (path, open_flags | O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+    const uint64_t deadline = clock_mono () + LOCK_MS * MS;
+
+    free (path);
+    while (fd >= 0 && flock (fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK &&
+           clock_mono () < deadline)
+        process_pause (POLL_MS);
+    return fd;
+}
+
+static bool find_locked (const cluster_t *cluster, const node_t *node, process_t *p)
 {
     cluster_ready_t ready;
     pid_t pid = 0;
@@ -161,6 +179,16 @@ bool process_find (const cluster_t *cluster, const node_t *node, process_t *p)
         return true;
     pid = remembered (cluster, node);
     return pid && try_pid (cluster, node, pid, p);
+}
+
+bool process_find (const cluster_t *cluster, const node_t *node, process_t *p)
+{
+    const int lock = lock_node (cluster, node, 0);
+    const bool found = find_locked (cluster, node, p);
+
+    if (lock >= 0)
+        close (lock);
+    return found;
 }
 
 void process_close (process_t *p)
@@ -219,12 +247,35 @@ int process_remember (const cluster_t *cluster, const node_t *node, pid_t pid,
     return rc;
 }
 
-void process_forget (const cluster_t *cluster, const node_t *node)
+/* Returns the pid of the node if it runs. Otherwise removes its files and returns 0. */
+static pid_t forget_locked (const cluster_t *cluster, const node_t *node)
 {
     static const char *const suffixes[] = {".ready", ".pid", ".refused"};
+    process_t p;
+
+    if (find_locked (cluster, node, &p)) {
+        process_close (&p);
+        return p.pid;
+    }
     for (size_t i = 0; i < sizeof suffixes / sizeof *suffixes; i++) {
         char *path = node_path (cluster->run_dir, node->config->name, suffixes[i]);
         io_retire (path);
         free (path);
     }
+    return 0;
+}
+
+void process_forget (const cluster_t *cluster, const node_t *node)
+{
+    const int lock = lock_node (cluster, node, 0);
+
+    forget_locked (cluster, node);
+    if (lock >= 0)
+        close (lock);
+}
+
+pid_t process_reserve (const cluster_t *cluster, const node_t *node, int *lock)
+{
+    *lock = lock_node (cluster, node, O_CREAT);
+    return forget_locked (cluster, node);
 }

@@ -30,8 +30,12 @@ bool process_wait_gone (const cluster_t *cluster, const node_t *node,
 /* Remembers the pid of a node that is not ready yet, in run/NAME.pid. */
 int process_remember (const cluster_t *cluster, const node_t *node, pid_t pid,
                       dfs_error_t *err);
-/* Removes what a dead node left in run/. */
+/* Removes the files of the node from run/, unless a process of the node runs. */
 void process_forget (const cluster_t *cluster, const node_t *node);
+/* Prepares a start like process_forget, but returns the pid if the node runs, and 0
+ * otherwise. Other commands wait until every copy of the descriptor *LOCK is closed,
+ * which exec does. *LOCK is -1 if the lock file cannot be opened. */
+pid_t process_reserve (const cluster_t *cluster, const node_t *node, int *lock);
 /* Sleeps for MS. */
 void process_pause (unsigned ms);
 

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "client/cluster/process.h"
@@ -17,8 +18,6 @@
 #include "common/io.h"
 
 #define TAIL_MAX (16 * 1024)
-
-extern char **environ;
 
 static bool is_program (const char *path)
 {
@@ -90,61 +89,74 @@ char *program_find (const char *role, dfs_error_t *err)
     return found;
 }
 
-static int prepare (posix_spawn_file_actions_t *actions, posix_spawnattr_t *attributes,
-                    const char *dir, const char *log)
+/* Makes every descriptor above standard error close at exec. The pipes and locks of the
+ * caller must not stay open in the daemon. */
+static void close_at_exec (void)
 {
-    sigset_t none, all;
-    sigemptyset (&none);
-    sigfillset (&all);
-    sigdelset (&all, SIGKILL);
-    sigdelset (&all, SIGSTOP);
-    int rc = posix_spawn_file_actions_addopen (actions, 0, "/dev/null", O_RDONLY, 0);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_addopen (actions, 1, log,
-                                               O_WRONLY | O_CREAT | O_APPEND, 0644);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_adddup2 (actions, 1, 2);
-    /* Pipes and locks of the caller are not the daemon's to hold open. */
-    if (rc == 0)
-        rc = posix_spawn_file_actions_addclosefrom_np (actions, 3);
-    if (rc == 0)
-        rc = posix_spawn_file_actions_addchdir_np (actions, dir);
-    if (rc == 0)
-        rc = posix_spawnattr_setsigmask (attributes, &none);
-    if (rc == 0)
-        rc = posix_spawnattr_setsigdefault (attributes, &all);
-    if (rc == 0)
-        rc = posix_spawnattr_setflags (attributes, POSIX_SPAWN_SETSID |
-                                                       POSIX_SPAWN_SETSIGMASK |
-                                                       POSIX_SPAWN_SETSIGDEF);
-    return rc;
+    DIR *dir = opendir ("/proc/self/fd");
+
+    for (const struct dirent *entry; dir && (entry = readdir (dir));)
+        if (atoi (entry->d_name) > STDERR_FILENO)
+            fcntl (atoi (entry->d_name), F_SETFD, FD_CLOEXEC);
+    if (dir)
+        closedir (dir);
 }
 
-static int spawn (const cluster_t *cluster, const node_t *node, const char *program,
-                  const char *log, pid_t *pid, dfs_error_t *err)
+static bool redirect (int target, const char *path, int flags)
 {
-    char *config = strdup (cluster->path), *name = strdup (node->config->name);
-    char *file = strdup (program);
-    char config_option[] = "--config", node_option[] = "--node", verbose[] = "-v";
-    assert (config && name && file);
-    char *argv[] = {file, config_option, config, node_option, name, NULL, NULL};
-    if (tool_common.verbose)
-        argv[5] = verbose;
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    posix_spawn_file_actions_init (&actions);
-    posix_spawnattr_init (&attributes);
-    int rc = prepare (&actions, &attributes, cluster->dir, log);
-    if (rc == 0)
-        rc = posix_spawn (pid, program, &actions, &attributes, argv, environ);
-    posix_spawn_file_actions_destroy (&actions);
-    posix_spawnattr_destroy (&attributes);
-    free (config);
-    free (name);
-    free (file);
-    errno = rc;
-    return rc ? fail_errno (err, "cannot start %s with the log file %s", program, log)
-              : 0;
+    const int fd = open (path, flags, 0644);
+
+    return fd >= 0 && dup2 (fd, target) >= 0;
+}
+
+/* Runs in the child, and returns only after a failure. The child records its own pid,
+ * so no daemon runs without a record even if the parent is killed. */
+static void become_daemon (const cluster_t *cluster, const node_t *node,
+                           const char *program, const char *log, dfs_error_t *err)
+{
+    sigset_t none;
+
+    setsid ();
+    if (process_remember (cluster, node, getpid (), err) < 0)
+        return;
+    if (redirect (STDIN_FILENO, "/dev/null", O_RDONLY) &&
+        redirect (STDOUT_FILENO, log, O_WRONLY | O_CREAT | O_APPEND) &&
+        dup2 (STDOUT_FILENO, STDERR_FILENO) >= 0 && chdir (cluster->dir) == 0) {
+        close_at_exec ();
+        for (int number = 1; number < NSIG; number++)
+            signal (number, SIG_DFL);
+        sigemptyset (&none);
+        sigprocmask (SIG_SETMASK, &none, NULL);
+        execl (program, program, "--config", cluster->path, "--node",
+               node->config->name, tool_common.verbose ? "-v" : NULL, (char *)NULL);
+    }
+    fail_errno (err, "cannot start %s with the log file %s", program, log);
+}
+
+/* Returns when the child has executed the daemon, or has sent an error. */
+static int spawn (const cluster_t *cluster, node_t *node, const char *program,
+                  const char *log, dfs_error_t *err)
+{
+    dfs_error_t failure = {0};
+    int report[2];
+
+    if (pipe2 (report, O_CLOEXEC) < 0)
+        return fail_errno (err, "cannot start %s", program);
+    const pid_t child = fork ();
+    if (child == 0) {
+        become_daemon (cluster, node, program, log, &failure);
+        _exit (write (report[1], &failure, sizeof failure) < 0 ? 2 : 1);
+    }
+    if (child < 0)
+        fail_errno (&failure, "cannot start %s", program);
+    close (report[1]);
+    if (TEMP_FAILURE_RETRY (read (report[0], &failure, sizeof failure)) > 0)
+        waitpid (child, NULL, 0);
+    close (report[0]);
+    if (failure.code)
+        return fail_from (err, failure.code, &failure);
+    node->child = child;
+    return 0;
 }
 
 static int make_directory (const char *path, dfs_error_t *err)
@@ -154,7 +166,8 @@ static int make_directory (const char *path, dfs_error_t *err)
     return 0;
 }
 
-int program_start (const cluster_t *cluster, node_t *node, dfs_error_t *err)
+int program_start (const cluster_t *cluster, node_t *node, pid_t *running,
+                   dfs_error_t *err)
 {
     char *program = program_find (node->role, err);
     if (!program)
@@ -165,12 +178,16 @@ int program_start (const cluster_t *cluster, node_t *node, dfs_error_t *err)
         rc = make_directory (cluster->log_dir, err);
     if (rc == 0) {
         struct stat st;
+        int lock;
+        *running = process_reserve (cluster, node, &lock);
         node->log_start = stat (log, &st) == 0 ? st.st_size : 0;
-        process_forget (cluster, node);
-        rc = spawn (cluster, node, program, log, &node->child, err);
+        if (!*running)
+            rc = spawn (cluster, node, program, log, err);
+        if (lock >= 0)
+            close (lock);
+        if (rc < 0)
+            process_forget (cluster, node);
     }
-    if (rc == 0)
-        rc = process_remember (cluster, node, node->child, err);
     free (log);
     free (program);
     return rc;

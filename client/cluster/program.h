@@ -11,8 +11,10 @@ char *program_find (const char *role, dfs_error_t *err);
 /* Where this program is, a build tree's .libs left out. Returns owned. */
 char *program_directory (void);
 /* Starts the daemon of NODE in a session of its own, its output appended to
- * logs/NAME.log; fills in child and log_start. */
-int program_start (const cluster_t *cluster, node_t *node, dfs_error_t *err);
+ * logs/NAME.log; fills in child and log_start. If another command has started the node
+ * first, it only sets *RUNNING to the pid of that process. */
+int program_start (const cluster_t *cluster, node_t *node, pid_t *running,
+                   dfs_error_t *err);
 /* What the log has said last since the start: its err= when it has one, else the whole
  * line. Returns owned; "" when nothing. */
 char *program_last_words (const cluster_t *cluster, const node_t *node);

@@ -95,12 +95,26 @@ static int check_key (const cluster_t *cluster, const node_t *node, dfs_error_t 
                         dir, name, dir, name);
 }
 
+static int report_running (const nodes_t *nodes, const node_t *node, pid_t pid)
+{
+    if (nodes->named) {
+        tool_error (node->config->name, "the node is already running (process %d)",
+                    (int)pid);
+        return TOOL_EXIT_FAILED;
+    }
+    if (nodes->here)
+        tool_say ("%s %s: already running (process %d)\n", node->role,
+                  node->config->name, (int)pid);
+    return 0;
+}
+
 /* Starts one; *STARTED counts. */
 static int start_node (nodes_t *nodes, node_t *node, unsigned timeout_ms,
                        size_t *started)
 {
     dfs_error_t err = {0};
     process_t p;
+    pid_t running = 0;
     if (!node->local)
         return 0;
     if (host_mode_claim (nodes->cluster, &err) < 0)
@@ -111,17 +125,8 @@ static int start_node (nodes_t *nodes, node_t *node, unsigned timeout_ms,
     const bool found = process_find (nodes->cluster, node, &p);
     process_close (&p);
     /* A unit that is not ready may be failing repeatedly, so its result is awaited. */
-    if (found && (p.ready || !service)) {
-        if (nodes->named) {
-            tool_error (node->config->name, "the node is already running (process %d)",
-                        (int)p.pid);
-            return TOOL_EXIT_FAILED;
-        }
-        if (nodes->here)
-            tool_say ("%s %s: already running (process %d)\n", node->role,
-                      node->config->name, (int)p.pid);
-        return 0;
-    }
+    if (found && (p.ready || !service))
+        return report_running (nodes, node, p.pid);
     if (node->config->n_data > 0 && cluster_is_loopback (node->config->bind) &&
         !cluster_is_loopback (node->config->host))
         tool_error (node->config->name,
@@ -130,8 +135,10 @@ static int start_node (nodes_t *nodes, node_t *node, unsigned timeout_ms,
                     node->config->bind, node->config->host);
     if (check_key (nodes->cluster, node, &err) < 0 ||
         (service ? unit_start (node, timeout_ms, &err)
-                 : program_start (nodes->cluster, node, &err)) < 0)
+                 : program_start (nodes->cluster, node, &running, &err)) < 0)
         return tool_fail (node->config->name, &err);
+    if (running)
+        return report_running (nodes, node, running);
     node->started = service;
     (*started)++;
     return 0;
