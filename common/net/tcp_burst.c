@@ -23,8 +23,9 @@
 
 /* All slices fit into the largest send buffer that Linux allows by default. */
 #define SLICE      ((size_t)16 * 1024)
-#define SLICES     24
+#define SLICES     TCP_BURST_SLICES
 #define SLICES_MIN 6 /* for a measurement */
+#define STEADY_MIN 5 /* intervals near the mean that show the pace of a link */
 #define TIMEOUT_NS (1800 * MS)
 
 /* A burst below this speed was held up by the network, and not by the receiver, if it
@@ -126,10 +127,43 @@ static int compare (const void *a, const void *b)
     return (*x > *y) - (*x < *y);
 }
 
+static uint32_t median_speed (uint64_t *intervals, size_t n)
+{
+    qsort (intervals, n, sizeof *intervals, compare);
+    return kbit (SLICE, intervals[(n - 1) / 2]);
+}
+
+uint32_t tcp_burst_capacity (const uint64_t *written_at, const uint64_t *acked_at,
+                             size_t acked, bool lossy)
+{
+    uint64_t late[SLICES], steady[SLICES];
+    size_t n_late = 0, n_steady = 0;
+
+    if (acked < SLICES_MIN)
+        return 0;
+    const uint64_t mean = (acked_at[acked - 1] - acked_at[0]) / (acked - 1);
+    for (size_t i = 1; i < acked; i++) {
+        const uint64_t interval = acked_at[i] - acked_at[i - 1];
+
+        if (written_at[i] >= acked_at[i - 1])
+            continue; /* this thread has delayed the slice */
+        /* The first half opens the congestion window and uses up the allowance of a
+         * traffic shaper. */
+        if (i >= acked / 2)
+            late[n_late++] = interval;
+        if (interval > mean - mean / 4 && interval < mean + mean / 2)
+            steady[n_steady++] = interval;
+    }
+    /* A burst overflows the queue of a slow port. The slices behind a lost packet are
+     * then acknowledged together, as if the link were fast. */
+    if (lossy && n_steady >= STEADY_MIN)
+        return median_speed (steady, n_steady);
+    return n_late > acked / 4 ? median_speed (late, n_late) : 0;
+}
+
 static void compute_speeds (burst_t *self, uint64_t start, net_path_t *path)
 {
-    uint64_t intervals[SLICES];
-    size_t acked = 0, n = 0;
+    size_t acked = 0;
 
     while (read_timestamp (self))
         continue;
@@ -143,16 +177,9 @@ static void compute_speeds (burst_t *self, uint64_t start, net_path_t *path)
     if (path->throughput_kbit < CONGESTED_KBIT &&
         (path->retransmits >= CONGESTED_LOSSES || path->rtt_us >= CONGESTED_US))
         path->capacity_kbit = path->throughput_kbit;
-    if (path->capacity_kbit || acked < SLICES_MIN)
-        return;
-    /* The first half opens the congestion window and uses up the allowance of a traffic
-     * shaper. An interval does not count if this thread has delayed the slice. */
-    for (size_t i = acked / 2; i < acked; i++)
-        if (self->written_at[i] < self->acked_at[i - 1])
-            intervals[n++] = self->acked_at[i] - self->acked_at[i - 1];
-    qsort (intervals, n, sizeof *intervals, compare);
-    if (n > acked / 4)
-        path->capacity_kbit = kbit (SLICE, intervals[(n - 1) / 2]);
+    if (!path->capacity_kbit)
+        path->capacity_kbit = tcp_burst_capacity (self->written_at, self->acked_at,
+                                                  acked, path->retransmits > 0);
 }
 
 enum tcp_burst tcp_burst (int fd, const void *prefix, size_t prefix_len, bool measure,

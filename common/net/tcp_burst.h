@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#define TCP_BURST_SLICES 24 /* of 16 KiB each */
+
 /* A speed is 0 if it is unknown. */
 typedef struct net_path {
     uint32_t rtt_us;          /* the shortest round trip */
@@ -30,5 +32,11 @@ enum tcp_burst {
  * 2 s, and ends early if *CANCEL becomes true. CANCEL may be NULL. */
 enum tcp_burst tcp_burst (int fd, const void *prefix, size_t prefix_len, bool measure,
                           const atomic_bool *cancel, net_path_t *path);
+
+/* Estimates the capacity in kbit/s from the times at which the first ACKED slices were
+ * written and acknowledged. LOSSY says that packets were retransmitted. Returns 0 if
+ * the times do not show the capacity. */
+uint32_t tcp_burst_capacity (const uint64_t *written_at, const uint64_t *acked_at,
+                             size_t acked, bool lossy);
 
 #endif

@@ -247,6 +247,7 @@ static void send_burst (peer_check_t *self, probed_peer_t *peer, bool measure)
         self->hurry |= slow && peer->fast;
         self->compare |= slow;
         peer->fast = !slow;
+        peer->slow = slow;
     }
     if (measure)
         publish_speed (self, peer, &path);
@@ -280,18 +281,28 @@ static bool needs_burst (const peer_check_t *self, const probed_peer_t *peer)
     return peer->open && !peer->local && !peer->wrong_mtu;
 }
 
-static probed_peer_t *choose_peer (peer_check_t *self)
+/* A peer that has just become slow gets the next turn too. A host without workers sends
+ * no bursts of its own, so its confirmation would otherwise take a whole rotation. */
+static void measure_one_peer (peer_check_t *self)
 {
-    for (size_t i = 0; self->compare && i < self->n_peers; i++)
-        if (self->peers[i].fast && needs_burst (self, &self->peers[i]))
-            return &self->peers[i];
-    for (size_t i = 0; i < self->n_peers; i++) {
-        probed_peer_t *peer = &self->peers[self->next_burst++ % self->n_peers];
+    const bool compare = self->compare;
 
-        if (needs_burst (self, peer))
-            return peer;
+    self->compare = false;
+    for (size_t i = 0; compare && i < self->n_peers; i++)
+        if (self->peers[i].fast && needs_burst (self, &self->peers[i])) {
+            send_burst (self, &self->peers[i], true);
+            return;
+        }
+    for (size_t i = 0; i < self->n_peers; i++, self->next_burst++) {
+        probed_peer_t *peer = &self->peers[self->next_burst % self->n_peers];
+        const bool was_slow = peer->slow;
+
+        if (needs_burst (self, peer)) {
+            send_burst (self, peer, true);
+            self->next_burst += was_slow || !peer->slow;
+            return;
+        }
     }
-    return NULL;
 }
 
 static void run_round (peer_check_t *self)
@@ -309,10 +320,7 @@ static void run_round (peer_check_t *self)
         recheck_mtu (self);
     if (hinted && needs_burst (self, hinted))
         send_burst (self, hinted, false);
-    probed_peer_t *peer = choose_peer (self);
-    self->compare = false;
-    if (peer)
-        send_burst (self, peer, true);
+    measure_one_peer (self);
 }
 
 static void *run (void *arg)

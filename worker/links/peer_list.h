@@ -31,7 +31,7 @@ typedef struct probed_peer {
     unsigned bursts;
     uint64_t burst_at;
     uint32_t rtt_us; /* the lowest ever, or 0 */
-    bool fast;
+    bool fast, slow; /* neither, if the speed is unknown */
     bool wrong_mtu;
 } probed_peer_t;
 
