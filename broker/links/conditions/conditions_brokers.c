@@ -6,6 +6,7 @@
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
+#include "common/clock.h"
 
 /* A follower's clock is measured with the delay of the network and of both brokers. */
 #define CLOCK_TOLERANCE ((int64_t)(30 * SEC))
@@ -49,11 +50,13 @@ static void check_quorum (links_t *links, const Dfs__ClusterStatusReply *out,
                        "the new leader is still applying the metadata log");
     if (links->role == JOURNAL_LEADER)
         return;
+    /* A follower does not know since when the client has missed the leader. */
     if (leader)
         condition_add (list, COND_LEADER_UNREACHABLE, leader,
                        "this status comes from broker %s, which is not the leader; the "
                        "leader is %s",
-                       links->config.broker->name, leader);
+                       links->config.broker->name, leader)
+            ->since_ns = clock_wall ();
     else
         condition_add (list, COND_NO_QUORUM, NULL,
                        "there is no leader, so the cluster accepts no changes (this "
