@@ -40,7 +40,7 @@ test_expect_success 'a worker acknowledges nothing in a directory that is gone, 
 '
 
 test_expect_success 'a broker stops when its directory is deleted, or its journal is replaced by a copy' '
-    dfs-client admin brokers transfer b1 && rm -r c/data/b3 && wait_until 60 has_ended b3 &&
+    dfs-client admin brokers transfer b1 && delete_in_use c/data/b3 && wait_until 60 has_ended b3 &&
     mv c/data/b2/journal away && cp -a away/journal c/data/b2 &&
     test_must_fail dfs-client mkdir --timeout 3 /lost && wait_until 60 has_ended b2 &&
     grep "deleted, replaced or unmounted" c/logs/b2.log

@@ -82,8 +82,8 @@ latent () {
         mkdir led && "$builddir/t/lib/ledger" run "$C" led 1 2 && oracle_latent "$fault" "$undo" ledger_is_there && cluster_down c
     '
 }
-latent 'rm -r c/data/$w' 'replace $w'
-latent 'rm -r c/data/$b' 'replace $b'
+latent 'delete_in_use c/data/$w' 'replace $w'
+latent 'delete_in_use c/data/$b' 'replace $b'
 latent 'rm c/data/$b/journal/*' 'replace $b'
 latent 'rm c/data/$b/namespace/data.mdb' 'replace $b'
 latent 'hide c/data/w?/volumes/*.vol' unhide

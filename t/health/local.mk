@@ -4,7 +4,6 @@ HEALTH_ROWS = $(shell awk '$$1 == "row" { print $$2 }' $(top_srcdir)/t/health/ta
 HEALTH_JOBS = $$((6 * $$(nproc)))
 HEALTH_BROWSER = 1
 health_scripts = $(HEALTH_ROWS:%=t/conditions/%.t)
-LONGEST_TESTS += t/5406-health.t
 EXTRA_DIST += t/health scripts/conditions
 
 .PHONY: check-health clean-health update-conditions

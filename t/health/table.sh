@@ -106,7 +106,9 @@ row DISK_READ_ONLY 'second_disk' 'echo 1 >"/sys/fs/ext4/$(mounts_device disk)/tr
     'repair_disk && printed restart' object=w1:2 needs=MOUNTS,EXT4ERR
 row DISK_STALLED 'configure --replicas 3 && with_bad_disk' 'hang_write' 'rm fault' object=w1
 row DISK_FAILING 'replicated' 'rm c/data/w1/volumes/*.vol' 'printed restart && scrub_until_clean' object=w1
-row DISK_MISSING 'replicated' 'rm -r c/data/w1' 'printed stop && printed replace "replace=replace --go"' object=w1
+row DISK_MISSING 'replicated' 'delete_in_use c/data/w1' 'printed stop && printed replace "replace=replace --go"' object=w1
+row DISK_MISSING.gradual 'replicated' 'rm c/data/w1/volumes/*.vol && wait_until 30 status_says DISK_FAILING && delete_in_use c/data/w1' \
+    'printed stop && printed replace "replace=replace --go"' object=w1
 row DISK_MISSING.unmounted 'second_disk' 'umount -l disk' 'mount -o loop disk.img disk' object=w1:2 needs=MOUNTS manual
 row DISK_INDEX_DAMAGED 'replicated' 'rm -r c/data/w1/index' 'printed restart' object=w1
 row DAMAGE_FOUND 'replicated' 'find_damage' 'printed scrub' object=w1

@@ -99,6 +99,11 @@ cluster_clean () {
     done
 }
 
+# delete_in_use DIRECTORY: deletes the directory of a running node, which may create files there meanwhile.
+delete_in_use () {
+    test -d "$1" && wait_until 30 rm -rf "$1"
+}
+
 # cluster_pid NAME NODE: its process id.
 cluster_pid () {
     sed -n 's/^pid //p' "$PWD/$1/run/$2.ready"

@@ -165,6 +165,11 @@ void *keeper_main (void *arg)
         if (!look (self, &pass, &begins)) {
             if (tries++ < TRIES)
                 disk_try_change (self);
+            /* The deletion of a directory takes time, and its files go first. */
+            if (clock_mono () - last >= CHECKPOINT_EVERY) {
+                disk_check_present (self, NULL, NULL);
+                last = clock_mono ();
+            }
             nanosleep (&(struct timespec){.tv_nsec = 50 * 1000 * 1000}, NULL);
             continue;
         }
