@@ -110,7 +110,7 @@ upwards () { # FOLDER ORDER
 test_expect_success 'in the core calls go down, and at most three modules call each other' '
     upwards broker/core "planted
 types
-event actions
+event actions shape
 facts domains
 core.h
 conditions

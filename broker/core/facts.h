@@ -16,6 +16,16 @@ typedef struct event_extent {
     core_chunk_t chunk;
 } event_extent_t;
 
+/* All chunks that have the same policies and the same shape (shape.h). */
+typedef struct core_group {
+    uint32_t id;     /* greater than 0; valid while the group has chunks */
+    uint64_t chunks; /* at least 1 */
+    uint64_t bytes;  /* the sum of their lengths */
+    uint64_t newest; /* none of them has a replica or shard with a later birth */
+    /* A chunk with that shape and those policies. Its key and births mean nothing. */
+    core_chunk_t sample;
+} core_group_t;
+
 typedef struct core_facts {
     void *arg;
     /* Looks up the record, the replicas and the shards of KEY, whose part is 0.
@@ -25,10 +35,16 @@ typedef struct core_facts {
     void (*extents) (void *arg, const event_piece_t *pieces, size_t n,
                      event_extent_t *out);
     /* Reads up to MAX rows of LIST in order, starting after AFTER, or at the beginning
-     * if that is NULL. WORKER applies to LIST_COPIES. Returns the number of rows or an
+     * if that is NULL. GROUP applies to LIST_GROUP. Returns the number of rows or an
      * error. */
-    int (*rows) (void *arg, enum chunk_list list, uint32_t worker,
+    int (*rows) (void *arg, enum chunk_list list, uint32_t group,
                  const reclaim_row_t *after, reclaim_row_t *out, size_t max);
+    /* Reads the group with the lowest ID that is at least FROM. Returns 1, 0 if there
+     * is none, or an error. */
+    int (*group) (void *arg, uint32_t from, core_group_t *out);
+    /* Returns whether every chunk is in the right group. That is not so during a
+     * recount, such as after the loss of a disk. */
+    bool (*exact) (void *arg);
     /* Returns whether a log entry has suspended reclaim. *INDEX is the index of the
      * last entry that suspended or resumed it. */
     bool (*held) (void *arg, uint64_t *index);

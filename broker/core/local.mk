@@ -4,7 +4,7 @@ core_sources = \
 	broker/core/actions.c broker/core/actions.h broker/core/types.h broker/core/core.c broker/core/core.h \
 	broker/core/proposals.c broker/core/proposals.h broker/core/event.h \
 	broker/core/facts.h broker/core/internal_event.h broker/core/planted.h \
-	broker/core/state.h broker/core/status.c \
+	broker/core/shape.c broker/core/shape.h broker/core/state.h broker/core/status.c \
 	broker/core/conditions.c broker/core/conditions.h \
 	broker/core/cluster/changes.c broker/core/cluster/changes.h broker/core/cluster/credit.c \
 	broker/core/cluster/credit.h broker/core/cluster/directory.c broker/core/cluster/domains.c \

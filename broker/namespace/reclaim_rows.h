@@ -34,14 +34,16 @@ typedef struct chunk_stripe {
     uint32_t length;   /* of that form */
 } chunk_stripe_t;
 
-/* The lists of chunks that can be read in pages. The first three belong to reclaim. The
- * rows of the last two have only a key. */
+/* The lists of chunks that can be read in pages. The first three belong to reclaim. */
 enum chunk_list {
     LIST_FREE,      /* unreferenced chunks, oldest first */
     LIST_CONDEMNED, /* chunks marked for deletion, oldest mark first */
     LIST_DROPS,     /* replica deletions that no worker has confirmed yet */
-    LIST_CHUNKS,    /* chunks that files refer to */
+    LIST_CHUNKS,    /* chunks that files refer to, by key; the rows have only a key */
     LIST_COPIES,    /* the replicas and shards on one worker */
+    /* The chunks of one group (core/facts.h), oldest first. The index of a row is the
+     * birth of the chunk's oldest replica or shard. */
+    LIST_GROUP,
 };
 
 typedef struct reclaim_row {
