@@ -18,12 +18,16 @@
 #define MAX_READERS 126
 #define LOCK_SIZE   (16 * 1024)  /* more than LMDB's table of readers takes */
 #define PROBE       (4ULL << 20) /* a disk that has not even that is full */
+#define PAGE        4096
+#define PAGE_BITS   (1 << 18) /* far more than the pages of one commit */
 
 struct kv {
     MDB_env *env;
     uint64_t given; /* the file has space up to here */
     size_t n;
     MDB_dbi dbi[MAX_TABLES];
+    uint64_t dirty_bytes;
+    uint8_t dirty_pages[PAGE_BITS / 8]; /* by address, modulo PAGE_BITS */
 };
 
 static int (*commit_hook) (void *arg);
@@ -115,6 +119,28 @@ int kv_fail_write (const kv_t *self, dfs_error_t *err, int rc, const char *what)
             rc = why;
     }
     return kv_fail (err, rc, what);
+}
+
+/* LMDB does not report its dirty pages. Each of them is a separate allocation, so the
+ * address of a changed record identifies its page. */
+void kv_note_write (kv_t *self, MDB_cursor *cursor, size_t len)
+{
+    MDB_val key;
+
+    if (len > PAGE / 2) /* the value has its own pages */
+        self->dirty_bytes += len;
+    if (mdb_cursor_get (cursor, &key, NULL, MDB_GET_CURRENT) != 0)
+        return;
+    const size_t bit = (uintptr_t)key.mv_data / PAGE % PAGE_BITS;
+    if (self->dirty_pages[bit / 8] & 1 << bit % 8)
+        return;
+    self->dirty_pages[bit / 8] |= (uint8_t)(1 << bit % 8);
+    self->dirty_bytes += PAGE;
+}
+
+uint64_t kv_dirty_bytes (const kv_t *self)
+{
+    return self->dirty_bytes;
 }
 
 static void lock_path (const char *dir, char out[PATH_MAX])
@@ -265,6 +291,9 @@ int kv_commit (kv_t *self, MDB_txn **txn_p, dfs_error_t *err)
     else
         rc = mdb_txn_commit (*txn_p);
     *txn_p = NULL;
+    if (self->dirty_bytes)
+        memset (self->dirty_pages, 0, sizeof self->dirty_pages);
+    self->dirty_bytes = 0;
     return rc ? kv_fail_write (self, err, rc, "commit database transaction") : DFS_OK;
 }
 

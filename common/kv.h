@@ -40,6 +40,10 @@ void kv_abort (MDB_txn **txn_p);
 uint64_t kv_ahead (kv_t *self, uint64_t want);
 /* Bytes of the file up to the last committed page. */
 uint64_t kv_size (const kv_t *self);
+/* Notes that CURSOR has just stored LEN bytes, or has deleted a record. */
+void kv_note_write (kv_t *self, MDB_cursor *cursor, size_t len);
+/* Estimates the bytes that the next commit will write for the noted writes. */
+uint64_t kv_dirty_bytes (const kv_t *self);
 /* Makes NOSYNC commits durable. */
 int kv_sync (kv_t *self, dfs_error_t *err);
 

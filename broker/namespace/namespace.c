@@ -109,6 +109,11 @@ bool namespace_dirty (const namespace_t *self)
     return self->dirty;
 }
 
+uint64_t namespace_dirty_bytes (const namespace_t *self)
+{
+    return kv_dirty_bytes (self->view.kv);
+}
+
 static int write_state (namespace_t *self, dfs_error_t *err)
 {
     uint8_t hash[16];

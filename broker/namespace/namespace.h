@@ -71,6 +71,8 @@ uint32_t namespace_level (const namespace_t *self);
 int namespace_apply (namespace_t *self, uint64_t index, uint64_t term, const void *data,
                      size_t len, arena_t *arena, Dfs__OpResult **result,
                      dfs_error_t *err);
+/* Estimates the bytes that the next commit will write. */
+uint64_t namespace_dirty_bytes (const namespace_t *self);
 /* Commits the open transaction with full sync. Afterwards namespace_durable = applied.
  */
 int namespace_commit (namespace_t *self, dfs_error_t *err);

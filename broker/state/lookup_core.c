@@ -214,6 +214,7 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
     dfs_error_t err;
 
     dirty (tables);
+    tables->reports += said->n;
     int code = said->inventory ? apply_inventory (tables, said, &err)
                                : apply_changes (tables, said, &err);
     if (code < 0 && code != DFS_ESTALE)

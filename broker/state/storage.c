@@ -13,14 +13,8 @@
 #include "common/units.h"
 #include "msgs/mark.h"
 
-/* Between the first change and its sync: the log has it meanwhile, and the core waits
- * as long as a sync takes. */
-#define COMMIT_INTERVAL (200 * MS)
-#define COMMIT_ENTRIES  4096
-#define LOCATIONS_EVERY (200 * MS)
 #define ROOM_EVERY      (500 * MS) /* looks for room while there is none */
 #define MARK_EVERY      SEC        /* tries again to mark the directory */
-#define IDLES_COMMIT    8 /* pages of listings that one commit of the locations writes */
 #define IDLE_EVERY      (20 * MS)          /* listings go on at least so often */
 #define RESULT_ARENA    (64 * 1024 * 1024) /* results of one batch of entries */
 
@@ -29,8 +23,7 @@ static bool is_due (uint64_t since, uint64_t interval)
     return since && clock_mono () - since >= interval;
 }
 
-/* What comes next has just begun. */
-static void begins (storage_t *self)
+void storage_begins (storage_t *self)
 {
     atomic_store_explicit (&self->busy_since, clock_mono (), memory_order_relaxed);
 }
@@ -66,48 +59,6 @@ void storage_mark_level (storage_t *self)
         self->marked = level;
     else /* on a full disk, for one */
         self->mark_at = clock_mono ();
-}
-
-static int write_namespace (storage_t *self, dfs_error_t *err)
-{
-    storage_mark_level (self);
-    if (self->config.before_commit &&
-        self->config.before_commit (self->config.arg, err) < 0)
-        return err->code;
-    int rc = namespace_commit (self->tables.ns, err);
-    return rc < 0 && storage_wait_for_room (self, err) ? DFS_OK : rc;
-}
-
-static void commit (storage_t *self)
-{
-    dfs_error_t err;
-
-    self->dirty_since = 0;
-    self->uncommitted = self->growth = 0;
-    if (self->broken || !self->tables.ns || !namespace_dirty (self->tables.ns))
-        return;
-    steps_tell (self);
-    begins (self);
-    if (write_namespace (self, &err) < 0) {
-        wrap (&err, "cannot write the metadata database");
-        storage_give_up (self, &err);
-        return;
-    }
-    storage_let_go (self);
-    storage_look_for_room (self);
-    mail_durable_t *mail = mail_new (MAIL_DURABLE, sizeof *mail);
-    mail->index = namespace_durable (self->tables.ns);
-    mailbox_push (self->config.out, mail);
-}
-
-static void commit_locations (storage_t *self)
-{
-    dfs_error_t err;
-
-    self->tables.locations_since = 0;
-    begins (self);
-    if (locations_commit (self->tables.locations, &err) < 0)
-        log_error ("locations_broken", "err=\"%s\"", err.text);
 }
 
 void storage_push_directory (storage_t *self, uint64_t asked)
@@ -159,12 +110,11 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         const journal_entry_t *e = &mail->rows[i];
         Dfs__OpResult *result = NULL;
 
-        begins (self);
+        storage_begins (self);
         if (namespace_apply (self->tables.ns, e->index, e->term, e->data, e->len,
                              out->arena, &result, err) < 0)
             return wrap (err, "cannot apply log entry %llu",
                          (unsigned long long)e->index);
-        self->uncommitted++;
         self->growth += storage_growth (e->len);
         if (e->index > self->told_effects) /* else it is applied again */
             steps_effects (self);
@@ -209,6 +159,7 @@ static void apply (storage_t *self, mail_entries_t *mail)
     list_push (&self->kept, &mail->node);
     if (self->dirty_since == 0)
         self->dirty_since = clock_mono ();
+    self->catalog_changed |= changed != 0;
     out->index = namespace_applied (self->tables.ns);
     out->time_ns = namespace_time (self->tables.ns);
     out->bounds = lookup_bounds (&self->tables);
@@ -229,7 +180,7 @@ static void do_job (storage_t *self, job_t *job)
 
     if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
         if (!known)
-            commit (self);
+            storage_commit (self);
         atomic_fetch_add (&self->listings, 1);
         if (list && job->env->list->lost) {
             job->lost = memory_zalloc (LOST_CHUNKS * sizeof *job->lost);
@@ -245,8 +196,9 @@ static void do_job (storage_t *self, job_t *job)
     }
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
-        if (namespace_durable (self->tables.ns) < job->in_force.changed)
-            commit (self); /* a backup copies only what is durable */
+        if (namespace_durable (self->tables.ns) < job->in_force.changed ||
+            (!job->env->backup->after && !job->env->backup->has_copy))
+            storage_commit (self); /* a backup copies only what is durable */
         backups_push (self->backups, job);
         return;
     }
@@ -260,7 +212,7 @@ static void do_change (storage_t *self, mail_change_t *mail)
     const bool for_reader = mail->shred || mail->erase;
 
     if (for_reader)
-        commit (self); /* the reader sees only committed records */
+        storage_commit (self); /* the reader sees only committed records */
     else
         lookup_change (&self->tables, mail);
     mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
@@ -269,7 +221,7 @@ static void do_change (storage_t *self, mail_change_t *mail)
 static void do_totals (storage_t *self, mail_totals_t *mail)
 {
     if (mail->use.policy)
-        commit (self); /* the reader sees no more */
+        storage_commit (self); /* the reader sees no more */
     else
         lookup_totals (&self->tables, mail);
     mailbox_push (mail->use.policy ? self->reader_in : self->config.out, mail);
@@ -283,10 +235,8 @@ static bool waits_for_idle (const storage_t *self)
 
 static void idle (storage_t *self)
 {
-    begins (self);
+    storage_begins (self);
     steps_idle (self);
-    if (++self->idles % IDLES_COMMIT == 0 && self->tables.locations_since)
-        commit_locations (self);
     self->idle_at = clock_mono ();
 }
 
@@ -373,24 +323,17 @@ static void close_tables (storage_t *self)
     pthread_mutex_unlock (&self->swap);
 }
 
-static int time_left (uint64_t since, uint64_t interval, uint64_t now, int least)
+/* Returns the milliseconds until the next timed task, or -1 if there is none. */
+static int time_left (const storage_t *self)
 {
-    if (since == 0)
-        return least;
-    uint64_t left = now >= since + interval ? 0 : since + interval - now;
-    int ms = (int)((left + MS - 1) / MS);
-    return least < 0 || ms < least ? ms : least;
-}
+    const uint64_t now = clock_mono (), room_due = self->room_at + ROOM_EVERY;
+    uint64_t due = storage_commit_due (self);
 
-/* What has waited long enough, or is much, goes to the disk. */
-static void commit_in_time (storage_t *self)
-{
-    self->burst = self->growth > storage_window (self) / 2;
-    if (self->uncommitted >= COMMIT_ENTRIES || self->growth >= storage_window (self) ||
-        is_due (self->dirty_since, COMMIT_INTERVAL))
-        commit (self);
-    if (is_due (self->tables.locations_since, LOCATIONS_EVERY))
-        commit_locations (self);
+    if (storage_room (self) != STORAGE_ROOM && (due == 0 || room_due < due))
+        due = room_due;
+    if (due == 0)
+        return -1;
+    return due <= now ? 0 : (int)((due - now + MS - 1) / MS);
 }
 
 static void *storage_main (void *arg)
@@ -400,18 +343,14 @@ static void *storage_main (void *arg)
 
     sem_post (&self->opened);
     while (going) {
-        uint64_t now = clock_mono ();
-        int wait = time_left (self->dirty_since, COMMIT_INTERVAL, now, -1);
-        wait = time_left (self->tables.locations_since, LOCATIONS_EVERY, now, wait);
-        if (storage_room (self) != STORAGE_ROOM)
-            wait = time_left (self->room_at, ROOM_EVERY, now, wait);
+        const int wait = time_left (self);
         waits (self);
         mail_t *mail = mailbox_wait (self->in, waits_for_idle (self) ? 0 : wait);
         for (; mail != NULL; mail = going ? mailbox_pop (self->in) : NULL) {
-            begins (self);
+            storage_begins (self);
             going = do_mail (self, mail);
             steps_tell (self);
-            commit_in_time (self);
+            storage_commit_if_due (self);
             if (going && clock_mono () - self->idle_at >= IDLE_EVERY &&
                 waits_for_idle (self))
                 idle (self);
@@ -424,11 +363,9 @@ static void *storage_main (void *arg)
         if (storage_room (self) != STORAGE_ROOM && !self->broken &&
             is_due (self->room_at, ROOM_EVERY))
             storage_look_for_room (self);
-        commit_in_time (self);
+        storage_commit_if_due (self);
     }
-    commit (self);
-    if (self->tables.locations_since)
-        commit_locations (self);
+    storage_commit (self);
     storage_stop_reader (self);
     close_tables (self);
     return NULL;

@@ -18,7 +18,15 @@ typedef struct tables {
     master_keys_t *master_keys;
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
+    uint64_t reports;         /* replicas that workers have reported since then */
 } tables_t;
+
+/* How the uncommitted entries compare with storage_window. */
+enum pressure {
+    PRESSURE_NONE,
+    PRESSURE_STEADY, /* they have filled the window before their commit was due */
+    PRESSURE_BURST,  /* they have filled half of it in a fraction of a second */
+};
 
 struct storage {
     tables_t tables;
@@ -42,13 +50,14 @@ struct storage {
     mail_directory_t *first; /* likewise, until it is taken */
     bool broken;             /* apply or commit failed: nothing more is done */
     uint64_t dirty_since;    /* monotonic; 0: clean */
-    uint64_t uncommitted;    /* entries */
-    uint64_t growth;         /* that they may be */
+    uint64_t dirty_limit;    /* bytes that force a commit; 0 before the first one */
+    bool catalog_changed;    /* members, users or policies are not committed */
+    uint64_t growth;         /* that the uncommitted entries may be */
     list_t kept;             /* what they came in: applied again when a commit fails */
     uint64_t told_effects;   /* the core heard of entries up to here */
     uint64_t ahead;          /* room that the namespace should have in its file */
     uint64_t ahead_limit;    /* AHEAD grows up to this */
-    bool burst;              /* recent entries took half of storage_window */
+    enum pressure pressure;
     atomic_int room;         /* enum storage_room */
     atomic_uint_fast64_t left; /* of AHEAD, after the last commit */
     uint64_t room_at;          /* when that was last looked at */
@@ -56,7 +65,6 @@ struct storage {
     uint32_t marked;           /* the directory is used at this level */
     uint64_t mark_at;          /* when it could not be marked last; 0: it could */
     uint64_t idle_at;          /* when the core had its last EVENT_IDLE */
-    uint64_t idles;
     /* the core (core_steps.c) */
     event_t clock;      /* times of the last event from the reactor */
     event_role_t epoch; /* that the core was told */
@@ -93,7 +101,19 @@ void steps_tell (storage_t *self);
  */
 void steps_prefetch (storage_t *self, job_t *job);
 
+/* storage_commit.c. Commits both databases, if they have changed. */
+void storage_commit (storage_t *self);
+void storage_commit_if_due (storage_t *self);
+/* Returns the monotonic time of the next commit, or 0 if nothing has changed. */
+uint64_t storage_commit_due (const storage_t *self);
+/* Must precede every commit of the namespace. A failure is only logged. */
+void storage_commit_locations (storage_t *self);
+/* Returns the limit on dirty bytes after a commit of BYTES has taken DURATION. */
+uint64_t storage_next_limit (uint64_t limit, uint64_t bytes, uint64_t duration);
+
 /* storage.c. */
+/* Restarts the time that storage_busy_since reports. */
+void storage_begins (storage_t *self);
 /* The broker cannot go on, as ERR says. */
 void storage_give_up (storage_t *self, const dfs_error_t *err);
 void storage_start_reader (storage_t *self);

@@ -81,8 +81,11 @@ static void adapt_reserve (storage_t *self)
         self->ahead = AHEAD_START;
         self->ahead_limit = ahead_limit (self->config.dir);
     }
-    uint64_t wanted =
-        self->burst ? self->ahead_limit : namespace_size (self->tables.ns);
+    if (self->pressure == PRESSURE_STEADY)
+        double_reserve (self);
+    uint64_t wanted = self->pressure == PRESSURE_BURST
+                          ? self->ahead_limit
+                          : namespace_size (self->tables.ns);
     while (self->ahead < wanted && double_reserve (self))
         continue;
 }
@@ -123,7 +126,10 @@ static int apply_again (storage_t *self, const mail_entries_t *mail, dfs_error_t
                                   arena, &result, err);
     }
     arena_destroy (&arena);
-    return rc < 0 ? rc : namespace_commit (self->tables.ns, err);
+    if (rc < 0)
+        return rc;
+    storage_commit_locations (self);
+    return namespace_commit (self->tables.ns, err);
 }
 
 static void sleep_before_retry (void)

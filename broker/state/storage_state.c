@@ -39,9 +39,10 @@ static int put_state (storage_t *self, const mail_install_t *mail, dfs_error_t *
     storage_stop_reader (self);
     pthread_mutex_lock (&self->swap);
     storage_close_readers (self);
+    storage_commit_locations (self);
     namespace_close (&self->tables.ns);
     self->dirty_since = 0;
-    self->uncommitted = self->growth = 0;
+    self->growth = 0;
     storage_let_go (self);
     int rc = self->broken ? fail (err, DFS_EUNAVAIL, "the metadata database has failed")
                           : namespace_put (self->config.dir, mail->path, err);

@@ -247,6 +247,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
                              "the key of a new record is a duplicate or out of order");
     if (rc != 0)
         return lmdb_failed (view, rc, table, err);
+    kv_note_write (view->kv, cursor, len);
     op->records++;
     return 0;
 }
@@ -289,6 +290,7 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
     rc = mdb_cursor_del (op->view->cursors[table], 0);
     if (rc != 0)
         return lmdb_failed (op->view, rc, table, err);
+    kv_note_write (op->view->kv, op->view->cursors[table], 0);
     op->records++;
     return 0;
 }
