@@ -46,7 +46,8 @@ static uint8_t stripe_rank (const core_chunk_t *chunk, const core_shard_t *shard
     uint8_t rank = 0;
 
     for (uint32_t i = 0; i < chunk->n_shards; i++)
-        rank += chunk->shards[i].stripe.id < shard->stripe.id;
+        if (chunk->shards[i].stripe.id < shard->stripe.id)
+            rank++;
     return rank;
 }
 
