@@ -49,12 +49,6 @@ static int bucket_changes (store_t *store, uint32_t disk, uint64_t first,
                   : ledger_changes (bucket_of (store)->ledger, first, out, max, err);
 }
 
-static void bucket_trim_changes (store_t *store, uint32_t disk, uint64_t seq)
-{
-    if (disk == 0)
-        ledger_trim (bucket_of (store)->ledger, seq);
-}
-
 static int bucket_inventory (store_t *store, uint32_t disk, const copykey_t *after,
                              store_info_t *out, size_t max, uint64_t *seq,
                              dfs_error_t *err)
@@ -168,7 +162,6 @@ static const store_backend_t bucket_backend = {
     .scrub_pass = bucket_scrub_pass,
     .scrub_state = bucket_scrub_state,
     .changes = bucket_changes,
-    .trim_changes = bucket_trim_changes,
     .inventory = bucket_inventory,
     .disks = bucket_disks,
 };

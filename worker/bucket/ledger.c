@@ -27,9 +27,8 @@ struct ledger {
     const store_config_t *config;
     kv_t *kv;
 
-    pthread_mutex_t lock; /* guards the next two fields, and is never held for I/O */
+    pthread_mutex_t lock; /* guards the next field, and is never held for I/O */
     ledger_summary_t committed;
-    uint64_t trimmed; /* changes up to this one are no longer needed */
 
     pthread_mutex_t writer; /* guards the rest, which is the open update */
     MDB_txn *txn;
@@ -192,20 +191,8 @@ ledger_summary_t ledger_summary (ledger_t *self)
 {
     pthread_mutex_lock (&self->lock);
     ledger_summary_t summary = self->committed;
-    if (summary.first_seq <= self->trimmed)
-        summary.first_seq = self->trimmed + 1;
     pthread_mutex_unlock (&self->lock);
     return summary;
-}
-
-void ledger_trim (ledger_t *self, uint64_t seq)
-{
-    pthread_mutex_lock (&self->lock);
-    if (seq >= self->committed.next_seq)
-        seq = self->committed.next_seq - 1;
-    if (seq > self->trimmed)
-        self->trimmed = seq;
-    pthread_mutex_unlock (&self->lock);
 }
 
 int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t *err)
@@ -292,10 +279,16 @@ int ledger_commit (ledger_t *self, dfs_error_t *err)
 {
     const store_config_t *config = self->config;
     dfs_error_t *why = &self->failure;
+    ledger_summary_t *draft = &self->draft;
+    uint64_t replicas = 0;
 
+    for (size_t form = 0; form < FORMS; form++)
+        replicas += draft->usage[form].copies;
+    draft->first_seq = changes_keep_from (draft->first_seq, draft->next_seq, replicas,
+                                          config->changes_min);
     if (!has_failed (self) &&
-        changes_write (self->kv, self->txn, &self->changes, why) == DFS_OK &&
-        changes_prune (self->kv, self->txn, self->draft.first_seq, why) == DFS_OK &&
+        changes_write (self->kv, self->txn, &self->changes, draft->first_seq, why) ==
+            DFS_OK &&
         put_value (self, INDEX_META, SUMMARY_KEY, sizeof SUMMARY_KEY, &self->draft,
                    sizeof self->draft) == DFS_OK &&
         kv_commit (self->kv, &self->txn, why) == DFS_OK) {

@@ -69,10 +69,9 @@ int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t 
 int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err);
 /* Reads the row whose quarantine began first. Returns 1, 0 or an error. */
 int ledger_oldest (ledger_t *self, row_t *row, dfs_error_t *err);
-/* These work like store_changes and store_trim_changes. */
+/* Works like store_changes. */
 int ledger_changes (ledger_t *self, uint64_t first, store_change_t *out, size_t max,
                     dfs_error_t *err);
-void ledger_trim (ledger_t *self, uint64_t seq);
 
 /* --- updating --- */
 

@@ -9,8 +9,6 @@
 
 #define ACK_PATIENCE (1 * SEC)
 #define ASK_PATIENCE (2 * SEC)
-#define TRIM_NS      (10 * SEC)
-#define AWAY_NS      (600 * SEC)
 #define RETRY_NS     (200 * MS)
 #define FOLLOWER_NS  (50 * MS) /* between reports to a follower */
 enum { UNACKED_MAX = 64 * SEQUENCE_PAGE };
@@ -143,29 +141,6 @@ void changes_stop (peer_t *peer)
         position_stop (&peer->positions[i]);
 }
 
-/* Changes that every broker has applied need not be kept; one that is away for long
- * gets a full listing when it is back. */
-static void trim (broker_link_t *self)
-{
-    if (self->now < self->trim_at)
-        return;
-    self->trim_at = self->now + TRIM_NS;
-    for (size_t disk = 0; disk < self->n_disks; disk++) {
-        uint64_t least = UINT64_MAX;
-        for (size_t i = 0; i < self->n; i++) {
-            const position_t *p = &self->peers[i].positions[disk];
-            if (!self->peers[i].welcomed &&
-                self->now - self->peers[i].here_at > AWAY_NS)
-                continue;
-            uint64_t acked = p->state == POSITION_FOLLOWING ? p->acked : 0;
-            least = acked < least ? acked : least;
-        }
-        if (least > SEQUENCE_RECENT && least != UINT64_MAX)
-            store_trim_changes (self->config.store, (uint32_t)disk,
-                                least - SEQUENCE_RECENT);
-    }
-}
-
 bool changes_current (const broker_link_t *self, const peer_t *peer)
 {
     for (size_t disk = 0; disk < self->n_disks; disk++) {
@@ -206,7 +181,6 @@ void changes_acked (broker_link_t *self, peer_t *peer, Dfs__StoreMark *const *ma
                 log_info ("changes_again", "peer=%s disk=%zu from=%" PRIu64,
                           peer->node->name, disk, marks[i]->seq + 1);
         }
-    trim (self);
 }
 
 /* Asks the history thread for the next page of POSITION. */

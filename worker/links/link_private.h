@@ -53,7 +53,6 @@ typedef struct peer {
     bool backups;      /* its program gives names away */
     bool stale;        /* it speaks for an epoch that is over */
     uint64_t ping_at;  /* let it be heard (again) then */
-    uint64_t here_at;  /* when it was last welcome */
     uint64_t dial_at;  /* look it up (again) then */
     uint64_t hello_at; /* say hello (again) then; 0: not due */
     uint64_t session;
@@ -92,7 +91,6 @@ struct broker_link {
     uint64_t beat;    /* its number */
     uint64_t away_ns; /* this one is the last: back so soon; 0: it is not */
     uint64_t access_at;
-    uint64_t trim_at;
     uint64_t scrub_passed;           /* passes that had ended at the last heartbeat */
     uint64_t scrub_told[LINK_DISKS]; /* change that a broker has when it knows all that
                                         they found */

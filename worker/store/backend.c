@@ -181,11 +181,6 @@ int store_changes (store_t *self, uint32_t disk, uint64_t first, store_change_t 
     return backend_of (self)->changes (self, disk, first, out, max, err);
 }
 
-void store_trim_changes (store_t *self, uint32_t disk, uint64_t seq)
-{
-    backend_of (self)->trim_changes (self, disk, seq);
-}
-
 int store_inventory (store_t *self, uint32_t disk, const copykey_t *after,
                      store_info_t *out, size_t max, uint64_t *seq, dfs_error_t *err)
 {

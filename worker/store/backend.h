@@ -13,7 +13,7 @@
     X (close) X (begin) X (write) X (seal) X (abort) X (put) X (find) X (open_chunk) \
     X (close_chunk) X (chunk_info) X (mark_read) X (read) X (tune) X (verify) X (drop) \
     X (restore) X (reclaim) X (scrub) X (scrub_pass) X (scrub_state) X (changes) \
-    X (trim_changes) X (inventory) X (disks) \
+    X (inventory) X (disks) \
     /* The rest are NULL in a store without volumes, tiers and a cache. */ \
     X (cache_counts) X (compact) X (acknowledge) X (move) X (give_up)
 /* clang-format on */

@@ -155,16 +155,6 @@ int disks_changes (store_t *self, uint32_t number, uint64_t first, store_change_
     return rc;
 }
 
-void disks_trim_changes (store_t *self, uint32_t number, uint64_t seq)
-{
-    disk_t *disk = disk_at (self, number, NULL);
-    if (!disk)
-        return;
-    pthread_mutex_lock (&disk->lock);
-    index_trim (disk->index, seq);
-    pthread_mutex_unlock (&disk->lock);
-}
-
 int disks_inventory (store_t *self, uint32_t number, const copykey_t *after,
                      store_info_t *out, size_t max, uint64_t *seq, dfs_error_t *err)
 {

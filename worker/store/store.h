@@ -63,6 +63,7 @@ typedef struct store_config {
     uint64_t scrub_rate;    /* bytes/s re-hashed in the background; 0: none */
     uint64_t scrub_every;   /* ns between two checks of a chunk; 0: 30 days */
     uint64_t cache_size;    /* bytes of hot blocks kept in memory; 0: none */
+    uint64_t changes_min;   /* for tests: changes that a small store keeps; 0: default */
     bool no_ring;           /* for tests: as where the kernel has no io_uring … */
     bool no_direct;         /* … and the file system no O_DIRECT */
     bool no_mover;          /* for tests: chunks change tiers only in store_move */
@@ -228,11 +229,10 @@ void store_scrub_state (store_t *self, store_scrub_t *out);
 /* --- changes --- */
 
 /* Changes of DISK from sequence FIRST on, at most MAX, into OUT; returns their number.
- * DFS_ESTALE when FIRST was trimmed: take an inventory. */
+ * The store keeps a bounded number of changes, whatever the brokers have acknowledged.
+ * DFS_ESTALE means that FIRST is older, so the broker needs an inventory. */
 int store_changes (store_t *self, uint32_t disk, uint64_t first, store_change_t *out,
                    size_t max, dfs_error_t *err);
-/* Changes up to SEQ are no longer wanted by any broker. */
-void store_trim_changes (store_t *self, uint32_t disk, uint64_t seq);
 /* Reports that a broker knows later changes than the store. A store in a bucket then
  * looks for the chunks that its index lacks. Any thread; it never blocks. */
 void store_outdated (store_t *self);

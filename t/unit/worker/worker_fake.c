@@ -463,12 +463,6 @@ int store_changes (store_t *self, uint32_t disk, uint64_t first, store_change_t 
     return n;
 }
 
-void store_trim_changes (store_t *self, uint32_t disk, uint64_t seq)
-{
-    (void)disk;
-    fake_trim (self, seq + 1);
-}
-
 static int by_key (const void *a, const void *b)
 {
     return copykey_cmp (&((const store_info_t *)a)->key,

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "msgs/control.pb-c.h"
 #include "worker/store/disk/disk.h"
+#include "worker/store/index/changes.h"
 
 /* A place enters or leaves the index. */
 static void account (disk_t *self, uint32_t volume, uint64_t bytes, int sign)
@@ -273,6 +274,11 @@ static int checkpoint (disk_t *self, dfs_error_t *err)
                 stats[i].end = self->durable.offset;
             else if (stats[i].number > self->durable.volume)
                 stats[i].end = VOLUME_HEAD_LEN;
+        uint64_t first = changes_keep_from (
+            index_first_seq (self->index), self->durable.next_seq,
+            index_chunks (self->index), self->config->changes_min);
+        if (first > index_first_seq (self->index))
+            index_trim (self->index, first - 1);
         index_freeze (self->index, &self->durable, stats, n);
         free (stats);
     }

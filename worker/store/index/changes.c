@@ -10,7 +10,9 @@
 
 #define CHANGE_PACKED 59 /* of an uncompressed replica */
 #define CHANGE_LONG   76 /* with the stored length, the encoding and the stripe label */
-#define PRUNE_STEP    20000
+#define PRUNE_STEP    20000 /* deletions in one update, beyond its additions */
+#define KEPT_MIN      65536
+#define KEPT_MAX      1000000
 
 void change_log_add (change_log_t *self, const store_change_t *change)
 {
@@ -84,28 +86,27 @@ static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
     return DFS_OK;
 }
 
-int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, dfs_error_t *err)
+/* A broker acknowledges changes before they are durable in its own table, so only the
+ * size limits what is kept. A replay of more changes than replicas would cost more than
+ * an inventory. */
+uint64_t changes_keep_from (uint64_t first, uint64_t next, uint64_t replicas,
+                            uint64_t minimum)
 {
-    for (size_t i = 0; i < log->n; i++) {
-        uint64_t key;
-        uint8_t value[CHANGE_LONG];
-        put_be64 (&key, log->v[i].seq);
-        size_t len = pack (&log->v[i], value);
-        int rc = kv_put (kv, txn, INDEX_CHANGES, &key, sizeof key, value, len, err);
-        if (rc < 0)
-            return rc;
-    }
-    return DFS_OK;
+    uint64_t kept = minimum ? minimum : KEPT_MIN;
+
+    if (replicas > kept)
+        kept = replicas < KEPT_MAX ? replicas : KEPT_MAX;
+    return next > first + kept ? next - kept : first;
 }
 
-int changes_prune (kv_t *kv, MDB_txn *txn, uint64_t first, dfs_error_t *err)
+static int prune (kv_t *kv, MDB_txn *txn, uint64_t first, size_t max, dfs_error_t *err)
 {
     MDB_cursor *cur;
     int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
     if (rc != 0)
         return kv_fail (err, rc, "prune the change records of the index");
     MDB_val k, v;
-    for (int i = 0; i < PRUNE_STEP; i++) {
+    for (size_t i = 0; i < max; i++) {
         rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
         uint64_t seq = rc == 0 && k.mv_size == 8 ? get_be64 (k.mv_data) : 0;
         if (rc != 0 || seq >= first)
@@ -118,6 +119,21 @@ int changes_prune (kv_t *kv, MDB_txn *txn, uint64_t first, dfs_error_t *err)
     if (rc != 0 && rc != MDB_NOTFOUND)
         return kv_fail (err, rc, "prune the change records of the index");
     return DFS_OK;
+}
+
+int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, uint64_t first,
+                   dfs_error_t *err)
+{
+    for (size_t i = 0; i < log->n; i++) {
+        uint64_t key;
+        uint8_t value[CHANGE_LONG];
+        put_be64 (&key, log->v[i].seq);
+        size_t len = pack (&log->v[i], value);
+        int rc = kv_put (kv, txn, INDEX_CHANGES, &key, sizeof key, value, len, err);
+        if (rc < 0)
+            return rc;
+    }
+    return prune (kv, txn, first, log->n + PRUNE_STEP, err);
 }
 
 int changes_first (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,

@@ -21,9 +21,13 @@ size_t change_log_copy (const change_log_t *self, uint64_t first, store_change_t
                         size_t max);
 void change_log_free (change_log_t *self);
 
-int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, dfs_error_t *err);
-/* Deletes some of those below FIRST: a bounded number per call. */
-int changes_prune (kv_t *kv, MDB_txn *txn, uint64_t first, dfs_error_t *err);
+/* Returns the oldest change to keep in a store with REPLICAS live replicas that has the
+ * changes from FIRST to NEXT - 1. MINIMUM is `changes_min` of the store's config. */
+uint64_t changes_keep_from (uint64_t first, uint64_t next, uint64_t replicas,
+                            uint64_t minimum);
+/* Adds LOG, and deletes a bounded number of the changes below FIRST. */
+int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, uint64_t first,
+                   dfs_error_t *err);
 /* *FIRST = number of the oldest, NEXT when there is none. */
 int changes_first (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
                    dfs_error_t *err);

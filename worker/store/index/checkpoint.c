@@ -8,8 +8,6 @@
 #include "common/hash/digest.h"
 #include "worker/store/index/index_private.h"
 
-#define CHANGES_KEPT 1000000 /* when no broker trims */
-
 static void state_pack (const index_t *self, const position_t *pos, uint64_t chunks,
                         uint8_t out[STATE_PACKED])
 {
@@ -142,9 +140,8 @@ static int write_all (index_t *self, dfs_error_t *err)
         return fail (err, mine.code, "index: %s", mine.text);
     int rc = write_entries (self, txn, &mine);
     if (rc == 0)
-        rc = changes_write (self->kv, txn, &self->cold_log, &mine);
-    if (rc == 0)
-        rc = changes_prune (self->kv, txn, self->cold_first_seq, &mine);
+        rc =
+            changes_write (self->kv, txn, &self->cold_log, self->cold_first_seq, &mine);
     if (rc == 0)
         rc = write_stats (self, txn, &mine);
     if (rc == 0)
@@ -173,6 +170,4 @@ void index_thaw (index_t *self, bool written)
     change_log_free (&self->cold_log);
     self->position = self->cold_position;
     self->frozen = false;
-    if (self->position.next_seq > self->first_seq + CHANGES_KEPT)
-        self->first_seq = self->position.next_seq - CHANGES_KEPT;
 }

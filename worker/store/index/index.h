@@ -73,6 +73,7 @@ uint64_t index_first_seq (const index_t *self);
 /* At most MAX changes from FIRST on; returns the number, DFS_ESTALE below first_seq. */
 int index_changes (index_t *self, uint64_t first, store_change_t *out, size_t max,
                    dfs_error_t *err);
+/* Gives up the changes up to SEQ. */
 void index_trim (index_t *self, uint64_t seq);
 /* After a rebuild: changes above the last gap are what is known. NOT locked. */
 int index_close_gaps (index_t *self, dfs_error_t *err);

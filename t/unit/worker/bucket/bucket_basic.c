@@ -187,15 +187,19 @@ static void changes_and_inventories_are_durable (void **state)
         assert_int_equal (changes[i].kind, i < 5 ? STORED : GONE);
         assert_int_equal (copykey_cmp (&changes[i].key, &f->t.changes[i].key), 0);
     }
-    store_trim_changes (f->t.store, 0, 3);
-    assert_int_equal (store_changes (f->t.store, 0, 3, changes, 8, NULL), DFS_ESTALE);
-    assert_int_equal (store_changes (f->t.store, 0, 4, changes, 8, NULL), 3);
     assert_int_equal (store_inventory (f->t.store, 0, NULL, infos, 3, &seq, NULL), 3);
     assert_int_equal (seq, 6);
     assert_int_equal (
         store_inventory (f->t.store, 0, &infos[2].key, infos + 3, 5, &seq, NULL), 1);
     for (size_t i = 0; i < 3; i++)
         assert_true (copykey_cmp (&infos[i].key, &infos[i + 1].key) < 0);
+    /* The store keeps as many changes as it has replicas. */
+    storetest_close (&f->t);
+    f->t.config.changes_min = 1;
+    fixture_reopen (f);
+    storetest_drop (&f->t, 3, SMALL);
+    assert_int_equal (store_changes (f->t.store, 0, 4, changes, 8, NULL), DFS_ESTALE);
+    assert_int_equal (store_changes (f->t.store, 0, 5, changes, 8, NULL), 3);
 }
 
 /* DFS_TEST_OBJECTS raises the count above the page size of a real server. */

@@ -70,10 +70,17 @@ static void changes_are_numbered (void **state)
     assert_int_equal (store_changes (t.store, 0, 1, out, 64, &err), 50);
     for (size_t i = 0; i < 50; i++)
         assert_int_equal (copykey_cmp (&out[i].key, &t.changes[i].key), 0);
-    store_trim_changes (t.store, 0, 30);
-    assert_int_equal (store_changes (t.store, 0, 30, out, 64, &err), DFS_ESTALE);
-    assert_int_equal (store_changes (t.store, 0, 31, out, 64, &err), 20);
-    assert_int_equal (store_changes (t.store, 0, 51, out, 64, &err), 0);
+    /* The store keeps as many changes as it has replicas. */
+    storetest_close (&t);
+    t.config.changes_min = 10;
+    storetest_open (&t);
+    for (uint64_t i = 0; i < 10; i++)
+        storetest_drop (&t, i, 1000);
+    storetest_close (&t);
+    storetest_open (&t);
+    assert_int_equal (store_changes (t.store, 0, 20, out, 64, &err), DFS_ESTALE);
+    assert_int_equal (store_changes (t.store, 0, 21, out, 64, &err), 40);
+    assert_int_equal (store_changes (t.store, 0, 61, out, 64, &err), 0);
     storetest_end (&t);
 }
 
