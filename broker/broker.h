@@ -17,9 +17,6 @@ broker_t *broker_new (void *zmq, const cluster_t *cluster, const cluster_node_t 
                       int level);
 void broker_destroy (broker_t **self_p);
 
-/* What a killed process left is looked through, before there is any thread. */
-void broker_look_through (const cluster_t *cluster, const cluster_node_t *node);
-
 /* Table for daemon_run; the context of its functions is the broker. */
 extern const daemon_module_t broker_modules[];
 /* Text of the ready file; a function for daemon_run. */

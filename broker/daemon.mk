@@ -73,6 +73,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/clients/frontend_write.c \
 	broker/links/clients/login.c broker/links/clients/login.h \
 	broker/links/clients/reads.c broker/links/clients/reads.h \
+	broker/state/groups.c broker/state/groups.h broker/state/groups_recount.c \
 	broker/state/lookup_census.c \
 	broker/state/lookup_core.c \
 	broker/state/lookup_reclaim.c \

@@ -11,7 +11,7 @@
 #include "broker/fence.h"
 #include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
-#include "broker/namespace/replicas/locations.h"
+#include "broker/state/groups.h"
 #include "common/io.h"
 #include "common/memory.h"
 
@@ -32,17 +32,6 @@ int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
     return err->code;
 }
 
-void broker_look_through (const cluster_t *cluster, const cluster_node_t *node)
-{
-    mark_t mark;
-    int lock_fd = broker_take_directory (cluster, node, &mark, &(dfs_error_t){0});
-
-    if (lock_fd < 0)
-        return; /* the first module says why */
-    locations_look_through (node->data[0]);
-    close (lock_fd);
-}
-
 static void print_fault (const char *text, void *arg)
 {
     (void)arg;
@@ -57,6 +46,8 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
     if (lock_fd < 0)
         return lock_fd;
     int rc = namespace_fsck (node->data[0], print_fault, NULL, err);
+    if (rc == 0)
+        rc = groups_fsck (node->data[0], print_fault, NULL, err);
     close (lock_fd);
     return rc;
 }

@@ -251,7 +251,6 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
 
     log_setup (node->name, level < 0 ? cluster->log_level : (unsigned)level);
     log_set_slow (cluster->slow_ns);
-    broker_look_through (cluster, node);
     broker_t *broker = broker_new (broker_context_open (), cluster, node, level);
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);

@@ -7,6 +7,7 @@ common_libcommon_la_SOURCES = \
 	common/dfs_error.h \
 	common/error.c common/error.h \
 	common/filetime.c common/filetime.h \
+	common/guard.c common/guard.h \
 	common/io.c common/io.h \
 	common/kv.c common/kv.h \
 	common/list.h \

@@ -196,7 +196,7 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     assert (op.result);
     dfs__op_result__init (op.result);
     *result = op.result;
-    ns->n_effects = 0;
+    ns->n_effects = ns->n_changed_chunks = 0;
     ns->lock_effects = LOCKS_UNAFFECTED;
     ns->directory = ns->directory_asked = false;
     ns->touched.session = 0;

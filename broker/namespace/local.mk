@@ -3,8 +3,14 @@ noinst_LIBRARIES += broker/libnamespace.a
 broker_libnamespace_a_SOURCES = \
 	broker/namespace/replicas/locations.c broker/namespace/replicas/locations.h \
 	broker/namespace/replicas/locations_check.c \
-	broker/namespace/replicas/locations_disks.c broker/namespace/replicas/locations_disks.h \
+	broker/namespace/replicas/locations_disks.c \
+	broker/namespace/replicas/locations_groups.c \
 	broker/namespace/replicas/locations_open.c \
+	broker/namespace/replicas/locations_previous.c \
+	broker/namespace/replicas/locations_private.h \
+	broker/namespace/replicas/locations_recount.c \
+	broker/namespace/replicas/locations_rows.c \
+	broker/namespace/replicas/mapped.c broker/namespace/replicas/mapped.h \
 	broker/namespace/db/catalog.c broker/namespace/db/catalog.h \
 	broker/namespace/db/copy.c \
 	broker/namespace/db/format_level.c broker/namespace/db/format_level.h \

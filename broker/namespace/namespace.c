@@ -91,6 +91,7 @@ void namespace_abandon (namespace_t **self_p)
         free (self->ways[i].dirs);
     free (self->ring);
     free (self->effects);
+    free (self->changed_chunks);
     free (self->pack);
     free (self->dir);
     free (self);

@@ -171,10 +171,23 @@ typedef struct chunk_facts {
     uint64_t condemned; /* log index, 0: not */
     uint64_t freed;     /* log index from which nothing refers to it */
     chunk_code_t code;
+    /* The referring policies. Only namespace_chunk sets them, until the next lookup. */
+    uint32_t *policies;
+    size_t n_policies;
 } chunk_facts_t;
 /* 1 with FACTS (refs 0: it waits to be reclaimed), 0 no record. */
 int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *facts,
                      dfs_error_t *err);
+
+/* Sets the replicas and the code of FACTS from its policies. */
+void namespace_combine_policies (const namespace_t *self, chunk_facts_t *facts);
+/* Finds the first chunk with a record after AFTER, or the first of all if that is NULL.
+ * Returns 1, 0 if there is none, or a negative code. */
+int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *out,
+                          dfs_error_t *err);
+/* Lists the chunks whose record or drop limits the last entry has written, until the
+ * next namespace_apply. A chunk may occur repeatedly. Returns the length. */
+size_t namespace_changed_chunks (const namespace_t *self, const copykey_t **out);
 
 /* Log time since which the chunk of FACTS is free or condemned; 0: it is neither. */
 uint64_t namespace_chunk_since (namespace_t *self, const copykey_t *key,

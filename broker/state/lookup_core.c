@@ -3,8 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "broker/state/storage_private.h"
-#include "common/clock.h"
+#include "broker/state/groups.h"
 #include "common/log.h"
 #include "msgs/test_chunk.h"
 
@@ -68,24 +67,23 @@ bool lookup_is_dropped (tables_t *tables, const copykey_t *chunk,
     return found->birth < namespace_drop_limit (tables->ns, &key, found->worker);
 }
 
-int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
-                  dfs_error_t *err)
+int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *out,
+                        chunk_facts_t *facts, dfs_error_t *err)
 {
-    chunk_facts_t facts;
     location_t found[LOCATIONS_MAX];
 
     memset (out, 0, sizeof *out);
     out->key = *key;
-    int rc = namespace_chunk (tables->ns, key, &facts, err);
+    int rc = namespace_chunk (tables->ns, key, facts, err);
     if (rc < 0)
         return rc;
     if (rc == 1) {
         out->recorded = true;
-        out->refs = facts.refs;
-        out->length = facts.length;
-        out->replicas = facts.replicas;
-        out->code = facts.code;
-        out->condemned = facts.condemned;
+        out->refs = facts->refs;
+        out->length = facts->length;
+        out->replicas = facts->replicas;
+        out->code = facts->code;
+        out->condemned = facts->condemned;
     } else {
         /* Copies of before may be of what was forgotten: their workers' word that they
          * are gone may be on its way. */
@@ -119,11 +117,12 @@ int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
     return DFS_OK;
 }
 
-/* The table of locations is about to be changed: it is committed a while later. */
-static void dirty (tables_t *tables)
+int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
+                  dfs_error_t *err)
 {
-    if (tables->locations_since == 0)
-        tables->locations_since = clock_mono ();
+    chunk_facts_t facts;
+
+    return lookup_chunk_facts (tables, key, out, &facts, err);
 }
 
 static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
@@ -137,7 +136,7 @@ static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
         memcpy (kept[i].id, stores[i].id, sizeof kept[i].id);
         kept[i].incarnation = stores[i].incarnation;
     }
-    dirty (tables);
+    groups_touch (tables);
     int code = locations_keep (tables->locations, worker, kept, n, &err);
     if (code < 0) {
         log_error ("locations_broken", "worker=%u err=\"%s\"", worker, err.text);
@@ -174,15 +173,13 @@ static int apply_inventory (tables_t *tables, const event_changes_t *said,
         const location_report_t report = report_of (c);
         rc = locations_inventory_copy (tables->locations, said->worker, said->store,
                                        &c->key, &report, err);
+        groups_refile (tables, &c->key);
     }
     if (rc == DFS_OK && said->inventory_end)
         rc = locations_inventory_end (tables->locations, said->worker, said->store,
                                       said->incarnation, said->first_seq, err);
-    if (rc < 0) {
-        dfs_error_t ignored;
-        locations_inventory_abort (tables->locations, said->worker, said->store,
-                                   &ignored);
-    }
+    if (rc < 0)
+        locations_inventory_abort (tables->locations, said->worker, said->store);
     return rc;
 }
 
@@ -204,6 +201,7 @@ static int apply_changes (tables_t *tables, const event_changes_t *said,
                                    &c->key, &report, err);
         if (rc < 0)
             return rc;
+        groups_refile (tables, &c->key);
     }
     return DFS_OK;
 }
@@ -213,8 +211,7 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
     tables_t *tables = arg;
     dfs_error_t err;
 
-    dirty (tables);
-    tables->reports += said->n;
+    groups_touch (tables);
     int code = said->inventory ? apply_inventory (tables, said, &err)
                                : apply_changes (tables, said, &err);
     if (code < 0 && code != DFS_ESTALE)
@@ -323,21 +320,41 @@ static int find_keys (tables_t *tables, uint32_t worker, const copykey_t *after,
     return n;
 }
 
-static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
+static int find_rows (void *arg, enum chunk_list list, uint32_t group,
                       const reclaim_row_t *after, reclaim_row_t *out, size_t max)
 {
     tables_t *tables = arg;
     dfs_error_t err;
+    int n;
 
     assert (max <= ROWS_MAX);
-    int n =
-        list < LIST_CHUNKS
-            ? namespace_reclaim_rows (tables->ns, list, after, out, max, &err)
-            : find_keys (tables, worker, after ? &after->key : NULL, out, max, &err);
+    if (list == LIST_GROUP)
+        n = locations_members (tables->locations, group, after, out, max, &err);
+    else if (list < LIST_CHUNKS)
+        n = namespace_reclaim_rows (tables->ns, list, after, out, max, &err);
+    else
+        n = find_keys (tables, group, after ? &after->key : NULL, out, max, &err);
     if (n < 0)
-        log_error ("lookup_failed", "list=%d worker=%u err=\"%s\"", (int)list, worker,
+        log_error ("lookup_failed", "list=%d group=%u err=\"%s\"", (int)list, group,
                    err.text);
     return n;
+}
+
+static int find_group (void *arg, uint32_t from, core_group_t *out)
+{
+    dfs_error_t err;
+    const int rc = groups_read (arg, from, out, &err);
+
+    if (rc < 0)
+        log_error ("lookup_failed", "group=%u err=\"%s\"", from, err.text);
+    return rc;
+}
+
+static bool is_exact (void *arg)
+{
+    const tables_t *tables = arg;
+
+    return locations_exact (tables->locations);
 }
 
 static bool is_held (void *arg, uint64_t *index)
@@ -372,6 +389,8 @@ core_facts_t lookup_facts (tables_t *tables)
                           .chunk = find_chunk,
                           .extents = find_extents,
                           .rows = find_rows,
+                          .group = find_group,
+                          .exact = is_exact,
                           .held = is_held,
                           .bytes = count_bytes,
                           .index_at = find_index,

@@ -34,19 +34,17 @@ static int fill_directory (namespace_t *ns, mail_directory_t *mail, dfs_error_t 
 
 /* What removed workers had is known no longer: not to be counted among the copies that
  * are looked at. The rows themselves go bit by bit. */
-static int forget_removed (tables_t *tables, const mail_directory_t *mail,
-                           dfs_error_t *err)
+static void forget_removed (tables_t *tables, const mail_directory_t *mail)
 {
     for (size_t i = 0; i < mail->n_members; i++) {
         const Dfs__Member *member = mail->members[i];
         int rc = member->removed
-                     ? locations_forget (tables->locations, member->id, 0, err)
+                     ? locations_keep (tables->locations, member->id, NULL, 0, NULL)
                      : 0;
 
         if (rc < 0)
-            return rc;
+            return; /* the table is replaced */
     }
-    return 0;
 }
 
 bounds_t lookup_bounds (const tables_t *tables)
@@ -71,12 +69,12 @@ mail_directory_t *lookup_directory (tables_t *tables, uint64_t asked, dfs_error_
     mail->time_ns = namespace_time (ns);
     mail->running_ns = namespace_running (ns, 0);
     mail->bounds = lookup_bounds (tables);
-    if (mail->seeded && (fill_directory (ns, mail, err) < 0 ||
-                         forget_removed (tables, mail, err) < 0)) {
+    if (mail->seeded && fill_directory (ns, mail, err) < 0) {
         wrap (err, "cannot read the list of cluster members");
         mail_free (&mail->head);
         return NULL;
     }
+    forget_removed (tables, mail);
     return mail;
 }
 

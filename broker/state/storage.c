@@ -6,7 +6,7 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
-#include "broker/state/storage_private.h"
+#include "broker/state/groups.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -16,6 +16,7 @@
 #define ROOM_EVERY      (500 * MS) /* looks for room while there is none */
 #define MARK_EVERY      SEC        /* tries again to mark the directory */
 #define IDLE_EVERY      (20 * MS)          /* listings go on at least so often */
+#define RECOUNT_EVERY   (2 * MS)           /* under load; a slice takes a quarter of it */
 #define RESULT_ARENA    (64 * 1024 * 1024) /* results of one batch of entries */
 
 static bool is_due (uint64_t since, uint64_t interval)
@@ -116,6 +117,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
             return wrap (err, "cannot apply log entry %llu",
                          (unsigned long long)e->index);
         self->growth += storage_growth (e->len);
+        groups_follow_entry (&self->tables);
         if (e->index > self->told_effects) /* else it is applied again */
             steps_effects (self);
         self->told_effects =
@@ -240,6 +242,23 @@ static void idle (storage_t *self)
     self->idle_at = clock_mono ();
 }
 
+static bool recount_due (storage_t *self)
+{
+    return !self->broken && groups_recount_due (&self->tables, clock_mono ());
+}
+
+/* Runs one slice of the recount. The core gets a step as soon as the groups are exact. */
+static void recount (storage_t *self)
+{
+    const bool was_exact = locations_exact (self->tables.locations);
+
+    storage_begins (self);
+    groups_recount (&self->tables, clock_mono ());
+    if (!was_exact && locations_exact (self->tables.locations))
+        steps_idle (self);
+    self->recount_at = clock_mono ();
+}
+
 /* A state could not be put in the place of another: there is nothing to ask, and the
  * broker ends. */
 static void refuse (storage_t *self, mail_t *mail)
@@ -308,6 +327,7 @@ static int open_tables (storage_t *self)
     self->tables.locations = locations_open (self->config.dir, err);
     if (!self->tables.locations)
         return err->code;
+    groups_attach (&self->tables);
     self->applied = namespace_applied (self->tables.ns);
     self->first = lookup_directory (&self->tables, 0, NULL);
     storage_look_for_room (self);
@@ -343,7 +363,8 @@ static void *storage_main (void *arg)
 
     sem_post (&self->opened);
     while (going) {
-        const int wait = time_left (self);
+        storage_recover_locations (self);
+        const int wait = recount_due (self) ? 0 : time_left (self);
         waits (self);
         mail_t *mail = mailbox_wait (self->in, waits_for_idle (self) ? 0 : wait);
         for (; mail != NULL; mail = going ? mailbox_pop (self->in) : NULL) {
@@ -354,9 +375,14 @@ static void *storage_main (void *arg)
             if (going && clock_mono () - self->idle_at >= IDLE_EVERY &&
                 waits_for_idle (self))
                 idle (self);
-            if (going && locations_bad (self->tables.locations))
-                storage_renew_locations (self);
+            if (going && clock_mono () - self->recount_at >= RECOUNT_EVERY &&
+                recount_due (self))
+                recount (self);
+            if (going)
+                storage_recover_locations (self);
         }
+        if (going && recount_due (self))
+            recount (self);
         if (going && waits_for_idle (self))
             idle (self);
         steps_tell (self);

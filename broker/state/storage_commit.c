@@ -22,13 +22,13 @@
 #define LIMIT_MAX       (64 * MIB)
 /* The journal stops delivering when 64 MiB of entries are not durable. The estimate of
  * growth counts each byte twice, so it reaches this limit first. */
-#define GROWTH_MAX   (64 * MIB)
-#define REPORT_BYTES (4 * KIB) /* a worker's report changes a random page */
+#define GROWTH_MAX (64 * MIB)
 
 static uint64_t dirty_bytes (const storage_t *self)
 {
     return namespace_dirty_bytes (self->tables.ns) +
-           self->tables.reports * REPORT_BYTES;
+           (self->tables.locations ? locations_dirty_bytes (self->tables.locations)
+                                   : 0);
 }
 
 static uint64_t dirty_limit (const storage_t *self)
@@ -71,7 +71,7 @@ void storage_commit_locations (storage_t *self)
 {
     dfs_error_t err;
 
-    self->tables.locations_since = self->tables.reports = 0;
+    self->tables.locations_since = 0;
     storage_begins (self);
     if (self->tables.locations && locations_commit (self->tables.locations, &err) < 0)
         log_error ("locations_broken", "err=\"%s\"", err.text);
@@ -110,7 +110,7 @@ void storage_commit (storage_t *self)
     self->dirty_since = self->growth = 0;
     self->catalog_changed = false;
     if (self->broken || !self->tables.ns) {
-        self->tables.locations_since = self->tables.reports = 0;
+        self->tables.locations_since = 0;
         return;
     }
     if (!namespace_dirty (self->tables.ns) && !self->tables.locations_since)

@@ -11,6 +11,15 @@
 
 #include "broker/state/storage.h"
 
+/* The state of groups_recount.c. Times are monotonic. */
+typedef struct recount_pace {
+    uint64_t recounted;  /* steps of the running recount */
+    uint64_t retry_at;   /* after a failure */
+    uint64_t audited_at; /* the start of the audit's last batch */
+    uint64_t audit_left; /* chunks of that batch */
+    uint64_t saved_at;   /* when the position last caused a commit */
+} recount_pace_t;
+
 typedef struct tables {
     namespace_t *ns;
     locations_t *locations;
@@ -18,7 +27,7 @@ typedef struct tables {
     master_keys_t *master_keys;
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
-    uint64_t reports;         /* replicas that workers have reported since then */
+    recount_pace_t recount;
 } tables_t;
 
 /* How the uncommitted entries compare with storage_window. */
@@ -65,6 +74,7 @@ struct storage {
     uint32_t marked;           /* the directory is used at this level */
     uint64_t mark_at;          /* when it could not be marked last; 0: it could */
     uint64_t idle_at;          /* when the core had its last EVENT_IDLE */
+    uint64_t recount_at;       /* when the last slice of the recount ended */
     /* the core (core_steps.c) */
     event_t clock;      /* times of the last event from the reactor */
     event_role_t epoch; /* that the core was told */
@@ -128,8 +138,8 @@ void storage_look_for_room (storage_t *self);
 /* The namespace could not be written, as ERR says. For lack of room: waits for it, and
  * applies what was not durable again; false when that is no help. */
 bool storage_wait_for_room (storage_t *self, dfs_error_t *err);
-/* Begins with an empty table in the place of one that is bad. */
-void storage_renew_locations (storage_t *self);
+/* Replaces the location table if it has become unusable. */
+void storage_recover_locations (storage_t *self);
 /* All that was kept is durable. */
 void storage_let_go (storage_t *self);
 /* storage_state.c. */
@@ -175,6 +185,9 @@ void lookup_change (tables_t *tables, mail_change_t *mail);
 /* Facts and copies of one chunk; OUT->key is KEY in any case. */
 int lookup_chunk (tables_t *tables, const copykey_t *key, core_chunk_t *out,
                   dfs_error_t *err);
+/* Also returns the namespace's FACTS, whose policies are valid until its next lookup. */
+int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *out,
+                        chunk_facts_t *facts, dfs_error_t *err);
 /* Returns whether a log entry has dropped FOUND, a replica or shard of CHUNK. */
 bool lookup_is_dropped (tables_t *tables, const copykey_t *chunk,
                         const location_t *found);

@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-#include "broker/state/storage_private.h"
+#include "broker/state/groups.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
@@ -175,19 +175,24 @@ bool storage_wait_for_room (storage_t *self, dfs_error_t *err)
 }
 
 /* The workers must report their replicas again, so the reactor is told that the table
- * was lost. */
-void storage_renew_locations (storage_t *self)
+ * was lost. The core cannot run without a table, so a broker that gets none stops. */
+void storage_recover_locations (storage_t *self)
 {
     dfs_error_t err;
 
-    log_error ("locations_lost", "dir=%s", self->config.dir);
-    int rc = locations_renew (&self->tables.locations, self->config.dir, &err);
+    if (self->broken || locations_failure (self->tables.locations, &err) == DFS_OK)
+        return;
+    log_error ("locations_lost", "dir=%s err=\"%s\"", self->config.dir, err.text);
+    int rc = locations_recover (&self->tables.locations, self->config.dir, &err);
     while (error_passes (rc) && !atomic_load (&self->stopping)) {
         sleep_before_retry ();
-        rc = locations_renew (&self->tables.locations, self->config.dir, &err);
+        rc = locations_recover (&self->tables.locations, self->config.dir, &err);
     }
-    if (rc < 0)
+    if (rc < 0) {
         storage_give_up (self, &err);
-    else
-        mailbox_push (self->config.out, mail_new (MAIL_FORGOTTEN, sizeof (mail_t)));
+        storage_stop_reader (self);
+        return;
+    }
+    groups_attach (&self->tables);
+    mailbox_push (self->config.out, mail_new (MAIL_FORGOTTEN, sizeof (mail_t)));
 }

@@ -4,7 +4,7 @@
 #include <semaphore.h>
 #include <string.h>
 
-#include "broker/state/storage_private.h"
+#include "broker/state/groups.h"
 
 /* LMDB's write transactions belong to the thread that began them: the tables are opened
  * and closed where they are used. */
@@ -39,6 +39,8 @@ static int put_state (storage_t *self, const mail_install_t *mail, dfs_error_t *
     storage_stop_reader (self);
     pthread_mutex_lock (&self->swap);
     storage_close_readers (self);
+    if (!self->broken)
+        groups_doubt (&self->tables);
     storage_commit_locations (self);
     namespace_close (&self->tables.ns);
     self->dirty_since = 0;
@@ -77,6 +79,7 @@ void storage_do_install (storage_t *self, mail_install_t *mail)
     if (mail->code < 0)
         self->broken = true; /* the journal gives up */
     else {
+        groups_attach (&self->tables);
         mail_durable_t *durable = mail_new (MAIL_DURABLE, sizeof *durable);
         durable->index = mail->index;
         mailbox_push (self->config.out, durable);

@@ -7,7 +7,6 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/index/changes.c worker/store/index/changes.h \
 	worker/store/index/checkpoint.c \
 	worker/store/index/entry.c worker/store/index/entry.h \
-	worker/store/index/guard.c worker/store/index/guard.h \
 	worker/store/index/index.c worker/store/index/index.h \
 	worker/store/index/index_private.h \
 	worker/store/index/read_history.c worker/store/index/read_history.h \

@@ -55,21 +55,36 @@ static chunk_code_t combine_codes (const catalog_t *catalog, const Dfs__RecChunk
     return code;
 }
 
+static void describe_policies (const catalog_t *catalog, const Dfs__RecChunk *rec,
+                               chunk_facts_t *facts)
+{
+    facts->code = combine_codes (catalog, rec);
+    facts->replicas = 0;
+    for (size_t i = 0; i < rec->n_policy; i++) {
+        const Dfs__Policy *policy = catalog_policy (catalog, rec->policy[i]);
+        if (policy && policy->replicas > facts->replicas)
+            facts->replicas = policy->replicas;
+    }
+    facts->code.accepted =
+        facts->code.k > 0 && facts->code.match_replicas < facts->replicas;
+}
+
 void chunk_describe (const view_t *view, const Dfs__RecChunk *rec, chunk_facts_t *facts)
 {
     memset (facts, 0, sizeof *facts);
     facts->length = rec->length;
     facts->condemned = rec->condemned;
     facts->freed = rec->freed;
-    facts->code = combine_codes (view->catalog, rec);
-    for (size_t i = 0; i < rec->n_refs && i < rec->n_policy; i++) {
-        const Dfs__Policy *policy = catalog_policy (view->catalog, rec->policy[i]);
+    for (size_t i = 0; i < rec->n_refs && i < rec->n_policy; i++)
         facts->refs += rec->refs[i];
-        if (policy && policy->replicas > facts->replicas)
-            facts->replicas = policy->replicas;
-    }
-    facts->code.accepted =
-        facts->code.k > 0 && facts->code.match_replicas < facts->replicas;
+    describe_policies (view->catalog, rec, facts);
+}
+
+void namespace_combine_policies (const namespace_t *self, chunk_facts_t *facts)
+{
+    const Dfs__RecChunk rec = {.policy = facts->policies, .n_policy = facts->n_policies};
+
+    describe_policies (&self->catalog, &rec, facts);
 }
 
 /* Adds or takes one reference under POLICY in REC; room for one more is in the arrays.

@@ -83,6 +83,35 @@ int namespace_chunks_between (namespace_t *self, const uint8_t from[32],
     return (int)n;
 }
 
+int namespace_next_chunk (namespace_t *self, const copykey_t *after, copykey_t *out,
+                          dfs_error_t *err)
+{
+    uint8_t from[COPYKEY_LEN + 1] = {0};
+    MDB_val key, value;
+    int rc = ready (self, err);
+
+    if (after) {
+        copykey_pack (after, from);
+        memset (from + COPYKEY_CHUNK_LEN, 0xff, sizeof from - COPYKEY_CHUNK_LEN);
+    }
+    if (rc == DFS_OK)
+        rc = table_seek (&self->view, T_CHUNK, from, after ? sizeof from : 0, &key,
+                         &value, err);
+    if (rc <= 0)
+        return rc;
+    if (key.mv_size != COPYKEY_LEN || (after && memcmp (key.mv_data, from, COPYKEY_LEN) <= 0))
+        return fail (err, DFS_EDAMAGED, "the key of a chunk record is malformed");
+    copykey_unpack (key.mv_data, out);
+    out->part = 0;
+    return 1;
+}
+
+size_t namespace_changed_chunks (const namespace_t *self, const copykey_t **out)
+{
+    *out = self->changed_chunks;
+    return self->n_changed_chunks;
+}
+
 int namespace_chunks (namespace_t *self, const copykey_t *after, chunk_row_t *out,
                       size_t max, dfs_error_t *err)
 {

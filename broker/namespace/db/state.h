@@ -234,6 +234,8 @@ struct namespace
     reclaim_effect_t *effects; /* of the last entry */
     size_t n_effects;
     size_t cap_effects;
+    copykey_t *changed_chunks; /* by the last entry */
+    size_t n_changed_chunks, cap_changed_chunks;
     namespace_touched_t touched; /* by the last entry */
     struct changed *changed;     /* names that entries changed lately */
     uint64_t reclaimed; /* chunks, since it was opened: not part of the state */

@@ -6,6 +6,7 @@
 #include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
+#include "common/memory.h"
 #include "msgs/level.h"
 #include "msgs/operation.h"
 
@@ -212,6 +213,16 @@ static void note_effect (namespace_t *ns, enum table table, enum lock_effect in_
         ns->lock_effects |= LOCKS_CONFIGURE;
 }
 
+/* Records which chunk a write to TABLE affects, so that no operation can change a chunk
+ * without moving it to its new group. */
+static void note_chunk (namespace_t *ns, enum table table, const void *key, size_t len)
+{
+    if ((table != T_CHUNK && table != T_DROP) || len < COPYKEY_LEN)
+        return;
+    ARRAY_GROW (ns->changed_chunks, ns->cap_changed_chunks, ns->n_changed_chunks);
+    copykey_unpack (key, &ns->changed_chunks[ns->n_changed_chunks++]);
+}
+
 int table_store (op_t *op, enum table table, const void *key, size_t key_len,
                  const void *value, size_t len, enum put_how how, dfs_error_t *err)
 {
@@ -221,6 +232,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
         return 0;
     ns->view.ways_epoch += table == T_ACL || table == T_USER;
     note_effect (ns, table, how == PUT_ANY ? LOCKS_REWRITE : LOCKS_RETIRE);
+    note_chunk (ns, table, key, key_len);
     MDB_cursor *cursor = kept_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
@@ -280,6 +292,7 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
         return 0;
     op->ns->view.ways_epoch += table == T_ACL || table == T_USER;
     note_effect (op->ns, table, LOCKS_DELETE);
+    note_chunk (op->ns, table, key, key_len);
     int rc = table_fetch (op->view, table, key, key_len, &old, &len, err);
     if (rc < 0)
         return rc;

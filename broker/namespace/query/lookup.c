@@ -208,8 +208,11 @@ int namespace_chunk (namespace_t *self, const copykey_t *key, chunk_facts_t *fac
         return rc;
     Dfs__RecChunk *rec;
     rc = chunk_read (&self->view, self->scratch, key, &rec, err);
-    if (rc > 0)
+    if (rc > 0) {
         chunk_describe (&self->view, rec, facts);
+        facts->policies = rec->policy;
+        facts->n_policies = rec->n_policy;
+    }
     return rc;
 }
 

@@ -1,134 +1,75 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tables: `disk` gives each store a number; `copy` is keyed (copy key, number),
- * `on_disk` (number, copy key). A store that starts anew gets a new number at once, and
- * the records of the old number are dead: look-ups pass over them and commits clear
- * them away. */
-#include <assert.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
-
-#include "broker/namespace/replicas/locations.h"
-#include "broker/namespace/replicas/locations_disks.h"
-#include "common/units.h"
+/* Applies the workers' reports to the rows of chunks, and looks up replicas. */
+#include "broker/namespace/replicas/locations_private.h"
 #include "msgs/control.pb-c.h"
 
-enum { CLEAR_AT_COMMIT = 2000 };
+/* --- reports --- */
 
-#define ROOM_AHEAD (8 * MIB) /* the largest reserve; it grows with the table */
-#define ROOM_LEAST MIB       /* with a smaller reserve nothing is committed */
-
-/* RC of something that was asked of LMDB: what fails there fails again. */
-static int asked (locations_t *self, int rc)
+/* Returns the position in ROW at which the holder of PART on DISK is or belongs. */
+static size_t position_of (const row_t *row, uint16_t part, uint32_t disk)
 {
-    self->bad |= rc < 0;
-    return rc;
+    size_t at = 0;
+
+    while (at < row->n &&
+           (row->holders[at].part != part ? row->holders[at].part < part
+                                          : row->holders[at].disk < disk))
+        at++;
+    return at;
 }
 
-static int lmdb (locations_t *self, int rc, dfs_error_t *err)
+/* Returns the holder that a report of KIND leaves. OLD is the known one, or NULL. */
+static holder_t next_holder (const holder_t *old, int kind,
+                             const location_report_t *report)
 {
-    return rc ? asked (self, kv_fail (err, rc, "locations")) : 0;
+    holder_t holder = {
+        .birth = report->birth,
+        .length = report->length,
+        .stripe = report->stripe,
+        .stored = (uint32_t)(report->stored ? report->stored : report->length)};
+
+    if (old && kind == DFS__LOCATION_KIND__LOCATION_DAMAGED) {
+        holder = *old;
+        holder.damaged = true;
+    } else if (old && kind == DFS__LOCATION_KIND__LOCATION_RENEWED &&
+               (report->stripe.id == 0 || report->stripe.id == old->stripe.id)) {
+        holder = *old;
+        holder.birth = report->birth;
+    }
+    return holder;
 }
 
-static void key_copy (const copykey_t *key, uint32_t disk, uint8_t out[COPY_KEY])
+static int apply_report (locations_t *self, disk_t *disk, int kind,
+                         const copykey_t *key, const location_report_t *report,
+                         dfs_error_t *err)
 {
-    copykey_pack (key, out);
-    put_be32 (out + COPYKEY_LEN, disk);
-}
+    row_t *row = &self->row;
+    const int rc = row_load (self, key, err);
 
-static void key_on_disk (uint32_t disk, const uint8_t copy[COPYKEY_LEN],
-                         uint8_t out[COPY_KEY])
-{
-    put_be32 (out, disk);
-    memcpy (out + 4, copy, COPYKEY_LEN);
-}
-
-static int read_copy (locations_t *self, const uint8_t key[COPY_KEY], copy_t *out,
-                      dfs_error_t *err)
-{
-    const void *value;
-    size_t len;
-    int rc = kv_get (self->kv, self->txn, L_COPY, key, COPY_KEY, &value, &len, err);
-    if (rc <= 0)
-        return asked (self, rc);
-    if (len != sizeof *out)
-        return asked (self,
-                      fail (err, DFS_EDAMAGED,
-                            "the table of chunk locations has a malformed record"));
-    memcpy (out, value, sizeof *out);
-    return 1;
-}
-
-static int put_copy (locations_t *self, disk_t *disk, uint32_t number,
-                     const copykey_t *key, const copy_t *copy, dfs_error_t *err)
-{
-    uint8_t by_copy[COPY_KEY], by_disk[COPY_KEY];
-    key_copy (key, number, by_copy);
-    copy_t old;
-    int rc = read_copy (self, by_copy, &old, err);
     if (rc < 0)
         return rc;
-    tally_t *tally = number == disk->number ? &disk->now : &disk->coming;
-    if (rc > 0)
-        disks_tally (tally, by_copy, &old, -1);
-    else {
-        key_on_disk (number, by_copy, by_disk);
-        rc = kv_put (self->kv, self->txn, L_ON_DISK, by_disk, COPY_KEY, "", 0, err);
-        if (rc < 0)
-            return asked (self, rc);
+    const size_t at = position_of (row, key->part, disk->record.number);
+    holder_t *slot = row->holders + at;
+    const bool known =
+        at < row->n && slot->part == key->part && slot->disk == disk->record.number;
+    const bool gone = kind == DFS__LOCATION_KIND__LOCATION_GONE;
+
+    if (!known &&
+        (gone || kind == DFS__LOCATION_KIND__LOCATION_DAMAGED || row->n == ROW_HOLDERS))
+        return DFS_OK;
+    if (known)
+        disks_tally (disk, slot, -1);
+    if (gone) {
+        memmove (slot, slot + 1, (--row->n - at) * sizeof *slot);
+        return row_store (self, err);
     }
-    disks_tally (tally, by_copy, copy, 1);
-    return asked (self, kv_put (self->kv, self->txn, L_COPY, by_copy, COPY_KEY, copy,
-                                sizeof *copy, err));
-}
-
-static int drop_copy (locations_t *self, disk_t *disk, const copykey_t *key,
-                      dfs_error_t *err)
-{
-    uint8_t by_copy[COPY_KEY], by_disk[COPY_KEY];
-    key_copy (key, disk->number, by_copy);
-    copy_t old;
-    int rc = read_copy (self, by_copy, &old, err);
-    if (rc <= 0)
-        return rc;
-    disks_tally (&disk->now, by_copy, &old, -1);
-    key_on_disk (disk->number, by_copy, by_disk);
-    rc = kv_del (self->kv, self->txn, L_COPY, by_copy, COPY_KEY, err);
-    if (rc >= 0)
-        rc = kv_del (self->kv, self->txn, L_ON_DISK, by_disk, COPY_KEY, err);
-    return asked (self, rc) < 0 ? rc : 0;
-}
-
-static copy_t copy_of (const location_report_t *report)
-{
-    return (copy_t){.birth = report->birth,
-                    .length = report->length,
-                    .stripe = report->stripe,
-                    .stored =
-                        (uint32_t)(report->stored ? report->stored : report->length)};
-}
-
-int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
-                    uint64_t incarnation, uint64_t *seq)
-{
-    const disk_t *disk = disks_find (self, worker, store);
-    *seq = disk && disk->incarnation == incarnation ? disk->seq : 0;
-    return disk && disk->incarnation == incarnation;
-}
-
-bool locations_on_disk (const locations_t *self, const location_t *copy,
-                        const uint8_t store[16])
-{
-    const disk_t *disk = disks_live (self, copy->disk);
-
-    return disk && memcmp (disk->store, store, sizeof disk->store) == 0;
-}
-
-int locations_keep (locations_t *self, uint32_t worker, const locations_store_t *stores,
-                    size_t n, dfs_error_t *err)
-{
-    return disks_forget (self, worker, stores, n, err);
+    if (!known)
+        memmove (slot + 1, slot, (row->n++ - at) * sizeof *slot);
+    *slot = next_holder (known ? slot : NULL, kind, report);
+    slot->part = key->part;
+    slot->disk = disk->record.number;
+    slot->epoch = disk->record.epoch;
+    disks_tally (disk, slot, 1);
+    return row_store (self, err);
 }
 
 int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16],
@@ -136,9 +77,10 @@ int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16
                       const copykey_t *key, const location_report_t *report,
                       dfs_error_t *err)
 {
-    disk_t *disk = disks_find (self, worker, store);
-    bool fresh = !disk || disk->incarnation != incarnation;
-    uint64_t mark = fresh ? 0 : disk->seq;
+    disk_t *disk;
+    uint64_t mark;
+
+    locations_mark (self, worker, store, incarnation, &mark);
     if (seq != mark + 1)
         return fail (err, DFS_ESTALE,
                      "received location change %llu, but expected change %llu",
@@ -147,293 +89,187 @@ int locations_change (locations_t *self, uint32_t worker, const uint8_t store[16
         kind > DFS__LOCATION_KIND__LOCATION_RENEWED)
         return fail (err, DFS_EPROTO, "a location change has the unknown type %d",
                      kind);
-    if (fresh) {
-        int rc = disks_renew (self, &disk, worker, store, incarnation, err);
-        if (rc < 0)
-            return rc;
-    }
-    uint8_t by_copy[COPY_KEY];
-    key_copy (key, disk->number, by_copy);
-    copy_t copy = {0};
-    int known = read_copy (self, by_copy, &copy, err);
-    int rc = known < 0 ? known : 0;
-    switch (rc < 0 ? 0 : kind) {
-    case DFS__LOCATION_KIND__LOCATION_STORED:
-        copy = copy_of (report);
-        rc = put_copy (self, disk, disk->number, key, &copy, err);
-        break;
-    case DFS__LOCATION_KIND__LOCATION_RENEWED:
-        if (!known || (report->stripe.id != 0 && report->stripe.id != copy.stripe.id))
-            copy = copy_of (report);
-        copy.birth = report->birth;
-        rc = put_copy (self, disk, disk->number, key, &copy, err);
-        break;
-    case DFS__LOCATION_KIND__LOCATION_DAMAGED:
-        copy.damaged = 1;
-        if (known)
-            rc = put_copy (self, disk, disk->number, key, &copy, err);
-        break;
-    case DFS__LOCATION_KIND__LOCATION_GONE:
-        rc = drop_copy (self, disk, key, err);
-        break;
-    }
+    int rc = disks_need (self, worker, store, incarnation, &disk, err);
+    if (rc == DFS_OK)
+        rc = apply_report (self, disk, kind, key, report, err);
     if (rc < 0)
         return rc;
-    disk->seq = seq;
+    disk->record.seq = seq;
     disk->dirty = true;
-    return 0;
+    return DFS_OK;
 }
+
+/* --- inventories --- */
 
 int locations_inventory_begin (locations_t *self, uint32_t worker,
                                const uint8_t store[16], uint64_t incarnation,
                                dfs_error_t *err)
 {
-    disk_t *disk = disks_find (self, worker, store);
-    if (!disk) {
-        int rc = disks_renew (self, &disk, worker, store, incarnation, err);
-        if (rc < 0)
-            return rc;
+    disk_t *disk;
+    const int rc = disks_need (self, worker, store, incarnation, &disk, err);
+
+    if (rc < 0)
+        return rc;
+    if (disk->record.current.copies > 0) {
+        disk->record.epoch++;
+        disk->record.current = (disk_tally_t){0};
     }
-    if (disk->pending) {
-        int rc = disks_bury (self, disk->pending, worker, err);
-        if (rc < 0)
-            return rc;
-    }
-    disk->pending = disks_number (self);
-    disk->pending_incarnation = incarnation;
-    disk->coming = (tally_t){0};
-    disk->dirty = true;
-    return 0;
+    disk->listing = disk->dirty = true;
+    return DFS_OK;
 }
 
-static int in_inventory (locations_t *self, uint32_t worker, const uint8_t store[16],
-                         disk_t **disk, dfs_error_t *err)
+static disk_t *listing_disk (locations_t *self, uint32_t worker,
+                             const uint8_t store[16], dfs_error_t *err)
 {
-    *disk = disks_find (self, worker, store);
-    if (!*disk || !(*disk)->pending)
-        return fail (err, DFS_ESTALE, "no inventory of that store is in progress");
-    return 0;
+    disk_t *disk = disks_find (self, worker, store);
+
+    if (disk && disk->listing)
+        return disk;
+    fail (err, DFS_ESTALE, "no inventory of that store is in progress");
+    return NULL;
 }
 
 int locations_inventory_copy (locations_t *self, uint32_t worker,
                               const uint8_t store[16], const copykey_t *key,
                               const location_report_t *report, dfs_error_t *err)
 {
-    disk_t *disk;
-    int rc = in_inventory (self, worker, store, &disk, err);
-    if (rc < 0)
-        return rc;
-    copy_t copy = copy_of (report);
-    disk->dirty = true;
-    return put_copy (self, disk, disk->pending, key, &copy, err);
+    disk_t *disk = listing_disk (self, worker, store, err);
+
+    if (!disk)
+        return DFS_ESTALE;
+    return apply_report (self, disk, DFS__LOCATION_KIND__LOCATION_STORED, key, report,
+                         err);
 }
 
 int locations_inventory_end (locations_t *self, uint32_t worker,
                              const uint8_t store[16], uint64_t incarnation,
                              uint64_t seq, dfs_error_t *err)
 {
-    disk_t *disk;
-    int rc = in_inventory (self, worker, store, &disk, err);
-    if (rc == 0 && disk->pending_incarnation != incarnation)
+    disk_t *disk = listing_disk (self, worker, store, err);
+
+    if (!disk)
+        return DFS_ESTALE;
+    disk_record_t *record = &disk->record;
+    if (record->incarnation != incarnation)
         return fail (err, DFS_ESTALE,
                      "the inventory belongs to another incarnation of the store");
-    if (rc == 0)
-        rc = disks_bury (self, disk->number, worker, err);
-    if (rc < 0)
-        return rc;
-    disks_renumber (self, disk, disk->pending);
-    disk->now = disk->coming;
-    disk->incarnation = incarnation;
-    disk->seq = seq;
-    disk->pending = 0;
+    disks_note_dead (self, record->live.copies - record->current.copies);
+    record->live = record->current;
+    record->live_epoch = record->epoch;
+    record->seq = seq;
+    disk->listing = false;
     disk->dirty = true;
-    return 0;
+    return DFS_OK;
 }
 
-int locations_inventory_abort (locations_t *self, uint32_t worker,
-                               const uint8_t store[16], dfs_error_t *err)
+void locations_inventory_abort (locations_t *self, uint32_t worker,
+                                const uint8_t store[16])
 {
     disk_t *disk = disks_find (self, worker, store);
-    if (!disk || !disk->pending)
-        return 0;
-    int rc = disks_bury (self, disk->pending, worker, err);
-    if (rc < 0)
-        return rc;
-    disk->pending = 0;
-    disk->dirty = true;
-    return 0;
+
+    if (disk)
+        disk->listing = false;
 }
 
-int locations_commit (locations_t *self, dfs_error_t *err)
-{
-    if (self->bad)
-        return fail (err, DFS_EDAMAGED,
-                     "the table of chunk locations is unusable after an earlier error");
-    uint64_t ahead = 2 * ROOM_LEAST + kv_size (self->kv);
-    if (kv_ahead (self->kv, ahead < ROOM_AHEAD ? ahead : ROOM_AHEAD) < ROOM_LEAST)
-        return 0;
-    int rc = disks_clear (self, CLEAR_AT_COMMIT, err);
-    if (rc >= 0)
-        rc = disks_write (self, err);
-    if (rc >= 0)
-        rc = kv_commit (self->kv, &self->txn, err);
-    if (rc < 0)
-        return asked (self, rc);
-    self->txn = kv_begin (self->kv, true, err);
-    return asked (self, self->txn ? 0 : err ? err->code : DFS_EINTERNAL);
-}
-
-bool locations_bad (const locations_t *self)
-{
-    return self->bad;
-}
+/* --- lookups --- */
 
 int locations_find (locations_t *self, const copykey_t *key,
                     location_t out[LOCATIONS_MAX], dfs_error_t *err)
 {
-    const copykey_t chunk = copykey_chunk (key);
-    uint8_t from[COPY_KEY];
-    key_copy (&chunk, 0, from);
-    MDB_cursor *cursor;
-    int rc = mdb_cursor_open (self->txn, kv_dbi (self->kv, L_COPY), &cursor);
-    if (rc != 0)
-        return lmdb (self, rc, err);
-    MDB_val k = {.mv_size = COPY_KEY, .mv_data = from}, v;
-    int n = 0;
-    rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
-    while (rc == 0 && n < LOCATIONS_MAX && k.mv_size == COPY_KEY &&
-           memcmp (k.mv_data, from, COPYKEY_CHUNK_LEN) == 0) {
-        uint32_t number = get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
-        const disk_t *disk = disks_live (self, number);
-        copy_t copy;
-        if (disk && v.mv_size == sizeof copy) {
-            memcpy (&copy, v.mv_data, sizeof copy);
-            out[n++] = (location_t){
-                .worker = disk->worker,
-                .disk = number,
-                .birth = copy.birth,
-                .length = copy.length,
-                .stored = copy.stored,
-                .stripe = copy.stripe,
-                .part = get_be16 ((const uint8_t *)k.mv_data + COPYKEY_CHUNK_LEN),
-                .damaged = copy.damaged != 0};
-        }
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+    const int rc = row_load (self, key, err);
+    size_t n = 0;
+
+    if (rc < 0)
+        return rc;
+    for (; n < self->row.n && n < LOCATIONS_MAX; n++) {
+        const holder_t *holder = &self->row.holders[n];
+
+        out[n] = (location_t){.worker = disks_of (self, holder)->record.worker,
+                              .disk = holder->disk,
+                              .birth = holder->birth,
+                              .length = holder->length,
+                              .stored = holder->stored,
+                              .stripe = holder->stripe,
+                              .part = holder->part,
+                              .damaged = holder->damaged};
     }
-    mdb_cursor_close (cursor);
-    return rc == 0 || rc == MDB_NOTFOUND ? n : lmdb (self, rc, err);
+    return (int)n;
+}
+
+int locations_next (locations_t *self, const copykey_t *after, copykey_t *out,
+                    dfs_error_t *err)
+{
+    bookmark_t mark = {.set = after != NULL};
+    uint8_t key[ROW_KEY], unmoved[ROW_KEY];
+    int older = 0;
+
+    if (after)
+        row_key_pack (after, mark.key);
+    const int rc = row_key_after (self->db, L_CHUNK, &mark, key, err);
+    if (rc < 0)
+        return rc;
+    if (self->state.migrating) {
+        const bookmark_t *moved = &self->state.moved;
+        const bool behind = !mark.set || bookmark_covers (moved, mark.key);
+
+        older =
+            previous_key_after (self->previous, behind ? moved : &mark, unmoved, err);
+    }
+    if (older < 0 || rc + older == 0)
+        return older;
+    const bool first = older && (rc == 0 || memcmp (unmoved, key, ROW_KEY) < 0);
+    *out = row_key_unpack (first ? unmoved : key);
+    return 1;
+}
+
+/* Subtracts 1 from DIGEST. Returns false if it was 0. */
+static bool decrement (uint8_t digest[32])
+{
+    for (size_t i = 32; i-- > 0;)
+        if (digest[i]-- > 0)
+            return true;
+    return false;
 }
 
 int locations_between (locations_t *self, const uint8_t from[32], const uint8_t to[32],
                        copykey_t *out, size_t max, dfs_error_t *err)
 {
-    copykey_t first = {0};
-    uint8_t at[COPY_KEY];
-    memcpy (first.digest, from, 32);
-    key_copy (&first, 0, at);
-    MDB_cursor *cursor;
-    int rc = mdb_cursor_open (self->txn, kv_dbi (self->kv, L_COPY), &cursor);
-    if (rc != 0)
-        return lmdb (self, rc, err);
-    MDB_val k = {.mv_size = COPY_KEY, .mv_data = at}, v;
+    copykey_t before = {0};
     size_t n = 0;
-    for (rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
-         rc == 0 && n < max && k.mv_size == COPY_KEY;
-         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
-        copykey_t key;
-        copykey_unpack (k.mv_data, &key);
-        key.part = 0;
-        if (key.domain != 0 || memcmp (key.digest, to, 32) > 0)
-            break;
-        if (disks_live (self, get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN)) &&
-            (n == 0 || copykey_cmp (&out[n - 1], &key) != 0))
-            out[n++] = key;
-    }
-    mdb_cursor_close (cursor);
-    return rc == 0 || rc == MDB_NOTFOUND ? (int)n : lmdb (self, rc, err);
-}
 
-/* Up to MAX keys on one disk behind AFTER, merged in order into the N that are in OUT.
- */
-static int merge_disk (locations_t *self, uint32_t number, const copykey_t *after,
-                       copykey_t *out, size_t *n, size_t max, dfs_error_t *err)
-{
-    uint8_t packed[COPYKEY_LEN] = {0}, from[COPY_KEY];
-    if (after)
-        copykey_pack (after, packed);
-    key_on_disk (number, packed, from);
-    MDB_cursor *cursor;
-    int rc = mdb_cursor_open (self->txn, kv_dbi (self->kv, L_ON_DISK), &cursor);
-    if (rc != 0)
-        return lmdb (self, rc, err);
-    MDB_val k = {.mv_size = COPY_KEY, .mv_data = from}, v;
-    size_t at = 0;
-    rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
-    for (; rc == 0 && k.mv_size == COPY_KEY && memcmp (k.mv_data, from, 4) == 0;
-         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
-        copykey_t key;
-        copykey_unpack ((const uint8_t *)k.mv_data + 4, &key);
-        if (after && copykey_cmp (&key, after) <= 0)
-            continue;
-        while (at < *n && copykey_cmp (&out[at], &key) < 0)
-            at++;
-        if (at == max)
+    memcpy (before.digest, from, sizeof before.digest);
+    for (const copykey_t *after = decrement (before.digest) ? &before : NULL; n < max;
+         after = &out[n++]) {
+        const int rc = locations_next (self, after, &out[n], err);
+
+        if (rc < 0)
+            return rc;
+        if (rc == 0 || out[n].domain != 0 || memcmp (out[n].digest, to, 32) > 0)
             break;
-        if (at < *n && copykey_cmp (&out[at], &key) == 0)
-            continue;
-        size_t move = *n - at;
-        if (*n == max)
-            move--;
-        else
-            (*n)++;
-        memmove (out + at + 1, out + at, move * sizeof *out);
-        out[at++] = key;
     }
-    mdb_cursor_close (cursor);
-    return rc == 0 || rc == MDB_NOTFOUND ? 0 : lmdb (self, rc, err);
+    return (int)n;
 }
 
 int locations_of_worker (locations_t *self, uint32_t worker, const copykey_t *after,
                          copykey_t *out, size_t max, dfs_error_t *err)
 {
+    copykey_t chunk = after ? *after : (copykey_t){0};
     size_t n = 0;
-    for (size_t i = 0; i < self->n_disks && max; i++) {
-        if (self->disks[i].worker != worker)
-            continue;
-        int rc = merge_disk (self, self->disks[i].number, after, out, &n, max, err);
-        if (rc < 0)
-            return rc;
-    }
-    return (int)n;
-}
+    int rc = 1;
 
-void locations_count (locations_t *self, uint32_t worker, uint64_t *copies,
-                      uint64_t *bytes)
-{
-    *copies = *bytes = 0;
-    for (size_t i = 0; i < self->n_disks; i++)
-        if (self->disks[i].worker == worker) {
-            *copies += self->disks[i].now.copies;
-            *bytes += self->disks[i].now.bytes;
+    for (; rc > 0 && n < max; rc = locations_next (self, &chunk, &chunk, err)) {
+        if ((rc = row_load (self, &chunk, err)) < 0)
+            break;
+        for (size_t i = 0; i < self->row.n && n < max; i++) {
+            const holder_t *holder = &self->row.holders[i];
+
+            chunk.part = holder->part;
+            if (disks_of (self, holder)->record.worker == worker &&
+                (!after || copykey_cmp (&chunk, after) > 0)) {
+                out[n] = chunk;
+                after = &out[n++];
+            }
         }
-}
-
-locations_held_t *locations_held (const locations_t *self, size_t *n)
-{
-    locations_held_t *out = calloc (self->n_disks + 1, sizeof *out);
-
-    assert (out);
-    *n = self->n_disks;
-    for (size_t i = 0; i < *n; i++)
-        out[i] = (locations_held_t){self->disks[i].worker, self->disks[i].now.copies,
-                                    self->disks[i].now.bytes};
-    return out;
-}
-
-int locations_forget (locations_t *self, uint32_t worker, size_t max, dfs_error_t *err)
-{
-    int rc = disks_forget (self, worker, NULL, 0, err);
-    if (rc == 0)
-        rc = disks_clear (self, max, err);
-    return rc < 0 ? rc : disks_buried (self, worker);
+    }
+    return rc < 0 ? rc : (int)n;
 }

@@ -1,128 +1,165 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Verifies a location table that was not closed cleanly. If the disk disappeared before
- * the kernel wrote some pages, the file still has older versions of those pages, which
- * are well formed but stale. The check therefore recounts and rehashes the records of
- * each store, and has LMDB account for all pages.
- *
- * The check only reads. It runs in a short-lived child process (see locations_open.c),
- * whose exit frees its resources. */
-#include <assert.h>
-#include <fcntl.h>
+/* Verifies that the totals of the disks, the groups and their member lists follow from
+ * the rows. The check only reads, and its memory does not depend on the table. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
-#define XXH_INLINE_ALL
-#include <xxhash.h>
+#include "broker/namespace/replicas/locations_private.h"
+#include "common/memory.h"
 
-#include "broker/namespace/replicas/locations_disks.h"
-
-#define MAP_SIZE (1ULL << 38)
-
-void disks_tally (tally_t *tally, const uint8_t key[COPY_KEY], const copy_t *copy,
-                  int sign)
-{
-    uint64_t sum =
-        XXH3_64bits_withSeed (key, COPY_KEY, XXH3_64bits (copy, sizeof *copy));
-    tally->copies += (uint64_t)(int64_t)sign;
-    tally->bytes += sign > 0 ? copy->stored : -(uint64_t)copy->stored;
-    tally->sum += sign > 0 ? sum : -sum;
-}
+#define MEMBER_PAGE 64
 
 typedef struct check {
-    kv_t *kv;
-    MDB_txn *txn;
-    locations_t found; /* the stores as the table records them */
-    tally_t *now;      /* the recomputed tallies, one for each store */
-    tally_t *coming;
+    locations_t *table;
+    void (*fault) (const char *text, void *arg);
+    void *arg;
+    int faults;
+    map_t *disks;   /* the recomputed disk_t by number */
+    uint64_t filed; /* rows that name a group */
 } check_t;
 
-/* Returns the tally for the replicas with store NUMBER, or NULL if the number is dead
- * or unknown. Sets *KNOWN to false if the table does not have that number. */
-static tally_t *tally_of (check_t *self, uint32_t number, bool *known)
+__attribute__ ((format (printf, 2, 3))) static void report (check_t *self,
+                                                            const char *format, ...)
 {
-    *known = true;
-    for (size_t i = 0; i < self->found.n_disks; i++) {
-        if (self->found.disks[i].number == number)
-            return &self->now[i];
-        if (self->found.disks[i].pending == number)
-            return &self->coming[i];
-    }
-    for (size_t i = 0; i < self->found.n_dead; i++)
-        if (self->found.dead[i].number == number)
-            return NULL;
-    *known = false;
-    return NULL;
+    char text[256] = "location table: ";
+    const size_t len = strlen (text);
+    va_list args;
+
+    va_start (args, format);
+    vsnprintf (text + len, sizeof text - len, format, args);
+    va_end (args);
+    self->fault (text, self->arg);
+    self->faults++;
 }
 
-static bool count_copies (check_t *self)
+static void expect (check_t *self, const char *what, uint32_t id, uint64_t stored,
+                    uint64_t counted)
 {
-    MDB_cursor *cursor;
-    MDB_val k, v;
-    MDB_stat copies, on_disk;
-    uint32_t last = 0;
-    tally_t *tally = NULL;
-    bool known = false;
-    if (mdb_cursor_open (self->txn, kv_dbi (self->kv, L_COPY), &cursor) != 0)
-        return false;
+    if (stored != counted)
+        report (self, "%s %" PRIu32 ": stored %" PRIu64 ", but counted %" PRIu64, what,
+                id, stored, counted);
+}
+
+static disk_t *recomputed_disk (check_t *self, const disk_t *stored)
+{
+    disk_t *disk = map_get (self->disks, stored->record.number);
+
+    if (!disk) {
+        disk = memory_zalloc (sizeof *disk);
+        disk->record.epoch = stored->record.epoch;
+        map_put (self->disks, stored->record.number, disk);
+    }
+    return disk;
+}
+
+static int check_rows (check_t *self, dfs_error_t *err)
+{
+    locations_t *table = self->table;
+    const row_t *row = &table->row;
+    uint64_t sum = 0, passed_sum = 0, unmoved_sum = 0, dead = 0;
+    copykey_t key;
+    int rc = locations_next (table, NULL, &key, err);
+
+    for (; rc > 0; rc = locations_next (table, &key, &key, err)) {
+        if ((rc = row_load (table, &key, err)) < 0)
+            return rc;
+        for (size_t i = 0; i < row->n; i++)
+            disks_tally (recomputed_disk (self, disks_of (table, &row->holders[i])),
+                         &row->holders[i], 1);
+        sum += row->hash;
+        passed_sum +=
+            bookmark_covers (&table->state.position, row->key) ? row->hash : 0;
+        unmoved_sum += row->imported_sum;
+        dead += row->n_dead;
+        self->filed += row->group != 0;
+    }
+    if (rc == 0 && (sum != table->state.sum || passed_sum != table->state.passed_sum ||
+                    unmoved_sum != table->state.unmoved_sum))
+        report (self, "the rows are not those that were written");
+    if (rc == 0 && dead != table->state.dead_holders)
+        report (self, "the count of replicas on lost disks is wrong");
+    return rc;
+}
+
+static void check_disks (check_t *self)
+{
+    size_t cursor = 0;
+
+    for (const disk_t *disk; (disk = map_next (self->table->by_number, &cursor));) {
+        const disk_record_t *stored = &disk->record;
+        const disk_record_t *counted = &recomputed_disk (self, disk)->record;
+
+        expect (self, "replicas of disk", stored->number, stored->live.copies,
+                counted->live.copies);
+        expect (self, "bytes of disk", stored->number, stored->live.bytes,
+                counted->live.bytes);
+        expect (self, "listed replicas of disk", stored->number, stored->current.copies,
+                counted->current.copies);
+    }
+}
+
+static int check_group (check_t *self, const locations_group_t *group, dfs_error_t *err)
+{
+    const row_t *row = &self->table->row;
+    reclaim_row_t page[MEMBER_PAGE], last;
+    uint64_t chunks = 0, bytes = 0;
+    char name[COPYKEY_TEXT];
+    int n;
+
+    while ((n = locations_members (self->table, group->id, chunks ? &last : NULL, page,
+                                   MEMBER_PAGE, err)) > 0) {
+        for (int i = 0; i < n; i++) {
+            const int rc = row_load (self->table, &page[i].key, err);
+
+            if (rc < 0)
+                return rc;
+            if (row->group != group->id || row->oldest != page[i].index)
+                report (self, "group %" PRIu32 " wrongly lists chunk %s", group->id,
+                        copykey_text (&page[i].key, name));
+            bytes += row->length;
+        }
+        chunks += (uint64_t)n;
+        last = page[n - 1];
+    }
+    if (n == 0) {
+        expect (self, "chunks of group", group->id, group->chunks, chunks);
+        expect (self, "bytes of group", group->id, group->bytes, bytes);
+    }
+    return n;
+}
+
+static int check_groups (check_t *self, dfs_error_t *err)
+{
+    locations_group_t group = {0};
+    uint64_t chunks = 0;
     int rc;
-    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
-        copy_t copy;
-        if (k.mv_size != COPY_KEY || v.mv_size != sizeof copy)
-            return false;
-        memcpy (&copy, v.mv_data, sizeof copy);
-        uint32_t number = get_be32 ((const uint8_t *)k.mv_data + COPYKEY_LEN);
-        if (!known || number != last)
-            tally = tally_of (self, number, &known);
-        if (!known)
-            return false;
-        last = number;
-        if (tally)
-            disks_tally (tally, k.mv_data, &copy, 1);
+
+    while ((rc = locations_group (self->table, group.id + 1, &group, err)) > 0) {
+        if ((rc = check_group (self, &group, err)) < 0)
+            return rc;
+        chunks += group.chunks;
     }
-    return rc == MDB_NOTFOUND &&
-           mdb_stat (self->txn, kv_dbi (self->kv, L_COPY), &copies) == 0 &&
-           mdb_stat (self->txn, kv_dbi (self->kv, L_ON_DISK), &on_disk) == 0 &&
-           copies.ms_entries == on_disk.ms_entries;
+    const uint64_t listed = mapped_count (self->table->db, L_MEMBER);
+    if (rc == 0 && (chunks != self->filed || listed != self->filed))
+        report (self,
+                "%" PRIu64 " chunks are filed, but the groups count %" PRIu64
+                " and list %" PRIu64,
+                self->filed, chunks, listed);
+    return rc;
 }
 
-static bool same_tally (const tally_t *a, const tally_t *b)
+int locations_check (locations_t *table, void (*fault) (const char *text, void *arg),
+                     void *arg, dfs_error_t *err)
 {
-    return a->copies == b->copies && a->bytes == b->bytes && a->sum == b->sum;
-}
+    check_t self = {.table = table, .fault = fault, .arg = arg, .disks = map_new (0)};
+    int rc = check_rows (&self, err);
 
-/* A compacting copy reads every page, and fails if a page is neither in use nor
- * free. */
-static bool pages_are_valid (check_t *self)
-{
-    int fd = open ("/dev/null", O_WRONLY | O_CLOEXEC);
-    return fd >= 0 && mdb_env_copyfd2 (kv_env (self->kv), fd, MDB_CP_COMPACT) == 0;
-}
-
-bool disks_whole (const char *path)
-{
-    check_t self = {0};
-    self.kv = kv_open (path, locations_tables, L_COUNT, MAP_SIZE, KV_READONLY, NULL);
-    self.txn = self.kv ? kv_begin (self.kv, false, NULL) : NULL;
-    if (!self.txn)
-        return false;
-    self.found.kv = self.kv;
-    self.found.txn = self.txn;
-    if (disks_read (&self.found, NULL) < 0)
-        return false;
-    self.now = calloc (self.found.n_disks + 1, sizeof *self.now);
-    self.coming = calloc (self.found.n_disks + 1, sizeof *self.coming);
-    assert (self.now && self.coming);
-    if (!count_copies (&self))
-        return false;
-    for (size_t i = 0; i < self.found.n_disks; i++) {
-        const disk_t *d = &self.found.disks[i];
-        if (!same_tally (&d->now, &self.now[i]) ||
-            (d->pending && !same_tally (&d->coming, &self.coming[i])))
-            return false;
+    if (rc == 0) {
+        check_disks (&self);
+        rc = check_groups (&self, err);
     }
-    bool intact = pages_are_valid (&self);
-    kv_abort (&self.txn);
-    kv_close (&self.kv);
-    return intact;
+    map_destroy (&self.disks, free);
+    return rc < 0 ? rc : self.faults;
 }

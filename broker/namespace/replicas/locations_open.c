@@ -1,226 +1,270 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Opens the location table. It is not synced, so it may be torn: it is used only if it
- * was closed or has been checked. */
-#include <assert.h>
+/* Opens, commits and replaces the location table.
+ *
+ * The table has the same file name as in earlier releases, and a stamp that they
+ * reject. An earlier release therefore deletes it, and no outdated table survives a
+ * rollback. A table of release 3 moves into a subdirectory for the time of its
+ * migration. */
 #include <errno.h>
 #include <limits.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include "broker/namespace/replicas/locations_disks.h"
+#include "broker/namespace/replicas/locations_private.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 
-#define MAP_SIZE  (1ULL << 38)
-#define FORMAT    3
-#define STAMP_LEN (4 + 36) /* format, boot id */
+#define FORMAT   4
+#define PREVIOUS "/release-3"
+#define PATH_LEN (PATH_MAX + 64)
 
-const char *const locations_tables[L_COUNT] = {"meta", "disk", "copy", "on_disk",
-                                               "dead"};
+static const char *const tables[L_COUNT] = {"meta", "disk", "chunk", "group", "member"};
 
-/* The boot ID is zero in the tables of all releases, so a table survives a reboot. */
-static void stamp (uint8_t out[STAMP_LEN])
+/* The value of the record "stamp". */
+typedef struct stamp {
+    uint64_t format;
+    table_state_t state;
+} stamp_t;
+
+static const char *join (char out[PATH_LEN], const char *path, const char *suffix)
 {
-    memset (out, 0, STAMP_LEN);
-    put_be32 (out, FORMAT);
+    snprintf (out, PATH_LEN, "%.*s%s", PATH_MAX, path, suffix);
+    return out;
 }
 
-static void release (locations_t **self_p)
+static bool exists (const char *path, const char *suffix)
+{
+    char file[PATH_LEN];
+
+    return access (join (file, path, suffix), F_OK) == 0;
+}
+
+/* --- deleting --- */
+
+/* Deletes the environment in the directory PATH. Truncating its file frees the space
+ * even if a fault has left it open. */
+static int delete_environment (const char *path, dfs_error_t *err)
+{
+    static const char *const names[] = {"/data.mdb", "/lock.mdb"};
+    char file[PATH_LEN];
+
+    if (truncate (join (file, path, names[0]), 0) < 0 && errno == ENOENT &&
+        !exists (path, names[1]))
+        return DFS_OK;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        const int rc = io_unlink (join (file, path, names[i]), err);
+
+        if (rc < 0 && rc != DFS_ENOENT)
+            return rc;
+    }
+    return DFS_OK;
+}
+
+static int delete_previous (const char *path, dfs_error_t *err)
+{
+    char previous[PATH_LEN];
+    const int rc = delete_environment (join (previous, path, PREVIOUS), err);
+
+    rmdir (previous);
+    return rc;
+}
+
+static int delete_all (const char *path, const dfs_error_t *why, dfs_error_t *err)
+{
+    log_info ("locations_renewed", "dir=%s why=\"%s\"", path, why->text);
+    const int rc = delete_previous (path, err);
+
+    return rc < 0 ? rc : delete_environment (path, err);
+}
+
+/* --- opening --- */
+
+void locations_abandon (locations_t **self_p)
 {
     locations_t *self = *self_p;
-    kv_abort (&self->txn);
-    kv_close (&self->kv);
+
+    if (!self)
+        return;
+    previous_close (&self->previous);
+    mapped_close (&self->db);
     disks_free (self);
+    free (self->path);
     free (self);
     *self_p = NULL;
 }
 
-/* From now on the table on the disk is one that was not closed. */
-static int open_up (locations_t *self, dfs_error_t *err)
+static int write_stamp (locations_t *self, dfs_error_t *err)
 {
-    int rc = kv_del (self->kv, self->txn, L_META, "closed", 6, err);
+    const stamp_t stamp = {.format = FORMAT, .state = self->state};
+
+    self->saved = self->state;
+    return mapped_put (self->db, L_META, "stamp", 5, &stamp, sizeof stamp, err);
+}
+
+/* Returns 1, 0 if the table is new, or a negative code. */
+static int read_stamp (locations_t *self, dfs_error_t *err)
+{
+    mapped_record_t record;
+    stamp_t stamp = {0};
+    const int rc = mapped_get (self->db, L_META, "stamp", 5, &record, err);
+
+    if (rc == 0 && mapped_count (self->db, L_DISK) + locations_chunks (self) > 0)
+        return mapped_damaged (self->db, "its stamp is missing", err);
     if (rc <= 0)
         return rc;
-    rc = kv_commit (self->kv, &self->txn, err);
-    if (rc == 0)
-        rc = kv_sync (self->kv, err);
-    self->txn = rc == 0 ? kv_begin (self->kv, true, err) : NULL;
-    return rc == 0 && !self->txn ? DFS_EDAMAGED : rc;
+    if (record.len == sizeof stamp)
+        memcpy (&stamp, record.value, sizeof stamp);
+    if (stamp.format != FORMAT)
+        return fail (err, DFS_EVERSION, "the location table has another format");
+    self->state = self->saved = stamp.state;
+    return 1;
 }
 
-enum { STAMP_NONE, STAMP_OURS, STAMP_OTHER };
-
-static int found_stamp (locations_t *self, const uint8_t want[STAMP_LEN],
-                        dfs_error_t *err)
+static int load (locations_t *self, dfs_error_t *err)
 {
-    const void *value;
-    size_t len;
-    int rc = kv_get (self->kv, self->txn, L_META, "stamp", 5, &value, &len, err);
-    if (rc <= 0)
-        return rc;
-    return len == STAMP_LEN && memcmp (value, want, STAMP_LEN) == 0 ? STAMP_OURS
-                                                                    : STAMP_OTHER;
-}
+    char previous[PATH_LEN];
+    const int stamped = read_stamp (self, err);
 
-static bool was_closed (locations_t *self)
-{
-    const void *value;
-    size_t len;
-    return kv_get (self->kv, self->txn, L_META, "closed", 6, &value, &len, NULL) == 1;
-}
-
-/* 0 opened; 1 it must be thrown away; negative. */
-static int try_open (const char *dir, const uint8_t want[STAMP_LEN], locations_t **out,
-                     dfs_error_t *err)
-{
-    locations_t *self = *out = calloc (1, sizeof *self);
-    assert (self);
-    self->kv = kv_open (dir, locations_tables, L_COUNT, MAP_SIZE, KV_NOSYNC, err);
-    if (!self->kv || !(self->txn = kv_begin (self->kv, true, err))) {
-        int code = err->code;
-        release (out);
-        return code == DFS_EDAMAGED || code == DFS_EVERSION ? 1 : code;
+    if (stamped < 0 || disks_read (self, err) < 0)
+        return err->code;
+    if (stamped ? self->state.migrating : exists (self->path, PREVIOUS "/data.mdb")) {
+        self->previous = previous_open (join (previous, self->path, PREVIOUS), err);
+        if (!self->previous)
+            return err->code == DFS_ENOENT ? DFS_EDAMAGED : err->code;
     }
-    int rc = found_stamp (self, want, err);
-    if (rc == STAMP_OTHER || (rc == STAMP_OURS && !was_closed (self))) {
-        release (out);
-        return 1;
-    }
-    if (rc > 0)
-        rc = open_up (self, err);
-    if (rc >= 0)
-        rc = kv_put (self->kv, self->txn, L_META, "stamp", 5, want, STAMP_LEN, err);
-    if (rc == 0)
-        rc = disks_load (self, err);
-    if (rc < 0) {
-        release (out);
-        return rc == DFS_EDAMAGED || error_full (rc) ? 1 : rc;
-    }
-    return 0;
+    if (self->read_only)
+        return DFS_OK;
+    if (!self->previous)
+        delete_previous (self->path, NULL);
+    if (stamped)
+        return DFS_OK;
+    if (self->previous)
+        previous_import_disks (self->previous, self);
+    return write_stamp (self, err);
 }
 
-static int throw_away (const char *dir, dfs_error_t *err)
+static int open_path (const char *path, bool read_only, locations_t **out,
+                      dfs_error_t *err)
 {
-    static const char *const files[] = {"data.mdb", "lock.mdb"};
-    for (int i = 0; i < 2; i++) {
-        char path[4096];
-        snprintf (path, sizeof path, "%s/%s", dir, files[i]);
-        int rc = io_unlink (path, err);
-        if (rc < 0 && rc != DFS_ENOENT)
-            return rc;
-    }
-    return 0;
+    locations_t *self = *out = memory_zalloc (sizeof *self);
+
+    self->path = memory_strdup (path);
+    self->read_only = read_only;
+    disks_init (self);
+    self->db = mapped_open (path, tables, L_COUNT,
+                            read_only ? MAPPED_READ : MAPPED_WRITE, err);
+    const int rc = self->db ? load (self, err) : err->code;
+    if (rc < 0)
+        locations_abandon (out);
+    return rc;
 }
 
-static int path_of (const char *dir, char path[PATH_MAX], dfs_error_t *err)
+/* If PATH has a table of release 3, moves it aside, so that a new table imports it. */
+static int begin_migration (const char *path, dfs_error_t *err)
 {
-    if (snprintf (path, PATH_MAX, "%s/locations", dir) >= PATH_MAX - 16)
-        return fail (err, DFS_ENAMETOOLONG, "%s: path too long", dir);
-    return 0;
+    char from[PATH_LEN], to[PATH_LEN];
+    previous_t *previous =
+        exists (path, "/data.mdb") ? previous_open (path, NULL) : NULL;
+
+    if (!previous)
+        return DFS_OK;
+    previous_close (&previous);
+    log_info ("locations_migrating", "dir=%s", path);
+    if (delete_previous (path, err) < 0 ||
+        io_mkdir (join (to, path, PREVIOUS), 0700, err) < 0 ||
+        io_rename (join (from, path, "/data.mdb"),
+                   join (to, path, PREVIOUS "/data.mdb"), err) < 0 ||
+        io_sync_dir (join (to, path, PREVIOUS), err) < 0)
+        return err->code;
+    return io_sync_dir (path, err);
 }
 
-static int make_anew (const char *path, const uint8_t want[STAMP_LEN],
-                      locations_t **self_p, dfs_error_t *err)
+static bool is_unusable (int code)
 {
-    log_info ("locations_renewed", "dir=%s", path);
-    int rc = throw_away (path, err);
-    if (rc == 0)
-        rc = try_open (path, want, self_p, err);
-    return rc > 0 ? fail (err, DFS_EDAMAGED,
-                          "%s: cannot recreate the table of chunk locations", path)
-                  : rc;
-}
-
-static bool left_open (const char *path, const uint8_t want[STAMP_LEN])
-{
-    locations_t self = {0};
-    self.kv = kv_open (path, locations_tables, L_COUNT, MAP_SIZE, KV_READONLY, NULL);
-    self.txn = self.kv ? kv_begin (self.kv, false, NULL) : NULL;
-    bool left = self.txn && found_stamp (&self, want, NULL) == STAMP_OURS &&
-                !was_closed (&self);
-    kv_abort (&self.txn);
-    kv_close (&self.kv);
-    return left;
-}
-
-static void mark_closed (const char *path)
-{
-    kv_t *kv = kv_open (path, locations_tables, L_COUNT, MAP_SIZE, 0, NULL);
-    MDB_txn *txn = kv ? kv_begin (kv, true, NULL) : NULL;
-    if (txn && kv_put (kv, txn, L_META, "closed", 6, "", 0, NULL) == 0)
-        kv_commit (kv, &txn, NULL);
-    kv_abort (&txn);
-    kv_close (&kv);
-}
-
-void locations_look_through (const char *dir)
-{
-    char path[PATH_MAX];
-    uint8_t want[STAMP_LEN];
-    pid_t parent = getpid ();
-    stamp (want);
-    if (path_of (dir, path, NULL) < 0)
-        return;
-    /* A process of its own: what is torn may make LMDB end it. */
-    pid_t pid = fork ();
-    if (pid == 0) {
-        prctl (PR_SET_PDEATHSIG, SIGKILL);
-        setrlimit (RLIMIT_CORE, &(struct rlimit){0});
-        if (getppid () == parent && left_open (path, want) && disks_whole (path))
-            mark_closed (path);
-        _exit (0);
-    }
-    while (pid > 0 && waitpid (pid, NULL, 0) < 0 && errno == EINTR)
-        ;
+    return code == DFS_EDAMAGED || code == DFS_EVERSION || code == DFS_EINTERNAL ||
+           code == DFS_EIO || code == DFS_EINVAL || code == DFS_ENOMEM ||
+           code == DFS_ESYS || error_full (code);
 }
 
 locations_t *locations_open (const char *dir, dfs_error_t *err)
 {
-    dfs_error_t own;
-    err = err ? err : &own;
-    char path[PATH_MAX];
-    uint8_t want[STAMP_LEN];
-    stamp (want);
-    if (path_of (dir, path, err) < 0)
-        return NULL;
+    char path[PATH_LEN];
     locations_t *self = NULL;
-    int rc = try_open (path, want, &self, err);
-    if (rc > 0)
-        rc = make_anew (path, want, &self, err);
-    return rc == 0 ? self : NULL;
+    dfs_error_t why;
+    int rc = begin_migration (join (path, dir, "/locations"), &why);
+
+    if (rc == DFS_OK)
+        rc = open_path (path, false, &self, &why);
+    if (rc < 0 && is_unusable (rc) && (rc = delete_all (path, &why, &why)) == DFS_OK)
+        rc = open_path (path, false, &self, &why);
+    if (rc < 0)
+        fail_from (err, rc, &why);
+    return self;
 }
 
-int locations_renew (locations_t **self_p, const char *dir, dfs_error_t *err)
+locations_t *locations_open_read_only (const char *dir, dfs_error_t *err)
 {
-    char path[PATH_MAX];
-    uint8_t want[STAMP_LEN];
-    if (*self_p)
-        release (self_p);
-    int rc = path_of (dir, path, err);
-    stamp (want);
-    return rc == 0 ? make_anew (path, want, self_p, err) : rc;
+    char path[PATH_LEN];
+    locations_t *self = NULL;
+    dfs_error_t why;
+    const int rc = open_path (join (path, dir, "/locations"), true, &self, &why);
+
+    if (rc < 0)
+        fail_from (err, rc, &why);
+    return self;
 }
 
-/* What is on the disk then is whole, whatever happens to the disk. */
-static int close_whole (locations_t *self)
+int locations_failure (const locations_t *self, dfs_error_t *err)
 {
-    int rc = kv_put (self->kv, self->txn, L_META, "closed", 6, "", 0, NULL);
-    if (rc == 0)
-        rc = locations_commit (self, NULL);
-    return rc == 0 ? kv_sync (self->kv, NULL) : rc;
+    const int rc = mapped_failure (self->db, err);
+
+    return rc < 0 || !self->previous ? rc : previous_failure (self->previous, err);
+}
+
+int locations_recover (locations_t **self_p, const char *dir, dfs_error_t *err)
+{
+    char path[PATH_LEN];
+    dfs_error_t why = {0};
+    const int failure = *self_p ? locations_failure (*self_p, &why) : DFS_OK;
+
+    locations_abandon (self_p);
+    if (failure < 0 && !error_full (failure) &&
+        delete_all (join (path, dir, "/locations"), &why, &why) < 0)
+        return fail_from (err, why.code, &why);
+    *self_p = locations_open (dir, &why);
+    return *self_p ? DFS_OK : fail_from (err, why.code, &why);
+}
+
+/* --- committing --- */
+
+int locations_commit (locations_t *self, dfs_error_t *err)
+{
+    int rc = locations_failure (self, err);
+
+    if (rc < 0 || !mapped_reserve (self->db))
+        return rc;
+    rc = disks_write (self, err);
+    if (rc == DFS_OK && memcmp (&self->state, &self->saved, sizeof self->saved) != 0)
+        rc = write_stamp (self, err);
+    if (rc == DFS_OK)
+        rc = mapped_commit (self->db, err);
+    if (rc == DFS_OK && self->previous && !self->state.migrating) {
+        previous_close (&self->previous);
+        delete_previous (self->path, NULL); /* the next start tries again */
+    }
+    return rc;
+}
+
+uint64_t locations_dirty_bytes (const locations_t *self)
+{
+    return mapped_dirty_bytes (self->db);
 }
 
 void locations_close (locations_t **self_p)
 {
-    if (!*self_p)
-        return;
-    if (!(*self_p)->bad)
-        close_whole (*self_p);
-    release (self_p);
+    if (*self_p && !(*self_p)->read_only)
+        locations_commit (*self_p, NULL);
+    locations_abandon (self_p);
 }

@@ -4,7 +4,7 @@
 #define WORKER_STORE_INDEX_INDEX_PRIVATE_H
 
 #include "worker/store/index/changes.h"
-#include "worker/store/index/guard.h"
+#include "common/guard.h"
 #include "worker/store/index/index.h"
 
 #include <stdatomic.h>

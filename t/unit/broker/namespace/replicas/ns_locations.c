@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Locations: changes in sequence, inventories, a disposable table. */
-#include <assert.h>
-#include <fcntl.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -10,8 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "broker/namespace/replicas/locations.h"
 #include "common/rng.h"
@@ -43,13 +39,20 @@ static int setup (void **state)
     return 0;
 }
 
+static void print_fault (const char *text, void *arg)
+{
+    (void)arg;
+    print_error ("%s\n", text);
+}
+
 static int teardown (void **state)
 {
     fixture_t *fx = *state;
+    const int faults = locations_check (fx->l, print_fault, NULL, NULL);
     locations_close (&fx->l);
     remove_tree (fx->dir);
     free (fx);
-    return 0;
+    return faults;
 }
 
 static void reopen (fixture_t *fx)
@@ -168,6 +171,14 @@ static void another_incarnation_starts_from_nothing (void **state)
     assert_int_equal (find (fx, 2, out), 0);
 }
 
+static int list (fixture_t *fx, int n, uint64_t length)
+{
+    const copykey_t key = key_of (n);
+
+    return locations_inventory_copy (
+        fx->l, 1, s1, &key, &(location_report_t){.birth = 9, .length = length}, NULL);
+}
+
 static void an_inventory_replaces_what_was_known (void **state)
 {
     fixture_t *fx = *state;
@@ -175,64 +186,95 @@ static void an_inventory_replaces_what_was_known (void **state)
     uint64_t seq, copies, bytes;
     for (int i = 1; i <= 5; i++)
         assert_int_equal (change (fx, 1, s1, 7, (uint64_t)i, STORED, i, 5), 0);
-    copykey_t key = key_of (4);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
-        DFS_ESTALE);
-    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
-        0);
-    key = key_of (40);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 20}, NULL),
-        0);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 20}, NULL),
-        0);
-    assert_int_equal (find (fx, 5, out), 1); /* until it is complete */
-    assert_int_equal (find (fx, 40, out), 0);
-    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 100, NULL), DFS_ESTALE);
-    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 100, NULL), 0);
+    assert_int_equal (list (fx, 4, 10), DFS_ESTALE);
+    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 7, NULL), 0);
+    assert_int_equal (list (fx, 4, 10), 0);
+    assert_int_equal (list (fx, 40, 20), 0);
+    assert_int_equal (list (fx, 40, 20), 0);
+    /* Reads are routed from both the old rows and the partial inventory. */
+    assert_int_equal (find (fx, 5, out), 1);
+    assert_int_equal (find (fx, 40, out), 1);
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 100, NULL), DFS_ESTALE);
+    assert_true (locations_exact (fx->l));
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 100, NULL), 0);
+    assert_false (locations_exact (fx->l));
     assert_int_equal (find (fx, 5, out), 0);
     assert_int_equal (find (fx, 40, out), 1);
     assert_int_equal (find (fx, 4, out), 1);
     assert_int_equal (out[0].birth, 9);
-    assert_int_equal (locations_mark (fx->l, 1, s1, 8, &seq), 1);
+    assert_int_equal (locations_mark (fx->l, 1, s1, 7, &seq), 1);
     assert_int_equal (seq, 100);
     locations_count (fx->l, 1, &copies, &bytes);
     assert_int_equal (copies, 2);
     assert_int_equal (bytes, 30);
-    assert_int_equal (change (fx, 1, s1, 8, 101, STORED, 41, 5), 0);
-    /* one that broke off with the process is forgotten */
-    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
-    key = key_of (50);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
-        0);
+    assert_int_equal (change (fx, 1, s1, 7, 101, STORED, 41, 5), 0);
+}
+
+static void an_interrupted_inventory_removes_nothing (void **state)
+{
+    fixture_t *fx = *state;
+    location_t out[LOCATIONS_MAX];
+    uint64_t seq;
+    assert_int_equal (change (fx, 1, s1, 7, 1, STORED, 41, 5), 0);
+    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 7, NULL), 0);
+    assert_int_equal (list (fx, 50, 10), 0);
     reopen (fx);
-    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 200, NULL), DFS_ESTALE);
-    assert_int_equal (find (fx, 50, out), 0);
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 200, NULL), DFS_ESTALE);
+    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 7, NULL), 0);
+    assert_int_equal (list (fx, 51, 10), 0);
+    locations_inventory_abort (fx->l, 1, s1);
+    assert_int_equal (list (fx, 52, 10), DFS_ESTALE);
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 200, NULL), DFS_ESTALE);
     assert_int_equal (find (fx, 41, out), 1);
-    /* so is one of which a page could not be stored: its end does not complete it */
-    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 8, NULL), 0);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
-        0);
-    assert_int_equal (locations_inventory_abort (fx->l, 1, s1, NULL), 0);
-    assert_int_equal (
-        locations_inventory_copy (fx->l, 1, s1, &key,
-                                  &(location_report_t){.birth = 9, .length = 10}, NULL),
-        DFS_ESTALE);
-    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 8, 200, NULL), DFS_ESTALE);
-    assert_int_equal (find (fx, 50, out), 0);
+    assert_int_equal (locations_mark (fx->l, 1, s1, 7, &seq), 1);
+    assert_int_equal (seq, 1);
+    /* The next inventory also removes what only the interrupted ones have listed. */
+    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 7, NULL), 0);
+    assert_int_equal (list (fx, 41, 10), 0);
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 200, NULL), 0);
     assert_int_equal (find (fx, 41, out), 1);
+    assert_int_equal (find (fx, 50, out), 0);
+    assert_int_equal (find (fx, 51, out), 0);
+}
+
+static void an_inventory_of_known_replicas_needs_no_recount (void **state)
+{
+    fixture_t *fx = *state;
+    for (int i = 1; i <= 5; i++)
+        assert_int_equal (change (fx, 1, s1, 7, (uint64_t)i, STORED, i, 5), 0);
+    assert_int_equal (locations_inventory_begin (fx->l, 1, s1, 7, NULL), 0);
+    for (int i = 1; i <= 6; i++)
+        assert_int_equal (list (fx, i, 1000), 0);
+    assert_int_equal (locations_inventory_end (fx->l, 1, s1, 7, 6, NULL), 0);
+    assert_true (locations_exact (fx->l));
+}
+
+static void every_field_of_a_holder_is_kept (void **state)
+{
+    static const location_report_t reports[] = {
+        {.birth = UINT64_MAX, .length = 1 << 26, .stored = 77},
+        {.birth = 0, .length = 1 << 26, .stored = 20, .stripe = {UINT64_MAX, 3, 77}},
+        {.birth = 1ULL << 63, .length = 1 << 26, .stored = 20, .stripe = {5, 3, 77}},
+        {.birth = 7, .length = 9, .stored = UINT32_MAX},
+    };
+    fixture_t *fx = *state;
+    location_t out[LOCATIONS_MAX];
+    copykey_t key = key_of (1);
+    for (unsigned i = 4; i-- > 0;) {
+        key.part = (uint16_t)(i * 0x5555);
+        assert_int_equal (
+            locations_change (fx->l, i + 1, s1, 7, 1, STORED, &key, &reports[i], NULL), 0);
+    }
+    reopen (fx);
+    assert_int_equal (find (fx, 1, out), 4);
+    for (unsigned i = 0; i < 4; i++) {
+        assert_int_equal (out[i].worker, i + 1);
+        assert_int_equal (out[i].part, i * 0x5555);
+        assert_int_equal (out[i].birth, reports[i].birth);
+        assert_int_equal (out[i].length, reports[i].length);
+        assert_int_equal (out[i].stored, reports[i].stored);
+        assert_memory_equal (&out[i].stripe, &reports[i].stripe, sizeof out[i].stripe);
+    }
 }
 
 static void copies_of_a_worker_come_in_key_order (void **state)
@@ -259,7 +301,7 @@ static void copies_of_a_worker_come_in_key_order (void **state)
     assert_int_equal (locations_of_worker (fx->l, 2, NULL, keys, 7, NULL), 0);
 }
 
-static void a_removed_worker_is_forgotten_bit_by_bit (void **state)
+static void a_removed_worker_is_forgotten_at_once (void **state)
 {
     fixture_t *fx = *state;
     location_t out[LOCATIONS_MAX];
@@ -268,17 +310,12 @@ static void a_removed_worker_is_forgotten_bit_by_bit (void **state)
         assert_int_equal (change (fx, 1, s1, 7, (uint64_t)i, STORED, i, 5), 0);
         assert_int_equal (change (fx, 2, s1, 7, (uint64_t)i, STORED, i, 5), 0);
     }
-    int calls = 1;
-    while (locations_forget (fx->l, 1, 30, NULL) == 1) {
-        assert_int_equal (find (fx, 50, out), 1);
-        calls++;
-    }
-    assert_int_equal (calls, 4);
+    assert_int_equal (locations_keep (fx->l, 1, NULL, 0, NULL), 0);
+    reopen (fx);
     locations_count (fx->l, 1, &copies, &bytes);
     assert_int_equal (copies, 0);
     assert_int_equal (find (fx, 100, out), 1);
     assert_int_equal (out[0].worker, 2);
-    assert_int_equal (locations_forget (fx->l, 1, 30, NULL), 0);
 }
 
 static void a_damaged_table_is_made_anew (void **state)
@@ -343,10 +380,7 @@ static void many_stores (void **state)
                                                        ++model[w][s].seq, NULL),
                               0);
         } else if (dice < 18) {
-            for (int rc = 1; rc != 0;) {
-                rc = locations_forget (fx->l, w + 1, 100, NULL);
-                assert_in_range (rc, 0, 1);
-            }
+            assert_int_equal (locations_keep (fx->l, w + 1, NULL, 0, NULL), 0);
             memset (model[w], 0, sizeof model[w]);
         } else {
             model[w][s].has = dice > 40;
@@ -369,116 +403,6 @@ static void many_stores (void **state)
     }
 }
 
-/* --- a process that ends without closing its table --- */
-
-enum { KNOWN = 30000, STEP = 1000 };
-
-static copykey_t scattered (uint64_t i)
-{
-    copykey_t key = {0};
-    rng_t rng;
-    rng_seed (&rng, i);
-    for (size_t at = 0; at < sizeof key.digest; at += 8) {
-        uint64_t v = rng_next (&rng);
-        memcpy (key.digest + at, &v, 8);
-    }
-    return key;
-}
-
-static void copy_file (const char *from, const char *to)
-{
-    char buf[65536];
-    FILE *in = fopen (from, "r"), *out = fopen (to, "w");
-    size_t n;
-    assert (in && out);
-    while ((n = fread (buf, 1, sizeof buf, in)) > 0)
-        fwrite (buf, 1, n, out);
-    fclose (in);
-    fclose (out);
-}
-
-/* Learns of KNOWN copies and is gone; half way it leaves OLD, a copy of FILE. */
-static void learn_and_die (const char *dir, const char *file, const char *old)
-{
-    locations_t *l = locations_open (dir, NULL);
-    assert (l);
-    for (uint64_t i = 1; i <= KNOWN; i++) {
-        copykey_t key = scattered (i);
-        int rc =
-            locations_change (l, 1, s1, 1, i, STORED, &key,
-                              &(location_report_t){.birth = 5, .length = 100}, NULL);
-        assert (rc == 0);
-        if (i % STEP == 0)
-            locations_commit (l, NULL);
-        if (i == KNOWN / 2)
-            copy_file (file, old);
-    }
-    _exit (0);
-}
-
-/* Pages of FILE that never got to the disk are those of OLD. */
-static size_t tear (const char *file, const char *old, uint64_t seed)
-{
-    enum { PAGE = 4096, HEADS = 2 };
-    char page[PAGE];
-    int to = open (file, O_WRONLY), from = open (old, O_RDONLY);
-    size_t torn = 0;
-    rng_t rng;
-    assert_true (to >= 0 && from >= 0);
-    rng_seed (&rng, seed);
-    for (off_t at = HEADS * PAGE; pread (from, page, PAGE, at) == PAGE; at += PAGE)
-        if (rng_below (&rng, 50) == 0) {
-            assert_int_equal (pwrite (to, page, PAGE, at), PAGE);
-            torn++;
-        }
-    close (to);
-    close (from);
-    return torn;
-}
-
-/* Copies that it should know and does not. */
-static uint64_t missing (locations_t *l, uint64_t seq)
-{
-    location_t found[LOCATIONS_MAX];
-    uint64_t n = 0;
-    for (uint64_t i = 1; i <= seq; i++) {
-        copykey_t key = scattered (i);
-        n += locations_find (l, &key, found, NULL) != 1;
-    }
-    return n;
-}
-
-/* A disk that was gone for a while, and mounted again in the same boot, lacks pages. */
-static void a_torn_table_is_made_anew (void **state)
-{
-    char dir[] = "/tmp/dfs-loc-XXXXXX", file[100], old[100];
-    uint64_t seq;
-    int status;
-    (void)state;
-    assert_non_null (mkdtemp (dir));
-    snprintf (file, sizeof file, "%s/locations/data.mdb", dir);
-    snprintf (old, sizeof old, "%s/old", dir);
-    for (uint64_t seed = 0; seed < 4; seed++) {
-        fflush (NULL);
-        pid_t pid = fork ();
-        if (pid == 0)
-            learn_and_die (dir, file, old);
-        assert_int_equal (waitpid (pid, &status, 0), pid);
-        assert_int_equal (status, 0);
-        if (seed) /* the first one was only killed */
-            assert_true (tear (file, old, seed) > 0);
-        locations_look_through (dir);
-        locations_t *l = locations_open (dir, NULL);
-        assert_non_null (l);
-        assert_int_equal (locations_mark (l, 1, s1, 1, &seq), seed == 0);
-        assert_int_equal (seq, seed == 0 ? KNOWN : 0);
-        assert_int_equal (missing (l, seq), 0);
-        locations_close (&l);
-        remove_tree (file);
-    }
-    remove_tree (dir);
-}
-
 int main (void)
 {
 #define TEST(f) cmocka_unit_test_setup_teardown (f, setup, teardown)
@@ -487,10 +411,12 @@ int main (void)
         TEST (what_was_committed_is_there_after_a_restart),
         TEST (another_incarnation_starts_from_nothing),
         TEST (an_inventory_replaces_what_was_known),
+        TEST (an_interrupted_inventory_removes_nothing),
+        TEST (an_inventory_of_known_replicas_needs_no_recount),
+        TEST (every_field_of_a_holder_is_kept),
         TEST (copies_of_a_worker_come_in_key_order),
-        TEST (a_removed_worker_is_forgotten_bit_by_bit),
+        TEST (a_removed_worker_is_forgotten_at_once),
         TEST (a_damaged_table_is_made_anew),
-        cmocka_unit_test (a_torn_table_is_made_anew),
         TEST (many_stores),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
