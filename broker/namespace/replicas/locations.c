@@ -18,10 +18,10 @@ static size_t position_of (const row_t *row, uint16_t part, uint32_t disk)
 }
 
 /* Returns the holder that a report of KIND leaves. OLD is the known one, or NULL. */
-static holder_t next_holder (const holder_t *old, int kind,
-                             const location_report_t *report)
+static row_holder_t next_holder (const row_holder_t *old, int kind,
+                                 const location_report_t *report)
 {
-    holder_t holder = {
+    row_holder_t holder = {
         .birth = report->birth,
         .length = report->length,
         .stripe = report->stripe,
@@ -48,7 +48,7 @@ static int apply_report (locations_t *self, disk_t *disk, int kind,
     if (rc < 0)
         return rc;
     const size_t at = position_of (row, key->part, disk->record.number);
-    holder_t *slot = row->holders + at;
+    row_holder_t *slot = row->holders + at;
     const bool known =
         at < row->n && slot->part == key->part && slot->disk == disk->record.number;
     const bool gone = kind == DFS__LOCATION_KIND__LOCATION_GONE;
@@ -182,7 +182,7 @@ int locations_find (locations_t *self, const copykey_t *key,
     if (rc < 0)
         return rc;
     for (; n < self->row.n && n < LOCATIONS_MAX; n++) {
-        const holder_t *holder = &self->row.holders[n];
+        const row_holder_t *holder = &self->row.holders[n];
 
         out[n] = (location_t){.worker = disks_of (self, holder)->record.worker,
                               .disk = holder->disk,
@@ -261,7 +261,7 @@ int locations_of_worker (locations_t *self, uint32_t worker, const copykey_t *af
         if ((rc = row_load (self, &chunk, err)) < 0)
             break;
         for (size_t i = 0; i < self->row.n && n < max; i++) {
-            const holder_t *holder = &self->row.holders[i];
+            const row_holder_t *holder = &self->row.holders[i];
 
             chunk.part = holder->part;
             if (disks_of (self, holder)->record.worker == worker &&

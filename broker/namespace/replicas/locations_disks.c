@@ -47,7 +47,7 @@ disk_t *disks_find (const locations_t *self, uint32_t worker, const uint8_t stor
     return map_find (self->by_store, map_hash_bytes (&key, sizeof key), &key);
 }
 
-disk_t *disks_of (const locations_t *self, const holder_t *holder)
+disk_t *disks_of (const locations_t *self, const row_holder_t *holder)
 {
     disk_t *disk = map_get (self->by_number, holder->disk);
 
@@ -104,13 +104,13 @@ int disks_need (locations_t *self, uint32_t worker, const uint8_t store[16],
     return rc;
 }
 
-static void add_to (disk_tally_t *tally, const holder_t *holder, int sign)
+static void add_to (disk_tally_t *tally, const row_holder_t *holder, int sign)
 {
     tally->copies += (uint64_t)(int64_t)sign;
     tally->bytes += (uint64_t)((int64_t)holder->stored * sign);
 }
 
-void disks_tally (disk_t *disk, const holder_t *holder, int sign)
+void disks_tally (disk_t *disk, const row_holder_t *holder, int sign)
 {
     add_to (&disk->record.live, holder, sign);
     if (holder->epoch == disk->record.epoch)

@@ -136,13 +136,13 @@ static void import_copy (const mapped_record_t *record, uint32_t disk, row_t *ro
     row->imported = true;
     row->imported_sum +=
         XXH3_64bits_withSeed (record->key, COPY_KEY, XXH3_64bits (&copy, sizeof copy));
-    row->holders[row->n++] = (holder_t){.disk = disk,
-                                        .birth = copy.birth,
-                                        .length = copy.length,
-                                        .stripe = copy.stripe,
-                                        .stored = copy.stored,
-                                        .part = get_be16 (record->key + ROW_KEY),
-                                        .damaged = copy.damaged != 0};
+    row->holders[row->n++] = (row_holder_t){.disk = disk,
+                                            .birth = copy.birth,
+                                            .length = copy.length,
+                                            .stripe = copy.stripe,
+                                            .stored = copy.stored,
+                                            .part = get_be16 (record->key + ROW_KEY),
+                                            .damaged = copy.damaged != 0};
 }
 
 int previous_import_row (previous_t *self, row_t *row, dfs_error_t *err)

@@ -52,7 +52,7 @@ typedef struct holder {
     uint32_t stored;
     uint16_t part;
     bool damaged;
-} holder_t;
+} row_holder_t;
 
 typedef struct chunk_holders {
     uint8_t key[ROW_KEY];
@@ -65,7 +65,7 @@ typedef struct chunk_holders {
     uint64_t imported_sum; /* ...where their records have this sum */
     size_t n_dead;         /* holders that the stored row has in addition */
     size_t n;
-    holder_t holders[ROW_HOLDERS]; /* ordered by part and disk */
+    row_holder_t holders[ROW_HOLDERS]; /* ordered by part and disk */
 } row_t;
 
 /* Separates the keys up to KEY from the later ones. */
@@ -116,12 +116,12 @@ int disks_write (locations_t *self, dfs_error_t *err);
 disk_t *disks_add (locations_t *self, const disk_record_t *record);
 disk_t *disks_find (const locations_t *self, uint32_t worker, const uint8_t store[16]);
 /* Returns the disk of HOLDER, or NULL if the holder is dead. */
-disk_t *disks_of (const locations_t *self, const holder_t *holder);
+disk_t *disks_of (const locations_t *self, const row_holder_t *holder);
 /* Finds a store. If it is unknown or has another incarnation, it starts empty. */
 int disks_need (locations_t *self, uint32_t worker, const uint8_t store[16],
                 uint64_t incarnation, disk_t **out, dfs_error_t *err);
 /* Adds HOLDER to the totals of DISK, or subtracts it if SIGN is -1. */
-void disks_tally (disk_t *disk, const holder_t *holder, int sign);
+void disks_tally (disk_t *disk, const row_holder_t *holder, int sign);
 /* Notes that N holders have died, which the recount must find. */
 void disks_note_dead (locations_t *self, uint64_t n);
 

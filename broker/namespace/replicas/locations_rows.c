@@ -68,13 +68,14 @@ static uint8_t *put_varint (uint8_t *to, uint64_t value)
 }
 
 /* Returns the values from which the first holder of ROW differs. */
-static holder_t first_base (const row_t *row)
+static row_holder_t first_base (const row_t *row)
 {
-    return (holder_t){
+    return (row_holder_t){
         .birth = row->oldest, .length = row->length, .stored = (uint32_t)row->length};
 }
 
-static uint8_t *pack_holder (uint8_t *to, const holder_t *holder, const holder_t *base)
+static uint8_t *pack_holder (uint8_t *to, const row_holder_t *holder,
+                             const row_holder_t *base)
 {
     const uint64_t delta = holder->birth - base->birth;
     const unsigned flags =
@@ -105,7 +106,7 @@ static uint8_t *pack_holder (uint8_t *to, const holder_t *holder, const holder_t
 
 static size_t pack (const row_t *row, uint8_t *out)
 {
-    const holder_t first = first_base (row);
+    const row_holder_t first = first_base (row);
     uint8_t *to = out + 4;
 
     put_be32 (out, row->group);
@@ -136,7 +137,7 @@ static uint64_t get_varint (input_t *in)
 }
 
 /* Turns HOLDER, which is the previous one, into the next one of IN. */
-static void unpack_holder (input_t *in, holder_t *holder)
+static void unpack_holder (input_t *in, row_holder_t *holder)
 {
     const uint8_t flags = *in->at++;
 
@@ -168,7 +169,8 @@ static bool unpack (const mapped_record_t *record, row_t *row)
     row->group = get_be32 (record->value);
     row->oldest = get_varint (&in);
     row->length = get_varint (&in);
-    for (holder_t holder = first_base (row); in.at < in.end && row->n < ROW_HOLDERS;) {
+    for (row_holder_t holder = first_base (row);
+         in.at < in.end && row->n < ROW_HOLDERS;) {
         unpack_holder (&in, &holder);
         row->holders[row->n++] = holder;
     }
