@@ -18,6 +18,9 @@
 #define MAX_READERS 126
 #define LOCK_SIZE   (16 * 1024)  /* more than LMDB's table of readers takes */
 #define PROBE       (4ULL << 20) /* a disk that has not even that is full */
+#define MAP_MIN     (1ULL << 40)
+#define MAP_MAX     (16ULL << 40) /* a process can address 128 TiB */
+#define MAP_UNIT    (1ULL << 20)
 #define PAGE        4096
 #define PAGE_BITS   (1 << 18) /* far more than the pages of one commit */
 
@@ -183,6 +186,22 @@ static int compare_keys (const MDB_val *a, const MDB_val *b)
     return order ? order : (a->mv_size > len) - (b->mv_size > len);
 }
 
+/* A file system may be enlarged while the database is open, and may be too large to
+ * map. The result is at least twice the size of the database in any case. */
+static uint64_t disk_map_size (const char *dir)
+{
+    char path[PATH_MAX];
+    struct statvfs fs;
+    struct stat st;
+    uint64_t size = statvfs (dir, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
+
+    size = size < MAP_MIN ? MAP_MIN : size > MAP_MAX ? MAP_MAX : size;
+    snprintf (path, sizeof path, "%s/data.mdb", dir);
+    if (stat (path, &st) == 0 && size < 2 * (uint64_t)st.st_size)
+        size = 2 * (uint64_t)st.st_size;
+    return size - size % MAP_UNIT;
+}
+
 kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
                int flags, dfs_error_t *err)
 {
@@ -201,7 +220,8 @@ kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t ma
     if (rc == 0)
         rc = mdb_env_set_maxreaders (self->env, MAX_READERS);
     if (rc == 0)
-        rc = mdb_env_set_mapsize (self->env, map_size);
+        rc = mdb_env_set_mapsize (
+            self->env, map_size == KV_MAP_DISK ? disk_map_size (dir) : map_size);
     unsigned env_flags = MDB_NOTLS | MDB_NORDAHEAD;
     if (flags & KV_NOSYNC)
         env_flags |= MDB_NOSYNC;

@@ -18,6 +18,10 @@ enum kv_flags {
     KV_READONLY = 2, /* no write; beside a writer where the lock file allows it */
 };
 
+/* As a map size: large enough for a database that fills its file system. A map takes
+ * only address space, and LMDB cannot enlarge it while another thread reads. */
+#define KV_MAP_DISK 0
+
 /* Opens or makes the environment in directory DIR with TABLES (n names, each at most 32
  * bytes) and a sparse map of MAP_SIZE bytes. Table i is addressed by its number. Read
  * only, a table that an older program did not make is missing (kv_has). */

@@ -17,6 +17,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/db/format_level_rows.c \
 	broker/namespace/db/principal.c broker/namespace/db/principal.h \
 	broker/namespace/db/readers.c broker/namespace/db/readers.h \
+	broker/namespace/db/record_scan.c broker/namespace/db/record_scan.h \
+	broker/namespace/db/uncommitted.c broker/namespace/db/uncommitted.h \
 	broker/namespace/db/stored_reason.c broker/namespace/db/stored_reason.h \
 	broker/namespace/db/state.c broker/namespace/db/state.h \
 	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
@@ -118,6 +120,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/attributes.c broker/namespace/query/attributes.h \
 	broker/namespace/query/changed_names.c \
 	broker/namespace/query/list.c \
+	broker/namespace/query/list_committed.c \
 	broker/namespace/query/list_content.c \
 	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
 	broker/namespace/query/list_history.c \
@@ -248,7 +251,8 @@ t_unit_broker_namespace_history_ns_lock_sequences_SOURCES = \
 t_unit_broker_namespace_history_ns_lock_sequences_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_hash
-t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.c $(ns_fixture)
+t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.c \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
 t_unit_broker_namespace_db_ns_hash_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_level

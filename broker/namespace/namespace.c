@@ -14,7 +14,6 @@
 #include "common/clock.h"
 #include "msgs/level.h"
 
-#define MAP_SIZE       (1ULL << 40) /* sparse */
 #define SCRATCH_BUDGET (256 << 20)  /* several times what the largest entry takes */
 #define LEAF_BUDGET    (4 << 20)    /* of one page of extents */
 
@@ -60,7 +59,7 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
     assert (self->ring);
     self->view.catalog = &self->catalog;
     self->view.cursors = self->cursors;
-    self->view.kv = kv_open (self->dir, table_names, T_COUNT, MAP_SIZE, 0, err);
+    self->view.kv = kv_open (self->dir, table_names, T_COUNT, KV_MAP_DISK, 0, err);
     if (!self->view.kv || state_begin (self, err) < 0 || load (self, err) < 0) {
         namespace_abandon (&self);
         wrap (err, "cannot open the metadata database");
@@ -80,6 +79,7 @@ void namespace_abandon (namespace_t **self_p)
     kv_abort (&self->view.txn);
     kv_close (&self->view.kv);
     catalog_clear (&self->catalog);
+    uncommitted_clear (&self->uncommitted);
     recent_changes_destroy (&self->changed);
     arena_destroy (&self->scratch);
     arena_destroy (&self->item);
@@ -153,6 +153,7 @@ int namespace_commit (namespace_t *self, dfs_error_t *err)
     self->durable = self->applied;
     self->ways_durable = self->view.ways_epoch;
     self->dirty = false;
+    uncommitted_clear (&self->uncommitted);
     readers_tidy (self, clock_mono ());
     return 0;
 }

@@ -92,10 +92,6 @@ typedef struct namespace_check {
 } namespace_check_t;
 /* The last one applied, once; false: none since it was last asked for. */
 bool namespace_checked (namespace_t *self, namespace_check_t *out);
-/* Any thread, while the namespace is open. Reads every record that is committed and
- * compares their sum with the one kept: 1 when they are not what was written, 0 when
- * they are; DFS_ECANCELED when STOP becomes true. */
-int namespace_scan (namespace_t *self, const atomic_bool *stop, dfs_error_t *err);
 
 /* --- point look-ups: see what is applied, before its commit as well --- */
 
@@ -428,6 +424,10 @@ void namespace_reader_end (namespace_reader_t *self);
 /* Asked of the owner: readers say of the moment after log index AT what it would say. It is
  * committed, and so is each change of who may see it and of what is kept of the past. */
 bool namespace_readers_know (const namespace_t *self, uint64_t at);
+/* Returns true if a reader would give USER the same listing as after a commit. Only the
+ * owner of the namespace may call this function. */
+bool namespace_listing_committed (namespace_t *self, const Dfs__List *asked,
+                                  uint32_t user);
 /* Every chunk with references, in key order after AFTER (NULL: from the start): for
  * repair and statistics, with what is not committed yet. Returns the number filled. */
 typedef struct chunk_row {

@@ -14,7 +14,7 @@ int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *e
 {
     char *path = memory_printf ("%s/namespace", dir);
     view_t view = {
-        .kv = kv_open (path, table_names, T_COUNT, 1ULL << 40, KV_READONLY, err)};
+        .kv = kv_open (path, table_names, T_COUNT, KV_MAP_DISK, KV_READONLY, err)};
     Dfs__RecState *state = NULL;
     Dfs__RecSeed *seed = NULL;
 

@@ -307,6 +307,10 @@ static bool do_mail (storage_t *self, mail_t *mail)
         waits (self);
         storage_do_install (self, (mail_install_t *)mail);
         break;
+    case MAIL_CHECKED:
+        selfcheck_step (self->selfcheck);
+        mail_free (mail);
+        break;
     case MAIL_DIRECTORY:
         storage_push_directory (self, ((mail_directory_t *)mail)->asked);
         mail_free (mail);

@@ -99,6 +99,7 @@ static void commit_both (storage_t *self)
         return;
     }
     storage_let_go (self);
+    selfcheck_save (self->selfcheck);
     storage_look_for_room (self);
     mail_durable_t *mail = mail_new (MAIL_DURABLE, sizeof *mail);
     mail->index = namespace_durable (self->tables.ns);

@@ -91,13 +91,15 @@ void backups_destroy (struct backups **self_p);
 /* Takes JOB, a Backup. Only the storage thread may call this function. */
 void backups_push (struct backups *self, job_t *job);
 
-/* selfcheck.c. A thread that now and then reads every record of the namespace and
- * compares their sum with the one that is kept up: a record that was altered on the
- * disk, behind the broker's back, is found although nobody asks for it. OUT gets a
- * mail_checked_t each time. */
-struct selfcheck *selfcheck_new (namespace_t *ns, mailbox_t *out);
-/* Ends a look that is under way. */
+/* selfcheck.c. Reads all records once a day, to find any that were altered on the disk.
+ * The reactor gets each result as a mail_checked_t. */
+struct selfcheck *selfcheck_new (storage_t *storage);
 void selfcheck_destroy (struct selfcheck **self_p);
+/* Handles a MAIL_CHECKED from the thread of the check. SELF may be NULL. */
+void selfcheck_step (struct selfcheck *self);
+/* Saves the position of a running check, if the namespace is committed. SELF may be
+ * NULL. */
+void selfcheck_save (struct selfcheck *self);
 
 /* core_steps.c. An event from the reactor; MAIL is taken. */
 void steps_take (storage_t *self, mail_event_t *mail);

@@ -35,9 +35,11 @@ bool storage_reader_knows (const storage_t *self, const job_t *job)
 
     if (at)
         return namespace_readers_know (self->tables.ns, at);
-    return (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
-            job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) &&
-           job->index <= namespace_durable (self->tables.ns);
+    const bool durable = job->index <= namespace_durable (self->tables.ns);
+    if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
+        return durable ||
+               namespace_listing_committed (self->tables.ns, job->env->list, job->user);
+    return job->env->body_case == DFS__ENVELOPE__BODY_HISTORY && durable;
 }
 
 /* A listing, or a history. */
@@ -138,7 +140,7 @@ void storage_start_reader (storage_t *self)
     if (pthread_create (&self->reader_thread, NULL, reader_main, self))
         abort ();
     self->reading = true;
-    self->selfcheck = selfcheck_new (self->tables.ns, self->config.out);
+    self->selfcheck = selfcheck_new (self);
 }
 
 void storage_stop_reader (storage_t *self)

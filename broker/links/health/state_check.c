@@ -95,7 +95,8 @@ void state_check_disk_result (links_t *links, const mail_checked_t *mail)
                        "err=\"metadata records are corrupt on disk: stop the broker "
                        "and run 'dfs-broker --fsck' for details\"");
         links->corrupt = true;
-    }
+    } else
+        links->corrupt = false;
     update_fitness (links);
 }
 

@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "broker/namespace/db/record_scan.h"
+#include "broker/namespace/db/uncommitted.h"
 #include "broker/namespace/namespace.h"
 #include "common/hash/digest.h"
 #include "common/kv.h"
@@ -207,6 +209,8 @@ struct namespace
     bool dirty;
     bool seeded;
     unsigned __int128 sum;
+    record_scan_t scan;
+    uncommitted_t uncommitted;
     uint64_t counters[C_COUNT];       /* those that the level lacks are 0 */
     atomic_uint level;                /* in force */
     dir_called_t called[DIRS_CALLED]; /* by number, modulo that */

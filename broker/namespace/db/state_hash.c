@@ -52,14 +52,17 @@ bool namespace_checked (namespace_t *self, namespace_check_t *out)
     return out->index > 0;
 }
 
-static bool is_state (enum table table, const MDB_val *key)
+unsigned __int128 state_hash_stored (enum table table, const MDB_val *key,
+                                     const MDB_val *value)
 {
-    return table == T_META && key->mv_size == 5 &&
-           memcmp (key->mv_data, "state", 5) == 0;
+    if (table == T_META && key->mv_size == 5 && memcmp (key->mv_data, "state", 5) == 0)
+        return 0;
+    return state_hash_record (table, key->mv_data, key->mv_size, value->mv_data,
+                              value->mv_size);
 }
 
-static int sum_table (view_t *view, enum table table, const atomic_bool *stop,
-                      unsigned __int128 *sum, dfs_error_t *err)
+static int sum_table (view_t *view, enum table table, unsigned __int128 *sum,
+                      dfs_error_t *err)
 {
     if (!table_exists (view, table))
         return 0;
@@ -68,46 +71,17 @@ static int sum_table (view_t *view, enum table table, const atomic_bool *stop,
         return err->code;
     MDB_val k, v;
     int rc;
-    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
-        if (stop && atomic_load_explicit (stop, memory_order_relaxed))
-            break;
-        if (!is_state (table, &k))
-            *sum +=
-                state_hash_record (table, k.mv_data, k.mv_size, v.mv_data, v.mv_size);
-    }
+    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0)
+        *sum += state_hash_stored (table, &k, &v);
     mdb_cursor_close (cursor);
-    if (rc == 0)
-        return fail (err, DFS_ECANCELED, "the metadata scan was canceled");
     return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, table_names[table]);
 }
 
-int state_hash_sum (view_t *view, const atomic_bool *stop, unsigned __int128 *sum,
-                    dfs_error_t *err)
+int state_hash_sum (view_t *view, unsigned __int128 *sum, dfs_error_t *err)
 {
     int rc = 0;
     *sum = 0;
     for (int table = 0; rc == 0 && table < T_COUNT; table++)
-        rc = sum_table (view, (enum table)table, stop, sum, err);
-    return rc;
-}
-
-int namespace_scan (namespace_t *self, const atomic_bool *stop, dfs_error_t *err)
-{
-    view_t view = {.kv = self->view.kv};
-    arena_t *arena = arena_new (64 * 1024);
-    Dfs__RecState *state;
-    unsigned __int128 sum;
-    uint8_t hash[16];
-    view.txn = kv_begin (view.kv, false, err);
-    int rc = view.txn ? state_read (&view, arena, &state, err) : err->code;
-    if (rc > 0) {
-        rc = state_hash_sum (&view, stop, &sum, err);
-        put64 (put64 (hash, (uint64_t)(sum >> 64)), (uint64_t)sum);
-        if (rc == 0 && memcmp (hash, state->hash.data, sizeof hash) != 0)
-            rc = 1;
-    }
-    if (view.txn)
-        kv_abort (&view.txn);
-    arena_destroy (&arena);
+        rc = sum_table (view, (enum table)table, sum, err);
     return rc;
 }

@@ -4,8 +4,6 @@
 #ifndef BROKER_NAMESPACE_DB_STATE_HASH_H
 #define BROKER_NAMESPACE_DB_STATE_HASH_H
 
-#include <stdatomic.h>
-
 #include "broker/namespace/db/state.h"
 
 unsigned __int128 state_hash_record (enum table table, const void *key, size_t key_len,
@@ -16,9 +14,10 @@ void state_hash_whole (const namespace_t *ns, uint8_t hash[16]);
  * INDEX. An index no longer remembered is not compared. */
 void state_hash_remember (namespace_t *ns);
 void state_hash_said (namespace_t *ns, uint64_t index, const uint8_t hash[16]);
-/* Sums every record that VIEW sees but the state itself; DFS_ECANCELED when STOP (may
- * be NULL) becomes true. */
-int state_hash_sum (view_t *view, const atomic_bool *stop, unsigned __int128 *sum,
-                    dfs_error_t *err);
+/* Returns what a stored record adds to the sum, which is 0 for the state record. */
+unsigned __int128 state_hash_stored (enum table table, const MDB_val *key,
+                                     const MDB_val *value);
+/* Sums every record that VIEW sees, in one transaction. */
+int state_hash_sum (view_t *view, unsigned __int128 *sum, dfs_error_t *err);
 
 #endif

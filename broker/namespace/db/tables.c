@@ -223,6 +223,15 @@ static void note_chunk (namespace_t *ns, enum table table, const void *key, size
     copykey_unpack (key, &ns->changed_chunks[ns->n_changed_chunks++]);
 }
 
+/* Accounts for a write to KEY that changes the sum of all records by DELTA. */
+static void note_write (namespace_t *ns, enum table table, const void *key,
+                        size_t key_len, unsigned __int128 delta)
+{
+    ns->sum += delta;
+    record_scan_adjust (&ns->scan, table, key, key_len, delta);
+    uncommitted_note (&ns->uncommitted, table, key);
+}
+
 int table_store (op_t *op, enum table table, const void *key, size_t key_len,
                  const void *value, size_t len, enum put_how how, dfs_error_t *err)
 {
@@ -237,6 +246,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     unsigned flags = MDB_NOOVERWRITE;
+    unsigned __int128 delta = state_hash_record (table, key, key_len, value, len);
     if (how == PUT_LAST)
         flags |= MDB_APPEND;
     if (how == PUT_ANY) {
@@ -246,11 +256,11 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
         if (rc < 0)
             return rc;
         if (rc > 0) {
-            ns->sum -= state_hash_record (table, key, key_len, old, old_len);
+            delta -= state_hash_record (table, key, key_len, old, old_len);
             flags = MDB_CURRENT; /* the fetch left the cursor there */
         }
     }
-    ns->sum += state_hash_record (table, key, key_len, value, len);
+    note_write (ns, table, key, key_len, delta);
     MDB_val k = borrow (key, key_len);
     MDB_val v = borrow (value, len);
     int rc = mdb_cursor_put (cursor, &k, &v, flags);
@@ -299,7 +309,8 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
     if (rc == 0)
         return table_broken (op->view, err, DFS_EDAMAGED, table,
                              "the record to delete is missing");
-    op->ns->sum -= state_hash_record (table, key, key_len, old, len);
+    note_write (op->ns, table, key, key_len,
+                -state_hash_record (table, key, key_len, old, len));
     rc = mdb_cursor_del (op->view->cursors[table], 0);
     if (rc != 0)
         return lmdb_failed (op->view, rc, table, err);

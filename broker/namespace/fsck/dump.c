@@ -290,7 +290,7 @@ int namespace_dump (const char *dir, FILE *file, dfs_error_t *err)
     view_t view = {0};
     char path[4096];
     snprintf (path, sizeof path, "%s/namespace", dir);
-    view.kv = kv_open (path, table_names, T_COUNT, 1ULL << 40, KV_READONLY, err);
+    view.kv = kv_open (path, table_names, T_COUNT, KV_MAP_DISK, KV_READONLY, err);
     if (!view.kv)
         return err ? err->code : DFS_EINTERNAL;
     view.txn = kv_begin (view.kv, false, err);

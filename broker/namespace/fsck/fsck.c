@@ -54,7 +54,7 @@ int fsck_each (fsck_t *f, enum table table, const ProtobufCMessageDescriptor *ty
 static int check_hash (fsck_t *f, const Dfs__RecState *state)
 {
     unsigned __int128 sum;
-    int rc = state_hash_sum (&f->view, NULL, &sum, f->err);
+    int rc = state_hash_sum (&f->view, &sum, f->err);
     if (rc < 0)
         return rc;
     uint8_t hash[16];
@@ -154,7 +154,7 @@ int namespace_fsck (const char *dir, void (*fault) (const char *text, void *arg)
     fsck_t f = {.report = fault, .arg = arg, .err = err ? err : &own};
     char path[4096];
     snprintf (path, sizeof path, "%s/namespace", dir);
-    f.view.kv = kv_open (path, table_names, T_COUNT, 1ULL << 40, KV_READONLY, f.err);
+    f.view.kv = kv_open (path, table_names, T_COUNT, KV_MAP_DISK, KV_READONLY, f.err);
     if (!f.view.kv)
         return f.err->code;
     f.view.txn = kv_begin (f.view.kv, false, f.err);

@@ -5,6 +5,7 @@
 #include "broker/namespace/ops/requests.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/open_files.h"
+#include "msgs/features.h"
 
 #define FORGET_MAX 64 /* results dropped by one entry: more than it can add */
 
@@ -110,7 +111,9 @@ int request_end (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
     if (done < session->done_below)
         done = session->done_below;
     int rc = 0;
-    if (done > session->done_below)
+    /* DONE can advance by more than FORGET_MAX, so later entries drop the rest. */
+    if (done > session->done_below ||
+        (done && namespace_level (op->ns) >= FEATURE_RESULT_LIMIT))
         rc = forget_below (op, id, done, FORGET_MAX, err);
     /* What must wait is decided when it is asked again. */
     bool later = op->result->has_code && op->result->code == DFS_EAGAIN;

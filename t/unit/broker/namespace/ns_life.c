@@ -55,6 +55,28 @@ static void remembered_results_are_bounded (void **state)
     assert_true (table_size (&fx->ns->view, T_REQUEST) < 200);
 }
 
+/* A bulk upload acknowledges many requests at once. */
+static void acknowledged_results_are_dropped (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    for (uint64_t i = 1; i <= 3000; i++) {
+        ns_mkdir_as (fx, 3, i, i - i % 500, 0, "/");
+        arena_reset (fx->arena);
+    }
+    assert_in_range (table_size (&fx->ns->view, T_REQUEST), 1, 500);
+}
+
+/* Brokers of release 3 must compute the same state. */
+static void level_3_drops_results_as_before (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    for (uint64_t i = 1; i <= 1000; i++)
+        ns_mkdir_as (fx, 3, i, i - i % 500, 0, "/");
+    assert_int_equal (table_size (&fx->ns->view, T_REQUEST), 1000 - 2 * 64);
+}
+
 static int expire (ns_fixture_t *fx, uint64_t session)
 {
     Dfs__OpSessionExpire expire = DFS__OP_SESSION_EXPIRE__INIT;
@@ -359,6 +381,9 @@ int main (void)
     const struct CMUnitTest tests[] = {
         TEST (requests_are_done_once),
         TEST (remembered_results_are_bounded),
+        TEST (acknowledged_results_are_dropped),
+        cmocka_unit_test_setup_teardown (level_3_drops_results_as_before,
+                                         ns_setup_level_3, ns_teardown),
         TEST (sessions_expire_with_their_uploads),
         TEST (small_trees_go_at_once),
         TEST (large_trees_go_by_a_job),

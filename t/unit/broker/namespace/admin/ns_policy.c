@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/state.h"
+#include "broker/namespace/db/record_scan.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
 #define BEGIN  DFS__POLICY_REMOVE_STEP__POLICY_REMOVE_BEGIN
@@ -190,7 +191,7 @@ static void numbers_are_not_given_again (void **state)
     assert_ok (set_policy (fx, 0, "five"));
     assert_string_equal (policy_of (fx, 5)->name, "five");
     assert_ok (namespace_commit (fx->ns, NULL));
-    assert_int_equal (namespace_scan (fx->ns, NULL, NULL), 0);
+    assert_int_equal (record_scan_step (fx->ns, NULL), SCAN_INTACT);
 }
 
 int main (void)

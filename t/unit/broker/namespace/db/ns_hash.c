@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
-#include "t/unit/broker/namespace/ns_fixture.h"
+#include "t/unit/broker/namespace/ns_random_ops.h"
 
 static int apply_raw (ns_fixture_t *fx, uint64_t index, const void *data, size_t len,
                       dfs_error_t *err)
@@ -100,28 +100,94 @@ static void alter_record (ns_fixture_t *fx)
     kv_close (&kv);
 }
 
+static int finish_scan (ns_fixture_t *fx)
+{
+    int rc;
+
+    while ((rc = record_scan_step (fx->ns, NULL)) == SCAN_CONTINUES)
+        continue;
+    return rc;
+}
+
+static void toggle_damage (ns_fixture_t *fx)
+{
+    namespace_close (&fx->ns);
+    alter_record (fx);
+    fx->ns = namespace_open (fx->dir, NULL);
+    assert_non_null (fx->ns);
+}
+
 static void altered_records_are_found (void **state)
 {
     ns_fixture_t *fx = *state;
-    dfs_error_t err;
-    atomic_bool stop = false;
+
     assert_ok (ns_put (fx, "c", "/a", "A"));
     assert_ok (namespace_commit (fx->ns, NULL));
-    assert_int_equal (namespace_scan (fx->ns, &stop, &err), 0);
-    assert_ok (ns_put (fx, "c", "/b", "B")); /* not committed: not looked at */
-    assert_int_equal (namespace_scan (fx->ns, &stop, &err), 0);
-    namespace_close (&fx->ns);
-    alter_record (fx);
-    fx->ns = namespace_open (fx->dir, &err);
-    assert_non_null (fx->ns);
-    assert_int_equal (namespace_scan (fx->ns, &stop, &err), 1);
-    stop = true;
-    assert_code (namespace_scan (fx->ns, &stop, &err), DFS_ECANCELED);
-    namespace_close (&fx->ns);
-    alter_record (fx); /* and back: the fixture looks at it all */
-    fx->ns = namespace_open (fx->dir, &err);
-    stop = false;
-    assert_int_equal (namespace_scan (fx->ns, &stop, &err), 0);
+    assert_int_equal (finish_scan (fx), SCAN_INTACT);
+    assert_ok (ns_put (fx, "c", "/b", "B"));
+    assert_int_equal (finish_scan (fx), SCAN_INTACT);
+    toggle_damage (fx);
+    assert_int_equal (finish_scan (fx), SCAN_ALTERED);
+    toggle_damage (fx);
+    assert_int_equal (finish_scan (fx), SCAN_INTACT);
+}
+
+static void writes_between_steps_raise_no_alarm (void **state)
+{
+    ns_fixture_t *fx = *state;
+    size_t scans = 0, steps = 0;
+    rng_t rng;
+
+    rng_seed (&rng, 11);
+    for (int i = 0; i < 2000; i++) {
+        Dfs__Op op = DFS__OP__INIT;
+
+        arena_reset (fx->arena);
+        ns_random_op (fx, &rng, &op);
+        ns_apply (fx, &op);
+        if (i % 200 == 0)
+            assert_ok (namespace_commit (fx->ns, NULL));
+        assert_ok (record_scan_prefetch (fx->ns, record_scan_of (fx->ns), NULL));
+        const int rc = record_scan_step (fx->ns, NULL);
+        assert_true (rc == SCAN_CONTINUES || rc == SCAN_INTACT);
+        scans += rc == SCAN_INTACT;
+        steps++;
+    }
+    print_message ("# %zu scans in %zu steps\n", scans, steps);
+    assert_true (scans > 10 && steps > 4 * scans);
+}
+
+/* Returns by how much 2,000 files in 40 commits enlarge the database. */
+static uint64_t growth (bool scanning)
+{
+    ns_fixture_t *fx;
+    uint64_t before = 0;
+    char path[32];
+
+    ns_setup ((void **)&fx);
+    for (int i = 0; i < 8000; i++) {
+        arena_reset (fx->arena);
+        snprintf (path, sizeof path, "/%d/%d", i / 1000, i);
+        assert_ok (ns_put (fx, "cp", path, "A"));
+        if (i % 50 != 49 || i < 5000)
+            continue;
+        assert_ok (namespace_commit (fx->ns, NULL));
+        if (i < 6000)
+            before = namespace_size (fx->ns);
+        else if (scanning) {
+            assert_ok (record_scan_prefetch (fx->ns, record_scan_of (fx->ns), NULL));
+            assert_int_equal (record_scan_step (fx->ns, NULL), SCAN_CONTINUES);
+        }
+    }
+    const uint64_t after = namespace_size (fx->ns);
+    ns_teardown ((void **)&fx);
+    return after - before;
+}
+
+static void a_slow_scan_does_not_enlarge_the_database (void **state)
+{
+    (void)state;
+    assert_in_range (growth (true), 1, growth (false) * 6 / 5);
 }
 
 int main (void)
@@ -130,6 +196,8 @@ int main (void)
     const struct CMUnitTest tests[] = {
         TEST (a_hash_of_the_log_is_compared),
         TEST (altered_records_are_found),
+        TEST (writes_between_steps_raise_no_alarm),
+        cmocka_unit_test (a_slow_scan_does_not_enlarge_the_database),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("namespace hash", tests, NULL, NULL);

@@ -145,6 +145,73 @@ static void what_was_taken_away_is_not_told (void **state)
     assert_true (namespace_readers_know (fx->ns, at));
 }
 
+/* Returns the packed listing, or the name of the error. */
+static ProtobufCBinaryData listing_of (namespace_reader_t *reader, ns_fixture_t *fx,
+                                       const Dfs__List *asked)
+{
+    ProtobufCBinaryData out;
+    Dfs__Listing *listing;
+    dfs_error_t err;
+    const int rc = namespace_list (reader, asked, fx->arena, &listing, &err);
+
+    if (rc < 0) {
+        ns_text (&out, dfs_error_name (rc));
+        return out;
+    }
+    listing->index = 0;
+    out.data = arena_need (fx->arena, dfs__listing__get_packed_size (listing));
+    out.len = dfs__listing__pack (listing, out.data);
+    return out;
+}
+
+static void a_commit_changes_no_listing_that_was_declared_committed (void **state)
+{
+    enum { LISTINGS = 32 };
+    ns_fixture_t *fx = *state;
+    namespace_reader_t *reader = namespace_reader_new (fx->ns, NULL);
+    size_t spared = 0;
+    rng_t rng;
+
+    rng_seed (&rng, 8);
+    for (size_t i = 0; i < STEPS / 8; i++) {
+        ProtobufCBinaryData before[LISTINGS] = {0};
+        Dfs__List asked[LISTINGS];
+        char paths[LISTINGS][16];
+
+        arena_reset (fx->arena);
+        for (int n = 0; n < 3; n++) {
+            Dfs__Op op = DFS__OP__INIT;
+            ns_random_op (fx, &rng, &op);
+            ns_apply (fx, &op);
+            /* A question in between must not hide the later changes. */
+            dfs__list__init (&asked[0]);
+            ns_text (&asked[0].path, "/");
+            namespace_listing_committed (fx->ns, &asked[0], 0);
+        }
+        for (int k = 0; k < LISTINGS; k++) {
+            random_path (&rng, paths[k]);
+            dfs__list__init (&asked[k]);
+            ns_text (&asked[k].path, k < 2 ? "/" : paths[k]);
+            asked[k].recursive = k % 2;
+            asked[k].self = true;
+            if (namespace_listing_committed (fx->ns, &asked[k], 0))
+                before[k] = listing_of (reader, fx, &asked[k]);
+        }
+        assert_ok (namespace_commit (fx->ns, NULL));
+        for (int k = 0; k < LISTINGS; k++) {
+            if (!before[k].data)
+                continue;
+            const ProtobufCBinaryData after = listing_of (reader, fx, &asked[k]);
+            assert_int_equal (before[k].len, after.len);
+            assert_memory_equal (before[k].data, after.data, after.len);
+            spared += after.len > 32;
+        }
+    }
+    namespace_reader_destroy (&reader);
+    print_message ("# %zu listings of directories needed no commit\n", spared);
+    assert_true (spared > STEPS / 8);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -152,6 +219,9 @@ int main (void)
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (what_was_taken_away_is_not_told, ns_setup,
                                          ns_teardown),
+        cmocka_unit_test_setup_teardown (
+            a_commit_changes_no_listing_that_was_declared_committed, ns_setup,
+            ns_teardown),
     };
 
     return cmocka_run_group_tests_name ("readers of moments", tests, NULL, NULL);
