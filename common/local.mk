@@ -9,6 +9,7 @@ common_libcommon_la_SOURCES = \
 	common/filetime.c common/filetime.h \
 	common/guard.c common/guard.h \
 	common/io.c common/io.h \
+	common/host.c common/host.h \
 	common/kv.c common/kv.h \
 	common/list.h \
 	common/log.c common/log.h \

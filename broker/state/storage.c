@@ -222,6 +222,7 @@ static void do_change (storage_t *self, mail_change_t *mail)
 
 static void do_totals (storage_t *self, mail_totals_t *mail)
 {
+    storage_check_cache (self);
     if (mail->use.policy)
         storage_commit (self); /* the reader sees no more */
     else

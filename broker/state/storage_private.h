@@ -70,6 +70,8 @@ struct storage {
     atomic_int room;         /* enum storage_room */
     atomic_uint_fast64_t left; /* of AHEAD, after the last commit */
     uint64_t room_at;          /* when that was last looked at */
+    atomic_bool lacks_cache;
+    uint64_t cache_checked_at;
     atomic_bool stopping;      /* nobody waits for room any more */
     uint32_t marked;           /* the directory is used at this level */
     uint64_t mark_at;          /* when it could not be marked last; 0: it could */
@@ -134,6 +136,8 @@ void storage_stop_reader (storage_t *self);
 bool storage_reader_knows (const storage_t *self, const job_t *job);
 void storage_push_directory (storage_t *self, uint64_t asked);
 void storage_mark_level (storage_t *self);
+/* storage_cache.c. Updates storage_lacks_cache, unless that was done recently. */
+void storage_check_cache (storage_t *self);
 /* storage_space.c. */
 /* Once the tables are open, and then now and then. */
 void storage_look_for_room (storage_t *self);

@@ -38,6 +38,11 @@ X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
    "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
    "move the data directory away, and run 'dfs-cluster replace --go DIR NAME'. If it "
    "is the only broker, restore a metadata backup.")
+X (METADATA_EXCEEDS_CACHE, WARNING, NONE, 0,
+   "The metadata of a broker is on a rotating disk and does not fit into the page "
+   "cache, so requests wait for disk seeks.",
+   "Move the data directory of broker NAME to an SSD, add memory to its host, or raise "
+   "MemoryMax of its unit.")
 X (CLOCK_WRONG, WARNING, DEGRADES, 0,
    "The clock of a broker has jumped, or differs from those of the other brokers.",
    "Correct the clock on the host of broker NAME, and run NTP there. If the new time "

@@ -33,3 +33,12 @@ with_clock () { # COMMAND…
 clock_ahead () { # SECONDS
     truncate -s "$1" clock
 }
+
+# rotating_disk BROKER: starts three brokers. This one has a rotating disk, and its own cgroup.
+rotating_disk () {
+    kernel_says "/sys/dev/block/$(stat -c %Hd:%Ld .)/queue/rotational" 1 && kernel_says /proc/self/cgroup 0::/system.slice/dfs &&
+        three_brokers && OTHERHOST=$PWD/kernel preload otherhost dfs-cluster restart c "$1" && lead b1
+}
+kernel_says () { # FILE TEXT
+    mkdir -p "kernel${1%/*}" && echo "$2" >"kernel$1"
+}

@@ -28,6 +28,9 @@ row BROKER_STALLED 'three_brokers --base-port 9000' 'block_port 9014 && dfs-clie
 row BROKER_DISK_FAULT 'bad_disk_at b1/namespace' 'disk_fault sync hang' 'rm fault' object=b1
 row BROKER_DISK_FAULT.journal 'bad_disk_at b3/journal' 'disk_fault sync hang' 'rm fault' object=b3
 row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'printed stop && mv c/data/b3 damaged && printed replace' object=b3
+row METADATA_EXCEEDS_CACHE 'rotating_disk b3' 'kernel_says /sys/fs/cgroup/system.slice/memory.max 65536' \
+    'kernel_says /sys/fs/cgroup/system.slice/memory.max max' object=b3
+row METADATA_EXCEEDS_CACHE.host 'rotating_disk b1' 'kernel_says /proc/meminfo "MemAvailable: 16 kB"' 'rm kernel/proc/meminfo' object=b1
 row CLOCK_WRONG 'own_clock b3 --brokers 3 && lead b1' 'clock_ahead 3600' 'clock_ahead 0' object=b3 manual
 row CLOCK_WRONG.jump 'own_clock b1' 'clock_ahead 60' 'with_clock printed restart' object=b1
 

@@ -240,6 +240,7 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->word.traffic_mbit = (uint32_t)(network >> 32);
     known->word.cannot_restart = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 1;
     known->word.recheck_stalled = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 2;
+    known->word.lacks_cache = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 8;
 }
 
 /* The others went on to a level that this program does not know: it ends before it
@@ -358,7 +359,8 @@ void brokers_tick (journal_t *self, uint64_t now)
         if (len + 10 < HELLO_SIZE + JOURNAL_VERSION) {
             put_le32 (hello + len + 1, brokers_unconnected (self));
             put_le32 (hello + len + 5, word.traffic_mbit);
-            hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1);
+            hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1 |
+                                       word.lacks_cache << 3);
             len += 10;
         }
     }

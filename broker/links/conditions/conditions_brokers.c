@@ -80,6 +80,15 @@ static void add_wrong_clock (condition_list_t *list, const char *name, int64_t a
                    ahead < 0 ? "behind" : "ahead of");
 }
 
+static void add_lack_of_cache (condition_list_t *list, const char *name)
+{
+    condition_add (
+        list, COND_METADATA_EXCEEDS_CACHE, name,
+        "the metadata of broker %s is on a rotating disk, and is larger than "
+        "the memory that can cache it",
+        name);
+}
+
 static void check_self (links_t *links, const journal_stats_t *journal,
                         condition_list_t *list)
 {
@@ -94,6 +103,8 @@ static void check_self (links_t *links, const journal_stats_t *journal,
         (stall || code_of (journal->trouble) == COND_BROKER_DISK_FAULT))
         condition_add (list, COND_WRITES_REFUSED, NULL,
                        "writes are refused, because the leader cannot store metadata");
+    if (links->check->lacks_cache)
+        add_lack_of_cache (list, name);
     if (links->time.ahead)
         add_wrong_clock (list, name, links->time.ahead);
     if (links->time.jump)
@@ -121,6 +132,8 @@ static void check_peer (links_t *links, const journal_member_t *m,
             : m->trouble == JOURNAL_FULL
                 ? "the metadata disk is full"
                 : "cannot install the copy of the metadata that it needs to catch up");
+    if (m->word.lacks_cache)
+        add_lack_of_cache (list, m->name);
     if (m->clock_known && !links->time.ahead &&
         (m->clock_off_ns > CLOCK_TOLERANCE || m->clock_off_ns < -CLOCK_TOLERANCE))
         add_wrong_clock (list, m->name, m->clock_off_ns);

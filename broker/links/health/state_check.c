@@ -23,6 +23,7 @@ void state_check_publish (links_t *links)
                            .full = links->disk_full,
                            .cannot_restart = self->cannot_restart,
                            .recheck_stalled = self->recheck_stalled,
+                           .lacks_cache = self->lacks_cache,
                            .traffic_mbit = self->traffic.mbit,
                            .master_key = links->key_word};
 
@@ -161,10 +162,12 @@ void state_check_tick (links_t *links)
     const bool was_stalled = self->recheck_stalled;
     self->recheck_stalled = recheck_stalled ();
     self->cannot_restart = recheck_trouble (NULL, 0);
+    const bool lacked_cache = self->lacks_cache;
+    self->lacks_cache = storage_lacks_cache (links->storage);
     const uint32_t traffic = self->traffic.mbit;
     if (traffic_mbit (&self->traffic, links->now) != traffic ||
         self->cannot_restart != could_not_restart ||
-        self->recheck_stalled != was_stalled)
+        self->recheck_stalled != was_stalled || self->lacks_cache != lacked_cache)
         state_check_publish (links);
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];

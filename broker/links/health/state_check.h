@@ -18,6 +18,7 @@ typedef struct state_check {
     uint64_t proposed_at; /* monotonic time of the last proposal of a hash */
     bool cannot_restart;  /* as last published */
     bool recheck_stalled; /* likewise */
+    bool lacks_cache;     /* likewise */
     bool diverged;        /* a majority has a different namespace */
     bool suspect;         /* differs from the log, but no majority has confirmed that */
 } state_check_t;

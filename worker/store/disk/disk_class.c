@@ -1,10 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides whether each disk of a store is an SSD or an HDD. It runs once, on the thread
  * that calls store_open, before the store accepts chunks. */
-#include <stdio.h>
-#include <sys/stat.h>
-#include <sys/sysmacros.h>
-
+#include "common/host.h"
 #include "common/log.h"
 #include "worker/store/disk/store_private.h"
 
@@ -12,25 +9,9 @@
  * has no single device, as with tmpfs, ZFS or btrfs. */
 static int ask_kernel (const char *dir)
 {
-    /* A partition has no queue of its own, but its parent has one. */
-    static const char *const queues[] = {"queue", "../queue"};
-    struct stat st;
+    const int rotates = host_disk_rotates (dir);
 
-    if (stat (dir, &st) < 0)
-        return DISK_AUTO;
-    for (size_t i = 0; i < sizeof queues / sizeof queues[0]; i++) {
-        char path[96];
-        snprintf (path, sizeof path, "/sys/dev/block/%u:%u/%s/rotational",
-                  major (st.st_dev), minor (st.st_dev), queues[i]);
-        FILE *file = fopen (path, "re");
-        if (!file)
-            continue;
-        int flag = fgetc (file);
-        fclose (file);
-        if (flag == '0' || flag == '1')
-            return flag == '1' ? DISK_HDD : DISK_SSD;
-    }
-    return DISK_AUTO;
+    return rotates < 0 ? DISK_AUTO : rotates ? DISK_HDD : DISK_SSD;
 }
 
 bool store_classify_disks (store_t *self)

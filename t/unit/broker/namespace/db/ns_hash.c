@@ -139,6 +139,12 @@ static void writes_between_steps_raise_no_alarm (void **state)
     rng_t rng;
 
     rng_seed (&rng, 11);
+    for (int i = 0; i < 1000; i++) { /* so that steps end between the changed records */
+        char path[16];
+
+        snprintf (path, sizeof path, "/%c%d", 'a' + i % 5, i);
+        assert_ok (ns_put (fx, "c", path, "A"));
+    }
     for (int i = 0; i < 2000; i++) {
         Dfs__Op op = DFS__OP__INIT;
 
