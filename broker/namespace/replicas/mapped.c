@@ -17,7 +17,6 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define MAP_SIZE    (1ULL << 40)
 #define CHECKSUM    4         /* bytes at the start of each value */
 #define RESERVE_MAX (8 * MIB) /* the reserve grows with the file up to this size */
 #define RESERVE_MIN MIB       /* a commit needs at least this reserve */
@@ -128,8 +127,8 @@ mapped_t *mapped_open (const char *dir, const char *const *tables, size_t n,
     self->n_tables = n;
     self->mode = mode;
     /* Without tables, kv_open reads only the two header pages, which it verifies. */
-    self->kv = kv_open (dir, NULL, 0, MAP_SIZE, mode == MAPPED_WRITE ? 0 : KV_READONLY,
-                        &self->failure);
+    self->kv = kv_open (dir, NULL, 0, KV_MAP_DISK,
+                        mode == MAPPED_WRITE ? 0 : KV_READONLY, &self->failure);
     if (self->kv)
         mdb_env_set_assert (kv_env (self->kv), on_assertion);
     if (run (self, step_begin, mode == MAPPED_WRITE, err) < 0)
