@@ -292,6 +292,8 @@ static int start_storage (void *ctx, dfs_error_t *err)
                  .trim_delay_ns = grace < TRIM_DELAY ? grace : TRIM_DELAY,
                  .repair_hold_ns = cluster->repair_hold_ns,
                  .shard_delay_ns = cluster->shard_delay_ns,
+                 .restart_wait_ns = cluster->restart_wait_ns,
+                 .max_fill_percent = cluster->max_fill_percent,
                  .repair_bandwidth = cluster->repair_bandwidth},
         .before_commit = on_before_commit,
         .read_log = on_read_log,

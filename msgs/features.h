@@ -43,6 +43,7 @@ enum {
     FEATURE_REASONS = 4,          /* results and audit records store no text */
     FEATURE_RESULT_LIMIT = 4,     /* every entry drops outdated results of requests */
     FEATURE_ASSIGN_AUDIT = 4,     /* the audit log records policy assignments */
+    FEATURE_MAINTENANCE = 4,      /* repair waits for a worker in maintenance */
 };
 
 #endif

@@ -385,6 +385,11 @@ const level_field_t level_fields[] = {
 
     {&dfs__rec_seed__descriptor, "mutes", 4},
 
+    /* Maintenance. The leader checks the level of the request. */
+    {&dfs__admin__descriptor, "duration_ns", LEVEL_FIRST},
+    {&dfs__op_member_set__descriptor, "maintenance_ns", 4},
+    {&dfs__member__descriptor, "maintenance_until_ns", 4},
+
     /* An older client uses only the brokers in its configuration. */
     {&dfs__envelope__descriptor, "broker_list", LEVEL_FIRST},
 };
@@ -394,6 +399,7 @@ const level_value_t level_values[] = {
     /* An older leader rejects these actions with an error message. */
     {&dfs__admin_action__descriptor, "ADMIN_UPGRADE", LEVEL_FIRST},
     {&dfs__admin_action__descriptor, "ADMIN_BROKERS_REMOVE", LEVEL_FIRST},
+    {&dfs__admin_action__descriptor, "ADMIN_MAINTENANCE", LEVEL_FIRST},
     {&dfs__job_kind__descriptor, "JOB_RESTORE", 2},
     {&dfs__job_kind__descriptor, "JOB_SNAPSHOT", 2},
     {&dfs__job_kind__descriptor, "JOB_ERASE", 2},

@@ -736,7 +736,9 @@
        "policy {2?{2}|{1}}: history of {3}, {4:without a lock|with a lock of {4}}", \
        NOT_FROZEN) \
     X (10033, AUDIT_MUTE, (TEXT, TEXT, DURATION), \
-       "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN)
+       "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
+    X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \
+       "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

@@ -118,7 +118,7 @@ state
 internal proposals
 members changes
 hello liveness directory
-eligible policies credit
+eligible absence space policies credit
 sessions placement health
 chunks drops walk
 cold gather

@@ -97,16 +97,34 @@ static void check_repair (const core_status_t *s, condition_list_t *list)
                        CHUNKS " cannot be moved: no other worker accepts new chunks",
                        chunks (s->waiting_moves));
     if (s->waiting_room > 0)
-        condition_add (list, COND_REPAIR_BLOCKED, NULL,
-                       CHUNKS
-                       " %s waiting for free space: no eligible worker has enough",
-                       chunks (s->waiting_room), s->waiting_room == 1 ? "is" : "are");
+        condition_add (
+            list, COND_REPAIR_BLOCKED, NULL,
+            CHUNKS " %s waiting for free space: no eligible worker has enough below "
+                   "%u %% of its capacity (repair/max-fill-percent)",
+            chunks (s->waiting_room), s->waiting_room == 1 ? "is" : "are",
+            s->max_fill_percent);
 }
 
-/* LOCATION is that of any worker, and serves as an example. */
-static void check_placement (const core_status_t *s, const char *location,
+/* Returns whether all stripes could return to replicas below the fill limit. A replica
+ * is smaller than the shards of its chunk, so the estimate errs on the safe side. */
+static bool replicas_fit (const core_status_t *s, const core_worker_status_t *workers,
+                          size_t n_workers)
+{
+    uint64_t needed = 0;
+
+    for (size_t i = 0; i < n_workers; i++)
+        for (uint32_t tier = 0; tier < DISK_CLASSES; tier++)
+            needed += workers[i].beat.usage.forms[tier][FORM_SHARD].stored_bytes *
+                      (s->replicas - (workers[i].state != WORKER_DEAD));
+    return s->replicas > 0 && s->takers >= s->replicas && needed <= s->repair_space;
+}
+
+static void check_placement (const core_status_t *s,
+                             const core_worker_status_t *workers, size_t n_workers,
                              condition_list_t *list)
 {
+    const char *location = n_workers ? workers[0].member.location : ""; /* an example */
+
     for (size_t level = 0, len = 0; level < CORE_DOMAIN_LEVELS; level++) {
         if (location[len])
             len += 1 + strcspn (location + len + 1, "/");
@@ -121,8 +139,11 @@ static void check_placement (const core_status_t *s, const char *location,
         condition_add (list, COND_STRIPES_WEAK, NULL,
                        "placement rule not met: %" PRIu64
                        " erasure-coded chunk%s would "
-                       "not survive the loss of another worker",
-                       chunks (s->stripes_exposed));
+                       "not survive the loss of another worker%s",
+                       chunks (s->stripes_exposed),
+                       replicas_fit (s, workers, n_workers)
+                           ? " (replicas would fit: set the policy to --code off)"
+                           : "");
     if (s->stripes_weak > 0)
         condition_add (list, COND_STRIPES_WEAK, NULL,
                        "placement rule not met: %" PRIu64
@@ -165,6 +186,6 @@ void core_conditions (const core_status_t *status, const core_worker_status_t *w
     for (size_t i = 0; i < n_workers; i++)
         check_worker (status, &workers[i], list);
     check_repair (status, list);
-    check_placement (status, n_workers ? workers[0].member.location : "", list);
+    check_placement (status, workers, n_workers, list);
     check_conversion (status, list);
 }

@@ -39,6 +39,7 @@ static core_config_t with_defaults (const core_config_t *given)
     config.pass_ns = or_else (given->pass_ns, 3600 * SEC);
     config.trim_delay_ns = or_else (given->trim_delay_ns, 60 * SEC);
     config.stripe_check_ns = or_else (given->stripe_check_ns, SEC * 3600 * 24 * 91);
+    config.max_fill_percent = (uint32_t)or_else (given->max_fill_percent, 90);
     config.ingest_window = or_else (given->ingest_window, 96 * MIB);
     config.max_pins = (uint32_t)or_else (given->max_pins, 131072);
     config.max_waiting = (uint32_t)or_else (given->max_waiting, 65536);
@@ -288,7 +289,7 @@ static core_event_f *const hearers[][3] = {
     [EVENT_IDLE] = {changes_idle},
     [EVENT_EFFECTS] = {on_effects},
     [EVENT_PROPOSED] = {on_proposed},
-    [EVENT_REPAIR_RESUME] = {sweep_resume},
+    [EVENT_REPAIR_RESUME] = {sweep_resume, members_end_restart_waits},
     [EVENT_REBALANCE] = {balance_request},
     [EVENT_HOT] = {convert_hot},
 };
@@ -335,7 +336,7 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
         grants_check_worker (core, worker, false);
     sweep_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
-    reclaim_worker_changed (core);
+    reclaim_worker_changed (core, worker);
     convert_worker_changed (core, worker);
     repair_worker_changed (core, worker);
     core_ring (core, TIMER_PLACE);
@@ -344,8 +345,10 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
 static void tell_of_change (core_t *core, const internal_event_t *note,
                             const chunk_t *chunk)
 {
-    if (note->change == CHANGE_GONE && note->synced)
+    if (note->change == CHANGE_GONE && note->synced) {
+        note->worker->deleted_at = core->now;
         drops_gone (core, &note->key, note->worker->member.id);
+    }
     /* One that nobody waits for any more may be one too many. */
     if (note->change == CHANGE_GONE || note->change == CHANGE_DAMAGED ||
         (!chunk && note->change == CHANGE_STORED && note->synced))

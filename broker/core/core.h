@@ -23,6 +23,8 @@ typedef struct core_config {
     uint64_t pass_ns;              /* between two looks at all chunks; 0: 1 h */
     uint64_t trim_delay_ns;        /* before a surplus copy is looked at; 0: 1 min */
     uint64_t shard_delay_ns;       /* a stripe may wait so long for a dead worker */
+    uint64_t restart_wait_ns;      /* repair waits so long after a clean stop */
+    uint32_t max_fill_percent;     /* of a worker, for background copies; 0: 90 */
     uint64_t stripe_check_ns;      /* between two checks of a stripe; 0: 91 days */
     uint64_t repair_bandwidth;     /* bytes/s over the cluster, 0: no bound */
     uint64_t ingest_window;        /* bytes per worker; 0: 96 MiB */
@@ -82,6 +84,10 @@ typedef struct core_worker_status {
     bool drained;           /* draining, and nothing depends on its copies */
     uint32_t flaps;         /* times that it came and went, of late */
     uint64_t damped_ns;     /* because of that it gets nothing new for so long */
+    uint64_t awaited_ns;    /* it is dead, and repair waits for it so much longer */
+    uint64_t maintenance_ns; /* the remaining time of its maintenance */
+    uint64_t stored;        /* bytes that its replicas and shards occupy */
+    uint64_t repair_space;  /* bytes that repair may still add */
     uint64_t granted;       /* bytes of its ingest window given out */
     uint64_t leaving; /* chunks that are still to be copied elsewhere because it is
                          drained, as far as what it has was looked through */
@@ -90,6 +96,7 @@ typedef struct core_worker_status {
 typedef struct core_status {
     uint32_t replicas;    /* of the default policy */
     uint32_t workers_up;  /* with disks, and not draining */
+    uint32_t max_fill_percent;
     uint32_t writes_need; /* not 0: the replicas of a policy that refuses writes */
     bool unchecked;       /* the counts of chunks may miss a loss */
     bool rebuilding;      /* reads fail, because the location table is incomplete */
@@ -137,6 +144,7 @@ typedef struct core_status {
     bool
         knows; /* what every worker that is not dead has: before, nothing is repaired */
     uint64_t takers; /* workers that take new copies */
+    uint64_t repair_space; /* bytes that repair may still add to them */
     uint64_t reads;  /* pieces ordered from workers */
     uint64_t reads_hedged;
     uint64_t reads_stolen;

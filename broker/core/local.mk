@@ -6,6 +6,7 @@ core_sources = \
 	broker/core/facts.h broker/core/internal_event.h broker/core/planted.h \
 	broker/core/shape.c broker/core/shape.h broker/core/state.h broker/core/status.c \
 	broker/core/conditions.c broker/core/conditions.h \
+	broker/core/cluster/absence.c broker/core/cluster/space.c \
 	broker/core/cluster/changes.c broker/core/cluster/changes.h broker/core/cluster/credit.c \
 	broker/core/cluster/credit.h broker/core/cluster/directory.c broker/core/cluster/domains.c \
 	broker/core/cluster/domains.h broker/core/cluster/hello.c broker/core/cluster/liveness.c \
@@ -68,6 +69,7 @@ t_sim_core_stripe_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_place t/unit/broker/core/core_repair t/unit/broker/core/core_route \
 	t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry \
+	t/unit/broker/core/core_absence t/unit/broker/core/core_space \
 	t/unit/broker/core/core_counts t/unit/broker/core/core_listing \
 	t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
@@ -84,6 +86,10 @@ t_unit_broker_core_core_reclaim_SOURCES = t/unit/broker/core/core_reclaim.c $(co
 t_unit_broker_core_core_reclaim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_retry_SOURCES = t/unit/broker/core/core_retry.c $(core_help)
 t_unit_broker_core_core_retry_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_absence_SOURCES = t/unit/broker/core/core_absence.c $(core_help)
+t_unit_broker_core_core_absence_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_space_SOURCES = t/unit/broker/core/core_space.c $(core_help)
+t_unit_broker_core_core_space_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_counts_SOURCES = t/unit/broker/core/core_counts.c $(core_help)
 t_unit_broker_core_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)

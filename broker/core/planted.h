@@ -21,6 +21,7 @@ enum planted_bug {
     BUG_PASSED_OVER,       /* what waited for a worker waits on when it is back */
     BUG_PAGE_MISSING,      /* a listing counts as whole without one of its pages */
     BUG_SHORT_LIMIT,       /* the limit of an order to drop has 32 bits */
+    BUG_FORGET_EARLY,      /* records go while a dead worker's replicas are unknown */
     BUGS_OF_REPLICAS,      /* the following bugs concern stripes */
     BUG_DROP_UNCHECKED = BUGS_OF_REPLICAS, /* replicas are dropped before the check */
     BUG_STRIPES_MIXED,  /* shards of different stripes are combined */

@@ -106,8 +106,11 @@ void core_status (const core_t *core, core_status_t *out)
     out->pins = core->place->pins;
     out->waiting = core->place->waiting;
     out->grants = map_count (core->grants);
-    members_eligible (core, &takers);
+    worker_t *const *eligible = members_eligible (core, &takers);
     out->takers = takers;
+    for (size_t i = 0; i < takers; i++)
+        out->repair_space += worker_repair_space (core, eligible[i]);
+    out->max_fill_percent = core->config.max_fill_percent;
     repair_status (core, out);
     sweep_status (core, out);
     reclaim_status (core, out);
@@ -142,6 +145,10 @@ size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
         to->behind = worker_behind (core, worker);
         to->granted = worker->granted;
         to->leaving = worker->leaving;
+        to->awaited_ns = worker->awaited ? worker_wait_left (core, worker) : 0;
+        to->maintenance_ns = worker_maintenance_left (core, worker);
+        to->stored = worker_stored (core, worker);
+        to->repair_space = worker_repair_space (core, worker);
         to->flaps = worker->flaps;
         if (worker_live (worker) && worker->damped_until > core->now)
             to->damped_ns = worker->damped_until - core->now;

@@ -48,6 +48,7 @@ typedef struct core_member {
     bool removed;
     bool draining;
     bool bucket; /* it stores its chunks in an S3 bucket, and is never eligible */
+    uint64_t maintenance_until; /* the log time until which repair waits for it */
 } core_member_t;
 
 typedef struct core_policy {

@@ -74,8 +74,8 @@ static uint64_t space_left (const census_t *self, const core_worker_status_t *wo
         disks++;
     failing = (size_t)__builtin_popcountll (holder->failing_disks);
     /* The brokers know only a worker's total, so its disks count as equal. */
-    return failing == 0 ? beat->capacity - beat->used
-                        : (beat->capacity - beat->used) / disks * (disks - failing);
+    return failing == 0 ? worker->repair_space
+                        : worker->repair_space / disks * (disks - failing);
 }
 
 static void count_remaining (census_t *self, const core_worker_status_t *workers,

@@ -107,6 +107,8 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_commands_mirrors.c \
 	client/cli/admin/admin_encryption.c \
 	client/cli/admin/admin_health.c client/cli/admin/admin_health.h \
+	client/cli/admin/admin_maintenance.c client/cli/admin/admin_maintenance.h \
+	client/cli/admin/policy_space.c client/cli/admin/policy_space.h \
 	client/cli/admin/admin_shred.c client/cli/admin/admin_shred.h \
 	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
 	client/cli/admin/policy_storage.c client/cli/admin/policy_storage.h \

@@ -176,7 +176,9 @@ typedef struct dfs_storage {
      * workers are nearly full, or no bucket accepts chunks. */
     uint64_t coding_no_domains, coding_no_space, bucket_blocked;
     uint64_t stripes_degraded; /* they lack a shard, and count as under-replicated */
-    uint64_t reserved[8];
+    /* the bytes that repair may still add; UINT64_MAX: the leader has no fill limit */
+    uint64_t repair_space;
+    uint64_t reserved[7];
 } dfs_storage_t;
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err);
 
@@ -339,6 +341,10 @@ int dfs_policy_variant (dfs_t *dfs, uint32_t policy, uint32_t replicas,
 /* Starts to move all replicas off WORKER, or cancels that if DRAIN is false. dfs_status
  * reports the progress. */
 int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err);
+/* Makes repair wait for WORKER during the next DURATION_NS, however it stops. 0 ends
+ * the maintenance. Returns DFS_EVERSION below format level 4. */
+int dfs_worker_maintenance (dfs_t *dfs, const char *worker, uint64_t duration_ns,
+                            dfs_error_t *err);
 /* Removes a drained or dead worker. Returns DFS_EINUSE while data depends on it. */
 int dfs_worker_remove (dfs_t *dfs, const char *worker, dfs_error_t *err);
 /* Removes a dead worker. Chunks that have replicas only on that worker are lost. */

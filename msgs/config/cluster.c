@@ -81,6 +81,10 @@ static const schema_key_t repair_keys[] = {
     {"shard-delay", SCHEMA_DURATION, offsetof (cluster_t, shard_delay_ns), "10m", 0, 0,
      NULL},
     {"bandwidth", SCHEMA_SIZE, offsetof (cluster_t, repair_bandwidth), "0", 0, 0, NULL},
+    {"restart-wait", SCHEMA_DURATION, offsetof (cluster_t, restart_wait_ns), "15m", 0,
+     7 * 24 * 3600 * SEC, NULL},
+    {"max-fill-percent", SCHEMA_COUNT, offsetof (cluster_t, max_fill_percent), "90", 10,
+     100, NULL},
 };
 
 static const schema_key_t scrub_keys[] = {

@@ -82,6 +82,8 @@ typedef struct cluster {
     uint64_t heartbeat_timeout_ns;
     uint64_t repair_hold_ns;
     uint64_t shard_delay_ns;
+    uint64_t restart_wait_ns;
+    uint32_t max_fill_percent;
     uint64_t repair_bandwidth; /* bytes/s, 0: no bound */
     uint64_t scrub_rate;       /* bytes/s per worker */
     uint64_t cache_size;       /* worker's hot chunks, bytes */

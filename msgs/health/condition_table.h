@@ -50,7 +50,8 @@ X (CLOCK_WRONG, WARNING, DEGRADES, 0,
 
 /* --- workers and chunks --- */
 
-X (WORKER_DEAD, WARNING, NONE, 0, "A worker is dead. Repair replaces its replicas.",
+X (WORKER_DEAD, WARNING, NONE, 0,
+   "A worker is dead. Repair replaces its replicas, unless it is expected back.",
    "Start the worker with 'dfs-cluster start DIR NAME', or replace or remove it.")
 X (WORKER_NOT_READY, WARNING, BLOCKS, 0,
    "A worker sends no heartbeats or has not joined yet, but does not count as dead.",
@@ -81,7 +82,7 @@ X (LOCATIONS_REBUILDING, CRITICAL, BLOCKS, 0,
 X (REPAIR_BLOCKED, WARNING, NONE, 3,
    "No worker can take the replicas that repair or a drain has to create.",
    "Start any missing workers with 'dfs-cluster start DIR', add workers, or free "
-   "space.")
+   "space. To give up space for writes, raise repair/max-fill-percent in cluster.cfg.")
 X (REPAIR_PAUSED, WARNING, NONE, 0,
    "Repair is paused, because many workers became unreachable at once.",
    "Check the network. If the workers will not return, run 'dfs-client admin repair "
@@ -96,15 +97,16 @@ X (WORKERS_ON_ONE_HOST, WARNING, NONE, 0,
 X (STRIPES_WEAK, WARNING, BLOCKS, 0,
    "Erasure-coded chunks would survive fewer failures than their policy requires.",
    "Start any missing workers with 'dfs-cluster start DIR', and keep a fifth of their"
-   " space free. Otherwise add workers, or set the policy to --code off.")
+   " space free. Otherwise add workers.")
 X (CONVERSION_BLOCKED, WARNING, NONE, 0,
    "Chunks stay replicated, although their policy asks for erasure coding or a "
    "bucket.",
    "Start or add the workers that the policy needs, free space, or change the policy.")
 X (NO_SPACE_FOR_REPAIR, WARNING, NONE, 0,
-   "If one host failed, the others would lack the space to replace its replicas.",
-   "Delete data, or add disks or workers. The space of the largest host does not "
-   "count, so spread new space over several hosts.")
+   "If one host or another failure domain failed, repair could not replace its replicas "
+   "below the fill limit of the other workers.",
+   "Delete data, or add disks or workers. The space of the largest failure domain does "
+   "not count, so spread new space over several of them.")
 
 /* --- maintenance --- */
 

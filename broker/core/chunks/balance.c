@@ -73,25 +73,69 @@ static bool may_start_move (const core_t *core)
 {
     const balance_t *self = core->balance;
     const core_status_t *now = &core->figures;
+    const uint64_t divisor =
+        !self->manual && repair_clients_busy (core) ? BUSY_DIVISOR : 1;
 
-    return now->rebalance_moves < (self->manual ? MOVES_MANUAL : MOVES_AUTO) &&
-           now->rebalance_bytes < (self->manual ? BYTES_MANUAL : BYTES_AUTO) &&
+    return now->rebalance_moves < MOVES_MAX / divisor &&
+           now->rebalance_bytes < BYTES_MAX / divisor &&
            (self->manual || core->now >= self->paced);
+}
+
+/* Returns the utilization of the busiest disk among the workers with moves. */
+static uint32_t utilization (const core_t *core)
+{
+    uint32_t most = 0;
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++)
+        if ((all[i]->moved || all[i]->moving != 0) && all[i]->beat.disk_permille > most)
+            most = all[i]->beat.disk_permille;
+    for (size_t i = 0; i < n; i++)
+        all[i]->moved = false;
+    return most;
+}
+
+/* Scales the rate that the moves have achieved by the ratio of the desired to the
+ * measured utilization, but at most doubles it. Each change waits for the heartbeats
+ * that show the effect of the previous one. */
+static void adjust_rate (core_t *core)
+{
+    balance_t *self = core->balance;
+    const uint64_t passed = core->now - self->rate_at;
+    const bool busy = repair_clients_busy (core);
+    const uint64_t goal = busy ? UTILIZATION_BUSY : UTILIZATION;
+    const uint64_t least = RATE_MIN * self->n_workers / (busy ? BUSY_DIVISOR : 1);
+
+    if (passed < CHECK_FAST || passed < 2 * core->config.heartbeat_ns)
+        return;
+    const uint64_t measured = utilization (core);
+    const uint64_t achieved = self->started * (SEC / MS) / (passed / MS);
+
+    self->rate = achieved < self->rate ? achieved : self->rate;
+    self->rate = 2 * measured < goal ? 2 * self->rate : self->rate * goal / measured;
+    if (self->rate < least)
+        self->rate = least;
+    self->started = 0;
+    self->rate_at = core->now;
 }
 
 /* Limits the rate of automatic rebalancing. The next move may start only when LENGTH
  * more bytes would have been transferred at that rate. */
-static void pace (core_t *core, uint64_t length)
+static void pace (core_t *core, uint32_t target, uint64_t length)
 {
     balance_t *self = core->balance;
-    uint64_t rate = RATE_AUTO * self->n_workers;
+    const uint64_t cost = length > MOVE_COST_MIN ? length : MOVE_COST_MIN;
 
-    if (repair_clients_busy (core))
-        rate /= BUSY_DIVISOR;
-    if (self->paced < core->now)
-        self->paced = core->now;
-    if (rate > 0)
-        self->paced += length * SEC / rate;
+    adjust_rate (core);
+    members_find (core, self->source)->moved = true;
+    members_find (core, target)->moved = true;
+    self->started += cost;
+    /* A late timer must not lower the rate. */
+    if (self->paced + CATCH_UP < core->now)
+        self->paced = core->now - CATCH_UP;
+    if (self->rate > 0)
+        self->paced += cost * SEC / self->rate;
 }
 
 static bool visit_chunk (core_t *core, const reclaim_row_t *row,
@@ -118,7 +162,7 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
                   (unsigned long long)core->figures.fill_farthest);
     }
     if (!self->manual)
-        pace (core, bytes);
+        pace (core, target, bytes);
     self->found_move = true;
     repair_move (core, chunks_get (core, &found->key), found, row->key.part, bytes,
                  self->source, target);

@@ -117,7 +117,8 @@ uint32_t balance_target (core_t *core, const core_chunk_t *found, uint64_t *byte
         if (!takes_part (all[i]) || (then > left && !PLANTED (BUG_BALANCE_EVER)) ||
             then >= best_fill || health_has_replica (core, found, FOR_ANY, id) ||
             nearness (core, found, all[i], from->member.id) >
-                nearness (core, found, from, from->member.id))
+                nearness (core, found, from, from->member.id) ||
+            worker_repair_space (core, all[i]) < found->length)
             continue;
         best = id;
         best_fill = then;
@@ -157,7 +158,9 @@ uint32_t balance_shard_target (core_t *core, const core_chunk_t *found, uint16_t
         if (!takes_part (all[i]) || then >= best_fill ||
             health_has_shard (core, found, all[i]->member.id, part) ||
             placement_closeness (all[i], layout.holders) > closeness ||
-            (!crowded && placement_crowds (core, &found->code, all[i], layout.holders)))
+            (!crowded &&
+             placement_crowds (core, &found->code, all[i], layout.holders)) ||
+            worker_repair_space (core, all[i]) < *bytes)
             continue;
         best = all[i]->member.id;
         best_fill = then;

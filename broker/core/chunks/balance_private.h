@@ -11,15 +11,18 @@
 /* Fill is measured in thousandths of a worker's capacity. */
 #define START_DEVIATION 50 /* from the mean; above it, a run starts automatically */
 #define STOP_DEVIATION  40 /* a run ends when all workers are within this */
-#define MOVES_MANUAL    64
-#define MOVES_AUTO      8
-#define BYTES_MANUAL    (256 * MIB)
-#define BYTES_AUTO      (32 * MIB)
-#define RATE_AUTO       (2 * MIB) /* bytes/s per worker in an automatic run */
-#define BUSY_DIVISOR    8         /* divides that rate while clients are busy */
-#define CHECK_FAST      SEC
-#define CHECK_SLOW      (60 * SEC)
-#define PAUSE_MAX       (3600 * SEC)
+#define MOVES_MAX       64 /* in flight */
+#define BYTES_MAX       (256 * MIB)
+#define RATE_MIN        (2 * MIB) /* bytes/s per worker in an automatic run */
+#define BUSY_DIVISOR    8         /* divides these three while clients are busy */
+/* An automatic run aims at this utilization of the disks, in thousandths. */
+#define UTILIZATION      600
+#define UTILIZATION_BUSY 300        /* while clients are busy */
+#define MOVE_COST_MIN    (64 * KIB) /* a smaller move takes as much disk time */
+#define CATCH_UP         (10 * MS)
+#define CHECK_FAST       SEC
+#define CHECK_SLOW       (60 * SEC)
+#define PAUSE_MAX        (3600 * SEC)
 
 /* The outcome of the last run. */
 enum balance_end {
@@ -36,6 +39,9 @@ typedef struct balance {
     uint64_t ended_at;
     bool start_logged; /* the start of this run has been logged */
     uint64_t paced;    /* an automatic run starts no move before this time */
+    uint64_t rate;     /* its pace in bytes/s */
+    uint64_t started;  /* the cost of the moves since the last change of RATE */
+    uint64_t rate_at;  /* the time of that change */
     uint32_t source;
     chunk_walk_t walk; /* over the source's replicas */
     bool found_move;   /* the current walk has started a move */

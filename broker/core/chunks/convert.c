@@ -118,7 +118,7 @@ static bool is_placeable (core_t *core, const core_chunk_t *found)
     if (self->tried_at != core->now || self->tried.k != found->code.k ||
         self->tried.m != found->code.m ||
         self->tried.match_replicas != found->code.match_replicas) {
-        const core_chunk_t empty = {.code = found->code};
+        const core_chunk_t empty = {.code = found->code, .replicas = found->replicas};
         shard_placement_t placement = {.found = &empty,
                                        .length = STRIPE_BYTES_MAX / found->code.k};
         bool fits = health_code_fits (core, &found->code);

@@ -12,8 +12,9 @@
 #define ORDER_SLOW    SEC        /* the walk waits only so long for one worker */
 #define RETRY_DELAY   (2 * SEC)
 #define HELD_DELAY    (10 * SEC)
-#define DONE_MAX      256    /* pending rows that a walk confirms without an order */
-#define ADDED_MAX     131072 /* new drops allowed since the last walk began */
+#define DONE_MAX      256      /* pending rows that a walk confirms without an order */
+#define ADDED_MAX     131072   /* new drops allowed since the last walk began */
+#define SKIP_COST     (5 * MS) /* of delay, for each row that a walk skips */
 #define NEVER         UINT64_MAX
 
 /* One batch of drops for one worker. */
@@ -33,6 +34,8 @@ typedef struct drops {
     bool stopped;         /* reclaim is suspended, so only trims proceed */
     bool unknown_workers; /* the walk skipped workers that may be members */
     size_t held;          /* trims that it skipped to protect a last replica */
+    uint64_t skipped;     /* rows that it skipped, because their workers are absent */
+    uint64_t ended;       /* the time at which the last walk ended */
     uint64_t again;       /* the time at which the next walk is due */
     uint64_t added;       /* drops added since the walk began */
 } drops_t;
@@ -65,10 +68,19 @@ void drops_wake (core_t *core)
     core_ring (core, TIMER_DROPS);
 }
 
+/* A walk reads the rows of absent workers too. If there are many, it waits until it has
+ * as many new rows to order, or until its cost is small compared with the pause. */
 void drops_added (core_t *core)
 {
-    core->drops->added++;
-    drops_wake (core);
+    drops_t *self = core->drops;
+    const uint64_t due =
+        (self->walking ? core->now : self->ended) + self->skipped * SKIP_COST;
+
+    if (++self->added >= self->skipped || self->skipped <= WALK_PAGE ||
+        drops_full (core) || due <= core->now)
+        drops_wake (core);
+    else
+        walk_again (core, due);
 }
 
 bool drops_full (const core_t *core)
@@ -280,21 +292,23 @@ static bool visit_drop (core_t *core, const reclaim_row_t *row,
 
     (void)found;
     /* The replicas of a removed worker do not count, so they need no order. */
-    if (!worker && members_all_synced (core)) {
+    if (!worker && members_living_synced (core)) {
         if (proposals_pending (core, on_proposed) < DONE_MAX)
             add_done (core, row);
         else
             walk_again (core, core->now + 1);
         return true;
     }
-    if (!worker)
+    if (!worker) {
         self->unknown_workers = true;
-    else if (!worker_live (worker) || !worker->synced)
+    } else if (!worker_live (worker) || !worker->synced) {
         worker->drops_skipped = true;
-    else if (row->trim && is_last (core, row))
+        self->skipped++;
+    } else if (row->trim && is_last (core, row)) {
         self->held++;
-    else if (row->trim || !self->stopped)
+    } else if (row->trim || !self->stopped) {
         return order_drop (core, row);
+    }
     return true;
 }
 
@@ -305,6 +319,7 @@ static void end_walk (core_t *core)
     drops_t *self = core->drops;
 
     self->walking = false;
+    self->ended = core->now;
     if (self->held == 0)
         return;
     core_log (core, LOG_WARN, "trim_held", "chunks=%zu", self->held);
@@ -346,7 +361,7 @@ static void begin_walk (core_t *core)
         return;
     self->walking = true;
     self->walk.begun = self->unknown_workers = false;
-    self->held = self->added = 0;
+    self->held = self->added = self->skipped = 0;
     self->again = NEVER;
 }
 

@@ -7,6 +7,7 @@
  * evacuating. This table lists the other workers that count for each purpose. */
 static const struct {
     bool dead;
+    bool awaited;     /* dead, but stopped cleanly or in maintenance */
     bool unreachable; /* suspect or joining, and may return at any moment */
     bool unproven;    /* likewise, and not live since its death or our startup */
     bool unsynced;    /* not all of its replicas are known yet */
@@ -20,8 +21,12 @@ static const struct {
                     .unsynced = true,
                     .leaving = true},
     [FOR_KEEP] = {.unreachable = true, .unproven = true, .unsynced = true},
+    [FOR_RETURN] = {.awaited = true,
+                    .unreachable = true,
+                    .unproven = true,
+                    .unsynced = true},
     [FOR_TRIM] = {0},
-    [FOR_ANY] = {true, true, true, true, true},
+    [FOR_ANY] = {true, true, true, true, true, true},
 };
 
 bool health_worker_counts (const worker_t *worker, enum purpose purpose)
@@ -29,7 +34,7 @@ bool health_worker_counts (const worker_t *worker, enum purpose purpose)
     bool up = worker_live (worker);
 
     if (worker->state == WORKER_DEAD)
-        return counted[purpose].dead;
+        return worker->awaited ? counted[purpose].awaited : counted[purpose].dead;
     /* An upload must not be skipped for a bucket that may be unreadable. */
     if (purpose == FOR_HAVE && worker->member.bucket &&
         worker->condition == CONDITION_READ_ONLY)
@@ -262,6 +267,46 @@ static chunk_health_t classify_with_bucket (core_t *core, const core_chunk_t *fo
     return health;
 }
 
+/* Returns whether the return of the awaited workers would make up for all that FOUND
+ * lacks. */
+static bool is_deferred (const core_t *core, const core_chunk_t *found,
+                         const chunk_health_t *health)
+{
+    if (members_awaited (core) == 0 || health->urgent)
+        return false;
+    if (health->next == NEXT_REBUILD) {
+        const stripe_view_t view = health_stripe (core, found, FOR_HAVE);
+        const layout_request_t request = {.view = &view, .purpose = FOR_RETURN};
+
+        return health_layout (core, found, &request).missing == 0;
+    }
+    if (health->next != NEXT_REPLICATE && health->next != NEXT_DECODE)
+        return false;
+    const bool archived =
+        found->code.bucket && health_buckets (core, found, FOR_RETURN, NULL) > 0;
+
+    return health_copies (core, found, FOR_RETURN, NULL) >
+               health_copies (core, found, FOR_KEEP, NULL) &&
+           health_replicas (core, found, FOR_RETURN, NULL) >=
+               (archived ? beyond_bucket (health->want) : health->want);
+}
+
+/* Returns whether FOUND would be lost with the failing disks that have part of it. */
+static bool depends_on_failing_disks (const core_t *core, const core_chunk_t *found)
+{
+    bool failing = false;
+
+    for (uint32_t i = 0; i < found->n_copies + found->n_shards; i++) {
+        const worker_t *holder = members_find (
+            core, i < found->n_copies ? found->copies[i].worker
+                                      : found->shards[i - found->n_copies].worker);
+
+        failing |= holder && worker_live (holder) &&
+                   holder->beat.condition == CONDITION_FAILING;
+    }
+    return failing && health_redundancy (core, found, FOR_KEEP) == 0;
+}
+
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim)
 {
@@ -271,6 +316,9 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
 
     health.lost_object =
         health.next == NEXT_LOST && health_damaged_bucket (core, found) != NULL;
+    health.deferred = is_deferred (core, found, &health);
+    health.reserve =
+        health.urgent || (health.missing > 0 && depends_on_failing_disks (core, found));
     return health;
 }
 

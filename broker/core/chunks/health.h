@@ -15,6 +15,7 @@ enum purpose {
     FOR_COMMIT, /* the replica is durable, as far as is known */
     FOR_REPAIR, /* the replica needs no replacement */
     FOR_KEEP,   /* likewise, and it will stay on its worker */
+    FOR_RETURN, /* as FOR_KEEP, or its worker is dead but expected back */
     FOR_TRIM,   /* a trim may rely on the replica */
     FOR_ANY,    /* its worker must not get a second replica */
 };
@@ -173,6 +174,8 @@ typedef struct health {
     uint32_t live;    /* usable sources; fewer mean a higher priority */
     bool repair;      /* the chunk is under-replicated */
     bool urgent;      /* an upload depends on the repair */
+    bool deferred;    /* all that is missing is on workers that are expected back */
+    bool reserve;     /* new copies may fill a worker beyond the fill limit */
     bool coded;       /* a stripe is the form in which the chunk is to be kept */
     bool exposed;     /* one failure domain has more than m shards of that stripe */
     bool weak;        /* the chunk relies on a stripe with too low a fault tolerance */

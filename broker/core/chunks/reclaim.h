@@ -5,8 +5,9 @@
  *
  * Replicas that the namespace does not know take the same route, slowly. If there are
  * many of them, reclaim is suspended until an operator resumes it. Reclaim also waits
- * whenever the leader's view may be incomplete. The module runs on the leader's storage
- * thread. */
+ * until the living workers are synced. A dead worker that has not synced in this term
+ * delays only the removal of records, and the search for unknown replicas. The module
+ * runs on the leader's storage thread. */
 #ifndef BROKER_CORE_CHUNKS_RECLAIM_H
 #define BROKER_CORE_CHUNKS_RECLAIM_H
 
@@ -21,8 +22,8 @@ void reclaim_begin (core_t *core);
 /* Reports that an upload ended without committing KEY, which may thus be unreferenced.
  * IN_FLIGHT means that replicas of the chunk may still arrive. */
 void reclaim_abandoned (core_t *core, const copykey_t *key, bool in_flight);
-/* Reports that a worker has changed its state or become synced. */
-void reclaim_worker_changed (core_t *core);
+/* Reports that WORKER has changed its state or become synced. */
+void reclaim_worker_changed (core_t *core, worker_t *worker);
 /* Makes the next round due now, after a log entry has suspended or resumed reclaim. */
 void reclaim_wake (core_t *core);
 void reclaim_flush (core_t *core);

@@ -286,6 +286,7 @@ static enum started start_one (core_t *core, repair_job_t *job,
         .length = found->length,
         .credit = found->length < ORDER_CREDIT ? found->length : ORDER_CREDIT,
         .class = CLASS_REPAIR,
+        .background = !job->health.reserve,
         .taken = taken,
         .only = job->target,
         .avoid = job->bad,
@@ -358,6 +359,10 @@ static enum started run_job (core_t *core, repair_job_t *job)
         return SETTLED;
     }
     repair_classify (core, job, &found);
+    if (health->deferred && job->n_orders == 0) {
+        repair_delay (core, job, QUEUE_LATER);
+        return SETTLED;
+    }
     if (health->next >= NEXT_SPLIT)
         return run_stripe_step (core, job, &found);
     if (job->n_orders == 0 && health->next == NEXT_TRIM) {
@@ -419,10 +424,7 @@ static void limit_queue (core_t *core, enum queue which)
 /* Returns the time before which no job of queue Q may start. */
 static uint64_t held_until (const repair_t *self, int q)
 {
-    if (q < QUEUE_ONE)
-        return 0;
-    return q == QUEUE_ONE || self->await_until > self->hold_until ? self->await_until
-                                                                  : self->hold_until;
+    return q <= QUEUE_ONE ? 0 : self->hold_until;
 }
 
 void repair_dispatch (core_t *core)
@@ -469,13 +471,5 @@ void repair_dispatch (core_t *core)
 void repair_hold (core_t *core, uint64_t until)
 {
     core->care->hold_until = until;
-    core_ring (core, TIMER_CARE);
-}
-
-void repair_defer (core_t *core, uint64_t until)
-{
-    if (until == core->care->await_until)
-        return;
-    core->care->await_until = until;
     core_ring (core, TIMER_CARE);
 }

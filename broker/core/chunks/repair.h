@@ -54,9 +54,6 @@ void repair_trim (core_t *core);
 /* Pauses repair until UNTIL, except for chunks that have only one live replica or that
  * an upload waits for. 0 ends the pause. */
 void repair_hold (core_t *core, uint64_t until);
-/* Defers repair until UNTIL because a worker is expected back, except for chunks that
- * an upload waits for. 0 ends the delay. */
-void repair_defer (core_t *core, uint64_t until);
 
 /* Returns whether an order for CHUNK is in flight. */
 bool repair_in_flight (const chunk_t *chunk);
@@ -74,7 +71,7 @@ size_t repair_backlog (const core_t *core);
 /* Returns whether all jobs, if there are any, are blocked or only wait for a trim. */
 bool repair_idle (const core_t *core);
 /* Returns whether there is time for optional work: repair has no backlog and is not
- * paused, and all workers are synced. */
+ * paused, no worker is expected back, and all living workers are synced. */
 bool repair_settled (const core_t *core);
 /* Returns whether clients upload or read heavily, so that optional work slows down. */
 bool repair_clients_busy (const core_t *core);

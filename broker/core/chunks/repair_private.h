@@ -32,7 +32,7 @@ enum queue {
     QUEUE_RUNNING = QUEUE_SERVED,
     QUEUE_FAILED,    /* waits for FAILED_DELAY */
     QUEUE_STUCK,     /* no source or target; waits for a worker or STUCK_DELAY */
-    QUEUE_LATER,     /* a stripe waits for a dead worker, or for a time to be checked */
+    QUEUE_LATER,     /* waits for a dead worker, or for a time to check a stripe */
     QUEUE_UNCERTAIN, /* all replicas are on suspect or joining workers */
     QUEUE_LOST,      /* no replica is on a worker that is not dead */
     /* Over-replicated chunks. The surplus of a move is trimmed at once, and any other
@@ -124,7 +124,6 @@ struct repair {
     repair_totals_t tally;
     uint64_t abandoned_at; /* no abandoned shard has a later birth */
     uint64_t hold_until;
-    uint64_t await_until;
     /* Counts the worker changes that may unblock the jobs of each queue. Jobs that
      * entered in an earlier round are checked again. */
     uint64_t rounds[QUEUES];

@@ -75,11 +75,11 @@ static void wake_jobs (core_t *core, worker_t *worker)
 
     worker->repair_view = now;
     self->rounds[QUEUE_UNCERTAIN] += changed || usable;
-    self->rounds[QUEUE_LATER] += changed || usable;
+    self->rounds[QUEUE_LATER] += changed || usable || worker->state == WORKER_DEAD;
     self->rounds[QUEUE_LOST] += usable;
     self->rounds[QUEUE_STUCK] +=
         usable || became_eligible || (changed && !worker_uncertain (worker));
-    if (changed || usable || became_eligible)
+    if (changed || usable || became_eligible || worker->state == WORKER_DEAD)
         core_ring (core, TIMER_CARE);
 }
 
@@ -154,7 +154,7 @@ bool repair_in_flight (const chunk_t *chunk)
 bool repair_settled (const core_t *core)
 {
     return repair_backlog (core) == 0 && core->now >= core->care->hold_until &&
-           members_all_synced (core);
+           members_awaited (core) == 0 && members_living_synced (core);
 }
 
 enum repair_load repair_load (const core_t *core)

@@ -261,6 +261,7 @@ static shard_placement_t placement_next_to (const repair_job_t *job,
     shard_placement_t placement = {.found = found,
                                    .length = view_shard_length (view, view->k),
                                    .most = found->code.m,
+                                   .reserve = job->health.reserve,
                                    .avoid = job->bad,
                                    .n_avoid = BAD_WORKERS};
 
@@ -358,7 +359,6 @@ static enum started start_spread (core_t *core, repair_job_t *job,
         return abandon (core, job);
     placement.holders[index] = NULL;
     placement.only = job->target;
-    placement.optional = layout.safe;
     placement.most = move.most;
     placement.strict =
         move.strict && job->target == 0; /* rebalancing has checked its target */
@@ -381,6 +381,7 @@ static enum started start_decode (core_t *core, repair_job_t *job,
     placement_t placement = {.length = view->stripe.length,
                              .credit = credit_of (view->stripe.length),
                              .class = CLASS_REPAIR,
+                             .background = !job->health.reserve,
                              .taken = taken,
                              .n_taken = health_replicas (core, found, FOR_ANY, holders),
                              .avoid = job->bad,

@@ -225,7 +225,6 @@ void sweep_worker_changed (core_t *core, worker_t *worker, int before)
     sweep_t *self = core->sweep;
 
     self->changes = true;
-    repair_defer (core, members_restart_deadline (core));
     if (!worker->member.draining)
         worker->drain_scanned = false;
     /* A returning worker changes the counts of surplus and crowded replicas. */

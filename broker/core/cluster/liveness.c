@@ -12,7 +12,6 @@
 #define FLAP_FREE        2 /* flaps that cause no damping */
 #define FLAP_PENALTY     (2 * SEC)
 #define FLAP_PENALTY_MAX (60 * SEC)
-#define RESTART_WAIT_MAX (60 * SEC) /* the longest wait after a clean stop */
 
 /* --- states --- */
 
@@ -46,6 +45,8 @@ static uint64_t next_check (const core_t *core, const worker_t *worker)
 {
     uint64_t next = timeout_at (core, worker);
 
+    if (worker->state == WORKER_DEAD)
+        return worker_wait_check (core, worker);
     if (worker_live (worker) && worker->damped_until > core->now &&
         worker->damped_until < next)
         next = worker->damped_until;
@@ -90,26 +91,6 @@ void members_set_timer (core_t *core, worker_t *worker)
     core_timer (core, next, TIMER_WORKER, worker->member.id);
 }
 
-/* Stops waiting for workers that stopped cleanly. An unexpected death calls for
- * immediate repair, which includes their chunks. */
-static void clear_restart_deadlines (members_t *self)
-{
-    for (size_t i = 0; i < self->n_all; i++)
-        self->all[i]->restart_deadline = 0;
-}
-
-uint64_t members_restart_deadline (const core_t *core)
-{
-    const members_t *self = core->members;
-    uint64_t until = 0;
-
-    for (size_t i = 0; i < self->n_all; i++)
-        if (self->all[i]->state == WORKER_DEAD &&
-            self->all[i]->restart_deadline > until)
-            until = self->all[i]->restart_deadline;
-    return until > core->now ? until : 0;
-}
-
 void members_set_state (core_t *core, worker_t *worker, int state)
 {
     members_t *self = core->members;
@@ -131,8 +112,6 @@ void members_set_state (core_t *core, worker_t *worker, int state)
     members_schedule_announce (core);
     if (before == WORKER_DEAD || state == WORKER_DEAD)
         self->announce = true;
-    if (state == WORKER_DEAD && worker->restart_deadline <= core->now)
-        clear_restart_deadlines (self);
     core_log (core, state == WORKER_DEAD ? LOG_WARN : LOG_INFO, "worker_state",
               "worker=%s state=%s before=%s", worker->member.name,
               worker_state_name (state), worker_state_name (before));
@@ -157,6 +136,7 @@ void members_set_state (core_t *core, worker_t *worker, int state)
         }
     }
     members_update_eligible (core, worker);
+    members_update_awaited (core, worker);
     members_set_timer (core, worker);
     members_notify (core, worker, before);
 }
@@ -184,6 +164,8 @@ void members_timer (core_t *core, uint64_t id)
         return;
     worker->timer = 0;
     if (members_update_eligible (core, worker))
+        members_notify (core, worker, worker->state);
+    if (members_update_awaited (core, worker))
         members_notify (core, worker, worker->state);
     if (core->now >= timeout_at (core, worker))
         members_set_state (core, worker,
@@ -264,6 +246,22 @@ void members_seen (core_t *core, uint32_t id)
         mark_seen (core, worker);
 }
 
+/* Records whether the latest heartbeat of WORKER announced that it STOPS. The worker's
+ * own estimate of its absence is a constant, so the setting decides. */
+static void note_stop (core_t *core, worker_t *worker, bool stops)
+{
+    const uint64_t wait = core->config.restart_wait_ns;
+
+    worker->restart_deadline = stops ? core->now + wait : 0;
+    if (stops)
+        core_log (core, LOG_INFO, "worker_stops", "worker=%s back_within=%llus",
+                  worker->member.name, (unsigned long long)(wait / SEC));
+    if (members_update_awaited (core, worker)) {
+        members_notify (core, worker, worker->state);
+        members_set_timer (core, worker);
+    }
+}
+
 void members_heartbeat (core_t *core, const event_t *event)
 {
     const event_heartbeat_t *beat = &event->u.heartbeat;
@@ -282,15 +280,6 @@ void members_heartbeat (core_t *core, const event_t *event)
     worker->beat.n_stores = 0;
     if (worker->beat.interval_ns > core->config.heartbeat_timeout_ns)
         worker->beat.interval_ns = core->config.heartbeat_timeout_ns;
-    worker->restart_deadline = 0;
-    if (beat->away_ns > 0) {
-        uint64_t away =
-            beat->away_ns < RESTART_WAIT_MAX ? beat->away_ns : RESTART_WAIT_MAX;
-
-        worker->restart_deadline = core->now + away;
-        core_log (core, LOG_INFO, "worker_stops", "worker=%s back_within=%llus",
-                  worker->member.name, (unsigned long long)(away / SEC));
-    }
     worker->has_beat = true;
     if (worker_serving_reads (worker))
         worker->read_at = core->now;
@@ -304,5 +293,8 @@ void members_heartbeat (core_t *core, const event_t *event)
             store->store.last_seq = reported->last_seq;
     }
     mark_seen (core, worker);
+    note_stop (core, worker, beat->away_ns > 0);
     members_set_condition (core, worker, beat->condition);
+    if (members_update_fill (core, worker))
+        members_notify (core, worker, worker->state);
 }

@@ -9,8 +9,7 @@
 
 #include "broker/core/cluster/members_private.h"
 
-#define SPARE_MIN        (64 * MIB) /* free space that a worker needs for new chunks */
-#define READ_BACKLOG_MIN (1 * MIB)  /* the read-ahead of a large file exceeds this */
+#define READ_BACKLOG_MIN (1 * MIB) /* the read-ahead of a large file exceeds this */
 #define GAPS_MAX         8
 #define BEHIND_TIMEOUT   (60 * SEC) /* without a report that could be applied */
 /* A disk that stays read-only for longer than this is not just slow. */
@@ -136,15 +135,26 @@ void members_term (core_t *core)
         term_begins (self->all[i]);
 }
 
+static bool are_synced (const members_t *self, bool with_dead)
+{
+    for (size_t i = 0; i < self->n_all; i++) {
+        const worker_t *worker = self->all[i];
+
+        if ((!worker->synced_in_term && (with_dead || worker->state != WORKER_DEAD)) ||
+            (worker_live (worker) && !worker_caught_up (worker)))
+            return false;
+    }
+    return self->n_all > 0;
+}
+
 bool members_all_synced (const core_t *core)
 {
-    const members_t *self = core->members;
+    return are_synced (core->members, true);
+}
 
-    for (size_t i = 0; i < self->n_all; i++)
-        if (!self->all[i]->synced_in_term ||
-            (worker_live (self->all[i]) && !worker_caught_up (self->all[i])))
-            return false;
-    return self->n_all > 0;
+bool members_living_synced (const core_t *core)
+{
+    return are_synced (core->members, false);
 }
 
 bool worker_behind (const core_t *core, const worker_t *worker)
@@ -169,13 +179,6 @@ bool members_caught_up (const core_t *core)
             !worker_behind (core, self->all[i]))
             return false;
     return self->n_all > 0;
-}
-
-uint64_t worker_free_space (const worker_t *worker)
-{
-    uint64_t used = worker->beat.used + worker->granted;
-
-    return worker->beat.capacity > used ? worker->beat.capacity - used : 0;
 }
 
 uint64_t worker_read_backlog (const worker_t *worker)
@@ -258,11 +261,7 @@ size_t members_draining (const core_t *core)
 
 static bool has_space (const worker_t *worker)
 {
-    uint64_t spare = worker->beat.capacity / 64;
-
-    if (spare > SPARE_MIN)
-        spare = SPARE_MIN;
-    return worker->beat.capacity > worker->beat.used + spare;
+    return worker_has_spare (worker, worker->beat.used);
 }
 
 static bool is_not_full (const worker_t *worker)
@@ -398,7 +397,8 @@ static bool same_member (const core_member_t *a, const core_member_t *b)
     return strcmp (a->name, b->name) == 0 && strcmp (a->host, b->host) == 0 &&
            strcmp (a->location, b->location) == 0 && a->port == b->port &&
            memcmp (a->key, b->key, sizeof a->key) == 0 && a->removed == b->removed &&
-           a->draining == b->draining && a->bucket == b->bucket;
+           a->draining == b->draining && a->bucket == b->bucket &&
+           a->maintenance_until == b->maintenance_until;
 }
 
 void members_member (core_t *core, const event_t *event)
@@ -440,5 +440,7 @@ void members_member (core_t *core, const event_t *event)
         members_set_state (core, worker, WORKER_UP);
     else if (worker->state == WORKER_UP && member->draining)
         members_set_state (core, worker, WORKER_DRAINING);
+    if (members_update_awaited (core, worker))
+        members_notify (core, worker, worker->state);
     members_set_timer (core, worker);
 }

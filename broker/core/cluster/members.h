@@ -34,7 +34,7 @@ typedef struct store_state {
 } store_state_t;
 
 typedef struct worker {
-    core_member_t member; /* host, port and location are from the last hello */
+    core_member_t member;     /* host, port and location are from the last hello */
     domain_path_t configured; /* the path of MEMBER's location */
     uint64_t host_hash;
     const char *location; /* its own, or that of another worker on its host */
@@ -49,6 +49,7 @@ typedef struct worker {
     uint64_t heard;            /* the time of its last message; 0: never */
     uint64_t since;            /* the time at which it entered STATE */
     uint64_t restart_deadline; /* after a clean stop: when it is due back; else 0 */
+    bool awaited;              /* it is dead, but repair waits for its return */
     uint64_t timer;            /* when its timer expires; 0: not set */
     uint64_t probe;            /* the ID of the probe in flight; 0: none */
     uint64_t probe_next;
@@ -79,13 +80,16 @@ typedef struct worker {
     /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
     /* The state of repair, rebalancing and reclaim. */
-    bool drops_skipped; /* drop orders wait for this worker to return */
+    bool drops_skipped;   /* drop orders wait for this worker to return */
+    bool reclaim_skipped; /* so do chunks that are marked for deletion */
+    bool at_fill_limit;   /* it had no space for repair at its last heartbeat */
+    uint64_t deleted_at;  /* when it last reported a deletion; 0: never */
     struct repair_view {
         int state;
         bool synced;
         bool eligible;
-    } repair_view;    /* the worker as repair last saw it */
-    uint64_t read_at; /* when clients last read heavily from it; 0: never */
+    } repair_view;         /* the worker as repair last saw it */
+    uint64_t read_at;      /* when clients last read heavily from it; 0: never */
     struct worker_gather { /* see gather_load.h */
         uint64_t order, bytes;
         uint64_t process; /* the worker's incarnation */
@@ -98,6 +102,7 @@ typedef struct worker {
     uint64_t copying_bytes; /* credit of the repair orders that target it */
     uint64_t stored;        /* its replica bytes at the last balance_measure */
     int64_t moving;         /* the change to STORED from the moves in flight */
+    bool moved;             /* a move began since the pace was last adjusted */
     list_t slots;           /* the grant slots that target it */
     struct worker *next_removed;
 } worker_t;
@@ -108,6 +113,8 @@ extern const core_part_t members_part;
 
 core_event_f members_member, members_hello, members_closed, members_heartbeat,
     members_probe;
+/* Stops waiting for the workers that were stopped cleanly. Maintenance continues. */
+core_event_f members_end_restart_waits;
 core_timer_f members_timer;
 /* Records that a message from worker ID has arrived. */
 void members_seen (core_t *core, uint32_t id);
@@ -150,6 +157,9 @@ bool worker_caught_up (const worker_t *worker);
 /* Returns whether every member has synced in this term. A replica that is not in the
  * location table then does not exist. */
 bool members_all_synced (const core_t *core);
+/* Does the same for the members that are not dead. Each replica that counts for any
+ * purpose is then known, but a dead worker may have more than the table lists. */
+bool members_living_synced (const core_t *core);
 /* Starts a term. Workers that are not live must sync again. */
 void members_term (core_t *core);
 /* Marks WORKER as synced and raises an event, once all changes are applied that it had
@@ -161,7 +171,6 @@ bool worker_behind (const core_t *core, const worker_t *worker);
 /* Returns whether every worker that is neither dead nor behind has caught up. A replica
  * that is not in the location table is then absent or unusable. */
 bool members_caught_up (const core_t *core);
-uint64_t worker_free_space (const worker_t *worker);
 /* Sets the condition of WORKER until its next heartbeat, for example after it refused a
  * chunk because of its disk. */
 void members_set_condition (core_t *core, worker_t *worker, int condition);
@@ -188,9 +197,6 @@ bool members_end_damping (core_t *core);
 uint64_t members_slow_disk_deadline (const core_t *core);
 /* Returns the number of workers that are up but too full for new chunks. */
 uint32_t members_full (const core_t *core);
-/* Returns the time until which repair waits for dead workers that stopped cleanly, or
- * 0. */
-uint64_t members_restart_deadline (const core_t *core);
 /* Returns the number of members that are marked as draining. */
 size_t members_draining (const core_t *core);
 /* Returns the number of domains on LEVEL (0 is the first component) that have a member
@@ -208,5 +214,29 @@ uint32_t members_eligible_domains (const core_t *core, uint32_t level);
  * all failure domains in *ALL. */
 void members_failed_domains (const core_t *core, uint64_t since, size_t *gone,
                              size_t *all);
+
+/* --- expected absences (absence.c) --- */
+
+/* Returns the number of dead workers that repair waits for. */
+size_t members_awaited (const core_t *core);
+/* Returns the time for which repair would still wait for WORKER if it were dead. */
+uint64_t worker_wait_left (const core_t *core, const worker_t *worker);
+uint64_t worker_maintenance_left (const core_t *core, const worker_t *worker);
+
+/* --- free space (space.c) --- */
+
+/* Returns the bytes that uploads may add to WORKER. */
+uint64_t worker_free_space (const worker_t *worker);
+/* Returns the bytes that the replicas and shards of WORKER occupy. Unlike its used
+ * space, they exclude the quarantine, and are current between two heartbeats. */
+uint64_t worker_stored (const core_t *core, const worker_t *worker);
+/* Returns whether WORKER can take BYTES without becoming more than PERCENT full. */
+bool worker_fits_below (const core_t *core, const worker_t *worker, uint64_t bytes,
+                        uint32_t percent);
+/* Returns the bytes that repair and other background work may add to WORKER. */
+uint64_t worker_repair_space (const core_t *core, const worker_t *worker);
+/* Returns the number of workers that cannot take LENGTH bytes now, but can as soon as
+ * they have emptied their quarantine. */
+uint32_t members_freeing (const core_t *core, uint64_t length);
 
 #endif

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The state that the files of the members module share: members.c (the table), hello.c
- * (connections), liveness.c (failure detection), eligible.c (workers that accept new
- * chunks) and directory.c (announcements). Only the storage thread uses it. */
+ * (connections), liveness.c (failure detection), absence.c (workers that are expected
+ * back), space.c (free space), eligible.c (workers that accept new chunks) and
+ * directory.c (announcements). Only the storage thread uses it. */
 #ifndef BROKER_CORE_CLUSTER_MEMBERS_PRIVATE_H
 #define BROKER_CORE_CLUSTER_MEMBERS_PRIVATE_H
 
@@ -19,6 +20,7 @@ typedef struct members {
     size_t cap_eligible;
     size_t in_state[WORKER_REMOVED + 1];
     size_t n_damped;   /* workers that are up but damped */
+    size_t n_awaited;  /* dead workers that repair waits for */
     size_t n_draining; /* members that are marked as draining */
     uint64_t directory;
     bool directory_changed; /* an address changed: send the directory at once */
@@ -46,6 +48,14 @@ void members_set_timer (core_t *core, worker_t *worker);
 void members_send_probe (core_t *core, worker_t *worker);
 /* Updates the eligibility of WORKER for new chunks, and returns whether it changed. */
 bool members_update_eligible (core_t *core, worker_t *worker);
+/* These update the fields `awaited` and `at_fill_limit` of WORKER, and return whether
+ * the field changed. */
+bool members_update_awaited (core_t *core, worker_t *worker);
+bool members_update_fill (core_t *core, worker_t *worker);
+/* Returns the time at which the wait for WORKER must be checked, or UINT64_MAX. */
+uint64_t worker_wait_check (const core_t *core, const worker_t *worker);
+/* Returns whether WORKER has the spare space for new chunks with USED bytes in use. */
+bool worker_has_spare (const worker_t *worker, uint64_t used);
 /* These functions add WORKER to the eligible workers and remove it. Its path must not
  * change between the two calls. */
 void eligible_add (core_t *core, worker_t *worker);

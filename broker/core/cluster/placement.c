@@ -63,7 +63,8 @@ static uint32_t nearness (const search_t *search, const worker_t *worker)
     return common;
 }
 
-static bool is_suitable (const search_t *search, const worker_t *worker, bool avoid)
+static bool is_suitable (const core_t *core, const search_t *search,
+                         const worker_t *worker, bool avoid)
 {
     placement_t *request = search->request;
     uint32_t id = worker->member.id;
@@ -76,7 +77,9 @@ static bool is_suitable (const search_t *search, const worker_t *worker, bool av
             return false;
     if (avoid && is_among (id, request->avoid, request->n_avoid))
         return false;
-    if (worker_free_space (worker) < request->length) {
+    if (request->background ? !worker_fits_below (core, worker, request->length,
+                                                  core->config.max_fill_percent)
+                            : worker_free_space (worker) < request->length) {
         request->full = true;
         return false;
     }
@@ -179,14 +182,14 @@ static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
         for (size_t i = 0; i < SAMPLE; i++) {
             worker_t *worker = draw (core, workers, n, &runs);
 
-            if (is_suitable (search, worker, avoid))
+            if (is_suitable (core, search, worker, avoid))
                 consider (core, search, worker, &best, &no_credit);
         }
     }
     /* A sample without a suitable worker does not prove that none exists. */
     if (!best.worker && !no_credit.worker) {
         for (size_t i = 0; i < n; i++)
-            if (is_suitable (search, workers[i], avoid))
+            if (is_suitable (core, search, workers[i], avoid))
                 consider (core, search, workers[i], &best, &no_credit);
     }
     *exists = best.worker || no_credit.worker;

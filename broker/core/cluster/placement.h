@@ -13,6 +13,7 @@ typedef struct placement {
     uint64_t length;
     uint64_t credit;
     enum credit_class class;
+    bool background; /* no target may exceed the fill limit */
     /* The workers that have or will get a replica. They are excluded, and the chosen
      * workers should be far from them. */
     const uint32_t *taken;
@@ -54,7 +55,8 @@ typedef struct shard_placement {
     const core_chunk_t *found; /* its code applies */
     uint64_t length;           /* of a shard */
     uint32_t most;             /* shards in one failure domain */
-    bool optional;             /* do not use nearly full workers */
+    bool reserve;              /* a target may exceed the fill limit */
+    bool splits;               /* the shards form a new stripe */
     bool strict;               /* choose no worker that lowers the fault tolerance */
     uint32_t only;             /* > 0: choose this worker or none */
     const uint32_t *avoid;     /* choose these only if there is no alternative */

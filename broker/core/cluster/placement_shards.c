@@ -11,7 +11,6 @@
 #define COST_DOMAIN (2 * COST_WORKER * STRIPE_SHARDS_MAX)
 #define COST_FIT    (2 * COST_DOMAIN * STRIPE_SHARDS_MAX)
 #define COST_AVOID  (COST_FIT * (TOLERANCE_CROWDED + 1))
-#define SPARE_PART  20 /* a worker with less than 1/20 free is nearly full */
 
 static bool same_domain (const worker_t *a, const worker_t *b)
 {
@@ -67,20 +66,17 @@ static bool has_part (const shard_placement_t *request, const worker_t *worker,
     return false;
 }
 
-/* Quarantined replicas do not make a worker nearly full, because it frees them when it
- * needs the space. Each conversion adds to them, so counting them would stall it. */
+/* A stripe that is smaller than the replicas which it replaces frees space, and is the
+ * way back from the fill limit. It may therefore use half of the space above. */
 static bool has_space (const core_t *core, const shard_placement_t *request,
                        const worker_t *worker)
 {
-    const core_facts_t *facts = &core->config.facts;
-    uint64_t available = worker_free_space (worker);
-    uint64_t needed = request->length + worker->beat.capacity / SPARE_PART;
+    const chunk_code_t *code = &request->found->code;
+    uint32_t percent = request->reserve ? 100 : core->config.max_fill_percent;
 
-    if (available < request->length)
-        return false;
-    return !request->optional || available >= needed ||
-           facts->bytes (facts->arg, worker->member.id) + worker->granted + needed <=
-               worker->beat.capacity;
+    if (request->splits && code->k + code->m < code->k * request->found->replicas)
+        percent = (percent + 100) / 2;
+    return worker_fits_below (core, worker, request->length, percent);
 }
 
 worker_t *placement_choose_shard (core_t *core, shard_placement_t *request,
@@ -130,7 +126,7 @@ bool placement_choose_stripe (core_t *core, shard_placement_t *request)
     const chunk_code_t *code = &request->found->code;
 
     request->most = code->m;
-    request->optional = request->strict = true;
+    request->splits = request->strict = true;
     for (uint32_t i = 0; i < code->k + code->m; i++)
         if (!placement_choose_shard (core, request, i))
             return false;

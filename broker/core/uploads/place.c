@@ -362,6 +362,11 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
                 core_alarm (core, TIMER_PLACE, slow_until);
                 return wait (core, pin, session, false);
             }
+            if (policy_enough (core, policy,
+                               total + members_freeing (core, pin->length))) {
+                core_alarm (core, TIMER_PLACE, core->now + CONGESTED_DELAY);
+                return wait (core, pin, session, false);
+            }
             /* Report a lack of space if the full workers would have sufficed. */
             bool full = placement.full ||
                         policy_enough (core, policy, total + members_full (core));

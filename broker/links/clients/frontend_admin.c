@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Dispatches Admin requests, and handles the drain, undrain and removal of workers,
+/* Dispatches Admin requests, and handles the drain, maintenance and removal of workers,
  * format upgrades, and the resumption of repair. All but the last of these become log
  * entries. This code runs on the reactor thread. */
 
@@ -11,9 +11,11 @@
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
 #include "msgs/check.h"
+#include "msgs/features.h"
 #include "msgs/level.h"
 
-#define NAME_MAX_LEN 63
+#define NAME_MAX_LEN    63
+#define MAINTENANCE_MAX (7 * 24 * 3600 * SEC)
 
 /* --- workers --- */
 
@@ -21,8 +23,9 @@ static const char *in_use_reason (int state)
 {
     switch (state) {
     case WORKER_DEAD:
-        return "data still depends on this worker: wait for the repair to finish, or "
-               "use --force to give up the chunks that have no other replica";
+        return "data still depends on this worker: wait for the repair to finish "
+               "('dfs-client admin repair resume' ends the wait after a clean stop), "
+               "or use --force to give up the chunks that have no other replica";
     case WORKER_DRAINING:
         return "data still depends on this worker: wait for the drain to finish";
     default:
@@ -63,6 +66,25 @@ int frontend_worker_remove_checked (links_t *self, job_t *job,
     return propose_worker (self, job, &member);
 }
 
+static int set_maintenance (links_t *self, job_t *job, Dfs__Member member)
+{
+    const uint64_t duration = job->env->admin->duration_ns;
+    Dfs__OpMemberSet set = DFS__OP_MEMBER_SET__INIT;
+
+    if (self->level < FEATURE_MAINTENANCE)
+        return fail (
+            &job->err, DFS_EVERSION,
+            "maintenance needs format level %d: run 'dfs-client admin upgrade'",
+            FEATURE_MAINTENANCE);
+    if (duration > MAINTENANCE_MAX)
+        return fail (&job->err, DFS_EINVAL, "maintenance may last at most 7 days");
+    set.member = &member;
+    message_set (&set, maintenance_ns, duration);
+    log_info ("admin_maintenance", "name=%s seconds=%llu", member.name,
+              (unsigned long long)(duration / SEC));
+    return pending_propose_internal (self, &set.base, job, true);
+}
+
 static int set_worker (links_t *self, job_t *job)
 {
     const Dfs__Admin *request = job->env->admin;
@@ -84,6 +106,8 @@ static int set_worker (links_t *self, job_t *job)
         reads_request_totals (self, job, found->id);
         return DFS_OK;
     }
+    if (request->action == DFS__ADMIN_ACTION__ADMIN_MAINTENANCE)
+        return set_maintenance (self, job, *found);
     member = *found;
     message_set (&member, draining, request->action == DFS__ADMIN_ACTION__ADMIN_DRAIN);
     return member.draining == found->draining ? reply_admin_done (self, job)
@@ -120,6 +144,7 @@ static frontend_admin_f *const actions[] = {
     [DFS__ADMIN_ACTION__ADMIN_DRAIN] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_UNDRAIN] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_REMOVE] = set_worker,
+    [DFS__ADMIN_ACTION__ADMIN_MAINTENANCE] = set_worker,
     [DFS__ADMIN_ACTION__ADMIN_REPAIR_RESUME] = resume_repair,
     [DFS__ADMIN_ACTION__ADMIN_POLICIES] = frontend_policy_list,
     [DFS__ADMIN_ACTION__ADMIN_POLICY_SET] = frontend_policy_set,

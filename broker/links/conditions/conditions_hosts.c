@@ -1,71 +1,95 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Checks that the cluster could lose any one host. */
+/* Checks that the cluster could lose any one host or other failure domain. */
+
+#include <string.h>
 
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/membership/registry.h"
 
+/* The kinds of failure domains. The levels of the locations have the numbers from 0. */
+enum { BY_WORKER = -2, BY_HOST = -1 };
+
 /* The sums of the running workers that have disks. */
-typedef struct host_space {
-    const core_member_t *first;
-    uint64_t stored, free;
-    uint32_t workers; /* that are not draining */
-} host_space_t;
+typedef struct domain_space {
+    const char *name;
+    size_t name_len;
+    uint64_t stored, free; /* FREE ends at the fill limit */
+    uint32_t workers;      /* that are not draining */
+} domain_space_t;
 
 static bool has_disks (const core_worker_status_t *w)
 {
     return !w->member.bucket && w->state != WORKER_DEAD;
 }
 
-static void add_worker (host_space_t *sum, const core_worker_status_t *w)
+static void add_worker (domain_space_t *sum, const core_worker_status_t *w)
 {
-    const event_heartbeat_t *beat = &w->beat;
-
-    if (!sum->first)
-        sum->first = &w->member;
-    /* Repair does not copy quarantined replicas, which the usage rows omit. */
-    for (uint32_t tier = 0; tier < DISK_CLASSES; tier++)
-        for (uint32_t form = 0; form < FORMS; form++)
-            sum->stored += beat->usage.forms[tier][form].stored_bytes;
-    sum->stored += beat->has_usage ? 0 : beat->used;
+    sum->stored += w->stored;
     if (w->member.draining)
         return;
     sum->workers++;
-    sum->free += beat->capacity > beat->used ? beat->capacity - beat->used : 0;
+    sum->free += w->repair_space;
 }
 
-/* On a single host, each worker stands for a host. If too few workers would remain,
- * repair could not use any space, so that loss is not considered. */
-static void check_space (const mail_totals_t *mail, bool single_host,
-                         condition_list_t *list)
+/* Names the domain of W of that KIND in OUT, and returns a number that identifies it.
+ */
+static uint64_t find_domain (const core_worker_status_t *w, int kind,
+                             domain_space_t *out)
 {
-    map_t *hosts = map_new (0);
-    host_space_t all = {0}, *host, *largest = NULL;
+    const char *location = w->member.location;
+
+    if (kind < 0) {
+        out->name = kind == BY_HOST ? w->member.host : w->member.name;
+        out->name_len = strlen (out->name);
+        return kind == BY_HOST ? w->host : w->member.id;
+    }
+    out->name = location;
+    out->name_len = strcspn (location, "/");
+    for (int level = 0; level < kind && location[out->name_len]; level++)
+        out->name_len += 1 + strcspn (location + out->name_len + 1, "/");
+    return map_hash_bytes (location, out->name_len);
+}
+
+/* Reports the largest domain of that KIND if repair could not replace it, and returns
+ * whether it did. If too few workers would remain, repair could not use any space, so
+ * that loss is not considered. */
+static bool check_space (const mail_totals_t *mail, int kind, condition_list_t *list)
+{
+    map_t *domains = map_new (0);
+    domain_space_t all = {0}, *domain, *largest = NULL;
     char needed[32], left[32];
 
     for (size_t i = 0; i < mail->n_workers; i++) {
         const core_worker_status_t *w = &mail->workers[i];
-        const uint64_t key = single_host ? w->member.id : w->host;
+        domain_space_t named = {0};
+        const uint64_t key = find_domain (w, kind, &named);
 
         if (!has_disks (w))
             continue;
-        if (!(host = map_get (hosts, key)))
-            map_put (hosts, key, host = arena_need (list->arena, sizeof *host));
-        add_worker (host, w);
+        if (!(domain = map_get (domains, key))) {
+            map_put (domains, key, domain = arena_need (list->arena, sizeof *domain));
+            *domain = named;
+        }
+        add_worker (domain, w);
         add_worker (&all, w);
     }
-    for (size_t at = 0; (host = map_next (hosts, &at));)
-        if (all.workers - host->workers >= mail->core.replicas &&
-            (!largest || host->stored + host->free > largest->stored + largest->free))
-            largest = host;
-    /* The largest host changes with the load, so it is not an object. */
-    if (largest && largest->stored > all.free - largest->free)
-        condition_add (list, COND_NO_SPACE_FOR_REPAIR, NULL,
-                       "if %s failed, repair would need %s, but the other workers have "
-                       "only %s free",
-                       single_host ? largest->first->name : largest->first->host,
-                       units_format_size (needed, sizeof needed, largest->stored),
-                       units_format_size (left, sizeof left, all.free - largest->free));
-    map_destroy (&hosts, NULL);
+    for (size_t at = 0; (domain = map_next (domains, &at));)
+        if (all.workers - domain->workers >= mail->core.replicas &&
+            (!largest ||
+             domain->stored + domain->free > largest->stored + largest->free))
+            largest = domain;
+    map_destroy (&domains, NULL);
+    if (!largest || largest->stored <= all.free - largest->free)
+        return false;
+    /* The largest domain changes with the load, so it is not an object. */
+    condition_add (list, COND_NO_SPACE_FOR_REPAIR, NULL,
+                   "if %.*s failed, repair would need %s, but the other workers have "
+                   "only %s free below %u %% of their capacity",
+                   (int)largest->name_len, largest->name,
+                   units_format_size (needed, sizeof needed, largest->stored),
+                   units_format_size (left, sizeof left, all.free - largest->free),
+                   mail->core.max_fill_percent);
+    return true;
 }
 
 /* Returns a worker on the host that has all disks, or NULL if there is no such host. */
@@ -97,7 +121,10 @@ void conditions_hosts (links_t *links, const mail_totals_t *mail,
                        "some files are unreadable: all workers have been removed");
     if (mail->core.replicas < 2)
         return;
-    check_space (mail, only != NULL, list);
+    /* On a single host, each worker stands for a host. */
+    bool reported = check_space (mail, only ? BY_WORKER : BY_HOST, list);
+    for (int level = 0; level < CORE_DOMAIN_LEVELS && !reported; level++)
+        reported = check_space (mail, level, list);
     /* A cluster on a single machine is a trial. */
     for (size_t i = 0; only && i < cluster->n_brokers; i++)
         if (core_host_hash (cluster->brokers[i].host) != only->host)

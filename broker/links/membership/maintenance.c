@@ -233,6 +233,7 @@ static void report_member (links_t *links, const Dfs__Member *m)
     out->removed = m->removed;
     out->draining = m->draining;
     out->bucket = m->bucket;
+    out->maintenance_until = m->maintenance_until_ns;
     links_step (links, &event);
 }
 

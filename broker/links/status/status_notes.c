@@ -24,16 +24,34 @@ static void status_add_note (links_t *self, Dfs__ClusterStatusReply *out, char *
         links_add (self, out, notes, text);
 }
 
+/* Formats NS, rounded up to minutes or, in the last minute, to seconds. */
+static const char *time_left (char *text, size_t size, uint64_t ns)
+{
+    const uint64_t unit = ns > 60 * SEC ? 60 * SEC : SEC;
+
+    return units_format_duration (text, size, (ns + unit - 1) / unit * unit);
+}
+
 static void note_worker (links_t *self, const mail_totals_t *mail,
                          Dfs__ClusterStatusReply *out, size_t i)
 {
     const Dfs__WorkerStatus *w = out->workers[i];
+    char left[32];
 
     if (w->damped_ns > 0)
         status_note (self, out,
                      "%s is flapping (it dropped out and returned %u times): it gets "
                      "no new chunks for %" PRIu64 " s",
                      w->name, w->flaps, (uint64_t)(w->damped_ns / SEC + 1));
+    if (mail->workers[i].maintenance_ns > 0)
+        status_note (self, out, "%s is in maintenance for another %s", w->name,
+                     time_left (left, sizeof left, mail->workers[i].maintenance_ns));
+    else if (mail->workers[i].awaited_ns > 0)
+        status_note (self, out,
+                     "%s was stopped, and repair waits another %s for it (to repair "
+                     "now, run 'dfs-client admin repair resume')",
+                     w->name,
+                     time_left (left, sizeof left, mail->workers[i].awaited_ns));
     if (w->drained)
         status_note (self, out, "%s is drained and can be removed", w->name);
     else if (strcmp (w->state, "draining") == 0)

@@ -197,6 +197,9 @@ static int audit_member_set (op_t *op, const Dfs__OpMemberSet *set, dfs_error_t 
 {
     const Dfs__Member *m = set->member;
 
+    if (set->has_maintenance_ns)
+        return RECORD (REASON_AUDIT_MAINTENANCE, m->name,
+                       reason_if (set->maintenance_ns > 0, set->maintenance_ns));
     return RECORD (REASON_AUDIT_NODE, m->role == DFS__MEMBER_ROLE__MEMBER_WORKER,
                    m->name, m->removed, m->draining);
 }

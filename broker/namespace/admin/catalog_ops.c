@@ -181,7 +181,13 @@ int op_member_set (op_t *op, const Dfs__OpMemberSet *request, dfs_error_t *err)
     }
     if (!known && n >= MEMBERS_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_NODE_LIMIT);
-    return catalog_write (op, T_MEMBER, member->id, &member->base, err);
+    Dfs__Member next = *member;
+    if (request->has_maintenance_ns) {
+        next.has_maintenance_until_ns = request->maintenance_ns > 0;
+        next.maintenance_until_ns =
+            request->maintenance_ns > 0 ? op->time + request->maintenance_ns : 0;
+    }
+    return catalog_write (op, T_MEMBER, member->id, &next.base, err);
 }
 
 int op_user_set (op_t *op, const Dfs__OpUserSet *request, dfs_error_t *err)

@@ -13,7 +13,9 @@
 #include "client/cli/admin/admin_backup.h"
 #include "client/cli/admin/admin_commands.h"
 #include "client/cli/admin/admin_health.h"
+#include "client/cli/admin/admin_maintenance.h"
 #include "client/cli/admin/admin_reclaim.h"
+#include "client/cli/admin/policy_space.h"
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/admin/preview.h"
 #include "client/cli/history/retention.h"
@@ -309,9 +311,12 @@ static int do_assign (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     for (int i = 1; i < n; i++) {
         char *path = path_remote (operands[i]);
         dfs_error_t err = {0};
+        int rc = path_check (dfs, operands[i], path, true, &err);
+        if (rc >= 0)
+            policy_space_check_assign (dfs, path, &policy, wish->recursive);
         tool_worst (
             &status,
-            path_check (dfs, operands[i], path, true, &err) < 0 ? tool_fail (path, &err)
+            rc < 0          ? tool_fail (path, &err)
             : wish->dry_run ? preview_assign (dfs, path, &policy, wish->recursive)
                             : admin_assign (dfs, path, policy.id, wish->recursive));
         free (path);
@@ -446,6 +451,9 @@ int verb_admin (int argc, char **argv)
     }
     if (strcmp (argv[optind], "health") == 0)
         return admin_health (argv + optind + 1, argc - optind - 1, wish.people.for_ns);
+    if (strcmp (argv[optind], "maintenance") == 0)
+        return admin_maintenance (argv + optind + 1, argc - optind - 1,
+                                  wish.people.for_ns);
     if (strcmp (argv[optind], "audit") == 0)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)

@@ -4,6 +4,7 @@
 #include "client/cli/admin/admin_commands.h"
 
 #include "client/cli/admin/admin_health.h"
+#include "client/cli/admin/admin_maintenance.h"
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/history/retention.h"
 
@@ -69,8 +70,9 @@ static const tool_verb_t node_commands[] = {
      .args = "",
      .help = "resume repair after it was paused",
      .description = "Resume repair immediately. The cluster pauses repair when many "
-                    "workers become unreachable at once, to give them time to return. "
-                    "Run this command if they will not return soon.",
+                    "workers become unreachable at once, and waits for workers that "
+                    "were stopped cleanly. Run this command if they will not return "
+                    "soon. It does not end maintenance.",
      .examples = "dfs-client admin repair resume\n"},
     {.name = "brokers",
      .args = "",
@@ -434,6 +436,7 @@ static const tool_verb_t backup_commands[] = {
 
 const tool_topic_t admin_topics[] = {
     {"Workers and brokers", "dfs-client-admin(1)", node_commands},
+    {"Maintenance", "dfs-client-admin(1)", admin_maintenance_commands},
     {"Health", "dfs-client-admin(1)", admin_health_commands},
     {"Policies", "dfs-client-admin(1)", policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},

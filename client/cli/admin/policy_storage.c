@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "client/cli/admin/policy_space.h"
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/admin/preview.h"
 #include "client/cli/history/retention.h"
@@ -139,6 +140,7 @@ int storage_set_policy (dfs_t *dfs, const dfs_policy_t *policy, unsigned changes
                      verdict.text);
     if (verdict.unenforced) /* these brokers cannot store an acceptance */
         named &= ~(unsigned)DFS_POLICY_ACCEPT_LOWER_TOLERANCE;
+    policy_space_check_set (dfs, policy, &storage);
     if (dry_run)
         preview_storage (&before, &storage);
     else if (dfs_policy_update (dfs, policy, named ? &storage : NULL, changes | named,

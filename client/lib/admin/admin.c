@@ -65,17 +65,35 @@ static int ask (dfs_t *dfs, Dfs__Admin *body, answer_t *answer, dfs_error_t *err
     return rc;
 }
 
-static int ask_worker (dfs_t *dfs, Dfs__AdminAction action, const char *worker,
-                       dfs_error_t *err)
+static int ask_about_worker (dfs_t *dfs, Dfs__Admin body, const char *worker,
+                             dfs_error_t *err)
 {
-    Dfs__Admin body = DFS__ADMIN__INIT;
     char name[64];
 
     if (!worker || snprintf (name, sizeof name, "%s", worker) >= (int)sizeof name)
         return fail (err, DFS_EINVAL, "the worker name is missing or too long");
-    body.action = action;
     body.worker = name;
     return ask (dfs, &body, NULL, err);
+}
+
+static int ask_worker (dfs_t *dfs, Dfs__AdminAction action, const char *worker,
+                       dfs_error_t *err)
+{
+    Dfs__Admin body = DFS__ADMIN__INIT;
+
+    body.action = action;
+    return ask_about_worker (dfs, body, worker, err);
+}
+
+int dfs_worker_maintenance (dfs_t *dfs, const char *worker, uint64_t duration_ns,
+                            dfs_error_t *err)
+{
+    Dfs__Admin body = DFS__ADMIN__INIT;
+
+    body.action = DFS__ADMIN_ACTION__ADMIN_MAINTENANCE;
+    body.has_duration_ns = true;
+    body.duration_ns = duration_ns;
+    return ask_about_worker (dfs, body, worker, err);
 }
 
 int dfs_worker_drain (dfs_t *dfs, const char *worker, bool drain, dfs_error_t *err)

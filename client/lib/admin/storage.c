@@ -48,20 +48,21 @@ static void read_usage (Dfs__FormUsage *const *rows, size_t n,
 
 static void read_cluster (const Dfs__ClusterStatusReply *reply, dfs_storage_t *storage)
 {
-    *storage = (dfs_storage_t){.bytes_moved_down = reply->bytes_moved_down,
-                               .bytes_moved_up = reply->bytes_moved_up,
-                               /* An older broker counts no worker. */
-                               .workers_uncounted = reply->has_workers_uncounted
-                                                        ? reply->workers_uncounted
-                                                        : reply->n_workers,
-                               .coding = {reply->coding_queued, reply->coding_running,
-                                          reply->coding_done, reply->coding_bytes},
-                               .bucket = {reply->bucket_queued, reply->bucket_running,
-                                          reply->bucket_done, reply->bucket_bytes},
-                               .coding_no_domains = reply->coding_no_domains,
-                               .coding_no_space = reply->coding_no_room,
-                               .bucket_blocked = reply->bucket_blocked,
-                               .stripes_degraded = reply->stripes_degraded};
+    *storage = (dfs_storage_t){
+        .bytes_moved_down = reply->bytes_moved_down,
+        .bytes_moved_up = reply->bytes_moved_up,
+        /* An older broker counts no worker. */
+        .workers_uncounted =
+            reply->has_workers_uncounted ? reply->workers_uncounted : reply->n_workers,
+        .coding = {reply->coding_queued, reply->coding_running, reply->coding_done,
+                   reply->coding_bytes},
+        .bucket = {reply->bucket_queued, reply->bucket_running, reply->bucket_done,
+                   reply->bucket_bytes},
+        .coding_no_domains = reply->coding_no_domains,
+        .coding_no_space = reply->coding_no_room,
+        .bucket_blocked = reply->bucket_blocked,
+        .stripes_degraded = reply->stripes_degraded,
+        .repair_space = reply->has_repair_space ? reply->repair_space : UINT64_MAX};
     read_usage (reply->usage, reply->n_usage, storage->usage);
 }
 

@@ -104,6 +104,43 @@ void test_left_over (void **state)
     }
 }
 
+/* A worker is dead during an election, and the new leader's table may lack some of its
+ * replicas. The others are reclaimed and trimmed, but all records stay until it
+ * returns. */
+void test_dead_worker (void **state)
+{
+    uint64_t dropped = 0;
+
+    (void)state;
+    FOR_SEEDS (12)
+    {
+        world_config_t config = reclaim_config (seed);
+        world_t *world = world_new (&config);
+
+        world_run (world, 2 * SEC + rng_below (world_rng (world), 6 * SEC));
+        world_down (world, 0, (enum world_down) (seed % 3));
+        world_new_leader (world, seed % 2 * SEC);
+        const world_stats_t before = *world_stats (world);
+
+        world_finish (world, 90 * SEC);
+        world_down (world, 1, DOWN_KILLED); /* its return makes a surplus */
+        world_run (world, world_now (world) + 10 * SEC);
+        world_up (world, 1, BACK_WHOLE);
+        world_run (world, world_now (world) + 60 * SEC);
+        EXPECT (world_live_are_lean (world));
+        EXPECT (world_stats (world)->forgotten == before.forgotten);
+        dropped += world_stats (world)->dropped - before.dropped;
+        world_assert_copies (world, config.replicas);
+
+        world_up (world, 0, seed % 2 ? BACK_WHOLE : BACK_TRIMMED);
+        reclaim_settle (world, config.replicas);
+        EXPECT (world_stats (world)->forgotten > before.forgotten);
+        EXPECT (world_stats (world)->holds == 0);
+        world_destroy (&world);
+    }
+    EXPECT (dropped > 0);
+}
+
 /* A worker that returns after its copies were made elsewhere: one of each goes. */
 void test_trim (void **state)
 {

@@ -47,6 +47,7 @@ static void test_planted (void **state)
         [BUG_PASSED_OVER] = test_storm,
         [BUG_PAGE_MISSING] = test_listings,
         [BUG_SHORT_LIMIT] = test_reclaim,
+        [BUG_FORGET_EARLY] = test_dead_worker,
     };
 
     (void)state;
@@ -75,7 +76,8 @@ int main (void)
         cmocka_unit_test (test_trim),      cmocka_unit_test (test_policy),
         cmocka_unit_test (test_rebalance), cmocka_unit_test (test_storm),
         cmocka_unit_test (test_stale),     cmocka_unit_test (test_disks_of_uploads),
-        cmocka_unit_test (test_listings),  cmocka_unit_test (test_planted),
+        cmocka_unit_test (test_listings),  cmocka_unit_test (test_dead_worker),
+        cmocka_unit_test (test_planted),
     };
 
     core_planted = (int)cases_number ("SIM_BUG", 0);

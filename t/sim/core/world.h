@@ -115,6 +115,8 @@ void world_resume (world_t *self);
  * for.
  */
 bool world_is_lean (world_t *self);
+/* Works like world_is_lean for the recorded chunks on the workers that are up. */
+bool world_live_are_lean (world_t *self);
 void world_assert_lean (world_t *self);
 /* How far the fullest or emptiest worker is from the mean, in thousandths. */
 uint64_t world_unevenness (world_t *self);

@@ -395,6 +395,20 @@ bool world_is_lean (world_t *self)
     return true;
 }
 
+bool world_live_are_lean (world_t *self)
+{
+    for (size_t i = 0; i < self->n_chunks; i++) {
+        const sim_chunk_t *chunk = &self->chunks[i];
+        size_t n = 0;
+
+        for (size_t w = 0; w < self->config.workers; w++)
+            n += chunk->stored[w] && self->workers[w].up;
+        if (chunk->recorded && n > (chunk->refs > 0 ? self->config.replicas : 0))
+            return false;
+    }
+    return true;
+}
+
 /* What is not as it should be, for a person. */
 static void tell_surplus (const world_t *self)
 {

@@ -87,6 +87,15 @@ int dfs_reclaim_explain (dfs_t *dfs, const char *const *ids, size_t n,
     return 0;
 }
 
+int dfs_worker_maintenance (dfs_t *dfs, const char *worker, uint64_t duration_ns,
+                            dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("maintenance %s %llu", worker, (unsigned long long)duration_ns);
+    return 0;
+}
+
 int dfs_repair_resume (dfs_t *dfs, dfs_error_t *err)
 {
     (void)dfs;

@@ -42,8 +42,8 @@ static uint64_t moves_in (unsigned seconds, bool ask, bool clients)
     return moves;
 }
 
-/* 2 MiB/s for each worker by itself, an eighth of that beside clients; at once what may
- * be in the air when somebody asks for it. */
+/* At first 2 MiB/s for each worker, and an eighth of that while clients are busy. A
+ * requested run is not paced. */
 static void test_pace (void **state)
 {
     (void)state;
@@ -51,6 +51,31 @@ static void test_pace (void **state)
     assert_in_range (moves_in (4, false, true), 1, 1);
     assert_true (moves_in (2, true, false) > 8);
     assert_true (moves_in (2, true, true) > 8);
+}
+
+/* Returns the moves that start in 7 seconds at this UTILIZATION of the disks. */
+static uint64_t moves_at (uint32_t utilization)
+{
+    cluster_core_t c;
+
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    cluster_know_many (&c, 1, 300, MIB, 2, 1 << 1 | 1 << 2);
+    c.disk_permille = utilization;
+    lead (&c, 50 * GIB, 50 * GIB, 0);
+    cluster_pass (&c, 7 * SEC, ALL);
+    const uint64_t moves = cluster_status (&c).rebalance_moves;
+
+    cluster_free (&c);
+    return moves;
+}
+
+/* The least pace is 6 MiB/s, and at most 64 moves are in flight. */
+static void test_utilization (void **state)
+{
+    (void)state;
+    assert_int_equal (moves_at (100), 64);
+    assert_in_range (moves_at (500), 42, 63);
+    assert_in_range (moves_at (950), 30, 40);
 }
 
 static size_t said (const cluster_core_t *c)
@@ -172,6 +197,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_pace),
+        cmocka_unit_test (test_utilization),
         cmocka_unit_test (test_stuck),
         cmocka_unit_test (test_deleted_while_queued),
         cmocka_unit_test (test_lost_until_deleted),

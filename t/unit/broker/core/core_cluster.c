@@ -248,7 +248,7 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
 static void quiet_step (cluster_core_t *self, event_t event)
 {
     event.now = self->now;
-    event.log_time = 1000000 * SEC + self->now;
+    event.log_time = cluster_log_time (self);
     event.log_index = self->index;
     core_step (self->core, &event, self->actions);
 }
@@ -260,13 +260,15 @@ void cluster_step (cluster_core_t *self, event_t event)
     quiet_step (self, event);
 }
 
-static event_t beat_event (uint32_t id)
+static event_t beat_event (const cluster_core_t *self, uint32_t id)
 {
     event_t event = {.type = EVENT_HEARTBEAT};
 
     event.u.heartbeat.worker = id;
     event.u.heartbeat.incarnation = id + 1000;
     event.u.heartbeat.capacity = 100 * GIB;
+    event.u.heartbeat.used = self->used[id];
+    event.u.heartbeat.disk_permille = self->disk_permille;
     return event;
 }
 
@@ -286,7 +288,7 @@ void cluster_pass (cluster_core_t *self, uint64_t after, uint64_t alive)
             self->now = beat;
             for (uint32_t id = 1; id <= self->workers; id++)
                 if (alive >> id & 1)
-                    quiet_step (self, beat_event (id));
+                    quiet_step (self, beat_event (self, id));
             beat += 500 * MS;
         } else {
             self->now = wake;
@@ -339,7 +341,7 @@ void cluster_join (cluster_core_t *self, uint32_t id, uint64_t capacity)
 void cluster_beat (cluster_core_t *self, uint32_t id, int condition, uint64_t used,
                    uint64_t queued)
 {
-    event_t event = beat_event (id);
+    event_t event = beat_event (self, id);
 
     event.u.heartbeat.condition = condition;
     event.u.heartbeat.used = used;
@@ -347,11 +349,11 @@ void cluster_beat (cluster_core_t *self, uint32_t id, int condition, uint64_t us
     cluster_step (self, event);
 }
 
-void cluster_stop (cluster_core_t *self, uint32_t id, uint64_t away)
+void cluster_stop (cluster_core_t *self, uint32_t id)
 {
-    event_t event = beat_event (id);
+    event_t event = beat_event (self, id);
 
-    event.u.heartbeat.away_ns = away;
+    event.u.heartbeat.away_ns = 60 * SEC;
     cluster_step (self, event);
     cluster_closed (self, id);
 }

@@ -29,6 +29,8 @@ typedef struct cluster_core {
     size_t n_lists[3];
     bool held;
     uint64_t bytes[65]; /* by worker */
+    uint64_t used[65];  /* what their heartbeats report */
+    uint32_t disk_permille; /* likewise, for all workers */
     size_t failures;    /* so many of the next pages of keys cannot be read */
     int refuse;         /* what workers report is not taken, because of that */
     uint64_t forgotten; /* bits of workers of whose changes nothing is known */
@@ -46,6 +48,10 @@ typedef struct cluster_core {
  * REPLICAS and MIN, session 1 open. LOCATIONS may be NULL: each is a domain. */
 void cluster_make (cluster_core_t *self, const core_config_t *config, size_t n,
                    uint32_t replicas, uint32_t min, const char *const *locations);
+static inline uint64_t cluster_log_time (const cluster_core_t *self)
+{
+    return 1000000 * SEC + self->now;
+}
 void cluster_free (cluster_core_t *self);
 /* One step; forgets the actions of the one before. */
 void cluster_step (cluster_core_t *self, event_t event);
@@ -69,8 +75,8 @@ void cluster_join (cluster_core_t *self, uint32_t id, uint64_t capacity);
 void cluster_beat (cluster_core_t *self, uint32_t id, int condition, uint64_t used,
                    uint64_t queued);
 void cluster_closed (cluster_core_t *self, uint32_t id);
-/* It is told to stop: it says so, and that it is back after AWAY, and closes. */
-void cluster_stop (cluster_core_t *self, uint32_t id, uint64_t away);
+/* Worker ID announces a clean stop, and closes its connection. */
+void cluster_stop (cluster_core_t *self, uint32_t id);
 int cluster_state (const cluster_core_t *self, uint32_t id);
 
 copykey_t cluster_key (uint64_t number);

@@ -355,6 +355,74 @@ static void test_away (void **state)
     cluster_free (&c);
 }
 
+/* Worker 3 is dead during an election. The replicas of the others are dropped, and the
+ * records then cost nothing, although the first drop never takes effect and another
+ * worker restarts. They are removed with the worker. */
+static void test_dead_at_election (void **state)
+{
+    static reclaim_row_t rows[CONDEMNED];
+    const core_config_t config = {
+        .seed = 1, .upload_timeout_ns = SEC, .reclaim_grace_ns = 4 * SEC};
+    size_t made[PROPOSE_HOLD + 1];
+    core_chunk_t *chunks[CONDEMNED];
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, &config, 4, 2, 2, NULL);
+    cluster_pass (&c, 10 * SEC, ALL & ~8ULL);
+    for (uint64_t i = 0; i < CONDEMNED; i++) {
+        chunks[i] = cluster_know (&c, i, 100, 0, 0, 1 << 1 | (i % 2) << 3);
+        chunks[i]->recorded = true;
+        chunks[i]->condemned = 60 + i;
+        rows[i] =
+            (reclaim_row_t){.key = chunks[i]->key, .index = 60 + i, .time_ns = SEC};
+    }
+    c.lists[LIST_CONDEMNED] = rows;
+    c.n_lists[LIST_CONDEMNED] = CONDEMNED;
+    lead (&c, NULL, 0);
+    rounds (&c, 8 * SEC, ALL & ~8ULL, made);
+    assert_false (cluster_status (&c).reclaim_waits);
+    assert_true (made[PROPOSE_DROP] >= CONDEMNED);
+
+    for (uint64_t i = 1; i < CONDEMNED; i++)
+        cluster_change (&c, 1, CHANGE_GONE, i, 100);
+    rounds (&c, 3 * SEC, ALL & ~8ULL, made);
+    cluster_closed (&c, 2);
+    cluster_join (&c, 2, 0);
+    assert_int_equal (rounds (&c, 20 * SEC, ALL & ~8ULL, made), 0);
+    assert_in_range (made[PROPOSE_DROP], 19, 21);
+    assert_int_equal (made[PROPOSE_FORGET], 0);
+
+    cluster_member (&c, 3, NULL, false, true);
+    rounds (&c, 3 * SEC, ALL & ~8ULL, made);
+    assert_true (made[PROPOSE_FORGET] >= CONDEMNED - 1);
+    cluster_free (&c);
+}
+
+/* Each new drop would make the walk read those of a dead worker again. */
+static void test_drops_of_dead_worker (void **state)
+{
+    enum { WAITING = 2000, ADDED = 100 };
+    static reclaim_row_t rows[WAITING];
+    const reclaim_effect_t drop = {.kind = EFFECT_DROP, .worker = 1};
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    for (uint64_t i = 0; i < WAITING; i++)
+        rows[i] = (reclaim_row_t){.key = cluster_key (i), .index = i, .worker = 3};
+    cluster_closed (&c, 3);
+    lead (&c, rows, WAITING);
+    cluster_pass (&c, 6 * SEC, 6);
+    c.rows = 0;
+    for (int i = 0; i < ADDED; i++) {
+        cluster_step (&c, (event_t){.type = EVENT_EFFECTS, .u.effects = {&drop, 1}});
+        cluster_pass (&c, 100 * MS, 6);
+    }
+    assert_in_range (c.rows, WAITING, 2 * WAITING);
+    cluster_free (&c);
+}
+
 /* Chunks FIRST to FIRST + N - 1. */
 static void verify_ask (cluster_core_t *c, uint64_t *orders, uint64_t first, size_t n)
 {
@@ -481,6 +549,8 @@ int main (void)
         cmocka_unit_test (test_recount),
         cmocka_unit_test (test_wiped),
         cmocka_unit_test (test_away),
+        cmocka_unit_test (test_dead_at_election),
+        cmocka_unit_test (test_drops_of_dead_worker),
         cmocka_unit_test (test_condemned_while_stuck),
         cmocka_unit_test (test_freed_while_stuck),
         cmocka_unit_test (test_verify_leaving),

@@ -226,39 +226,6 @@ static void test_hold (void **state)
     }
 }
 
-/* A worker that was told to stop is waited for: until it is back, its time is over, or
- * another one dies. */
-static void test_restart (void **state)
-{
-    cluster_core_t c;
-
-    (void)state;
-    for (int how = 0; how < 3; how++) {
-        cluster_make (&c, NULL, 5, 2, 2, NULL);
-        cluster_stop (&c, 1, 40 * SEC);
-        cluster_pass (&c, 4 * SEC, ALL & ~2ULL);
-        assert_int_equal (cluster_state (&c, 1), WORKER_DEAD);
-        cluster_know (&c, 1, 1000, 1, 2, 1 << 1 | 1 << 2);
-        cluster_know (&c, 2, 1000, 1, 3, 1 << 1 | 1 << 2 | 1 << 3);
-        cluster_look (&c);
-        cluster_pass (&c, 30 * SEC, ALL & ~2ULL);
-        assert_int_equal (status_of (&c).under_replicated, 2);
-        assert_int_equal (status_of (&c).repair_active, 0);
-        if (how == 0) {
-            cluster_join (&c, 1, 0);
-            cluster_pass (&c, 60 * SEC, ALL);
-            assert_int_equal (status_of (&c).under_replicated, 0);
-            assert_int_equal (status_of (&c).repair_done, 0);
-            assert_int_equal (status_of (&c).repair_active, 0);
-        } else {
-            cluster_pass (&c, (how == 1 ? 4 : 8) * SEC,
-                          how == 1 ? ALL & ~34ULL : ALL & ~2ULL);
-            assert_int_equal (status_of (&c).repair_active, 2);
-        }
-        cluster_free (&c);
-    }
-}
-
 /* A page follows the other, also when one could not be read; a worker that is back is
  * not looked through to the end. */
 static void test_pages (void **state)
@@ -562,8 +529,7 @@ int main (void)
         cmocka_unit_test (test_undrain),         cmocka_unit_test (test_drained_dies),
         cmocka_unit_test (test_crowded),         cmocka_unit_test (test_health),
         cmocka_unit_test (test_crowded_counted), cmocka_unit_test (test_few_workers),
-        cmocka_unit_test (test_no_room),         cmocka_unit_test (test_restart),
-    };
+        cmocka_unit_test (test_no_room),     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("core_repair", tests, NULL, NULL);

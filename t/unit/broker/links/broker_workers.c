@@ -188,7 +188,7 @@ static void registration (void **state)
     await_state (client, "w1", "dead", NULL, 0);
     assert_false (rig_logged (rig, "worker_stops"));
     heartbeat (pulse->sock, id, clock_mono (), 60 * SEC);
-    rig_await_log (rig, "worker=w1 back_within=60s");
+    rig_await_log (rig, "worker=w1 back_within=900s");
     peer_destroy (&pulse);
     peer_destroy (&forger);
     peer_destroy (&client);
