@@ -62,6 +62,7 @@ SHELL_TESTS += \
 	t/3503-code-tolerance.t \
 	t/3502-code-space.t \
 	t/3160-offline.t \
+	t/3165-index-directory.t \
 	t/3170-slow.t \
 	t/3180-all-full.t \
 	t/3190-refusals.t \

@@ -18,13 +18,14 @@
 /* A disk that fails is no reason to leave the others alone: the first reason is told at
  * the end. What nobody can mean is not tried again. */
 static int on_each (const cluster_node_t *node,
-                    int (*run) (const char *dir, void *arg, dfs_error_t *err),
+                    int (*run) (const char *dir, const char *index_dir, void *arg,
+                                dfs_error_t *err),
                     void *arg, dfs_error_t *err)
 {
     int worst = DFS_OK;
     for (size_t i = 0; i < node->n_data && worst != DFS_EUSAGE; i++) {
         dfs_error_t why = {0};
-        int rc = run (node->data[i], arg, &why);
+        int rc = run (node->data[i], node->index, arg, &why);
         if (rc < 0 && worst < 0)
             log_error ("disk_left_out", "path=%s err=\"%s\"", node->data[i], why.text);
         else if (rc < 0)
@@ -33,8 +34,9 @@ static int on_each (const cluster_node_t *node,
     return worst;
 }
 
-static int dump (const char *dir, void *arg, dfs_error_t *err)
+static int dump (const char *dir, const char *index_dir, void *arg, dfs_error_t *err)
 {
+    (void)index_dir;
     (void)arg;
     return store_dump (dir, stdout, err);
 }
@@ -46,10 +48,11 @@ int offline_dump (const cluster_node_t *node, dfs_error_t *err)
     return on_each (node, dump, NULL, err);
 }
 
-static int rebuild_index (const char *dir, void *arg, dfs_error_t *err)
+static int rebuild_index (const char *dir, const char *index_dir, void *arg,
+                          dfs_error_t *err)
 {
     (void)arg;
-    return store_rebuild_index (dir, err);
+    return store_rebuild_index (dir, index_dir, err);
 }
 
 int offline_rebuild_index (const cluster_node_t *node, dfs_error_t *err)
@@ -66,10 +69,11 @@ int offline_take_over (const cluster_node_t *node, bool dry_run, dfs_error_t *er
     return bucket_take_over (node->data[0], &node->bucket, dry_run, stdout, err);
 }
 
-static int quarantine (const char *dir, void *arg, dfs_error_t *err)
+static int quarantine (const char *dir, const char *index_dir, void *arg,
+                       dfs_error_t *err)
 {
     (void)arg;
-    return store_quarantine (dir, stdout, err);
+    return store_quarantine (dir, index_dir, stdout, err);
 }
 
 int offline_quarantine (const cluster_node_t *node, dfs_error_t *err)
@@ -84,11 +88,12 @@ typedef struct wish {
     uint64_t total;
 } wish_t;
 
-static int take_back (const char *dir, void *arg, dfs_error_t *err)
+static int take_back (const char *dir, const char *index_dir, void *arg,
+                      dfs_error_t *err)
 {
     wish_t *wish = arg;
     uint64_t count;
-    int rc = store_take_back (dir, wish->chunk, &count, err);
+    int rc = store_take_back (dir, index_dir, wish->chunk, &count, err);
     wish->total += count;
     return rc;
 }

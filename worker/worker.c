@@ -192,6 +192,7 @@ static int start_store (void *ctx, dfs_error_t *err)
                              .capacity = node->capacity,
                              .classes = node->classes,
                              .n_dirs = node->n_data,
+                             .index_dir = node->index,
                              .node = node->name,
                              .memory_durability = self->cluster->memory_durability,
                              .grace = self->cluster->reclaim_grace_ns,

@@ -123,6 +123,7 @@ static const schema_key_t worker_keys[] = {
     {"data", SCHEMA_TEXT, offsetof (node_draft_t, data), NULL, 0, 0, NULL},
     {"capacity", SCHEMA_TEXT, offsetof (node_draft_t, capacity), NULL, 0, 0, NULL},
     {"class", SCHEMA_TEXT, offsetof (node_draft_t, classes), NULL, 0, 0, NULL},
+    {"index", SCHEMA_TEXT, offsetof (node_draft_t, node.index), NULL, 0, 0, NULL},
     {"location", SCHEMA_TEXT, offsetof (node_draft_t, node.location), NULL, 0, 0, NULL},
     {"stream-ports", SCHEMA_PORTS, offsetof (node_draft_t, streams), "0", 0, 0, NULL},
     {"metrics", SCHEMA_TEXT, offsetof (node_draft_t, node.metrics), NULL, 0, 0, NULL},
@@ -158,6 +159,7 @@ static void node_clear (cluster_node_t *node)
     free (node->name);
     free (node->host);
     free (node->bind);
+    free (node->index);
     free (node->location);
     free (node->metrics);
     cluster_clear_gateway (&node->gateway);
@@ -234,6 +236,7 @@ static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool 
     }
     if (draft.data && (cluster_read_disks (dir, draft.data, draft.capacity,
                                            draft.classes, &draft.node, &why) < 0 ||
+                       cluster_read_index (dir, &draft.node, &why) < 0 ||
                        cluster_read_bucket (dir, &draft.node, &why) < 0)) {
         zpl_fail (zpl, at->line, err, "%s: %s", at->name, why.text);
         goto out;

@@ -44,6 +44,7 @@ typedef struct cluster_node {
     uint64_t capacity[CLUSTER_DISKS]; /* 0: what the file system has */
     uint8_t classes[CLUSTER_DISKS];   /* enum disk_class */
     size_t n_data;
+    char *index; /* workers: absolute; NULL: each index is in its data directory */
     char *location;     /* workers: "dc1/rack1/host1", default "local/NAME" */
     char *metrics;      /* "HOST:PORT" of a broker's or worker's figures; NULL: none */
     uint16_t stream_lo; /* 0: the kernel picks */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Parses the keys of a node that have one item for each disk: data, capacity and class.
- * Any thread may call the function. A list never fills more than CLUSTER_DISKS slots.
- */
+ * It also checks the key index. Any thread may call the functions. A list never fills
+ * more than CLUSTER_DISKS slots. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,5 +111,34 @@ int cluster_read_disks (const char *dir, const char *data, const char *capacity,
         return fail (err, DFS_EINVAL,
                      "capacity: give either a single size or one size for each "
                      "directory in 'data'");
+    return 0;
+}
+
+int cluster_read_index (const char *dir, cluster_node_t *node, dfs_error_t *err)
+{
+    enum { INDEX_PATH_MAX = 255 };
+    char *given = node->index;
+
+    if (!given)
+        return 0;
+    if (!*given || strchr (given, ','))
+        return fail (err, DFS_EINVAL, "index: give one directory for all disks");
+    if (node->bucket.url)
+        return fail (err, DFS_EINVAL,
+                     "index: a worker with a bucket keeps its index in 'data'");
+    node->index = cluster_absolute (dir, given);
+    free (given);
+    if (strlen (node->index) > INDEX_PATH_MAX)
+        return fail (err, DFS_EINVAL, "index: the path is longer than %d bytes",
+                     INDEX_PATH_MAX);
+    for (size_t i = 0; i < node->n_data; i++) {
+        const size_t len = strlen (node->data[i]);
+
+        if (strncmp (node->index, node->data[i], len) == 0 &&
+            (node->index[len] == '/' || !node->index[len]))
+            return fail (err, DFS_EINVAL,
+                         "index: choose a directory outside the data directory %s",
+                         node->data[i]);
+    }
     return 0;
 }

@@ -22,6 +22,8 @@ int cluster_check (const zpl_t *zpl, const cluster_t *self, dfs_error_t *err);
  * NULL. Relative directories start at DIR. */
 int cluster_read_disks (const char *dir, const char *data, const char *capacity,
                         const char *classes, cluster_node_t *node, dfs_error_t *err);
+/* Checks the index directory of NODE, and makes it absolute. */
+int cluster_read_index (const char *dir, cluster_node_t *node, dfs_error_t *err);
 /* Checks the bucket keys of NODE, whose disks are read, and fills in their defaults.
  * Relative files start at DIR. */
 int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err);

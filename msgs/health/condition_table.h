@@ -148,6 +148,11 @@ X (DISK_MISSING, WARNING, BLOCKS, 0,
 X (DISK_INDEX_DAMAGED, WARNING, DEGRADES, 0,
    "The chunk index of a disk is damaged, or was deleted.",
    "Run 'dfs-cluster restart DIR NAME', which rebuilds the index from the volumes.")
+X (INDEX_DIRECTORY_FAULT, WARNING, NONE, 0,
+   "The index directory of a worker is full, or the worker could not move an index to "
+   "its configured place.",
+   "Mount the directory that the key index names, make it writable, and free space in "
+   "it. Then run 'dfs-cluster restart DIR NAME'.")
 X (DAMAGE_FOUND, WARNING, NONE, 0,
    "A scrub or a read has found damaged replicas on a disk in the last 7 days.",
    "Check the kernel log, and run 'dfs-client admin scrub NAME'. A scrub that finds no "

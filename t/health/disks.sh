@@ -22,6 +22,11 @@ second_disk () {
         mkdir disk/w1 && dfs-worker --node w1 --format "$PWD/c/../disk/w1" && launch
 }
 
+with_index_directory () {
+    mkdir ssd && configure --replicas 3 &&
+        sed -i "s|^\( *\)data = data/w1\$|&\n\1index = $PWD/ssd/w1|" c/cluster.cfg && launch
+}
+
 fill_disk () {
     test_must_fail dd if=/dev/zero of=disk/filler bs=1M
 }

@@ -114,6 +114,8 @@ row DISK_MISSING.gradual 'replicated' 'rm c/data/w1/volumes/*.vol && wait_until 
     'printed stop && printed replace "replace=replace --go"' object=w1
 row DISK_MISSING.unmounted 'second_disk' 'umount -l disk' 'mount -o loop disk.img disk' object=w1:2 needs=MOUNTS manual
 row DISK_INDEX_DAMAGED 'replicated' 'rm -r c/data/w1/index' 'printed restart' object=w1
+row INDEX_DIRECTORY_FAULT 'with_index_directory' 'mv ssd unmounted && dfs-cluster restart c w1' \
+    'mv unmounted ssd && printed restart' object=w1
 row DAMAGE_FOUND 'replicated' 'find_damage' 'printed scrub' object=w1
 row SCRUB_OVERDUE 'configure --replicas 3 && no_scrub && launch' 'age_scrub' 'printed scrub' object=w1
 

@@ -128,15 +128,17 @@ static int scrub_object (bucket_t *self, const row_t *row, dfs_error_t *err)
 
 /* Reads the live objects that were not verified SINCE, and those that the last listing
  * lacked if UNLISTED is set. It also reads the standby objects of chunks without a live
- * one. An object that cannot be read does not keep the others from being read. */
-static int scrub_rows (bucket_t *self, uint64_t since, bool unlisted, dfs_error_t *err)
+ * one. An object that cannot be read does not keep the others from being read. NEXT
+ * selects the rows. */
+static int scrub_rows (bucket_t *self, __typeof__ (ledger_next) *next, uint64_t since,
+                       bool unlisted, dfs_error_t *err)
 {
     uint32_t listing = ledger_summary (self->ledger).listing;
     int rc, failure = DFS_OK;
     row_t row, live;
 
-    for (rc = ledger_next (self->ledger, NULL, &row, err); rc == 1;
-         rc = ledger_next (self->ledger, &row.object, &row, err)) {
+    for (rc = next (self->ledger, NULL, &row, err); rc == 1;
+         rc = next (self->ledger, &row.object, &row, err)) {
         bool due =
             row.state == ROW_LIVE
                 ? row.verified_at < since || (unlisted && row.listing != listing)
@@ -161,7 +163,7 @@ static int compare_listing (bucket_t *self, uint64_t since, dfs_error_t *err)
     uint16_t today = bucket_today (self);
     int rc = bucket_list (self, err);
 
-    if (rc < 0 || (rc = scrub_rows (self, since, true, err)) < 0)
+    if (rc < 0 || (rc = scrub_rows (self, ledger_next, since, true, err)) < 0)
         return rc;
     ledger_summary_t *summary = ledger_begin (self->ledger);
     int days = today - summary->listed_day;
@@ -192,7 +194,7 @@ static int update_index (bucket_t *self, dfs_error_t *err)
         return rc;
     log_info ("bucket_indexed", "url=%s bytes=%" PRIu64, self->config.bucket->url,
               ledger_summary (self->ledger).bytes);
-    return scrub_rows (self, 0, true, err);
+    return scrub_rows (self, ledger_next, 0, true, err);
 }
 
 /* Reads the next object of the sample. Keys are digests, so their order is random.
@@ -273,10 +275,39 @@ static int run_pass (bucket_t *self, schedule_t *schedule, dfs_error_t *err)
     return DFS_OK;
 }
 
+/* Completes the list of standby rows if an older program has written some of them. */
+static int list_all_standby (bucket_t *self, dfs_error_t *err)
+{
+    const uint64_t expected = ledger_summary (self->ledger).standby;
+    uint64_t listed = 0;
+    row_t row, current;
+    int rc;
+
+    for (rc = ledger_next_standby (self->ledger, NULL, &row, err); rc == 1;
+         rc = ledger_next_standby (self->ledger, &row.object, &row, err))
+        listed++;
+    if (rc < 0 || listed >= expected || listed >= ledger_summary (self->ledger).standby)
+        return rc;
+    for (rc = ledger_next (self->ledger, NULL, &row, err);
+         rc == 1 && bucket_pause (self, 0);
+         rc = ledger_next (self->ledger, &row.object, &row, err)) {
+        if (row.state != ROW_STANDBY)
+            continue;
+        ledger_begin (self->ledger);
+        if (ledger_get (self->ledger, &row.object, &current))
+            ledger_put (self->ledger, &current);
+        if ((rc = ledger_commit (self->ledger, err)) < 0)
+            break;
+    }
+    return rc < 0 ? rc : DFS_OK;
+}
+
 static int revive_standby (bucket_t *self, schedule_t *schedule, dfs_error_t *err)
 {
-    int rc = scrub_rows (self, 0, false, err);
+    int rc = list_all_standby (self, err);
 
+    if (rc == DFS_OK)
+        rc = scrub_rows (self, ledger_next_standby, 0, false, err);
     if (rc == DFS_OK && schedule->standby_delay < LISTING_DAYS * DAY / 2)
         schedule->standby_delay *= 2;
     schedule->standby_at = clock_mono () + schedule->standby_delay;

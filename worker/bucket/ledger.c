@@ -21,6 +21,9 @@
 #define MAP_SIZE    (256 * GIB)
 #define SUMMARY_KEY "summary-1"
 
+/* The table STANDBY lists the keys of those rows. Release 0.3.0 does not maintain it.
+ */
+enum { STANDBY = INDEX_QUARANTINE + 1 };
 enum { ROW_KEY = COPYKEY_LEN + 8, VALUE_MAX = 512 };
 
 struct ledger {
@@ -40,7 +43,8 @@ struct ledger {
 static const char *const tables[] = {[INDEX_CHUNKS] = "objects",
                                      [INDEX_CHANGES] = "changes",
                                      [INDEX_META] = "meta",
-                                     [INDEX_QUARANTINE] = "quarantine"};
+                                     [INDEX_QUARANTINE] = "quarantine",
+                                     [STANDBY] = "standby"};
 
 /* Returns the failure WHY with a code that says nothing about a chunk. */
 static int index_failure (const dfs_error_t *why, dfs_error_t *err)
@@ -207,6 +211,48 @@ int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t 
     return rc < 0 ? index_failure (&why, err) : rc;
 }
 
+static int seek_standby (ledger_t *self, MDB_txn *txn, const object_t *after,
+                         row_t *row, dfs_error_t *err)
+{
+    uint8_t key[ROW_KEY + 1] = {0};
+    MDB_val k = {.mv_size = sizeof key, .mv_data = key}, v;
+    MDB_cursor_op op = after ? MDB_SET_RANGE : MDB_FIRST;
+    MDB_cursor *cursor;
+    int found = 0, rc = mdb_cursor_open (txn, kv_dbi (self->kv, STANDBY), &cursor);
+
+    if (rc != 0)
+        return kv_fail (err, rc, "read the standby objects");
+    if (after)
+        pack_key (after, key);
+    for (; found == 0 && (rc = mdb_cursor_get (cursor, &k, &v, op)) == 0;
+         op = MDB_NEXT) {
+        const void *value;
+        size_t len;
+
+        found = kv_get (self->kv, txn, INDEX_CHUNKS, k.mv_data, k.mv_size, &value, &len,
+                        err);
+        if (found == 1)
+            found = unpack_value (value, len, row, sizeof *row, err);
+        if (found == 1)
+            found = row->state == ROW_STANDBY;
+    }
+    mdb_cursor_close (cursor);
+    return rc == 0 || rc == MDB_NOTFOUND
+               ? found
+               : kv_fail (err, rc, "read the standby objects");
+}
+
+int ledger_next_standby (ledger_t *self, const object_t *after, row_t *row,
+                         dfs_error_t *err)
+{
+    dfs_error_t why;
+    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    int rc = txn ? seek_standby (self, txn, after, row, &why) : why.code;
+
+    kv_abort (&txn);
+    return rc < 0 ? index_failure (&why, err) : rc;
+}
+
 int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err)
 {
     dfs_error_t why;
@@ -335,9 +381,14 @@ static void account (ledger_t *self, const row_t *row, bool add)
         form_usage_add (
             &self->draft.usage[form],
             &(form_usage_t){sign, sign * object->true_len, sign * object->stored_len});
-    } else if (row->state == ROW_STANDBY)
+    } else if (row->state == ROW_STANDBY) {
         self->draft.standby += sign;
-    else if (!has_failed (self)) {
+        pack_key (object, key);
+        if (add && !has_failed (self))
+            kv_put (self->kv, self->txn, STANDBY, key, ROW_KEY, "", 0, &self->failure);
+        else if (!has_failed (self))
+            kv_del (self->kv, self->txn, STANDBY, key, ROW_KEY, &self->failure);
+    } else if (!has_failed (self)) {
         put_be64 (key, row->since);
         pack_key (object, key + 8);
         if (add)

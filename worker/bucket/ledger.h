@@ -65,6 +65,10 @@ ledger_summary_t ledger_summary (ledger_t *self);
 /* Reads the row after AFTER in the order of key and ID, or the first row if AFTER is
  * NULL. AFTER may point into ROW. Returns 1, 0 at the end, or an error. */
 int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t *err);
+/* Works like ledger_next for the standby rows, without reading the others. It may miss
+ * a row that release 0.3.0 wrote, until ledger_put writes that row again. */
+int ledger_next_standby (ledger_t *self, const object_t *after, row_t *row,
+                         dfs_error_t *err);
 /* Reads the live row of KEY. Returns 1, 0 or an error. */
 int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err);
 /* Reads the row whose quarantine began first. Returns 1, 0 or an error. */

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Opens and closes one disk of the store. Opening checks the disk label, loads the
  * volumes and the index, and runs crash recovery before it starts the disk's threads.
- * Closing stops those threads before it writes the last checkpoint. Both run on the
- * thread that calls store_open or store_close. */
+ * Closing stops those threads before it writes the last checkpoint. Different disks may
+ * be opened and closed on different threads at the same time. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/io.h"
 #include "common/log.h"
@@ -19,35 +18,6 @@
 #define VOLUME_SIZE   GIB
 #define STAGING_SIZE  (1024 * 1024)
 #define STAGING_COUNT 8
-
-static int open_index (disk_t *self, dfs_error_t *err)
-{
-    char path[512];
-    char bad[512];
-    snprintf (path, sizeof path, "%s/index", self->dir);
-    snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
-    dfs_error_t cause = {0};
-    bool marked = access (bad, F_OK) == 0;
-    if (!marked)
-        self->index = index_open (path, self->id, &cause);
-    if (!self->index && error_full (cause.code) && spare_give (self))
-        self->index = index_open (path, self->id, &cause);
-    if (!self->index && !marked && cause.code != DFS_EDAMAGED &&
-        cause.code != DFS_EVERSION && cause.code != DFS_EINTERNAL)
-        return fail (err, cause.code, "%s", cause.text);
-    if (!self->index) {
-        log_error ("index_damaged", "disk=%s err=\"%s\" action=rebuild", self->dir,
-                   marked ? "marked as damaged" : cause.text);
-        int rc = index_wipe (path, err);
-        if (rc < 0)
-            return rc;
-        spare_give (self); /* the disk may have no space for a new index */
-        self->index = index_open (path, self->id, err);
-        if (!self->index)
-            return err->code;
-    }
-    return marked ? io_unlink (bad, err) : DFS_OK;
-}
 
 static void start_threads (disk_t *self)
 {
@@ -75,11 +45,13 @@ static int open_all (disk_t *self, dfs_error_t *err)
         return self->lock_fd;
     rc = disk_load_incarnation (self, err);
     if (rc == 0)
-        rc = volume_load_all (self, err);
+        rc = volume_list_all (self, err);
     if (rc == 0)
-        rc = open_index (self, err);
+        rc = disk_open_index (self, err);
     if (rc == 0)
         rc = disk_recover (self, err);
+    if (rc == 0)
+        rc = disk_settle_index (self, err);
     return rc;
 }
 
@@ -96,7 +68,7 @@ disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache
     self->volume_size = config->volume_size ? config->volume_size : VOLUME_SIZE;
     self->capacity = config->capacity ? config->capacity[number] : 0;
     self->reserve = config->reserve;
-    self->lock_fd = -1;
+    self->lock_fd = self->place.lock_fd = -1;
     self->next_seq = 1;
     self->next_batch = 1;
     self->leaving = entry_table_new ();
@@ -133,9 +105,6 @@ disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache
     self->usable = true;
     disk_watch_start (self);
     start_threads (self);
-    rc = disk_report_missing (self, &err);
-    if (rc < 0)
-        log_error ("index_check_failed", "disk=%s err=\"%s\"", self->dir, err.text);
     return self;
 }
 
@@ -164,6 +133,8 @@ void disk_close (disk_t **self_p)
         return;
     if (self->commit_runs) {
         stop_threads (self);
+        if (self->progress_unsaved)
+            index_touch (self->index);
         if (self->condition == CONDITION_OK)
             disk_checkpoint (self, NULL);
     }
@@ -176,7 +147,7 @@ void disk_close (disk_t **self_p)
     if (self->usable && self->active && self->condition == CONDITION_OK)
         volume_trim (self, self->active);
     volume_close_all (self);
-    index_close (&self->index);
+    disk_close_index (self);
     entry_table_destroy (&self->leaving);
     entry_table_destroy (&self->renewing);
     batch_free (&self->fill);

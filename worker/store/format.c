@@ -11,8 +11,7 @@
 #include "common/io.h"
 #include "common/rng.h"
 #include "msgs/mark.h"
-#include "worker/store/index/index.h"
-#include "worker/store/store.h"
+#include "worker/store/disk/disk.h"
 
 static int lock_dir (const char *dir, dfs_error_t *err)
 {
@@ -56,9 +55,12 @@ static int wipe (const char *dir, dfs_error_t *err)
     int lock = lock_dir (dir, err);
     if (lock < 0)
         return lock;
-    static const char *const files[] = {"store-state", "index-bad", "spare",
-                                        "last-scrub", "last-damage", "bucket-claim",
-                                        "dfs-mark"};
+    static const char *const files[] = {"store-state",    "index-bad",   "spare",
+                                        "last-scrub",     "last-damage", "bucket-claim",
+                                        "index-location", "dfs-mark"};
+    mark_t mark;
+    if (mark_read (dir, &mark, NULL) == DFS_OK)
+        index_place_erase (dir, mark.disk_id);
     int rc = clear (dir, "volumes", err);
     if (rc == 0)
         rc = clear (dir, "index", err);

@@ -2,6 +2,7 @@ noinst_LIBRARIES += worker/store/libstore.a
 worker_store_libstore_a_SOURCES = \
 	worker/store/store.h worker/store/backend.c worker/store/backend.h \
 	worker/store/records/batch.c worker/store/records/batch.h \
+	worker/store/records/content.c worker/store/records/content.h \
 	worker/store/records/record.c worker/store/records/record.h \
 	worker/store/records/scan.c worker/store/records/scan.h \
 	worker/store/index/changes.c worker/store/index/changes.h \
@@ -10,6 +11,8 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/index/index.c worker/store/index/index.h \
 	worker/store/index/index_private.h \
 	worker/store/index/read_history.c worker/store/index/read_history.h \
+	worker/store/index/side_read.c \
+	worker/store/index/upkeep.c \
 	worker/store/index/usage.c \
 	worker/store/disk/cache.c worker/store/disk/cache.h \
 	worker/store/disk/direct_read.c \
@@ -17,11 +20,13 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/disk/disk_class.c \
 	worker/store/disk/extent_free.c \
 	worker/store/disk/fold.c \
+	worker/store/disk/index_place.c \
 	worker/store/disk/patience.c \
 	worker/store/disk/ring.c worker/store/disk/ring.h \
 	worker/store/disk/spare.c \
 	worker/store/disk/store_private.h \
 	worker/store/disk/volume.c \
+	worker/store/disk/volume_list.c \
 	worker/store/write/append.c worker/store/write/append.h \
 	worker/store/write/commit.c \
 	worker/store/write/reserve.c \
@@ -34,8 +39,11 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/maintenance/keeper.c \
 	worker/store/maintenance/move.c worker/store/maintenance/move.h \
 	worker/store/maintenance/reclaim.c \
-	worker/store/maintenance/scrub.c \
+	worker/store/maintenance/scrub.c worker/store/maintenance/scrub.h \
+	worker/store/maintenance/scrub_audit.c \
+	worker/store/maintenance/scrub_volume.c \
 	worker/store/maintenance/test_chunks.c worker/store/maintenance/test_chunks.h \
+	worker/store/maintenance/unfinished.c worker/store/maintenance/unfinished.h \
 	worker/store/maintenance/watch.c \
 	worker/store/maintenance/tier_plan.c worker/store/maintenance/tier_plan.h \
 	worker/store/maintenance/tiers.c worker/store/maintenance/tiers.h \
@@ -54,7 +62,8 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_full t/unit/worker/store/store_trouble \
 	t/unit/worker/store/store_errors t/unit/worker/store/store_read \
 	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
-	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards t/fuzz/record
+	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards \
+	t/unit/worker/store/store_index_place t/unit/worker/store/store_scale t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
@@ -79,6 +88,11 @@ t_unit_worker_store_store_tier_faults_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_shards_SOURCES = t/unit/worker/store/store_shards.c \
 	t/lib/iofault.c t/lib/iofault.h $(tier_fixture)
 t_unit_worker_store_store_shards_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_index_place_SOURCES = t/unit/worker/store/store_index_place.c \
+	t/lib/iofault.c t/lib/iofault.h $(tier_fixture)
+t_unit_worker_store_store_index_place_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_scale_SOURCES = t/unit/worker/store/store_scale.c $(tier_fixture)
+t_unit_worker_store_store_scale_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_tiers_SOURCES = t/unit/worker/store/store_tiers.c $(tier_fixture)
 t_unit_worker_store_store_tiers_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_errors_SOURCES = t/unit/worker/store/store_errors.c t/lib/iofault.c \
@@ -106,7 +120,10 @@ t_fuzz_record_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
 t_fuzz_record_search_LDADD = $(store_libs)
 endif
 
-check_PROGRAMS += t/bench/store_bench t/bench/open_bench
+check_PROGRAMS += t/bench/store_bench t/bench/open_bench t/bench/fill_store
+t_bench_fill_store_SOURCES = t/bench/fill_store.c
+t_bench_fill_store_LDADD = $(store_libs)
+EXTRA_DIST += t/bench/worker-start
 t_bench_open_bench_SOURCES = t/bench/open_bench.c $(store_test_common)
 t_bench_open_bench_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_bench_store_bench_SOURCES = t/bench/store_bench.c $(store_test_common)

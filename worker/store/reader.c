@@ -2,16 +2,14 @@
 /* Reading chunks: a chunk that is open pins its volume, so neither reclaim nor
  * compaction takes the bytes away under a reader. */
 #include <assert.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
-#include "msgs/frames/cells.h"
 #include "worker/store/disk/store_private.h"
+#include "worker/store/records/content.h"
 #include "worker/store/records/scan.h"
 
 #define VERIFY_STEP (1024 * 1024)
@@ -332,54 +330,32 @@ void disks_cache_counts (store_t *self, uint64_t *hits, uint64_t *misses)
     cache_counts (self->cache, hits, misses);
 }
 
-/* Whole pages: the kernel keeps those of which it is told a part. */
-static void forget_pages (const volume_t *vol, uint64_t offset, uint64_t len)
-{
-    uint64_t page = (uint64_t)sysconf (_SC_PAGESIZE);
-    uint64_t from = offset / page * page;
-    uint64_t to = (offset + len + page - 1) / page * page;
-    posix_fadvise (vol->fd, (off_t)from, (off_t)(to - from), POSIX_FADV_DONTNEED);
-}
-
 static int hash_chunk (store_chunk_t *chunk, uint64_t *bytes, dfs_error_t *err)
 {
     uint64_t total = chunk->entry.stored_len;
     uint64_t at = data_at (&chunk->entry);
     /* From the disk, not from what the cache remembers of it. */
-    forget_pages (chunk->volume, at, total);
+    volume_forget_pages (chunk->volume, at, total);
     size_t step = total < VERIFY_STEP ? (size_t)total + 1 : VERIFY_STEP;
     uint8_t *buf = malloc (step);
-    digest_t *digest = digest_new ();
     assert (buf);
-    digest_start (digest);
-    cells_stream_t *cells =
-        chunk->entry.encoding == ENCODING_CELLS && !chunk->info.key.part
-            ? cells_stream_new (chunk->entry.true_len, total)
-            : NULL;
-    dfs_error_t why = {0};
+    content_check_t check;
+    content_check_begin (&check, &chunk->info.key, chunk->entry.encoding,
+                         chunk->entry.true_len, total);
     int rc = DFS_OK;
     for (uint64_t done = 0; rc == 0 && done < total;) {
         size_t n = total - done < VERIFY_STEP ? (size_t)(total - done) : VERIFY_STEP;
         rc = disk_read_chunk (chunk, done, buf, n, NULL, true, err);
-        if (!cells && !chunk->info.key.part)
-            digest_update (digest, buf, n);
-        else if (cells && rc == 0 &&
-                 cells_stream_hash (cells, buf, n, digest, &why) < 0)
-            rc = damaged (chunk, DFS_EDAMAGED, err, why.text);
+        if (rc == 0)
+            content_check_add (&check, buf, n);
         done += n;
         *bytes += n;
     }
-    uint8_t sum[DIGEST_LEN];
-    digest_finish (digest, sum);
-    digest_destroy (&digest);
-    cells_stream_destroy (&cells);
     free (buf);
-    forget_pages (chunk->volume, at, total);
-    /* A shard has no SHA-256 of its own: its CRCs stand for it. */
-    bool named = chunk->info.key.part == 0;
-    if (rc == 0 && named && memcmp (sum, chunk->info.key.digest, DIGEST_LEN) != 0)
-        rc = damaged (chunk, DFS_EDAMAGED, err,
-                      "the SHA-256 of the stored data does not match the chunk ID");
+    volume_forget_pages (chunk->volume, at, total);
+    dfs_error_t why;
+    if (content_check_end (&check, &why) < 0 && rc == 0)
+        rc = damaged (chunk, DFS_EDAMAGED, err, why.text);
     return rc;
 }
 

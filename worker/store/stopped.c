@@ -8,7 +8,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/io.h"
 #include "msgs/mark.h"
 #include "worker/store/disk/store_private.h"
 
@@ -25,7 +24,8 @@ static void no_change (uint32_t disk, const store_change_t *changes, size_t n,
 }
 
 /* The directory as a store of its own; WIPE: without the index that it has. */
-static store_t *open_dir (const char *dir, bool wipe, dfs_error_t *err)
+static store_t *open_dir (const char *dir, const char *index_dir, bool wipe,
+                          dfs_error_t *err)
 {
     mark_t mark;
     if (mark_read (dir, &mark, err) < 0)
@@ -34,18 +34,10 @@ static store_t *open_dir (const char *dir, bool wipe, dfs_error_t *err)
         fail (err, DFS_EINVAL, "%s belongs to a %s, not to a worker", dir, mark.role);
         return NULL;
     }
-    char path[4096];
-    snprintf (path, sizeof path, "%s/dfs-lock", dir);
-    int lock = wipe ? io_lock (path, err) : -1;
-    if (wipe && lock < 0)
-        return NULL;
-    snprintf (path, sizeof path, "%s/index", dir);
-    int rc = wipe ? index_wipe (path, err) : DFS_OK;
-    io_close (lock);
-    if (rc < 0)
-        return NULL;
     store_config_t config = {.dirs = &dir,
                              .n_dirs = 1,
+                             .index_dir = index_dir,
+                             .rebuild_index = wipe,
                              .node = mark.node,
                              .grace = UINT64_MAX / 2,
                              .grace_short = UINT64_MAX / 2, /* on a full disk, too */
@@ -55,10 +47,10 @@ static store_t *open_dir (const char *dir, bool wipe, dfs_error_t *err)
     return store_open (&config, err);
 }
 
-int store_rebuild_index (const char *dir, dfs_error_t *err)
+int store_rebuild_index (const char *dir, const char *index_dir, dfs_error_t *err)
 {
     dfs_error_t mine = {0};
-    store_t *store = open_dir (dir, true, &mine);
+    store_t *store = open_dir (dir, index_dir, true, &mine);
     if (!store)
         return fail (err, mine.code, "%s", mine.text);
     store_close (&store);
@@ -112,10 +104,11 @@ static int print (disk_t *disk, const copykey_t *key, const entry_t *entry, void
     return DFS_OK;
 }
 
-int store_quarantine (const char *dir, FILE *out, dfs_error_t *err)
+int store_quarantine (const char *dir, const char *index_dir, FILE *out,
+                      dfs_error_t *err)
 {
     dfs_error_t mine = {0};
-    store_t *store = open_dir (dir, false, &mine);
+    store_t *store = open_dir (dir, index_dir, false, &mine);
     if (!store)
         return fail (err, mine.code, "%s", mine.text);
     int rc = disk_checkpoint (store->disks[0], err);
@@ -174,15 +167,15 @@ static int take_back (store_t *store, const wish_t *wish, uint64_t *count,
     return rc;
 }
 
-int store_take_back (const char *dir, const char *chunk, uint64_t *count,
-                     dfs_error_t *err)
+int store_take_back (const char *dir, const char *index_dir, const char *chunk,
+                     uint64_t *count, dfs_error_t *err)
 {
     *count = 0;
     if (chunk && strlen (chunk) < PREFIX)
         return fail (err, DFS_EUSAGE, "%s: give at least %d characters of the chunk ID",
                      chunk, PREFIX);
     dfs_error_t mine = {0};
-    store_t *store = open_dir (dir, false, &mine);
+    store_t *store = open_dir (dir, index_dir, false, &mine);
     if (!store)
         return fail (err, mine.code, "%s", mine.text);
     wish_t wish = {.name = chunk};

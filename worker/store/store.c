@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/log.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 #include "msgs/node.h"
 #include "worker/store/disk/store_private.h"
@@ -32,6 +33,39 @@ static disk_t *open_disk (const store_t *self, uint32_t number)
     return disk;
 }
 
+typedef struct opening {
+    store_t *store;
+    uint32_t number;
+    pthread_t thread;
+    bool threaded;
+} opening_t;
+
+static void *opening_main (void *arg)
+{
+    opening_t *opening = arg;
+    opening->store->disks[opening->number] =
+        open_disk (opening->store, opening->number);
+    return NULL;
+}
+
+/* Recovery and rebuilds wait mostly for their own disk, so they run in parallel. */
+static void open_disks (store_t *self)
+{
+    opening_t openings[DISKS_MAX];
+    for (uint32_t i = 0; i < self->n; i++) {
+        opening_t *opening = &openings[i];
+        *opening = (opening_t){.store = self, .number = i};
+        opening->threaded =
+            i + 1 < self->n &&
+            thread_start (&opening->thread, 0, opening_main, opening) == 0;
+        if (!opening->threaded)
+            opening_main (opening);
+    }
+    for (size_t i = 0; i < self->n; i++)
+        if (openings[i].threaded)
+            pthread_join (openings[i].thread, NULL);
+}
+
 store_t *store_open (const store_config_t *config, dfs_error_t *err)
 {
     if (config->n_dirs == 0 || config->n_dirs > DISKS_MAX) {
@@ -47,11 +81,10 @@ store_t *store_open (const store_config_t *config, dfs_error_t *err)
     self->n = config->n_dirs;
     self->disks = calloc (self->n, sizeof (disk_t *));
     assert (self->disks);
+    open_disks (self);
     size_t usable = 0;
-    for (size_t i = 0; i < self->n; i++) {
-        self->disks[i] = open_disk (self, (uint32_t)i);
+    for (size_t i = 0; i < self->n; i++)
         usable += self->disks[i]->usable;
-    }
     if (usable == 0) {
         fail (err, self->disks[0]->trouble_code, "%s", self->disks[0]->trouble);
         store_close (&self);
@@ -149,6 +182,7 @@ int disks_changes (store_t *self, uint32_t number, uint64_t first, store_change_
     disk_t *disk = disk_at (self, number, err);
     if (!disk)
         return DFS_ENOENT;
+    index_prefetch_changes (disk->index, first, max);
     pthread_mutex_lock (&disk->lock);
     int rc = index_changes (disk->index, first, out, max, err);
     pthread_mutex_unlock (&disk->lock);
@@ -176,6 +210,7 @@ int disks_inventory (store_t *self, uint32_t number, const copykey_t *after,
     int got = 1;
     while (got > 0 && n < max) {
         size_t want = max - n < PAGE ? max - n : PAGE;
+        index_prefetch_walk (disk->index, after ? &cursor : NULL, want);
         pthread_mutex_lock (&disk->lock);
         if (!after && seq)
             *seq = index_position (disk->index).next_seq - 1;
@@ -216,6 +251,12 @@ static void describe (disk_t *disk, store_disk_t *out)
         out->fault = STORE_FAULT_MISSING;
     else if (disk->index_bad && disk->condition == CONDITION_OK)
         out->fault = STORE_FAULT_INDEX;
+    else if ((disk->place.fallback || disk->index_full) &&
+             disk->condition == CONDITION_OK)
+        out->fault = STORE_FAULT_INDEX_PLACE;
+    if (out->fault == STORE_FAULT_INDEX_PLACE && disk->index_full)
+        snprintf (out->trouble, sizeof out->trouble,
+                  "the index directory %.200s is full", disk->place.parent);
     if (disk->usable) {
         if (disk->n_volumes > 0)
             out->last_volume = disk->volumes[disk->n_volumes - 1]->number;

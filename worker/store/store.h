@@ -52,6 +52,9 @@ typedef struct store_config {
     const uint64_t *capacity; /* per directory, bytes; 0: the file system's */
     const uint8_t *classes;   /* per directory, enum disk_class; NULL: DISK_AUTO */
     size_t n_dirs;
+    const char
+        *index_dir;     /* holds the indexes; NULL: each data directory has its own */
+    bool rebuild_index; /* discard the indexes, and rebuild them from the volumes */
     uint8_t cluster_id[16];
     const char *node;
     uint64_t volume_size;   /* 0: 1 GiB */
@@ -77,8 +80,9 @@ typedef struct store_config {
     void *arg;
 } store_config_t;
 
-/* Opens (and after a crash recovers) all disks. A disk that is unmarked, foreign or
- * broken is left out and reported by store_disks; DFS_E… only when none is usable. */
+/* Opens (and after a crash recovers) all disks in parallel. A disk that is unmarked,
+ * foreign or broken is left out and reported by store_disks; DFS_E… only when none is
+ * usable. */
 store_t *store_open (const store_config_t *config, dfs_error_t *err);
 typedef store_t *(store_open_f)(const store_config_t *config, dfs_error_t *err);
 /* Commits what was sealed, then closes. */
@@ -130,7 +134,7 @@ typedef struct store_info {
     uint64_t true_len;
     uint64_t stored_len;
     uint64_t birth;
-    uint64_t verified_at; /* wall clock ns of the last whole check, 0 never */
+    uint64_t verified_at; /* wall clock ns; its last check was no earlier; 0: unknown */
     stripe_label_t stripe;
     uint8_t encoding;
     uint32_t disk;
@@ -216,9 +220,9 @@ typedef struct store_scrub {
     uint64_t passed; /* … has ended: its changes were all called before */
 } store_scrub_t;
 
-/* Re-hashes the next copies that were not verified since SINCE (wall clock ns), about
- * BUDGET bytes of them; resumes where the last call ended. Returns 1 when the walk came
- * to its end, 0 when more is left, or negative. One caller at a time. */
+/* Verifies about BUDGET bytes of the volumes and the index, as far as they were not
+ * verified since SINCE (wall clock ns). It resumes where the last call ended. Returns 1
+ * at the end of the round, 0 when more is left, or negative. One caller at a time. */
 int store_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *err);
 /* Starts a pass over every copy of every disk now, on the keepers' threads, as fast as
  * the disks read; one that is under way starts over. Returns at once. */
@@ -249,7 +253,8 @@ enum store_fault {
     STORE_FAULT_MISSING, /* the directory or its label is absent */
     STORE_FAULT_SLOW,    /* a write is pending, which a busy disk may cause */
     STORE_FAULT_INDEX,
-    STORE_FAULT_BUCKET, /* the objects are still readable */
+    STORE_FAULT_INDEX_PLACE, /* the index directory is full or unusable */
+    STORE_FAULT_BUCKET,      /* the objects are still readable */
     STORE_FAULT_BUCKET_READ,
     STORE_FAULT_BUCKET_OWNER,
 };
@@ -282,20 +287,21 @@ size_t store_disks (store_t *self, store_disk_t *out, size_t max);
  * more. True when there was one. */
 bool store_give_up (store_t *self);
 
-/* --- offline: the directory may not be in use --- */
+/* --- offline: the directory may not be in use; INDEX_DIR is as in the config --- */
 
 /* Prints volumes, batches, records and extents of DIR for a person; damage is named and
  * stepped over. */
 int store_dump (const char *dir, FILE *out, dfs_error_t *err);
 /* Throws the index of DIR away and makes it anew from the volumes. */
-int store_rebuild_index (const char *dir, dfs_error_t *err);
+int store_rebuild_index (const char *dir, const char *index_dir, dfs_error_t *err);
 /* Prints a line for each dropped copy of DIR that is still in quarantine. */
-int store_quarantine (const char *dir, FILE *out, dfs_error_t *err);
+int store_quarantine (const char *dir, const char *index_dir, FILE *out,
+                      dfs_error_t *err);
 /* Takes CHUNK (its name as the lists give it, or a unique beginning of it), or all
  * (NULL), back out of the quarantine of DIR, durably; *COUNT copies. Brokers hear of it
  * when the worker runs again, and leave alone what files refer to. */
-int store_take_back (const char *dir, const char *chunk, uint64_t *count,
-                     dfs_error_t *err);
+int store_take_back (const char *dir, const char *index_dir, const char *chunk,
+                     uint64_t *count, dfs_error_t *err);
 /* Marks DIR as a data directory of this worker, with a disk id of its own. It must be
  * empty or absent, or carry another mark: then FORCE is needed, and what it held is
  * removed. */

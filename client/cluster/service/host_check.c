@@ -150,6 +150,12 @@ static void check_disks (const cluster_t *cluster, const node_t *node, bool runn
         else if (rc == 0)
             check_new_directory (path, service, findings);
     }
+    const char *index = node->config->index;
+    if (service && index && host_mode_is_hidden (index) &&
+        !node_path_below (cluster->dir, index))
+        fprintf (findings,
+                 "error a service cannot use %s: choose a path such as /srv/ssd/dfs\n",
+                 index);
     if (abandons)
         fprintf (findings,
                  "abandon %s would lose all of its data directories: stop it, and move "

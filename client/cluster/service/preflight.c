@@ -263,6 +263,7 @@ static int check_here (const char *origin, char **names, int n)
             node->local = node->chosen |= strcmp (names[k], config->name) == 0;
         for (size_t k = 0; k < config->n_data; k++)
             relocate (&config->data[k], origin, dir);
+        relocate (&config->index, origin, dir);
         relocate (&config->gateway.certificate, origin, dir);
         relocate (&config->gateway.certificate_key, origin, dir);
         relocate (&config->bucket.credentials, origin, dir);

@@ -116,6 +116,34 @@ static void give_inside (const cluster_t *cluster, const char *path)
     free (parent);
 }
 
+/* The sandbox can allow only a directory that exists. A missing parent may mean that
+ * the SSD is not mounted, so it is not created. A directory with other files keeps its
+ * owner. */
+static void give_index (const cluster_t *cluster, const char *path)
+{
+    const char *name;
+
+    io_mkdir (path, 0700, NULL);
+    if (node_path_below (cluster->dir, path)) {
+        give_inside (cluster, path);
+        return;
+    }
+    DIR *dir = opendir (path);
+    bool foreign = !dir;
+    while (dir && io_next_name (dir, &name, NULL) == 1)
+        if (strspn (name, "0123456789abcdef") == 32) {
+            char *index = node_path (path, name, "");
+            give ("-hR", index);
+            free (index);
+        } else {
+            foreign |= name[0] != '.' && strcmp (name, "lost+found") != 0;
+        }
+    if (dir)
+        closedir (dir);
+    if (!foreign)
+        give ("", path);
+}
+
 void unit_own_files (const cluster_t *cluster, const node_t *node)
 {
     const cluster_node_t *config = node->config;
@@ -140,6 +168,8 @@ void unit_own_files (const cluster_t *cluster, const node_t *node)
         }
         free (real);
     }
+    if (config->index)
+        give_index (cluster, config->index);
     free (clusters);
 }
 
@@ -186,6 +216,8 @@ static void print_hidden (FILE *file, const cluster_t *cluster, const node_t *ga
             continue;
         for (size_t k = 0; k < other->n_data; k++)
             print_path (file, "InaccessiblePaths", other->data[k]);
+        if (other->index)
+            print_path (file, "InaccessiblePaths", other->index);
         if (other->bucket.credentials)
             print_path (file, "InaccessiblePaths", other->bucket.credentials);
     }
@@ -207,10 +239,14 @@ static char *drop_in_text (const cluster_t *cluster, const node_t *node)
     print_mounts (file, cluster->dir);
     for (size_t i = 0; i < config->n_data; i++)
         print_mounts (file, config->data[i]);
+    if (config->index)
+        print_mounts (file, config->index);
     fputs ("[Service]\nStateDirectory=\nConfigurationDirectory=\n", file);
     print_path (file, "ReadWritePaths", cluster->run_dir);
     for (size_t i = 0; i < config->n_data; i++)
         print_path (file, "ReadWritePaths", config->data[i]);
+    if (config->index)
+        print_path (file, "ReadWritePaths", config->index);
     if (strcmp (node->role, "broker") == 0) {
         print_path (file, "ReadWritePaths", cluster->keys_dir);
         print_path (file, "ReadWritePaths", cluster->log_dir); /* for the alarm */

@@ -150,7 +150,7 @@ uint64_t disk_capacity (disk_t *self)
 static bool fits (const disk_t *self, uint64_t len, uint64_t keep)
 {
     uint64_t limit = bound (self);
-    return limit >= keep && self->used + len <= limit - keep &&
+    return !self->index_full && limit >= keep && self->used + len <= limit - keep &&
            self->space_free >= len + keep;
 }
 
@@ -164,6 +164,9 @@ int disk_room (disk_t *self, uint64_t len, bool use_reserve, dfs_error_t *err)
         self->space_at = 0; /* space may have come back since the last look */
         look_at_space (self);
     }
+    if (self->index_full)
+        return fail (err, DFS_ENOSPC, "the index directory %s is full",
+                     self->place.parent);
     if (!fits (self, len, use_reserve ? 0 : reserve_of (self)))
         return fail (err, DFS_ENOSPC, "disk %s is full", self->dir);
     self->space_free -= len;
@@ -277,6 +280,18 @@ void disk_check_index (disk_t *self)
     }
 }
 
+/* The scrub verifies a replica when it reads the record that stored it. */
+static void add_scrub_time (const disk_t *self, entry_t *entry)
+{
+    const bool large = entry->seal_volume != 0;
+    const volume_t *vol =
+        volume_find (self, large ? entry->seal_volume : entry->volume);
+
+    if (vol && !vol->scrub.suspect && vol->scrub.at > entry->verified &&
+        (large ? entry->seal_offset : entry->offset) < vol->scrub.end)
+        entry->verified = vol->scrub.at;
+}
+
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err)
 {
     if (!self->usable)
@@ -291,6 +306,8 @@ int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *
         return entry->state == ENTRY_DAMAGED
                    ? fail (err, DFS_EDAMAGED, "the replica is damaged")
                    : 0;
+    if (rc == 1)
+        add_scrub_time (self, entry);
     return rc;
 }
 

@@ -39,7 +39,10 @@ typedef struct volume {
     uint64_t carried;    /* bytes of notes that compaction brought: still wanted */
     bool scattered;      /* its file system cannot allocate space ahead */
     bool bad;            /* do not compact: something in it cannot be read */
-    bool stuck;          /* compacted as far as it goes until a place in it is left */
+    bool checked;        /* its header was read */
+    bool stuck;          /* compacted as far as it goes, for now */
+    uint64_t stuck_count; /* LIVE_COUNT at that time */
+    volume_scrub_t scrub;
     uint64_t cursor;     /* where its compaction goes on; 0: not begun */
     store_chunk_t *open; /* chunks open for reading */
 } volume_t;
@@ -57,6 +60,27 @@ typedef struct replaced {
 #define DISK_WAITS   (1 + DISK_WRITERS)
 
 enum read_way { READ_CACHED, READ_DIRECT, READ_WAYS };
+
+/* One round of the scrub: the volumes that are due, and then the audit if it is due. */
+typedef struct scrub_round {
+    bool running;
+    position_t limit; /* what was durable when it began */
+    uint32_t volume;  /* it continues with this one, or with the next that exists */
+    bool entered;     /* it has decided where VOLUME starts */
+    uint32_t records; /* of the next batch that are already verified */
+    bool auditing;
+    bool read;    /* it has verified something */
+    bool skipped; /* it could not verify something */
+} scrub_round_t;
+
+/* Where the index is: see index_place.c. */
+typedef struct index_place {
+    char dir[512];
+    char parent[256]; /* the index directory that holds DIR; empty on the data disk */
+    int lock_fd;      /* of DIR, if it has a PARENT */
+    uint64_t token;   /* the one that index-location has, or is to get */
+    bool fallback;    /* this is not the configured place */
+} index_place_t;
 
 typedef struct disk {
     /* constant after open */
@@ -106,11 +130,13 @@ typedef struct disk {
     uint64_t promised; /* bytes of extents that are still to be written */
 
     index_t *index;
+    index_place_t place;     /* constant after open */
     entry_table_t *leaving;  /* keys with a drop or damage record under way */
     entry_table_t *renewing; /* keys with a newer birth under way: a drop must see it;
                               * or on their way back out of quarantine */
     bool rebuilding;
-    bool missing;    /* volumes that entries name are not there or too short */
+    bool index_full; /* its file system is not the disk's, and refused a checkpoint */
+    bool progress_unsaved; /* the scrub has advanced since the last checkpoint */
     bool index_lost; /* its file cannot be read any more */
     bool index_bad;  /* a flipped bit was met in it: rebuild at the next start */
 
@@ -168,16 +194,12 @@ typedef struct disk {
 
     /* scrub: one caller */
     pthread_mutex_t scrubbing;
-    copykey_t scrub_after;
-    bool scrub_resumes;
+    scrub_round_t round;
     store_scrub_t scrub;
     uint64_t pass_since; /* a pass is wanted or under way: its beginning, wall clock */
-    bool pass_begins;    /* it has to start with the first copy */
+    bool pass_begins;    /* it has to start with the first volume */
     uint64_t round_at;   /* the keeper's: when the next background round begins */
-    uint64_t round_seq;  /* the next change when the last round began */
-    uint64_t round_oldest; /* the oldest verification that the round has left */
-    bool round_read;       /* the round has read a replica */
-    bool round_skipped;    /* the round could not check a replica */
+    uint64_t scrub_debt; /* the keeper's: bytes that it has read beyond its rate */
 
     /* watch.c: no lock */
     atomic_uint_fast64_t scrubbed_at, damaged_at; /* as in store_disk_t */
@@ -298,8 +320,8 @@ void disk_let_go_replaced (disk_t *self);
 
 /* --- volume.c --- */
 
-/* Opens what lies in DIR/volumes. NOT locked. */
-int volume_load_all (disk_t *self, dfs_error_t *err);
+/* Enters an existing file into the list, without opening it. */
+volume_t *volume_add (disk_t *self, uint32_t number);
 void volume_close_all (disk_t *self);
 volume_t *volume_find (const disk_t *self, uint32_t number);
 /* Finds and holds it open. NULL with DFS_ENOENT, DFS_EIO … */
@@ -328,6 +350,8 @@ int volume_direct (disk_t *self, volume_t *vol);
 /* Writes bytes of an extent through the aligned fd where there is one. NOT locked. */
 int volume_write_data (disk_t *self, volume_t *vol, uint64_t offset, const void *data,
                        size_t len, dfs_error_t *err);
+/* Makes the next read of this range come from the disk. NOT locked. */
+void volume_forget_pages (const volume_t *vol, uint64_t offset, uint64_t len);
 static inline int volume_sync (const disk_t *self, const volume_t *vol,
                                dfs_error_t *err)
 {
@@ -338,6 +362,28 @@ static inline int volume_sync (const disk_t *self, const volume_t *vol,
     histogram_add (&histogram_store_sync, clock_mono () - began);
     return rc;
 }
+
+/* --- volume_list.c: NOT locked --- */
+
+/* Lists DIR/volumes, before the threads start. */
+int volume_list_all (disk_t *self, dfs_error_t *err);
+/* Reads the header of VOL once. A damaged one makes the volume `bad`, and one of
+ * another disk or of a newer format is also an error. */
+int volume_check_header (disk_t *self, volume_t *vol, dfs_error_t *err);
+
+/* --- index_place.c: NOT locked --- */
+
+/* Opens the index at its configured place, and copies it there first if necessary. The
+ * result is an empty index if no current one exists. */
+int disk_open_index (disk_t *self, dfs_error_t *err);
+/* Records the place after recovery, and deletes the index at the previous place. */
+int disk_settle_index (disk_t *self, dfs_error_t *err);
+/* Makes all checkpoints before the last one invalid. This must precede the removal of a
+ * volume, which recovery from those checkpoints would need. */
+int disk_outdate_checkpoints (disk_t *self, dfs_error_t *err);
+void disk_close_index (disk_t *self);
+/* Deletes the index that the data directory DIR has in an index directory, if any. */
+void index_place_erase (const char *dir, const uint8_t disk_id[16]);
 
 /* --- spare.c --- */
 
@@ -381,8 +427,6 @@ int commit_release (disk_t *self, const copykey_t *key, const entry_t *entry,
 
 /* Brings the index up to the volumes and finds the end. NOT locked, no thread yet. */
 int disk_recover (disk_t *self, dfs_error_t *err);
-/* Queues the loss of every entry whose volume is missing or too short. */
-int disk_report_missing (disk_t *self, dfs_error_t *err);
 
 /* --- direct_read.c --- */
 
@@ -438,9 +482,13 @@ int disk_compact (disk_t *self, uint64_t budget, unsigned live_percent, uint32_t
  * TO, which belongs to SELF. NOT locked. */
 int disk_copy_extent (disk_t *self, store_chunk_t *chunk, volume_t *to, uint64_t offset,
                       dfs_error_t *err);
-/* As store_scrub, on this disk. */
-int disk_scrub (disk_t *self, uint64_t budget, uint64_t since, dfs_error_t *err);
+/* As store_scrub, on this disk. It adds the cost of its reads to *SPENT, which may
+ * exceed BUDGET. */
+int disk_scrub (disk_t *self, uint64_t budget, uint64_t *spent, uint64_t since,
+                dfs_error_t *err);
 /* A step of the pass that was asked for. */
 int disk_pass (disk_t *self, dfs_error_t *err);
+/* A step of an urgent audit. */
+int disk_audit_urgently (disk_t *self, dfs_error_t *err);
 
 #endif

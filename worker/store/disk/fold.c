@@ -22,7 +22,9 @@ static void account (disk_t *self, uint32_t volume, uint64_t bytes, int sign)
     } else {
         vol->live_bytes -= bytes < vol->live_bytes ? bytes : vol->live_bytes;
         vol->live_count -= vol->live_count > 0;
-        vol->stuck = false;
+        /* Each new attempt reads the volume, so it waits for much to be freed. */
+        if (vol->live_count <= vol->stuck_count / 2)
+            vol->stuck = false;
     }
 }
 
@@ -35,6 +37,13 @@ static void account_entry (disk_t *self, const entry_t *entry, int sign)
         account (self, entry->seal_volume, entry->head_len, sign);
 }
 
+static void unstick (disk_t *self, uint32_t volume)
+{
+    volume_t *vol = volume_find (self, volume);
+    if (vol)
+        vol->stuck = false;
+}
+
 static void put (disk_t *self, const copykey_t *key, const entry_t *old,
                  const entry_t *entry)
 {
@@ -42,6 +51,10 @@ static void put (disk_t *self, const copykey_t *key, const entry_t *old,
         account_entry (self, old, -1);
     if (entry)
         account_entry (self, entry, 1);
+    if (old && entry && old->state == ENTRY_DROPPED && entry->state == ENTRY_LIVE) {
+        unstick (self, entry->volume);
+        unstick (self, entry->seal_volume);
+    }
     index_put (self->index, key, old, entry);
 }
 
@@ -236,7 +249,8 @@ volume_stat_t *disk_stats (disk_t *self, size_t *n)
         out[i] = (volume_stat_t){.number = self->volumes[i]->number,
                                  .end = self->volumes[i]->end,
                                  .live_bytes = self->volumes[i]->live_bytes,
-                                 .live_count = self->volumes[i]->live_count};
+                                 .live_count = self->volumes[i]->live_count,
+                                 .scrub = self->volumes[i]->scrub};
     *n = self->n_volumes;
     return out;
 }
@@ -246,6 +260,7 @@ static int write_frozen (disk_t *self, dfs_error_t *err)
     int rc = index_write (self->index, err);
     pthread_mutex_lock (&self->lock);
     index_thaw (self->index, rc == 0);
+    self->index_full = *self->place.parent && error_full (rc);
     pthread_cond_broadcast (&self->room);
     pthread_mutex_unlock (&self->lock);
     return rc;
@@ -280,6 +295,7 @@ static int checkpoint (disk_t *self, dfs_error_t *err)
         if (first > index_first_seq (self->index))
             index_trim (self->index, first - 1);
         index_freeze (self->index, &self->durable, stats, n);
+        self->progress_unsaved = false;
         free (stats);
     }
     pthread_mutex_unlock (&self->lock);
@@ -290,7 +306,7 @@ int disk_checkpoint (disk_t *self, dfs_error_t *err)
 {
     pthread_mutex_lock (&self->checkpoint);
     int rc = checkpoint (self, err);
-    if (error_full (rc) && spare_give (self))
+    if (error_full (rc) && !*self->place.parent && spare_give (self))
         rc = checkpoint (self, err);
     pthread_mutex_unlock (&self->checkpoint);
     return rc;

@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -13,7 +11,6 @@
 #include "common/log.h"
 #include "common/units.h"
 #include "worker/store/disk/disk.h"
-#include "worker/store/records/scan.h"
 
 #define OPEN_MAX_IDLE 256        /* volumes kept open that nobody uses */
 #define AHEAD_MAX     (32 * MIB) /* space allocated before it is asked for */
@@ -137,106 +134,11 @@ void volume_done (disk_t *self, volume_t *vol)
     }
 }
 
-/* --- finding what lies in the directory --- */
-
-static int load (disk_t *self, uint32_t number, bool last, dfs_error_t *err)
+volume_t *volume_add (disk_t *self, uint32_t number)
 {
     volume_t *vol = volume_new (number);
-    uint8_t head[VOLUME_HEAD_PACKED];
-    volume_head_t vh;
-    uint64_t size = 0;
-    int rc = open_fds (self, vol, err);
-    if (rc < 0) {
-        free (vol);
-        return rc;
-    }
-    struct stat st;
-    if (fstat (vol->fd, &st) < 0) {
-        rc = fail_errno (err, "volume %08x", number);
-        goto out;
-    }
-    size = (uint64_t)st.st_size;
-    ssize_t n = io_pread_some (vol->fd, head, sizeof head, 0, err);
-    rc = n < 0 ? (int)n : volume_head_unpack (head, (size_t)n, &vh);
-    if (rc == DFS_EDAMAGED && last && size <= VOLUME_HEAD_LEN) {
-        /* Its making was cut short: nothing was ever in it. */
-        char path[512];
-        volume_path (self, number, path, sizeof path);
-        rc = io_unlink (path, err);
-        close_fds (vol);
-        free (vol);
-        return rc;
-    }
-    if (rc == DFS_EVERSION) {
-        rc = fail (err, DFS_EVERSION, "volume %08x has a newer format", number);
-        goto out;
-    }
-    if (rc == DFS_EIO && !scan_reads (vol->fd))
-        goto out;
-    /* Recovery would find no batch of this disk in the volume, and delete it. */
-    if (rc >= 0 && memcmp (vh.disk_id, self->id, 16) != 0) {
-        char id[33];
-        digest_hex (vh.disk_id, 16, id);
-        rc = fail (err, DFS_ECLUSTER,
-                   "volume %08x belongs to disk %s: correct the disk label dfs-mark, "
-                   "or move the volume away",
-                   number, id);
-        goto out;
-    }
-    if (rc < 0 || vh.number != number) {
-        /* Its items name disk and place themselves: the volume is still good to read.
-         */
-        log_error ("volume_header_damaged", "disk=%s volume=%08x", self->dir, number);
-        vol->bad = true;
-    }
-    vol->end = volume_align (size < VOLUME_HEAD_LEN ? VOLUME_HEAD_LEN : size);
-    uint64_t held = (uint64_t)st.st_blocks * 512;
-    vol->punched = held < vol->end ? (vol->end - held) & ~(uint64_t)4095 : 0;
-    self->used += vol->end - vol->punched;
-    close_fds (vol);
     insert (self, vol);
-    return DFS_OK;
-out:
-    close_fds (vol);
-    free (vol);
-    return rc;
-}
-
-static int cmp_u32 (const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return (x > y) - (x < y);
-}
-
-int volume_load_all (disk_t *self, dfs_error_t *err)
-{
-    char path[512];
-    snprintf (path, sizeof path, "%s/volumes", self->dir);
-    DIR *dir = opendir (path);
-    if (!dir)
-        return fail_errno (err, "open %s", path);
-    uint32_t *numbers = NULL;
-    size_t n = 0;
-    const char *name;
-    int rc;
-    while ((rc = io_next_name (dir, &name, err)) == 1) {
-        unsigned number;
-        int end = 0;
-        if (sscanf (name, "%8x.vol%n", &number, &end) != 1 || end != 12 || name[12] ||
-            number == 0)
-            continue;
-        numbers = realloc (numbers, (n + 1) * sizeof *numbers);
-        assert (numbers);
-        numbers[n++] = number;
-    }
-    closedir (dir);
-    if (n)
-        qsort (numbers, n, sizeof *numbers, cmp_u32);
-    for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = load (self, numbers[i], i + 1 == n, err);
-    free (numbers);
-    return rc;
+    return vol;
 }
 
 void volume_close_all (disk_t *self)
@@ -465,6 +367,15 @@ int volume_remove (disk_t *self, volume_t *vol, dfs_error_t *err)
 }
 
 /* --- bytes --- */
+
+/* Whole pages: the kernel keeps those of which it is told a part. */
+void volume_forget_pages (const volume_t *vol, uint64_t offset, uint64_t len)
+{
+    uint64_t page = (uint64_t)sysconf (_SC_PAGESIZE);
+    uint64_t from = offset / page * page;
+    uint64_t to = (offset + len + page - 1) / page * page;
+    posix_fadvise (vol->fd, (off_t)from, (off_t)(to - from), POSIX_FADV_DONTNEED);
+}
 
 int volume_write_data (disk_t *self, volume_t *vol, uint64_t offset, const void *data,
                        size_t len, dfs_error_t *err)

@@ -8,7 +8,14 @@
 #include "worker/store/store.h"
 
 /* Tables of the index. */
-enum index_table { INDEX_CHUNKS, INDEX_CHANGES, INDEX_META, INDEX_QUARANTINE };
+enum index_table {
+    INDEX_CHUNKS,
+    INDEX_CHANGES,
+    INDEX_META,
+    INDEX_QUARANTINE,
+    INDEX_HOT,
+    INDEX_TABLES
+};
 
 typedef struct change_log {
     store_change_t *v;

@@ -39,7 +39,8 @@ void index_freeze (index_t *self, const position_t *position,
     self->cold_position = *position;
     self->cold_chunks = self->chunks;
     memcpy (self->cold_usage, self->usage, sizeof self->usage);
-    self->usage_unsaved = false;
+    self->cold_upkeep = self->upkeep;
+    self->unsaved = false;
     self->cold_first_seq = self->first_seq;
     free (self->cold_stats);
     self->cold_stats = malloc ((n + 1) * sizeof *stats);
@@ -57,7 +58,23 @@ static void row_pack (uint64_t when, const uint8_t packed[COPYKEY_LEN],
     memcpy (out + 8, packed, COPYKEY_LEN);
 }
 
-/* Keeps the quarantine table in step with an entry that is about to be written. */
+/* Adds or deletes the row of ENTRY in the table of hot replicas, if it has one. */
+static int write_hot_row (index_t *self, MDB_txn *txn,
+                          const uint8_t packed[COPYKEY_LEN], const entry_t *entry,
+                          bool add, dfs_error_t *err)
+{
+    uint8_t row[HOT_ROW_LEN];
+
+    if (entry->state != ENTRY_LIVE || entry->stripe.id ||
+        !read_history_is_hot (entry->history, entry->history.day))
+        return DFS_OK;
+    put_be32 (row, entry->history.day);
+    memcpy (row + 4, packed, COPYKEY_LEN);
+    return add ? kv_put (self->kv, txn, INDEX_HOT, row, sizeof row, "", 0, err)
+               : kv_del (self->kv, txn, INDEX_HOT, row, sizeof row, err);
+}
+
+/* Keeps the other tables in step with an entry that is about to be written. */
 static int write_row (index_t *self, MDB_txn *txn, const uint8_t packed[COPYKEY_LEN],
                       const entry_t *entry, dfs_error_t *err)
 {
@@ -78,7 +95,9 @@ static int write_row (index_t *self, MDB_txn *txn, const uint8_t packed[COPYKEY_
         row_pack (entry->dropped, packed, row);
         rc = kv_put (self->kv, txn, INDEX_QUARANTINE, row, sizeof row, "", 0, err);
     }
-    return rc;
+    if (rc >= 0)
+        rc = write_hot_row (self, txn, packed, &old, false, err);
+    return rc < 0 ? rc : write_hot_row (self, txn, packed, entry, true, err);
 }
 
 static int write_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
@@ -104,34 +123,6 @@ static int write_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* Volumes that are no more leave the table, the others are written anew. */
-static int write_stats (index_t *self, MDB_txn *txn, dfs_error_t *err)
-{
-    size_t n;
-    volume_stat_t *old = index_volumes (self, &n, err);
-    if (!old)
-        return err->code;
-    int rc = DFS_OK;
-    for (size_t i = 0; rc >= 0 && i < n; i++) {
-        uint8_t key[5] = {'v'};
-        put_be32 (key + 1, old[i].number);
-        rc = kv_del (self->kv, txn, INDEX_META, key, sizeof key, err);
-    }
-    free (old);
-    for (size_t i = 0; rc >= 0 && i < self->n_cold_stats; i++) {
-        const volume_stat_t *stat = &self->cold_stats[i];
-        uint8_t key[5] = {'v'};
-        uint8_t value[STAT_PACKED];
-        put_be32 (key + 1, stat->number);
-        put_le64 (value, stat->end);
-        put_le64 (value + 8, stat->live_bytes);
-        put_le64 (value + 16, stat->live_count);
-        rc = kv_put (self->kv, txn, INDEX_META, key, sizeof key, value, sizeof value,
-                     err);
-    }
-    return rc < 0 ? rc : DFS_OK;
-}
-
 static int write_all (index_t *self, dfs_error_t *err)
 {
     dfs_error_t mine = {0};
@@ -143,7 +134,7 @@ static int write_all (index_t *self, dfs_error_t *err)
         rc =
             changes_write (self->kv, txn, &self->cold_log, self->cold_first_seq, &mine);
     if (rc == 0)
-        rc = write_stats (self, txn, &mine);
+        rc = index_upkeep_write (self, txn, &mine);
     if (rc == 0)
         rc = index_usage_write (self, txn, &mine);
     uint8_t state[STATE_PACKED];
@@ -168,6 +159,10 @@ void index_thaw (index_t *self, bool written)
     self->quarantined_from = 0;
     entry_table_clear (self->cold);
     change_log_free (&self->cold_log);
+    free (self->stats);
+    self->stats = self->cold_stats;
+    self->n_stats = self->n_cold_stats;
+    self->cold_stats = NULL;
     self->position = self->cold_position;
     self->frozen = false;
 }

@@ -46,6 +46,8 @@ static int load_state (index_t *self, dfs_error_t *err)
                             err);
     if (rc == 0)
         rc = index_usage_load (self, txn, err);
+    if (rc == 0)
+        rc = index_upkeep_load (self, txn, err);
     kv_abort (&txn);
     return rc;
 }
@@ -76,8 +78,9 @@ static int fail_damaged (index_t *self, const char *part, dfs_error_t *err)
 /* The file is mapped here, and read for the first time. */
 static int open_env (index_t *self, const char *dir, dfs_error_t *err)
 {
-    static const char *const tables[] = {"chunks", "changes", "meta", "quarantine"};
-    self->kv = kv_open (dir, tables, 4, MAP_SIZE, 0, err);
+    static const char *const tables[] = {"chunks", "changes", "meta", "quarantine",
+                                         "hot"};
+    self->kv = kv_open (dir, tables, INDEX_TABLES, MAP_SIZE, 0, err);
     return self->kv ? load_state (self, err) : err->code;
 }
 
@@ -115,11 +118,11 @@ typedef struct wreck {
 
 static _Atomic (wreck_t *) wrecks;
 
-static void leave_wreck (index_t *self)
+void index_leave_wreck (kv_t *kv, MDB_txn *reader, MDB_cursor *cursor)
 {
     wreck_t *wreck = malloc (sizeof *wreck);
     assert (wreck);
-    *wreck = (wreck_t){.kv = self->kv, .reader = self->reader, .cursor = self->cursor};
+    *wreck = (wreck_t){.kv = kv, .reader = reader, .cursor = cursor};
     wreck->next = atomic_load (&wrecks);
     while (!atomic_compare_exchange_weak (&wrecks, &wreck->next, wreck))
         continue;
@@ -131,7 +134,7 @@ void index_close (index_t **self_p)
     if (!self)
         return;
     if (self->broken) {
-        leave_wreck (self);
+        index_leave_wreck (self->kv, self->reader, self->cursor);
     } else {
         if (self->reader)
             mdb_txn_abort (self->reader);
@@ -142,6 +145,7 @@ void index_close (index_t **self_p)
     change_log_free (&self->hot_log);
     change_log_free (&self->cold_log);
     free (self->cold_stats);
+    free (self->stats);
     free (self);
     *self_p = NULL;
 }
@@ -163,57 +167,6 @@ int index_wipe (const char *dir, dfs_error_t *err)
 position_t index_position (const index_t *self)
 {
     return self->position;
-}
-
-static int read_volumes (index_t *self, volume_stat_t **list, size_t *n,
-                         dfs_error_t *err)
-{
-    MDB_txn *txn = kv_begin (self->kv, false, err);
-    if (!txn)
-        return err->code;
-    MDB_stat stat;
-    mdb_stat (txn, kv_dbi (self->kv, INDEX_META), &stat);
-    volume_stat_t *out = calloc (stat.ms_entries + 1, sizeof *out);
-    assert (out);
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_META), &cur);
-    MDB_val k, v;
-    int op = MDB_FIRST;
-    while (rc == 0 && (rc = mdb_cursor_get (cur, &k, &v, op)) == 0) {
-        op = MDB_NEXT;
-        const uint8_t *key = k.mv_data;
-        const uint8_t *p = v.mv_data;
-        if (k.mv_size != 5 || key[0] != 'v' || v.mv_size != STAT_PACKED)
-            continue;
-        out[(*n)++] = (volume_stat_t){.number = get_be32 (key + 1),
-                                      .end = get_le64 (p),
-                                      .live_bytes = get_le64 (p + 8),
-                                      .live_count = get_le64 (p + 16)};
-    }
-    mdb_cursor_close (cur);
-    kv_abort (&txn);
-    if (rc != MDB_NOTFOUND) {
-        free (out);
-        return kv_fail (err, rc, "read volumes from the index");
-    }
-    *list = out;
-    return DFS_OK;
-}
-
-static int guarded_volumes (index_t *self, volume_stat_t **list, size_t *n,
-                            dfs_error_t *err)
-{
-    INDEX_GUARDED (self, err, read_volumes (self, list, n, err));
-}
-
-volume_stat_t *index_volumes (index_t *self, size_t *n, dfs_error_t *err)
-{
-    volume_stat_t *list = NULL;
-    dfs_error_t mine = {0};
-    *n = 0;
-    if (guarded_volumes (self, &list, n, &mine) < 0)
-        fail (err, mine.code, "%s", mine.text);
-    return list;
 }
 
 /* --- entries --- */
@@ -300,7 +253,7 @@ uint64_t index_chunks (const index_t *self)
 
 size_t index_pending (const index_t *self)
 {
-    return entry_table_size (self->hot) + self->hot_log.n + self->usage_unsaved;
+    return entry_table_size (self->hot) + self->hot_log.n + self->unsaved;
 }
 
 /* --- changes --- */
@@ -406,12 +359,15 @@ static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
     return rc != 0 && rc != MDB_NOTFOUND ? kv_fail (err, rc, "scan the quarantine") : n;
 }
 
+/* Each LMDB reader writes to the lock file, which would keep an idle disk awake. */
+bool index_may_expire (const index_t *self, uint64_t before)
+{
+    return before > self->quarantined_from;
+}
+
 int index_expired (index_t *self, uint64_t before, copykey_t *keys, entry_t *entries,
                    size_t max, dfs_error_t *err)
 {
-    /* Each LMDB reader writes to the lock file, which would keep an idle disk awake. */
-    if (before <= self->quarantined_from)
-        return 0;
     INDEX_GUARDED (self, err, expired_stored (self, before, keys, entries, max, err));
 }
 

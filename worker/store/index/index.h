@@ -23,13 +23,38 @@ typedef struct position {
     uint64_t next_seq;
 } position_t;
 
+/* The scrub has verified the records below END, each at the time AT or later. */
+typedef struct volume_scrub {
+    uint64_t at; /* wall clock ns; 0: never */
+    uint64_t end;
+    bool suspect; /* some were unreadable, so the audit has to verify their replicas */
+} volume_scrub_t;
+
 /* What is known of a volume besides its file. */
 typedef struct volume_stat {
     uint32_t number;
     uint64_t end;
     uint64_t live_bytes;
     uint64_t live_count;
+    volume_scrub_t scrub;
 } volume_stat_t;
+
+enum audit_state {
+    AUDIT_IDLE,
+    AUDIT_WANTED,  /* it has to start with the first entry */
+    AUDIT_RUNNING, /* it continues after `audit_after` */
+};
+
+/* The progress of background work, which every checkpoint saves. Zeros are a valid
+ * state, in which all work is still to be done. */
+typedef struct upkeep {
+    uint64_t audit_began; /* wall clock ns */
+    copykey_t audit_after;
+    uint8_t audit_state;  /* enum audit_state */
+    bool audit_urgent;    /* a volume is missing, so the audit is not paced */
+    uint64_t settled_seq; /* no change up to this one belongs to an unfinished move */
+    uint64_t token, previous_token; /* see disk/index_place.c */
+} upkeep_t;
 
 /* DIR is made when absent. DFS_EDAMAGED: throw it away (index_wipe) and rebuild. */
 index_t *index_open (const char *dir, const uint8_t disk_id[16], dfs_error_t *err);
@@ -44,8 +69,12 @@ int index_wipe (const char *dir, dfs_error_t *err);
 
 /* Of the last checkpoint. */
 position_t index_position (const index_t *self);
-/* Volume stats of the last checkpoint, ascending; returns owned (free). */
-volume_stat_t *index_volumes (index_t *self, size_t *n, dfs_error_t *err);
+/* Volume stats of the last checkpoint, ascending; borrowed until the next one. */
+const volume_stat_t *index_volumes (const index_t *self, size_t *n);
+/* Returns the record for the caller to read and change; borrowed. */
+upkeep_t *index_upkeep (index_t *self);
+/* Makes the next checkpoint write, even if no entry has changed. */
+void index_touch (index_t *self);
 
 /* 1 and *ENTRY (any state but NONE), 0, negative. */
 int index_get (index_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
@@ -78,6 +107,8 @@ void index_trim (index_t *self, uint64_t seq);
 /* After a rebuild: changes above the last gap are what is known. NOT locked. */
 int index_close_gaps (index_t *self, dfs_error_t *err);
 
+/* Returns false if index_expired is certain to find nothing. */
+bool index_may_expire (const index_t *self, uint64_t before);
 /* Copies that went into quarantine before BEFORE (wall clock ns), the oldest first, of
  * the last checkpoint and still there. Returns the number put into KEYS and ENTRIES. */
 int index_expired (index_t *self, uint64_t before, copykey_t *keys, entry_t *entries,
@@ -87,5 +118,25 @@ int index_expired (index_t *self, uint64_t before, copykey_t *keys, entry_t *ent
  * in memory laid over them. Locked. Returns the number put into KEYS and ENTRIES. */
 int index_walk (index_t *self, const copykey_t *after, copykey_t *keys,
                 entry_t *entries, size_t max, dfs_error_t *err);
+
+/* --- side_read.c: NOT locked, any thread --- */
+
+/* Each of these reads the pages that the call with the same arguments will need, so
+ * that the disk's lock is not held during page faults. That call reports failures. */
+void index_prefetch_get (index_t *self, const copykey_t *key);
+void index_prefetch_walk (index_t *self, const copykey_t *after, size_t max);
+void index_prefetch_changes (index_t *self, uint64_t first, size_t max);
+void index_prefetch_expired (index_t *self, size_t max);
+
+/* A replica that was hot on DAY, the day of its last read. */
+typedef struct hot_row {
+    uint16_t day;
+    copykey_t key;
+} hot_row_t;
+
+/* Reads the rows of the last checkpoint that follow AFTER, in the order of day and key.
+ * The rows are hints. Returns their number or an error. */
+int index_hot (index_t *self, const hot_row_t *after, hot_row_t *rows, size_t max,
+               dfs_error_t *err);
 
 #endif

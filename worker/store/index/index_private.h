@@ -11,8 +11,8 @@
 
 #define INDEX_FORMAT 1
 #define STATE_PACKED 60                /* the checkpoint's own record, in table meta */
-#define STAT_PACKED  24                /* what is kept of a volume */
 #define ROW_LEN      (8 + COPYKEY_LEN) /* quarantine: when, then the key */
+#define HOT_ROW_LEN  (4 + COPYKEY_LEN) /* the day, then the key */
 
 struct index {
     kv_t *kv;
@@ -31,12 +31,15 @@ struct index {
     position_t cold_position;
     volume_stat_t *cold_stats;
     size_t n_cold_stats;
+    volume_stat_t *stats; /* of the checkpoint */
+    size_t n_stats;
+    upkeep_t upkeep, cold_upkeep;
 
     uint64_t chunks; /* live */
     uint64_t cold_chunks;
     form_usage_t usage[FORMS];
     form_usage_t cold_usage[FORMS];
-    bool usage_unsaved; /* USAGE was counted at the open, and needs a checkpoint */
+    bool unsaved;       /* something other than an entry needs a checkpoint */
     uint64_t first_seq; /* of the changes that are kept */
     uint64_t cold_first_seq;
     uint64_t quarantined_from; /* no stored quarantine began earlier; 0: not known */
@@ -51,6 +54,12 @@ int index_usage_load (index_t *self, MDB_txn *txn, dfs_error_t *err);
 /* Saves the frozen counters. */
 int index_usage_write (index_t *self, MDB_txn *txn, dfs_error_t *err);
 
+/* Load and save the volume stats and the upkeep record. */
+int index_upkeep_load (index_t *self, MDB_txn *txn, dfs_error_t *err);
+int index_upkeep_write (index_t *self, MDB_txn *txn, dfs_error_t *err);
+
+/* Keeps the handles of a broken index reachable, because freeing them would fault. */
+void index_leave_wreck (kv_t *kv, MDB_txn *reader, MDB_cursor *cursor);
 /* Ends the guard of a call that met a fault; DFS_EIO. */
 int index_fault (index_t *self, const guard_t *guard, dfs_error_t *err);
 

@@ -2,8 +2,7 @@
 /* Shifts and combines read histories. Any thread may call these functions. */
 #include "worker/store/index/read_history.h"
 
-#define WINDOW_DAYS 8
-#define HOT_DAYS    3
+#define HOT_DAYS 3
 
 /* Returns the bits of SELF relative to DAY. The clock may have been set back, so DAY
  * may precede the last read. Reads after DAY are left out. */
@@ -11,7 +10,7 @@ static uint8_t bits_on (read_history_t self, uint16_t day)
 {
     int age = day - self.day;
 
-    if (age >= WINDOW_DAYS || age <= -WINDOW_DAYS)
+    if (age >= READ_HISTORY_DAYS || age <= -READ_HISTORY_DAYS)
         return 0;
     return (uint8_t)(age >= 0 ? self.bits << age : self.bits >> -age);
 }

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define READ_HISTORY_DAYS 8
+
 typedef struct read_history {
     /* The day of the last read. If BITS is 0, the day on which the copy was stored, or
      * 0 if that day is unknown. */

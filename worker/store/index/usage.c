@@ -102,7 +102,7 @@ static int count_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
             break;
         copykey_unpack (k.mv_data, &key);
         index_usage_count (self, &key, &entry, 1);
-        self->usage_unsaved = true;
+        self->unsaved = true;
     }
     mdb_cursor_close (cursor);
     self->cursor = NULL;

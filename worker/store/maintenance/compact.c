@@ -247,6 +247,7 @@ static int move_record (disk_t *disk, volume_t *vol, const batch_head_t *head,
 {
     entry_t entry;
     uint64_t here = head->offset + at;
+    index_prefetch_get (disk->index, &rec->key);
     pthread_mutex_lock (&disk->lock);
     int have = index_get (disk->index, &rec->key, &entry, err);
     int rc = have < 0 ? have : DFS_OK;
@@ -300,6 +301,7 @@ static int walk (disk_t *disk, volume_t *vol, uint64_t budget, dfs_error_t *err)
         entry_t entry;
         bool live = false;
         if (rc == 0 && item.kind == SCAN_EXTENT) {
+            index_prefetch_get (disk->index, &item.extent.key);
             pthread_mutex_lock (&disk->lock);
             live = index_get (disk->index, &item.extent.key, &entry, NULL) == 1 &&
                    entry.state == ENTRY_LIVE && entry.volume == vol->number &&
@@ -322,6 +324,8 @@ static int walk (disk_t *disk, volume_t *vol, uint64_t budget, dfs_error_t *err)
 static int remove_empty (disk_t *disk, volume_t *vol, dfs_error_t *err)
 {
     int rc = disk_checkpoint (disk, err);
+    if (rc == 0)
+        rc = disk_outdate_checkpoints (disk, err);
     if (rc < 0)
         return rc;
     pthread_mutex_lock (&disk->lock);
@@ -333,6 +337,7 @@ static int remove_empty (disk_t *disk, volume_t *vol, dfs_error_t *err)
             log_info ("volume_removed", "disk=%s volume=%08x", disk->dir, number);
     } else if (idle) {
         vol->stuck = true; /* until what is in quarantine here is freed */
+        vol->stuck_count = vol->live_count;
         vol->cursor = 0;
     }
     pthread_mutex_unlock (&disk->lock);
@@ -350,7 +355,9 @@ static int compact (disk_t *disk, uint64_t budget, unsigned live_percent,
     pthread_mutex_unlock (&disk->lock);
     if (!vol)
         return rc;
-    rc = walk (disk, vol, budget, err);
+    rc = volume_check_header (disk, vol, err);
+    if (rc == 0 && !vol->bad)
+        rc = walk (disk, vol, budget, err);
     pthread_mutex_lock (&disk->lock);
     bool through = vol->cursor >= vol->end;
     volume_done (disk, vol);

@@ -23,12 +23,14 @@
 #define CROWDED_PERCENT  80 /* … when the disk fills up */
 #define SCRUB_EVERY      (30ULL * 24 * 3600 * SEC)
 #define ROUND_EVERY      (3600 * SEC) /* a fresh copy waits so long for its first check */
+#define SAVE_EVERY       (60 * SEC)   /* a crash repeats so much of the scrub */
 
 /* Waits until there is reason to work; false when the disk closes. */
 static bool wait_turn (disk_t *self)
 {
     pthread_mutex_lock (&self->lock);
     if (!self->keeper_stop && !self->pass_since &&
+        !index_upkeep (self->index)->audit_urgent &&
         index_pending (self->index) <= PENDING_WORK) {
         uint64_t at = clock_mono () + CHECKPOINT_EVERY;
         struct timespec ts = {.tv_sec = (time_t)(at / SEC),
@@ -50,6 +52,14 @@ static void checkpoint (disk_t *self)
         return; /* the next one, with more space or memory, has the entries too */
     pthread_mutex_lock (&self->lock);
     disk_fail (self, rc, err.text);
+    pthread_mutex_unlock (&self->lock);
+}
+
+static void save_progress (disk_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    if (self->progress_unsaved)
+        index_touch (self->index);
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -88,30 +98,24 @@ static void quarantine (disk_t *self, uint64_t now)
         log_warn ("reclaim_failed", "disk=%s err=\"%s\"", self->dir, err.text);
 }
 
-/* Returns true if a new round would find no replica that was last verified before DUE.
- * The walk through the index would only wake the disk. */
-static bool nothing_is_due (disk_t *self, uint64_t due)
-{
-    pthread_mutex_lock (&self->lock);
-    const bool unchanged = self->round_seq == self->durable.next_seq;
-    pthread_mutex_unlock (&self->lock);
-    return unchanged && !self->round_skipped && self->round_oldest >= due;
-}
-
-/* A round looks through the whole index, and reads what is due. What came a moment ago
- * was hashed on its way in: it is read from the disk in the next round. */
+/* A chunk that has just arrived was hashed on its way in, so it waits for the next
+ * round. A step cannot end within a chunk, and later steps make up for the excess. */
 static void background_scrub (disk_t *self, uint64_t rate, uint64_t now, uint64_t since)
 {
     uint64_t every =
         self->config->scrub_every ? self->config->scrub_every : SCRUB_EVERY;
     uint64_t bytes = (uint64_t)((double)rate * (double)since / 1e9);
     dfs_error_t err = {0};
-    if (!self->scrub_resumes && clock_mono () < self->round_at)
+    pthread_mutex_lock (&self->scrubbing);
+    const bool running = self->round.running;
+    pthread_mutex_unlock (&self->scrubbing);
+    if (!running && clock_mono () < self->round_at)
         return;
-    const uint64_t due = now > every ? now - every : 0;
-    int rc = !self->scrub_resumes && nothing_is_due (self, due)
-                 ? 1
-                 : disk_scrub (self, bytes, due, &err);
+    uint64_t spent = running ? self->scrub_debt : 0;
+    int rc = spent < bytes
+                 ? disk_scrub (self, bytes, &spent, now > every ? now - every : 0, &err)
+                 : 0;
+    self->scrub_debt = spent > bytes ? spent - bytes : 0;
     if (rc < 0)
         log_warn ("scrub_failed", "disk=%s err=\"%s\"", self->dir, err.text);
     if (rc != 0)
@@ -141,14 +145,16 @@ static void tend (disk_t *self, uint64_t now, uint64_t since, bool scrub)
 }
 
 /* False while the disk takes no writes; then a pass ends, too: what it finds could not
- * be kept. *PASS: one is wanted; *BEGINS: and has not begun. */
-static bool look (disk_t *self, bool *pass, bool *begins)
+ * be kept. *PASS: one is wanted; *BEGINS: and has not begun. *URGENT: the audit has
+ * to find the replicas of a missing volume. */
+static bool look (disk_t *self, bool *pass, bool *begins, bool *urgent)
 {
     pthread_mutex_lock (&self->lock);
     bool writable = disk_writable (self, NULL) == 0;
     if (!writable)
         self->pass_since = 0;
     *pass = self->pass_since != 0;
+    *urgent = index_upkeep (self->index)->audit_urgent;
     *begins = *pass && self->pass_begins;
     pthread_mutex_unlock (&self->lock);
     return writable;
@@ -157,12 +163,12 @@ static bool look (disk_t *self, bool *pass, bool *begins)
 void *keeper_main (void *arg)
 {
     disk_t *self = arg;
-    uint64_t last = clock_mono ();
+    uint64_t last = clock_mono (), saved = last;
     unsigned tries = 0;
     test_chunks_t test_chunks = {0};
     while (wait_turn (self)) {
-        bool pass, begins;
-        if (!look (self, &pass, &begins)) {
+        bool pass, begins, urgent;
+        if (!look (self, &pass, &begins, &urgent)) {
             if (tries++ < TRIES)
                 disk_try_change (self);
             /* The deletion of a directory takes time, and its files go first. */
@@ -176,10 +182,15 @@ void *keeper_main (void *arg)
         if (begins)
             commit_drain (self);
         uint64_t now = clock_mono ();
-        if (!pass || begins || now - last >= CHECKPOINT_EVERY)
+        if (now - saved >= SAVE_EVERY) {
+            save_progress (self);
+            saved = now;
+        }
+        if (!(pass || urgent) || begins || now - last >= CHECKPOINT_EVERY)
             checkpoint (self);
         dfs_error_t err = {0};
-        if (pass && disk_pass (self, &err) < 0)
+        if ((urgent && disk_audit_urgently (self, &err) < 0) ||
+            (pass && disk_pass (self, &err) < 0))
             log_warn ("scrub_failed", "disk=%s err=\"%s\"", self->dir, err.text);
         now = clock_mono ();
         if (now - last >= CHECKPOINT_EVERY) {

@@ -42,8 +42,14 @@ static int64_t reclaim (disk_t *disk, uint64_t before, uint64_t enough,
     while (n == PAGE && bytes < enough) {
         int64_t freed = 0;
         pthread_mutex_lock (&disk->lock);
+        bool due = index_may_expire (disk->index, before);
+        if (due) {
+            pthread_mutex_unlock (&disk->lock);
+            index_prefetch_expired (disk->index, PAGE);
+            pthread_mutex_lock (&disk->lock);
+        }
         n = disk_writable (disk, err);
-        if (n == 0)
+        if (n == 0 && due)
             n = index_expired (disk->index, before, keys, entries, PAGE, err);
         for (int i = 0; i < n && bytes < enough; i++)
             if (free_copy (disk, &keys[i], &entries[i])) {

@@ -1,96 +1,141 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Scrub: every copy is hashed again from time to time, in key order, a bounded number
- * of bytes per step; the index remembers when each was last found good. */
-#include <assert.h>
-#include <stdlib.h>
+/* Runs the rounds of the scrub. A round reads the volumes that were last verified too
+ * long ago, the records that were added to the others, and the index if its audit is
+ * due. The decision uses only memory, so a round with nothing to do reads nothing. The
+ * positions are part of the index, and a new round continues from them. */
+#include "worker/store/maintenance/scrub.h"
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
 #include "worker/store/disk/store_private.h"
 
-#define PAGE 64
+#define PASS_STEP   (16 * MIB)
+#define CLOCK_SLACK (24 * 3600 * SEC) /* a later time is from a clock that was wrong   \
+                                       */
 
-static int next_page (disk_t *disk, copykey_t *keys, entry_t *entries, dfs_error_t *err)
+static bool is_due (uint64_t verified_at, uint64_t since)
 {
-    pthread_mutex_lock (&disk->lock);
-    int n = index_walk (disk->index, disk->scrub_resumes ? &disk->scrub_after : NULL,
-                        keys, entries, PAGE, err);
-    disk_check_index (disk);
-    pthread_mutex_unlock (&disk->lock);
-    return n;
+    return !verified_at || verified_at < since ||
+           verified_at > clock_wall () + CLOCK_SLACK;
 }
 
-static void count (disk_t *disk, uint64_t bytes, bool damaged)
+/* Returns the next volume with records to verify, or NULL. *LIMIT is the end of those
+ * records. Locked. */
+static volume_t *next_volume (disk_t *disk, uint64_t since, uint64_t *limit)
 {
-    pthread_mutex_lock (&disk->lock);
-    disk->scrub.chunks++;
-    disk->scrub.bytes += bytes;
-    disk->scrub.damaged += damaged;
-    pthread_mutex_unlock (&disk->lock);
+    scrub_round_t *round = &disk->round;
+
+    for (size_t i = 0; i < disk->n_volumes; i++) {
+        volume_t *vol = disk->volumes[i];
+
+        if (vol->number < round->volume || vol->number > round->limit.volume ||
+            vol->live_count == 0)
+            continue;
+        if (vol->number != round->volume || !round->entered) {
+            round->volume = vol->number;
+            round->entered = true;
+            round->records = 0;
+            if (is_due (vol->scrub.at, since))
+                vol->scrub =
+                    (volume_scrub_t){.at = clock_wall (), .end = VOLUME_HEAD_LEN};
+        }
+        *limit = vol->number == round->limit.volume ? round->limit.offset : vol->end;
+        if (vol->scrub.end < *limit)
+            return vol;
+    }
+    return NULL;
 }
 
-static void begin_round (disk_t *disk)
+/* Returns true when no volume is left. One that fails is left for the next round. */
+static bool scrub_volumes (disk_t *disk, uint64_t budget, uint64_t *spent,
+                           uint64_t since)
 {
-    pthread_mutex_lock (&disk->lock);
-    disk->round_seq = index_position (disk->index).next_seq;
-    pthread_mutex_unlock (&disk->lock);
-    disk->round_oldest = clock_wall ();
-    disk->round_read = disk->round_skipped = false;
-}
+    scrub_round_t *round = &disk->round;
 
-static int scrub (disk_t *disk, uint64_t budget, uint64_t since, dfs_error_t *err)
-{
-    copykey_t keys[PAGE];
-    entry_t *entries = malloc (PAGE * sizeof *entries);
-    assert (entries);
-    uint64_t done = 0;
-    int n = 1;
-    if (!disk->scrub_resumes)
-        begin_round (disk);
-    while (n > 0 && done < budget) {
-        n = next_page (disk, keys, entries, err);
-        for (int i = 0; i < n && done < budget; i++) {
-            disk->scrub_after = keys[i];
-            disk->scrub_resumes = true;
-            if (entries[i].state != ENTRY_LIVE)
-                continue;
-            if (entries[i].verified >= since) {
-                if (entries[i].verified < disk->round_oldest)
-                    disk->round_oldest = entries[i].verified;
-                continue;
-            }
-            uint64_t bytes = 0;
-            int rc = disk_verify (disk, &keys[i], &bytes, NULL);
-            if (rc == DFS_OK || rc == DFS_EDAMAGED || rc == DFS_EIO)
-                count (disk, bytes, rc < 0);
-            disk->round_read = true;
-            disk->round_skipped |= rc < 0 && rc != DFS_EDAMAGED && rc != DFS_ENOENT;
-            done += bytes + 4096; /* tiny chunks cost a read each */
+    while (*spent < budget) {
+        dfs_error_t err = {0};
+        uint64_t limit = 0;
+
+        pthread_mutex_lock (&disk->lock);
+        const volume_t *next = next_volume (disk, since, &limit);
+        volume_t *vol = next ? volume_use (disk, next->number, &err) : NULL;
+        pthread_mutex_unlock (&disk->lock);
+        if (!next)
+            return true;
+        int rc = vol ? scrub_volume (disk, vol, limit, budget, spent, &err) : err.code;
+        pthread_mutex_lock (&disk->lock);
+        if (vol)
+            volume_done (disk, vol);
+        pthread_mutex_unlock (&disk->lock);
+        round->read = true;
+        if (rc < 0) {
+            log_warn ("scrub_failed", "disk=%s volume=%08x err=\"%s\"", disk->dir,
+                      round->volume, err.text);
+            round->skipped = true;
+        }
+        if (rc != 0) {
+            round->volume++;
+            round->entered = false;
         }
     }
-    free (entries);
-    disk->round_skipped |= n < 0;
-    if (n != 0)
-        return n < 0 ? n : 0;
-    disk->scrub_resumes = false;
-    if (!disk->round_skipped)
-        disk_note_scrubbed (disk);
-    pthread_mutex_lock (&disk->lock);
-    disk->scrub.rounds++;
-    pthread_mutex_unlock (&disk->lock);
-    return 1;
+    return false;
 }
 
-int disk_scrub (disk_t *disk, uint64_t budget, uint64_t since, dfs_error_t *err)
+static int scrub (disk_t *disk, uint64_t budget, uint64_t *spent, uint64_t since,
+                  dfs_error_t *err)
+{
+    scrub_round_t *round = &disk->round;
+    upkeep_t *upkeep = index_upkeep (disk->index);
+
+    pthread_mutex_lock (&disk->lock);
+    if (!round->running)
+        *round = (scrub_round_t){.running = true, .limit = disk->durable};
+    pthread_mutex_unlock (&disk->lock);
+    if (!round->auditing && !scrub_volumes (disk, budget, spent, since))
+        return 0;
+    pthread_mutex_lock (&disk->lock);
+    if (!round->auditing && is_due (upkeep->audit_began, since))
+        upkeep->audit_state = AUDIT_WANTED;
+    pthread_mutex_unlock (&disk->lock);
+    round->auditing = true;
+    int rc = scrub_audit (disk, budget, spent, err);
+    if (rc == 0)
+        return 0;
+    round->running = false;
+    round->skipped |= rc < 0;
+    if (!round->skipped)
+        disk_note_scrubbed (disk);
+    pthread_mutex_lock (&disk->lock);
+    disk->scrub.rounds += rc == 1;
+    if (disk->progress_unsaved)
+        index_touch (disk->index);
+    pthread_mutex_unlock (&disk->lock);
+    return rc;
+}
+
+int disk_scrub (disk_t *disk, uint64_t budget, uint64_t *spent, uint64_t since,
+                dfs_error_t *err)
 {
     pthread_mutex_lock (&disk->scrubbing);
-    int rc = scrub (disk, budget, since, err);
+    int rc = scrub (disk, budget, spent, since, err);
     pthread_mutex_unlock (&disk->scrubbing);
     return rc;
 }
 
-#define PASS_STEP (16 * MIB)
+int disk_audit_urgently (disk_t *disk, dfs_error_t *err)
+{
+    uint64_t spent = 0;
+
+    pthread_mutex_lock (&disk->scrubbing);
+    int rc = scrub_audit (disk, PASS_STEP, &spent, err);
+    pthread_mutex_lock (&disk->lock);
+    if (rc != 0) /* after a failure, the next round continues the audit */
+        index_upkeep (disk->index)->audit_urgent = false;
+    pthread_mutex_unlock (&disk->lock);
+    pthread_mutex_unlock (&disk->scrubbing);
+    return rc;
+}
 
 int disk_pass (disk_t *disk, dfs_error_t *err)
 {
@@ -98,10 +143,11 @@ int disk_pass (disk_t *disk, dfs_error_t *err)
     pthread_mutex_lock (&disk->lock);
     uint64_t since = disk->pass_since;
     if (disk->pass_begins)
-        disk->scrub_resumes = disk->pass_begins = false;
+        disk->round.running = disk->pass_begins = false;
     pthread_mutex_unlock (&disk->lock);
-    int rc = scrub (disk, PASS_STEP, since, err);
-    if (rc == 1 && !disk->round_skipped)
+    uint64_t spent = 0;
+    int rc = scrub (disk, PASS_STEP, &spent, UINT64_MAX, err);
+    if (rc == 1 && !disk->round.skipped)
         disk_forget_damage (disk, since);
     if (rc != 0)
         commit_drain (disk); /* what it found is told before it ends */
@@ -141,9 +187,8 @@ int disks_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *er
         if (!disk->usable)
             continue;
         commit_drain (disk);
-        int rc = disk->scrub_resumes ? DFS_OK : disk_checkpoint (disk, err);
-        if (rc == 0)
-            rc = disk_scrub (disk, budget, since, err);
+        uint64_t spent = 0;
+        int rc = disk_scrub (disk, budget, &spent, since, err);
         if (rc < 0)
             return rc;
         all = all && rc == 1;

@@ -18,6 +18,7 @@ static int release_old (disk_t *disk, uint64_t below)
     do {
         const copykey_t after = key;
 
+        index_prefetch_walk (disk->index, &after, 1);
         pthread_mutex_lock (&disk->lock);
         rc = index_walk (disk->index, &after, &key, &entry, 1, &err);
         if (rc == 1 && key.domain == TEST_CHUNK_DOMAIN && entry.state == ENTRY_LIVE &&

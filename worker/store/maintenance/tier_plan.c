@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fills a batch of moves from three scans of the indexes:
+/* Fills a batch of moves from three scans:
  *
  * - The duplicate scan completes moves that a crash or an error has interrupted.
  * - The cold scan moves chunks down from an SSD that is at least FILL_HIGH percent
- *   full, until the SSD is below FILL_LOW.
- * - The hot scan moves chunks up to an SSD that is below FILL_HIGH.
+ *   full, until the SSD is below FILL_LOW. It chooses the coldest chunks of a sample
+ *   of the index, which is random because the keys are digests.
+ * - The hot scan moves chunks up to an SSD that is below FILL_HIGH. It reads only the
+ *   index's table of hot replicas.
  *
  * The fill of an SSD counts only live copies, because dead space returns without a
  * move. A hot chunk leaves an SSD only at FILL_LIMIT, which no move up may reach, so no
@@ -18,6 +20,7 @@
 
 #include "common/units.h"
 #include "worker/store/maintenance/move.h"
+#include "worker/store/maintenance/unfinished.h"
 #include "worker/store/write/append.h"
 
 #define FILL_LOW    75
@@ -26,11 +29,12 @@
 #define PAGE        256        /* entries that are read under one lock */
 #define STEP_PAGES  16         /* pages of one scan in one step */
 #define CANDIDATES  16384      /* the coldest chunks that one cold scan selects */
+#define SAMPLED     8          /* entries that it reads for each candidate */
+#define ENTRY_DELAY (5 * MS)   /* after a cold scan without a move, for each entry */
 #define RETRY_DELAY (10 * SEC) /* before a scan is repeated */
 
 /* A position in the index of one disk. */
 typedef struct cursor {
-    disk_t *disk; /* NULL: the scan is not running */
     copykey_t after;
     bool resumes;
 } cursor_t;
@@ -51,10 +55,12 @@ struct tier_plan {
     moves_t *moves;
     int64_t planned[DISKS_MAX]; /* how the batch changes the bytes on each disk */
 
-    cursor_t duplicates;
-    bool duplicates_wanted;
+    unfinished_t duplicates;
 
-    cursor_t cold;
+    disk_t *cold; /* NULL: the scan is not running */
+    cursor_t cold_cursors[DISKS_MAX];
+    size_t sampled;          /* live entries that the scan has read */
+    bool cold_partial;       /* they are not all that the disk has */
     bool cold_sorted;        /* the scan is complete, and CANDIDATES is in order */
     bool cold_moved;         /* a move of one of the candidates was planned */
     candidate_t *candidates; /* space for 2 * CANDIDATES while the cold scan runs */
@@ -63,7 +69,8 @@ struct tier_plan {
     size_t cold_turn;            /* the disk that is checked first for the next scan */
     uint64_t cold_at[DISKS_MAX]; /* no cold scan of the disk starts before this time */
 
-    cursor_t hot;
+    disk_t *hot; /* NULL: the scan is not running */
+    hot_row_t hot_after;
     size_t hot_turn;
     uint64_t hot_at;
 };
@@ -154,8 +161,11 @@ static disk_t *find_holder (tier_plan_t *self, int disk_class, const copykey_t *
 {
     for (size_t i = 0; i < self->store->n; i++) {
         disk_t *disk = self->store->disks[i];
-        if (disk->usable && disk->disk_class == disk_class &&
-            disk_lookup (disk, key, entry, NULL) == 1)
+        if (!disk->usable || disk->disk_class != disk_class)
+            continue;
+        if (disk_answers (disk, NULL) == DFS_OK)
+            index_prefetch_get (disk->index, key);
+        if (disk_lookup (disk, key, entry, NULL) == 1)
             return disk;
     }
     return NULL;
@@ -190,79 +200,25 @@ static bool belongs_on_ssd (const disk_t *disk, const copykey_t *key,
 
 /* --- scans --- */
 
-typedef void (visit_f) (tier_plan_t *self, disk_t *disk, const copykey_t *key,
-                        const entry_t *entry);
-
-/* Visits the next live entries while the batch is not full. Returns 1 at the end of the
- * index, 0 if entries remain, or an error. */
-static int scan_index (tier_plan_t *self, cursor_t *cursor, visit_f *visit,
-                       dfs_error_t *err)
+static bool visit_duplicate (void *arg, const copykey_t *key)
 {
-    disk_t *disk = cursor->disk;
-    copykey_t keys[PAGE];
-    entry_t entries[PAGE];
+    tier_plan_t *self = arg;
+    entry_t fast, slow;
 
-    for (int page = 0; page < STEP_PAGES; page++) {
-        if (!disk->usable)
-            return 1;
-        if (!disk_try (disk))
-            return fail (err, DFS_ETIMEOUT, "disk %s is not responding", disk->dir);
-        int n = index_walk (disk->index, cursor->resumes ? &cursor->after : NULL, keys,
-                            entries, PAGE, err);
-        pthread_mutex_unlock (&disk->lock);
-        if (n <= 0)
-            return n < 0 ? n : 1;
-        for (int i = 0; i < n; i++) {
-            if (moves_full (self->moves))
-                return 0;
-            if (entries[i].state == ENTRY_LIVE)
-                visit (self, disk, &keys[i], &entries[i]);
-            cursor->after = keys[i];
-            cursor->resumes = true;
-        }
-    }
-    return 0;
-}
-
-static void visit_duplicate (tier_plan_t *self, disk_t *ssd, const copykey_t *key,
-                             const entry_t *entry)
-{
-    entry_t other;
-    disk_t *hdd = find_holder (self, DISK_HDD, key, &other);
-
+    if (moves_full (self->moves))
+        return false;
+    disk_t *ssd = find_holder (self, DISK_SSD, key, &fast);
+    disk_t *hdd = ssd ? find_holder (self, DISK_HDD, key, &slow) : NULL;
+    if (!hdd)
+        return true;
     /* A copy on a failing disk can be neither released nor relied on. */
-    if (!hdd || !measure (self, hdd).capacity || !measure (self, ssd).capacity)
-        return;
-    if (belongs_on_ssd (ssd, key, read_history_merge (entry->history, other.history)))
-        plan_move (self, hdd, key, other.stored_len);
+    if (!measure (self, hdd).capacity || !measure (self, ssd).capacity)
+        self->duplicates.incomplete = true;
+    else if (belongs_on_ssd (ssd, key, read_history_merge (fast.history, slow.history)))
+        plan_move (self, hdd, key, slow.stored_len);
     else
-        plan_move (self, ssd, key, entry->stored_len);
-}
-
-/* Returns the first SSD whose number is at least FIRST, or NULL. */
-static disk_t *next_ssd (tier_plan_t *self, size_t first)
-{
-    for (size_t i = first; i < self->store->n; i++)
-        if (self->store->disks[i]->disk_class == DISK_SSD)
-            return self->store->disks[i];
-    return NULL;
-}
-
-/* Every move involves an SSD, so the scan skips the larger indexes of the HDDs. */
-static int plan_duplicates (tier_plan_t *self, dfs_error_t *err)
-{
-    cursor_t *cursor = &self->duplicates;
-
-    if (!cursor->disk && self->duplicates_wanted) {
-        *cursor = (cursor_t){.disk = next_ssd (self, 0)};
-        self->duplicates_wanted = false;
-    }
-    if (!cursor->disk)
-        return DFS_OK;
-    int rc = scan_index (self, cursor, visit_duplicate, err);
-    if (rc != 0)
-        *cursor = (cursor_t){.disk = next_ssd (self, cursor->disk->number + 1)};
-    return rc < 0 ? rc : DFS_OK;
+        plan_move (self, ssd, key, fast.stored_len);
+    return true;
 }
 
 static int compare_candidates (const void *left, const void *right)
@@ -312,9 +268,41 @@ static void visit_cold (tier_plan_t *self, disk_t *ssd, const copykey_t *key,
                       .birth = entry->birth};
 }
 
+/* Adds entries to the sample. Returns 1 when it is complete, 0 or an error. */
+static int sample (tier_plan_t *self, dfs_error_t *err)
+{
+    disk_t *disk = self->cold;
+    cursor_t *cursor = &self->cold_cursors[disk->number];
+    copykey_t keys[PAGE];
+    entry_t entries[PAGE];
+
+    for (int page = 0; page < STEP_PAGES && disk->usable; page++) {
+        const copykey_t *after = cursor->resumes ? &cursor->after : NULL;
+
+        index_prefetch_walk (disk->index, after, PAGE);
+        if (!disk_try (disk))
+            return fail (err, DFS_ETIMEOUT, "disk %s is not responding", disk->dir);
+        int n = index_walk (disk->index, after, keys, entries, PAGE, err);
+        pthread_mutex_unlock (&disk->lock);
+        cursor->resumes = n > 0;
+        if (n <= 0)
+            return n < 0 ? n : 1;
+        cursor->after = keys[n - 1];
+        for (int i = 0; i < n; i++)
+            if (entries[i].state == ENTRY_LIVE) {
+                visit_cold (self, disk, &keys[i], &entries[i]);
+                self->sampled++;
+            }
+    }
+    if (disk->usable && self->sampled < SAMPLED * CANDIDATES)
+        return 0;
+    self->cold_partial = true;
+    return 1;
+}
+
 static void begin_cold_scan (tier_plan_t *self)
 {
-    for (size_t i = 0; i < self->store->n && !self->cold.disk; i++) {
+    for (size_t i = 0; i < self->store->n && !self->cold; i++) {
         disk_t *disk = self->store->disks[self->cold_turn++ % self->store->n];
 
         if (disk->disk_class != DISK_SSD ||
@@ -322,7 +310,9 @@ static void begin_cold_scan (tier_plan_t *self)
             !is_filled (measure (self, disk), 0, FILL_HIGH) ||
             !choose_target (self, DISK_HDD, NULL, 0))
             continue;
-        self->cold = (cursor_t){.disk = disk};
+        self->cold = disk;
+        self->cold_partial = self->cold_cursors[disk->number].resumes;
+        self->sampled = 0;
         self->cold_sorted = self->cold_moved = false;
         self->n_candidates = self->next_candidate = 0;
         self->candidates = malloc (sizeof *self->candidates * 2 * CANDIDATES);
@@ -333,16 +323,17 @@ static void begin_cold_scan (tier_plan_t *self)
 static void end_cold_scan (tier_plan_t *self)
 {
     if (!self->cold_moved)
-        self->cold_at[self->cold.disk->number] = clock_mono () + RETRY_DELAY;
+        self->cold_at[self->cold->number] =
+            clock_mono () + RETRY_DELAY + self->sampled * ENTRY_DELAY;
     free (self->candidates);
     self->candidates = NULL;
-    self->cold.disk = NULL;
+    self->cold = NULL;
 }
 
 /* Plans moves for the next candidates. Returns false if the cold scan is finished. */
 static bool plan_candidates (tier_plan_t *self)
 {
-    disk_t *ssd = self->cold.disk;
+    disk_t *ssd = self->cold;
 
     while (!moves_full (self->moves)) {
         if (self->next_candidate == self->n_candidates ||
@@ -366,45 +357,66 @@ static int plan_down (tier_plan_t *self, dfs_error_t *err)
     int rc = 1;
 
     begin_cold_scan (self);
-    if (!self->cold.disk)
+    if (!self->cold)
         return DFS_OK;
     if (!self->cold_sorted) {
-        rc = scan_index (self, &self->cold, visit_cold, err);
+        rc = sample (self, err);
         self->cold_sorted = rc == 1;
         if (self->cold_sorted)
             keep_coldest (self);
+        if (self->cold_sorted && self->cold_partial &&
+            self->n_candidates > self->sampled / SAMPLED)
+            self->n_candidates = self->sampled / SAMPLED + 1;
     }
     if (rc < 0 || (rc == 1 && !plan_candidates (self)))
         end_cold_scan (self);
     return rc < 0 ? rc : DFS_OK;
 }
 
-static void visit_hot (tier_plan_t *self, disk_t *hdd, const copykey_t *key,
-                       const entry_t *entry)
+/* Returns 1 at the end of the table, 0 if rows remain, or an error. */
+static int scan_hot (tier_plan_t *self, dfs_error_t *err)
 {
-    if (belongs_on_ssd (hdd, key, entry->history) &&
-        !plan_move (self, hdd, key, entry->stored_len))
-        atomic_store (&hdd->has_hot, true); /* a later scan tries again */
+    disk_t *hdd = self->hot;
+    hot_row_t rows[PAGE];
+    int n = hdd->usable ? index_hot (hdd->index, &self->hot_after, rows, PAGE, err) : 0;
+
+    for (int i = 0; i < n; i++) {
+        const copykey_t *key = &rows[i].key;
+        entry_t entry;
+
+        if (moves_full (self->moves))
+            return 0;
+        index_prefetch_get (hdd->index, key);
+        if (disk_lookup (hdd, key, &entry, NULL) == 1 &&
+            belongs_on_ssd (hdd, key, entry.history) &&
+            !plan_move (self, hdd, key, entry.stored_len))
+            atomic_store (&hdd->has_hot, true); /* a later scan tries again */
+        self->hot_after = rows[i];
+    }
+    return n < 0 ? n : n < PAGE;
 }
 
 static int plan_up (tier_plan_t *self, dfs_error_t *err)
 {
-    if (!self->hot.disk && clock_mono () < self->hot_at)
+    if (!self->hot && clock_mono () < self->hot_at)
         return DFS_OK;
-    for (size_t i = 0; i < self->store->n && !self->hot.disk; i++) {
+    for (size_t i = 0; i < self->store->n && !self->hot; i++) {
         disk_t *disk = self->store->disks[self->hot_turn++ % self->store->n];
 
         if (disk->disk_class == DISK_HDD && atomic_load (&disk->has_hot) &&
             measure (self, disk).capacity && choose_target (self, DISK_SSD, NULL, 0)) {
             atomic_store (&disk->has_hot, false);
-            self->hot = (cursor_t){.disk = disk};
+            disk_checkpoint (disk, NULL); /* it writes the rows of the latest reads */
+            self->hot = disk;
+            self->hot_after =
+                (hot_row_t){.day = (uint16_t)(disk_today (disk) - READ_HISTORY_DAYS)};
         }
     }
-    if (!self->hot.disk)
+    if (!self->hot)
         return DFS_OK;
-    int rc = scan_index (self, &self->hot, visit_hot, err);
+    int rc = scan_hot (self, err);
     if (rc != 0) {
-        self->hot.disk = NULL;
+        self->hot = NULL;
         self->hot_at = clock_mono () + RETRY_DELAY;
     }
     return rc < 0 ? rc : DFS_OK;
@@ -415,7 +427,10 @@ static int plan_up (tier_plan_t *self, dfs_error_t *err)
 int tier_plan_batch (tier_plan_t *self, dfs_error_t *err)
 {
     memset (self->planned, 0, sizeof self->planned);
-    int rc = plan_duplicates (self, err);
+    int rc =
+        unfinished_step (&self->duplicates, self->store, visit_duplicate, self, err);
+    if (rc == DFS_OK && self->duplicates.running)
+        return 1;
     /* A duplicate inflates the fill of its SSD until its move is complete. */
     if (rc == DFS_OK && moves_count (self->moves) == 0)
         rc = plan_down (self, err);
@@ -423,13 +438,12 @@ int tier_plan_batch (tier_plan_t *self, dfs_error_t *err)
         rc = plan_up (self, err);
     if (rc < 0)
         return rc;
-    return self->duplicates.disk || self->cold.disk || self->hot.disk ||
-           moves_count (self->moves) > 0;
+    return self->cold || self->hot || moves_count (self->moves) > 0;
 }
 
 void tier_plan_rescan (tier_plan_t *self)
 {
-    self->duplicates_wanted = true;
+    self->duplicates.wanted = true;
     for (size_t i = 0; i < self->store->n; i++)
         atomic_store (&self->store->disks[i]->has_hot, true);
 }

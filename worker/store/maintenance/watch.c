@@ -20,7 +20,7 @@
 
 #define SCRUB_FILE  "last-scrub"
 #define DAMAGE_FILE "last-damage"
-#define INDEX_FILE  "index/data.mdb"
+#define INDEX_FILE  "data.mdb"
 #define IDLE_RECORD                                                                    \
     (30ULL * 24 * 3600 * SEC) /* between records of scrubs that read nothing */
 
@@ -59,7 +59,7 @@ static uint64_t touch (const disk_t *self, const char *name)
 
 void disk_watch_start (disk_t *self)
 {
-    self->index_inode = recheck_inode (self->dir, INDEX_FILE);
+    self->index_inode = recheck_inode (self->place.dir, INDEX_FILE);
     self->damaged_at = modified_at (self, DAMAGE_FILE);
     self->scrubbed_at = modified_at (self, SCRUB_FILE);
     if (!self->scrubbed_at || self->scrubbed_at > clock_wall ())
@@ -68,7 +68,7 @@ void disk_watch_start (disk_t *self)
 
 void disk_note_scrubbed (disk_t *self)
 {
-    if (self->round_read || clock_wall () - self->scrubbed_at > IDLE_RECORD)
+    if (self->round.read || clock_wall () - self->scrubbed_at > IDLE_RECORD)
         self->scrubbed_at = touch (self, SCRUB_FILE);
 }
 
@@ -114,7 +114,7 @@ static long count_missing_volumes (disk_t *self)
 void disk_watch (disk_t *self)
 {
     const uint64_t changed = modified_at (self, "volumes");
-    const uint64_t index = recheck_inode (self->dir, INDEX_FILE);
+    const uint64_t index = recheck_inode (self->place.dir, INDEX_FILE);
     const bool index_gone = index ? index != self->index_inode : errno == ENOENT;
     long missing = 0;
     char path[PATH_SIZE];

@@ -16,7 +16,7 @@
 #include "worker/store/records/scan.h"
 #include "worker/store/recovery/last_batch.h"
 
-#define REBUILD_STEP 32768 /* index entries between two checkpoints of a rebuild */
+#define REBUILD_STEP 32768 /* index entries between two checkpoints of a walk */
 
 typedef struct walk {
     disk_t *disk;
@@ -127,6 +127,30 @@ static int fold_batch (walk_t *walk, const batch_head_t *head, dfs_error_t *err)
     return DFS_OK;
 }
 
+static void set_durable (disk_t *disk)
+{
+    disk->durable = (position_t){.volume = disk->mark_volume,
+                                 .offset = disk->mark_end,
+                                 .batch = disk->next_batch,
+                                 .next_seq = disk->next_seq};
+}
+
+/* Bounds the memory of a long walk. A rebuild saves no position, so that it starts over
+ * after a crash. Nor may the position pass a loss before the incarnation is renewed. */
+static int save_progress (walk_t *walk, dfs_error_t *err)
+{
+    disk_t *disk = walk->disk;
+    if (index_pending (disk->index) <= REBUILD_STEP)
+        return DFS_OK;
+    if (disk->rebuilding)
+        return disk_checkpoint (disk, err);
+    if (walk->lost)
+        return DFS_OK;
+    set_durable (disk);
+    int rc = disk_checkpoint (disk, err);
+    return error_full (rc) ? DFS_OK : rc;
+}
+
 /* 1 applied, 0 torn, negative. */
 static int apply (walk_t *walk, const batch_head_t *head, bool proven, dfs_error_t *err)
 {
@@ -152,8 +176,7 @@ static int apply (walk_t *walk, const batch_head_t *head, bool proven, dfs_error
     disk->next_batch = head->number + 1;
     disk->next_seq = head->next_seq;
     walk->n_batches++;
-    if (disk->rebuilding && index_pending (disk->index) > REBUILD_STEP)
-        rc = disk_checkpoint (disk, err);
+    rc = save_progress (walk, err);
     return rc < 0 ? rc : 1;
 }
 
@@ -233,38 +256,53 @@ static int cut_tail (disk_t *disk, dfs_error_t *err)
 
 /* --- starting points --- */
 
-static int load_stats (disk_t *disk, bool *short_volume, dfs_error_t *err)
+/* The keeper reports the replicas of a missing volume, while the others are served. */
+static void load_stats (disk_t *disk)
 {
     size_t n;
-    volume_stat_t *stats = index_volumes (disk->index, &n, err);
-    if (!stats)
-        return err->code;
+    const volume_stat_t *stats = index_volumes (disk->index, &n);
     for (size_t i = 0; i < n; i++) {
         volume_t *vol = volume_find (disk, stats[i].number);
         if (vol) {
             vol->live_bytes = stats[i].live_bytes;
             vol->live_count = stats[i].live_count;
+            vol->scrub = stats[i].scrub;
         }
         if (stats[i].live_count && (!vol || vol->end < stats[i].end)) {
-            *short_volume = true;
+            index_upkeep (disk->index)->audit_state = AUDIT_WANTED;
+            index_upkeep (disk->index)->audit_urgent = true;
+            index_touch (disk->index);
             log_error ("volume_missing", "disk=%s volume=%08x what=%s", disk->dir,
                        stats[i].number, vol ? "cut-short" : "file");
         }
     }
-    free (stats);
-    return DFS_OK;
+}
+
+/* Checks the volumes that recovery reads, and those that the index does not know. */
+static int check_headers (disk_t *disk, uint32_t first_read, dfs_error_t *err)
+{
+    size_t n, known = 0;
+    const volume_stat_t *stats = index_volumes (disk->index, &n);
+    int rc = DFS_OK;
+    for (size_t i = 0; rc == 0 && i < disk->n_volumes; i++) {
+        volume_t *vol = disk->volumes[i];
+        while (known < n && stats[known].number < vol->number)
+            known++;
+        if (vol->number >= first_read || known == n ||
+            stats[known].number != vol->number)
+            rc = volume_check_header (disk, vol, err);
+    }
+    return rc;
 }
 
 static int start_over (disk_t *disk, dfs_error_t *err)
 {
-    char path[512];
-    snprintf (path, sizeof path, "%s/index", disk->dir);
     index_close (&disk->index);
-    int rc = index_wipe (path, err);
+    int rc = index_wipe (disk->place.dir, err);
     if (rc < 0)
         return rc;
     spare_give (disk); /* there may be none for another one */
-    disk->index = index_open (path, disk->id, err);
+    disk->index = index_open (disk->place.dir, disk->id, err);
     disk->rebuilding = true;
     return disk->index ? DFS_OK : err->code;
 }
@@ -314,10 +352,9 @@ static int finish (walk_t *walk, bool rebuilt, dfs_error_t *err)
             rc = drop_ghosts (disk, err);
     }
     disk->rebuilding = false;
-    disk->durable = (position_t){.volume = disk->mark_volume,
-                                 .offset = disk->mark_end,
-                                 .batch = disk->next_batch,
-                                 .next_seq = disk->next_seq};
+    set_durable (disk);
+    if (rebuilt || disk->n_volumes == 0) /* every entry has just been checked */
+        index_upkeep (disk->index)->audit_began = clock_wall ();
     if (rc == 0)
         rc = disk_checkpoint (disk, err);
     if (error_full (rc) && !rebuilt)
@@ -344,7 +381,9 @@ int disk_recover (disk_t *disk, dfs_error_t *err)
     }
     bool rebuilt = disk->rebuilding;
     if (rc == 0 && !rebuilt)
-        rc = load_stats (disk, &disk->missing, err);
+        load_stats (disk);
+    if (rc == 0)
+        rc = check_headers (disk, pos.volume, err);
     if (rc < 0)
         return rc;
     walk_t walk = {.disk = disk, .offset = VOLUME_HEAD_LEN, .first = true};
@@ -369,58 +408,4 @@ int disk_recover (disk_t *disk, dfs_error_t *err)
                   (unsigned long long)walk.n_batches,
                   (unsigned long long)index_chunks (disk->index));
     return rc;
-}
-
-/* --- entries without bytes --- */
-
-static bool has_bytes (const disk_t *disk, const entry_t *entry)
-{
-    const volume_t *vol = volume_find (disk, entry->volume);
-    if (!vol || entry->offset + entry_bytes (entry) > vol->end)
-        return false;
-    if (!entry->seal_volume)
-        return true;
-    vol = volume_find (disk, entry->seal_volume);
-    return vol && entry->seal_offset + entry->head_len <= vol->end;
-}
-
-int disk_report_missing (disk_t *disk, dfs_error_t *err)
-{
-    enum { PAGE = 256 };
-    if (!disk->missing)
-        return DFS_OK;
-    copykey_t *keys = malloc (PAGE * sizeof *keys);
-    entry_t *entries = malloc (PAGE * sizeof *entries);
-    assert (keys && entries);
-    copykey_t after;
-    int n;
-    uint64_t lost = 0;
-    bool more = false;
-    pthread_mutex_lock (&disk->lock);
-    while ((n = index_walk (disk->index, more ? &after : NULL, keys, entries, PAGE,
-                            err)) > 0) {
-        int rc = DFS_OK;
-        after = keys[n - 1];
-        more = true;
-        for (int i = 0; rc == 0 && i < n; i++)
-            if (entries[i].state == ENTRY_LIVE && !has_bytes (disk, &entries[i])) {
-                rc = commit_note (disk, RECORD_GONE, &keys[i], &entries[i],
-                                  entries[i].birth, 0,
-                                  NULL, err);
-                lost++;
-            }
-        if (rc < 0)
-            n = rc;
-        if (rc < 0)
-            break;
-    }
-    if (lost)
-        disk->damage_found = true;
-    pthread_mutex_unlock (&disk->lock);
-    free (keys);
-    free (entries);
-    if (lost)
-        log_error ("chunks_missing", "disk=%s count=%llu", disk->dir,
-                   (unsigned long long)lost);
-    return n;
 }

@@ -273,7 +273,7 @@ static void a_spare_keeps_it_going (void **state)
     snprintf (path, sizeof path, "%s/index/data.mdb", t.dirs[0]);
     assert_int_equal (unlink (path), 0);
     take_the_rest (&small);
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), 0);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), 0);
     storetest_open (&t);
     for (uint64_t i = 0; i < CHUNKS; i++)
         assert_int_equal (storetest_check (&t, i, MIB), i % 2 ? 0 : DFS_ENOENT);
@@ -281,9 +281,9 @@ static void a_spare_keeps_it_going (void **state)
     storetest_close (&t);
     assert_int_equal (unlink (path), 0);
     take_the_rest (&small);
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), DFS_ENOSPC);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), DFS_ENOSPC);
     unlink (small.foreign);
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), 0);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), 0);
     storetest_open (&t);
     for (uint64_t i = 0; i < CHUNKS; i++)
         assert_int_equal (storetest_check (&t, i, MIB), i % 2 ? 0 : DFS_ENOENT);

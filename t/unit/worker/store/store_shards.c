@@ -94,7 +94,7 @@ static void restart (storetest_t *t, bool rebuild)
 
     storetest_close (t);
     for (size_t i = 0; rebuild && i < t->config.n_dirs; i++)
-        assert_int_equal (store_rebuild_index (t->dirs[i], &err), 0);
+        assert_int_equal (store_rebuild_index (t->dirs[i], NULL, &err), 0);
     storetest_open (t);
 }
 

@@ -15,6 +15,7 @@
 #include "common/clock.h"
 #include "common/rng.h"
 #include "t/lib/storetest.h"
+#include "worker/store/disk/store_private.h"
 
 #define KIB 1024
 #define MIB (1024 * 1024)
@@ -374,9 +375,9 @@ static void dump_and_rebuild_offline (void **state)
     storetest_drop (&t, 1, 5000);
     storetest_wait_changes (&t, GONE, 1);
     dfs_error_t err = {0};
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), DFS_EINUSE);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), DFS_EINUSE);
     storetest_close (&t);
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), 0);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), 0);
     char *text = NULL;
     size_t len = 0;
     FILE *out = open_memstream (&text, &len);
@@ -432,6 +433,21 @@ static void format_refuses_what_it_would_destroy (void **state)
     storetest_end (&t);
 }
 
+/* The keeper reports the losses after the start, although the scrub has no rate. */
+static size_t readable_after_report (storetest_t *t)
+{
+    disk_t *disk = t->store->disks[0];
+    size_t readable = 0;
+    for (bool urgent = true; urgent; usleep (1000)) {
+        pthread_mutex_lock (&disk->lock);
+        urgent = index_upkeep (disk->index)->audit_urgent;
+        pthread_mutex_unlock (&disk->lock);
+    }
+    for (uint64_t i = 0; i < 30; i++)
+        readable += storetest_check (t, i, 100 * KIB) == 0;
+    return readable;
+}
+
 static void lost_volumes_are_reported (void **state)
 {
     (void)state;
@@ -446,18 +462,14 @@ static void lost_volumes_are_reported (void **state)
     snprintf (path, sizeof path, "%s/volumes/00000001.vol", t.dirs[0]);
     assert_int_equal (unlink (path), 0);
     storetest_open (&t);
-    size_t left = 0;
-    for (uint64_t i = 0; i < 30; i++)
-        left += storetest_check (&t, i, 100 * KIB) == 0;
+    size_t left = readable_after_report (&t);
     assert_true (left > 0 && left < 30);
     storetest_wait_changes (&t, GONE, 30 - left);
     snprintf (path, sizeof path, "%s/volumes/00000002.vol", t.dirs[0]);
     storetest_close (&t);
     assert_int_equal (truncate (path, 500 * KIB), 0);
     storetest_open (&t);
-    size_t then = 0;
-    for (uint64_t i = 0; i < 30; i++)
-        then += storetest_check (&t, i, 100 * KIB) == 0;
+    size_t then = readable_after_report (&t);
     assert_true (then < left);
     storetest_wait_changes (&t, GONE, 30 - then);
     storetest_end (&t);

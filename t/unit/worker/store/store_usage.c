@@ -188,7 +188,7 @@ static void counters_survive_restart_and_rebuild (void **state)
     assert_int_equal (store_compact (t.store, 100, &err), 0);
     expect_usage (&t, expected);
     storetest_close (&t);
-    assert_int_equal (store_rebuild_index (t.dirs[0], &err), 0);
+    assert_int_equal (store_rebuild_index (t.dirs[0], NULL, &err), 0);
     storetest_open (&t);
     expect_usage (&t, expected);
     storetest_end (&t);
