@@ -27,6 +27,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/limits/throttle_queue.c \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/key_check.c broker/links/health/key_check.h \
+	broker/links/health/location_check.c broker/links/health/location_check.h \
 	broker/links/health/network.c broker/links/health/network.h \
 	broker/links/health/stall.c broker/links/health/stall.h \
 	broker/links/health/state_check.c broker/links/health/state_check.h \
@@ -108,6 +109,12 @@ UNIT_TESTS += t/unit/broker/links/broker_feed t/unit/broker/links/broker_links \
 	t/unit/broker/links/broker_parts t/unit/broker/state/broker_storage \
 	t/unit/broker/links/broker_state_check t/unit/broker/state/broker_removed \
 	t/unit/broker/links/broker_near
+groups_fixture = t/unit/broker/state/groups_fixture.c t/unit/broker/state/groups_fixture.h $(ns_fixture)
+UNIT_TESTS += t/unit/broker/state/broker_groups t/unit/broker/state/broker_torn_table
+t_unit_broker_state_broker_groups_SOURCES = t/unit/broker/state/broker_groups.c $(groups_fixture)
+t_unit_broker_state_broker_groups_LDADD = $(broker_libs) $(CMOCKA_LIBS)
+t_unit_broker_state_broker_torn_table_SOURCES = t/unit/broker/state/broker_torn_table.c $(groups_fixture)
+t_unit_broker_state_broker_torn_table_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_state_broker_removed_SOURCES = t/unit/broker/state/broker_removed.c $(ns_fixture)
 t_unit_broker_state_broker_removed_LDADD = $(broker_libs) $(CMOCKA_LIBS)
 t_unit_broker_links_broker_state_check_SOURCES = t/unit/broker/links/broker_state_check.c

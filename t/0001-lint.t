@@ -150,6 +150,7 @@ throttle
 node
 network
 state
+location
 stall
 key
 upgrade

@@ -45,6 +45,7 @@ SHELL_TESTS += \
 	t/1082-copy-safety.t \
 	t/2000-replicas.t \
 	t/3000-restart.t \
+	t/3002-location-table.t \
 	t/3005-start.t \
 	t/3010-damage.t \
 	t/3020-scrub.t \

@@ -185,6 +185,7 @@ typedef struct journal_word {
     bool cannot_restart;      /* a file for the next start is missing or invalid */
     bool recheck_stalled;     /* the check of those files hangs */
     bool lacks_cache;         /* its metadata on a rotating disk exceeds the cache */
+    bool locations_complete;  /* all live workers have reported their replicas to it */
     uint32_t traffic_mbit;    /* on the busiest network interface of its host */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is

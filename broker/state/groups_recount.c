@@ -14,6 +14,7 @@
 
 #define SLICE         (MS / 2)
 #define RETRY_AFTER   SEC
+#define DIRTY_MAX     (128 * MIB) /* reached only if a full disk prevents commits */
 #define AUDIT_EVERY   (600 * SEC)
 #define AUDIT_BATCHES 1008              /* that is one week */
 #define SAVE_EVERY    (24 * 3600 * SEC) /* the position, if nothing else is committed */
@@ -45,6 +46,10 @@ bool groups_recount_due (tables_t *tables, uint64_t now)
     if (!tables->ns || !namespace_seeded (tables->ns) || !tables->locations ||
         locations_failure (tables->locations, NULL) < 0 || now < pace->retry_at)
         return false;
+    if (locations_dirty_bytes (tables->locations) > DIRTY_MAX) {
+        groups_touch (tables);
+        return false;
+    }
     if (pace->audited_at == 0)
         pace->audited_at = pace->saved_at = now;
     if (now - pace->audited_at >= AUDIT_EVERY) {

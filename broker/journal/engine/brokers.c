@@ -241,6 +241,8 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->word.cannot_restart = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 1;
     known->word.recheck_stalled = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 2;
     known->word.lacks_cache = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 8;
+    known->word.locations_complete =
+        len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 4;
 }
 
 /* The others went on to a level that this program does not know: it ends before it
@@ -360,6 +362,7 @@ void brokers_tick (journal_t *self, uint64_t now)
             put_le32 (hello + len + 1, brokers_unconnected (self));
             put_le32 (hello + len + 5, word.traffic_mbit);
             hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1 |
+                                       word.locations_complete << 2 |
                                        word.lacks_cache << 3);
             len += 10;
         }

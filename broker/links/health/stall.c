@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "broker/links/health/location_check.h"
 #include "broker/links/health/state_check.h"
 
 /* A namespace commit writes much more than a log append, so it may take longer. The
@@ -25,12 +26,12 @@ static void check_space (links_t *links)
 }
 
 /* Refreshes the cached totals. Each request wakes two threads, so requests are rare
- * while the log is idle. */
+ * while the log is idle and the location table is complete. */
 static void request_totals (links_t *links)
 {
     stall_t *self = links->stall;
 
-    if (links->log_index == self->requested_index &&
+    if (links->log_index == self->requested_index && links->check->locations_complete &&
         links->now < self->requested_at + IDLE_REFRESH)
         return;
     self->requested_index = links->log_index;
@@ -68,6 +69,7 @@ void stall_cache_totals (links_t *links, mail_totals_t *mail)
 {
     stall_t *self = links->stall;
 
+    location_check_update (links, mail);
     free (self->last.workers);
     self->cached_at = links->now;
     self->last = *mail;

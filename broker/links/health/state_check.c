@@ -24,6 +24,7 @@ void state_check_publish (links_t *links)
                            .cannot_restart = self->cannot_restart,
                            .recheck_stalled = self->recheck_stalled,
                            .lacks_cache = self->lacks_cache,
+                           .locations_complete = self->locations_complete,
                            .traffic_mbit = self->traffic.mbit,
                            .master_key = links->key_word};
 

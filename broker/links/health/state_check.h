@@ -13,14 +13,16 @@
 typedef struct state_check {
     hash_votes_t votes;
     traffic_t traffic;
-    uint8_t hash[16];     /* hash of the namespace after `index` */
-    uint64_t index;       /* last applied entry */
-    uint64_t proposed_at; /* monotonic time of the last proposal of a hash */
-    bool cannot_restart;  /* as last published */
-    bool recheck_stalled; /* likewise */
-    bool lacks_cache;     /* likewise */
-    bool diverged;        /* a majority has a different namespace */
-    bool suspect;         /* differs from the log, but no majority has confirmed that */
+    uint8_t hash[16];        /* hash of the namespace after `index` */
+    uint64_t index;          /* last applied entry */
+    uint64_t proposed_at;    /* monotonic time of the last proposal of a hash */
+    bool cannot_restart;     /* as last published */
+    bool recheck_stalled;    /* likewise */
+    bool lacks_cache;        /* likewise */
+    bool locations_complete; /* likewise; see location_check.h */
+    uint64_t handover_at;    /* earliest time of that module's next handover */
+    bool diverged;           /* a majority has a different namespace */
+    bool suspect; /* differs from the log, but no majority has confirmed that */
 } state_check_t;
 
 /* Passes this broker's latest hash, format level and health to the journal, which sends
