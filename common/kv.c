@@ -18,11 +18,17 @@
 #define MAX_READERS 126
 #define LOCK_SIZE   (16 * 1024)  /* more than LMDB's table of readers takes */
 #define PROBE       (4ULL << 20) /* a disk that has not even that is full */
-#define MAP_MIN     (1ULL << 40)
-#define MAP_MAX     (16ULL << 40) /* a process can address 128 TiB */
 #define MAP_UNIT    (1ULL << 20)
 #define PAGE        4096
 #define PAGE_BITS   (1 << 18) /* far more than the pages of one commit */
+
+#ifdef __SANITIZE_THREAD__ /* it has address space for only one map of 1 TiB */
+#define MAP_MIN (16ULL << 30)
+#define MAP_MAX MAP_MIN
+#else
+#define MAP_MIN (1ULL << 40)
+#define MAP_MAX (16ULL << 40) /* a process can address 128 TiB */
+#endif
 
 struct kv {
     MDB_env *env;

@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/statvfs.h>
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -153,6 +154,15 @@ void mapped_close (mapped_t **self_p)
     free (self);
 }
 
+static uint64_t free_space (const mapped_t *self)
+{
+    struct statvfs fs;
+    int fd = -1;
+
+    mdb_env_get_fd (kv_env (self->kv), &fd);
+    return fstatvfs (fd, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
+}
+
 bool mapped_reserve (mapped_t *self)
 {
     if (self->failure.code < 0)
@@ -160,9 +170,9 @@ bool mapped_reserve (mapped_t *self)
     const uint64_t dirty = kv_dirty_bytes (self->kv);
     const uint64_t wanted = 2 * RESERVE_MIN + kv_size (self->kv);
     const uint64_t left =
-        kv_ahead (self->kv, 2 * dirty + (wanted < RESERVE_MAX ? wanted : RESERVE_MAX));
+        kv_ahead (self->kv, wanted < RESERVE_MAX ? wanted : RESERVE_MAX);
 
-    return left >= RESERVE_MIN && left >= dirty;
+    return left >= RESERVE_MIN && (left >= dirty || left + free_space (self) >= dirty);
 }
 
 uint64_t mapped_dirty_bytes (const mapped_t *self)
