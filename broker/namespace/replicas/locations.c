@@ -121,7 +121,7 @@ int locations_inventory_begin (locations_t *self, uint32_t worker,
 static disk_t *listing_disk (locations_t *self, uint32_t worker,
                              const uint8_t store[16], dfs_error_t *err)
 {
-    disk_t *disk = disks_find (self, worker, store);
+    disk_t *disk = disks_seek (self, worker, store);
 
     if (disk && disk->listing)
         return disk;
@@ -165,7 +165,7 @@ int locations_inventory_end (locations_t *self, uint32_t worker,
 void locations_inventory_abort (locations_t *self, uint32_t worker,
                                 const uint8_t store[16])
 {
-    disk_t *disk = disks_find (self, worker, store);
+    disk_t *disk = disks_seek (self, worker, store);
 
     if (disk)
         disk->listing = false;

@@ -40,7 +40,7 @@ void disks_free (locations_t *self)
     map_destroy (&self->by_number, free);
 }
 
-disk_t *disks_find (const locations_t *self, uint32_t worker, const uint8_t store[16])
+disk_t *disks_seek (const locations_t *self, uint32_t worker, const uint8_t store[16])
 {
     const store_key_t key = store_key (worker, store);
 
@@ -94,7 +94,7 @@ int disks_need (locations_t *self, uint32_t worker, const uint8_t store[16],
 {
     disk_record_t record = {.worker = worker, .incarnation = incarnation};
 
-    *out = disks_find (self, worker, store);
+    *out = disks_seek (self, worker, store);
     if (*out && (*out)->record.incarnation == incarnation)
         return DFS_OK;
     const int rc = *out ? remove_disk (self, *out, err) : DFS_OK;
@@ -118,7 +118,7 @@ void disks_tally (disk_t *disk, const row_holder_t *holder, int sign)
     disk->dirty = true;
 }
 
-int disks_write (locations_t *self, dfs_error_t *err)
+int disks_flush (locations_t *self, dfs_error_t *err)
 {
     size_t cursor = 0;
     int rc = DFS_OK;
@@ -136,7 +136,7 @@ int disks_write (locations_t *self, dfs_error_t *err)
     return rc;
 }
 
-int disks_read (locations_t *self, dfs_error_t *err)
+int disks_load (locations_t *self, dfs_error_t *err)
 {
     uint8_t from[4] = {0};
     mapped_record_t found;
@@ -147,7 +147,7 @@ int disks_read (locations_t *self, dfs_error_t *err)
         if (found.len != sizeof record)
             return mapped_damaged (self->db, "the record of a disk is malformed", err);
         memcpy (&record, found.value, sizeof record);
-        if (disks_find (self, record.worker, record.store))
+        if (disks_seek (self, record.worker, record.store))
             return mapped_damaged (self->db, "a disk has two records", err);
         disks_add (self, &record)->dirty = false;
         put_be32 (from, record.number + 1);
@@ -160,7 +160,7 @@ int disks_read (locations_t *self, dfs_error_t *err)
 int locations_mark (locations_t *self, uint32_t worker, const uint8_t store[16],
                     uint64_t incarnation, uint64_t *seq)
 {
-    const disk_t *disk = disks_find (self, worker, store);
+    const disk_t *disk = disks_seek (self, worker, store);
     const bool known = disk && disk->record.incarnation == incarnation;
 
     *seq = known ? disk->record.seq : 0;

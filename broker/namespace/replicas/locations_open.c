@@ -127,7 +127,7 @@ static int load (locations_t *self, dfs_error_t *err)
     char previous[PATH_LEN];
     const int stamped = read_stamp (self, err);
 
-    if (stamped < 0 || disks_read (self, err) < 0)
+    if (stamped < 0 || disks_load (self, err) < 0)
         return err->code;
     if (stamped ? self->state.migrating : exists (self->path, PREVIOUS "/data.mdb")) {
         self->previous = previous_open (join (previous, self->path, PREVIOUS), err);
@@ -245,7 +245,7 @@ int locations_commit (locations_t *self, dfs_error_t *err)
 
     if (rc < 0 || !mapped_reserve (self->db))
         return rc;
-    rc = disks_write (self, err);
+    rc = disks_flush (self, err);
     if (rc == DFS_OK && memcmp (&self->state, &self->saved, sizeof self->saved) != 0)
         rc = write_stamp (self, err);
     if (rc == DFS_OK)

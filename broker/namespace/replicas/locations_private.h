@@ -111,10 +111,10 @@ static inline bool bookmark_covers (const bookmark_t *mark, const uint8_t key[RO
 /* locations_disks.c */
 void disks_init (locations_t *self);
 void disks_free (locations_t *self);
-int disks_read (locations_t *self, dfs_error_t *err);
-int disks_write (locations_t *self, dfs_error_t *err);
+int disks_load (locations_t *self, dfs_error_t *err);
+int disks_flush (locations_t *self, dfs_error_t *err);
 disk_t *disks_add (locations_t *self, const disk_record_t *record);
-disk_t *disks_find (const locations_t *self, uint32_t worker, const uint8_t store[16]);
+disk_t *disks_seek (const locations_t *self, uint32_t worker, const uint8_t store[16]);
 /* Returns the disk of HOLDER, or NULL if the holder is dead. */
 disk_t *disks_of (const locations_t *self, const row_holder_t *holder);
 /* Finds a store. If it is unknown or has another incarnation, it starts empty. */
