@@ -118,7 +118,8 @@ state
 internal proposals
 members changes
 hello liveness directory
-eligible absence space policies credit
+absence space
+eligible policies credit
 sessions placement health
 chunks drops walk
 cold gather

@@ -67,6 +67,8 @@ row WORKERS_ON_ONE_HOST 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'dfs-client adm
 row STRIPES_WEAK 'coded_in_three_racks' 'dfs-cluster kill c w5 && dfs-cluster kill c w6' 'printed start'
 row NO_SPACE_FOR_REPAIR 'small_workers' 'random_file large 145000000 2 && dfs-client put large /' \
     'dfs-cluster add-worker c w4 && dfs-cluster add-worker c w5'
+row REPAIR_BLOCKED.fill 'small_workers' 'random_file large 145000000 2 && dfs-client put large / && dfs-cluster kill c w1' \
+    'printed start' unhealthy
 row METADATA_BACKUP_OLD 'backups_on_bad_disks' 'echo "grow ENOSPC" >says && many_files 100' 'rm says'
 row JOB_STUCK 'changed_tree' 'suspend_restore' 'kill -CONT $restorer && wait $restorer'
 row JOB_STUCK.killed 'changed_tree' 'suspend_restore' 'end_job $restorer KILL'

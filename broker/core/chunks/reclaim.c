@@ -371,8 +371,7 @@ void reclaim_flush (core_t *core)
     }
     core_alarm (core, TIMER_RECLAIM, self->next);
     if (!check_abandoned (core) && !scan_page (core)) {
-        if (members_all_synced (core))
-            core_alarm (core, TIMER_RECLAIM, reclaim_unknown_step (core, accepted));
+        core_alarm (core, TIMER_RECLAIM, reclaim_unknown_step (core, accepted));
         return;
     }
     if (proposals_pending (core, on_proposed) == 0)

@@ -6,8 +6,8 @@
  * Replicas that the namespace does not know take the same route, slowly. If there are
  * many of them, reclaim is suspended until an operator resumes it. Reclaim also waits
  * until the living workers are synced. A dead worker that has not synced in this term
- * delays only the removal of records, and the search for unknown replicas. The module
- * runs on the leader's storage thread. */
+ * delays only the removal of records. The module runs on the leader's storage thread.
+ */
 #ifndef BROKER_CORE_CHUNKS_RECLAIM_H
 #define BROKER_CORE_CHUNKS_RECLAIM_H
 
