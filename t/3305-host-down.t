@@ -40,7 +40,7 @@ test_expect_success 'a clean stop copies nothing, also after an election' '
 
 test_expect_success 'maintenance covers a crash and a restart of the brokers' '
     test_expect_code 3 dfs-client admin maintenance start nowhere && test_must_fail dfs-client admin maintenance start w3 --for 8d &&
-    dfs-client admin maintenance start 127.0.0.1 >out && test_line_count = 3 out && dfs-client admin maintenance end 127.0.0.1 &&
+    dfs-client admin maintenance start 127.0.0.1 >out && test $(wc -l <out) -eq 3 && dfs-client admin maintenance end 127.0.0.1 &&
     dfs-client admin maintenance start w3 --for 1h && dfs-client admin audit | grep "admin maintenance start w3 --for 1h" &&
     dfs-cluster kill c w3 KILL && dfs-cluster restart c b1 b2 b3 && wait_until 60 status_says "w3 is in maintenance" &&
     ! grep "w[12] is in maintenance" status && nothing_is_copied
