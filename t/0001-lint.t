@@ -125,7 +125,8 @@ chunks drops walk
 cold gather
 verify recode
 repair
-sweep balance convert
+backlog balance convert
+damage stripe
 reclaim
 route
 uploads grants place

@@ -17,7 +17,9 @@
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/reclaim.h"
 #include "broker/core/reads/route.h"
-#include "broker/core/chunks/sweep.h"
+#include "broker/core/scan/backlog.h"
+#include "broker/core/scan/damage.h"
+#include "broker/core/scan/stripe_audit.h"
 #include "broker/core/uploads/uploads.h"
 #include "broker/core/chunks/verify.h"
 
@@ -62,8 +64,9 @@ static const struct {
 } parts[] = {
     PART (members), PART (changes), PART (policies), PART (sessions), PART (chunks),
     PART (uploads), PART (place),   PART (grants),   PART (care),     PART (copying),
-    PART (sweep),   PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
+    PART (damage),  PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
     PART (unknown), PART (balance), PART (convert),  PART (gathers),  PART (entries),
+    PART (backlog), PART (stripe_audit),
 };
 
 static void begin_part (core_t *core, size_t i)
@@ -176,7 +179,7 @@ static void on_role (core_t *core, const event_t *event)
     if (other)
         members_role (core);
     if (role->leader)
-        sweep_begin (core);
+        damage_begin (core);
 }
 
 static void on_policy (core_t *core, const event_t *event)
@@ -265,8 +268,10 @@ static void on_proposed (core_t *core, const event_t *event)
     core_ring (core, TIMER_RECLAIM);
 }
 
+#define HEARERS 4
+
 /* Who hears of an event, in this order. */
-static core_event_f *const hearers[][3] = {
+static core_event_f *const hearers[][HEARERS] = {
     [EVENT_ROLE] = {on_role},
     [EVENT_MEMBER] = {members_member},
     [EVENT_POLICY] = {on_policy},
@@ -282,14 +287,15 @@ static core_event_f *const hearers[][3] = {
     [EVENT_SESSION_OPEN] = {sessions_open},
     [EVENT_SESSION_GONE] = {on_session_gone},
     [EVENT_PLACE] = {place_event},
-    [EVENT_COMMITTED] = {sweep_committed, uploads_committed, convert_committed},
+    [EVENT_COMMITTED] = {damage_committed, backlog_committed, uploads_committed,
+                         convert_committed},
     [EVENT_FETCH] = {route_fetch},
     [EVENT_CANCEL] = {route_cancel},
     [EVENT_VERIFY] = {verify_event},
     [EVENT_IDLE] = {changes_idle},
     [EVENT_EFFECTS] = {on_effects},
     [EVENT_PROPOSED] = {on_proposed},
-    [EVENT_REPAIR_RESUME] = {sweep_resume, members_end_restart_waits},
+    [EVENT_REPAIR_RESUME] = {repair_resume, members_end_restart_waits},
     [EVENT_REBALANCE] = {balance_request},
     [EVENT_HOT] = {convert_hot},
 };
@@ -300,7 +306,7 @@ static void on_event (core_t *core, const event_t *event)
     if (event->type == EVENT_WORKER_HEARD ||
         (event->type >= EVENT_CHANGES && event->type <= EVENT_YIELDED))
         members_seen (core, event->u.worker.id);
-    for (size_t i = 0; i < 3 && hearers[event->type][i]; i++)
+    for (size_t i = 0; i < HEARERS && hearers[event->type][i]; i++)
         hearers[event->type][i](core, event);
 }
 
@@ -334,17 +340,18 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     }
     if (worker_live (worker) && worker->synced)
         grants_check_worker (core, worker, false);
-    sweep_worker_changed (core, worker, before);
+    damage_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core, worker);
     convert_worker_changed (core, worker);
-    repair_worker_changed (core, worker);
+    repair_worker_changed (core, worker, before);
     core_ring (core, TIMER_PLACE);
 }
 
 static void tell_of_change (core_t *core, const internal_event_t *note,
                             const chunk_t *chunk)
 {
+    core->changes_applied++;
     if (note->change == CHANGE_GONE && note->synced) {
         note->worker->deleted_at = core->now;
         drops_gone (core, &note->key, note->worker->member.id);
@@ -352,7 +359,7 @@ static void tell_of_change (core_t *core, const internal_event_t *note,
     /* One that nobody waits for any more may be one too many. */
     if (note->change == CHANGE_GONE || note->change == CHANGE_DAMAGED ||
         (!chunk && note->change == CHANGE_STORED && note->synced))
-        sweep_check (core, &note->key);
+        backlog_check (core, &note->key);
 }
 
 static void tell_of_chunk (core_t *core, const internal_event_t *note)
@@ -409,7 +416,10 @@ void core_step (core_t *self, const event_t *event, actions_t *actions)
     reclaim_flush (self);
     balance_flush (self);
     convert_flush (self);
-    sweep_flush (self);
+    stripe_audit_flush (self);
+    repair_check_hold (self);
+    damage_flush (self);
+    backlog_flush (self);
     repair_dispatch (self);
     hand_out (self);
     place_retry (self);

@@ -90,7 +90,7 @@ typedef struct core_worker_status {
     uint64_t repair_space;  /* bytes that repair may still add */
     uint64_t granted;       /* bytes of its ingest window given out */
     uint64_t leaving; /* chunks that are still to be copied elsewhere because it is
-                         drained, as far as what it has was looked through */
+                         drained */
 } core_worker_status_t;
 
 typedef struct core_status {
@@ -99,13 +99,14 @@ typedef struct core_status {
     uint32_t max_fill_percent;
     uint32_t writes_need; /* not 0: the replicas of a policy that refuses writes */
     bool unchecked;       /* the counts of chunks may miss a loss */
+    bool counts_current;  /* they are of this moment, and not of the last pass */
     bool rebuilding;      /* reads fail, because the location table is incomplete */
     uint64_t sessions;
     uint64_t uploads;
     uint64_t pins;
     uint64_t waiting;
     uint64_t grants;
-    uint64_t under_replicated; /* chunks with references, as far as scanned */
+    uint64_t under_replicated; /* chunks with references */
     uint64_t lost;
     uint64_t lost_changes; /* another number whenever other chunks are lost */
     uint64_t surplus;      /* more copies than wanted, at the last look */
@@ -114,7 +115,7 @@ typedef struct core_status {
                                              level though there are others */
     uint64_t repair_queued;
     uint64_t repair_active;
-    uint64_t repair_waiting; /* jobs that nothing can be done for now; of those, chunks
+    uint64_t repair_waiting; /* chunks that nothing can be done for now; of those, some
                                 that no worker is left for, by the copies they shall
                                 have, those that have enough, and those that fit on
                                 none that may have them: */
@@ -158,7 +159,7 @@ typedef struct core_status {
     uint64_t coding_no_room;    /* blocked because the workers are nearly full */
     uint64_t stripes_degraded;
     uint64_t stripes_exposed; /* complete, but one failure domain has over m shards */
-    uint64_t stripes_weak;    /* others that are weaker than replicas; from a sweep */
+    uint64_t stripes_weak;    /* others that are weaker than replicas */
     /* Moves to a bucket, counted in the same way. */
     uint64_t bucket_queued, bucket_running, bucket_done, bucket_bytes;
     uint64_t bucket_blocked; /* no bucket accepts chunks */
@@ -169,15 +170,19 @@ typedef struct core_status {
     uint64_t memory_drops;
 } core_status_t;
 
-void core_status (const core_t *self, core_status_t *out);
+/* Between two steps. It may count the groups of chunks again. */
+void core_status (core_t *self, core_status_t *out);
 /* Workers that are not removed, at most MAX; returns their number. */
 size_t core_workers (const core_t *self, core_worker_status_t *out, size_t max);
 /* All of them, returned owned; *N is their number. */
 core_worker_status_t *core_all_workers (const core_t *self, size_t *n);
 /* Returns the usable disk of worker ID at POSITION, which starts at 0, or NULL. */
 const core_store_t *core_worker_disk (const core_t *self, uint32_t id, size_t position);
-/* Chunks without a live copy that files refer to, at most MAX; returns their number. */
-size_t core_lost (const core_t *core, copykey_t *out, size_t max);
+/* Lists the *N chunks that are lost. Returns false if there are more than MAX, or if
+ * they are not all known. */
+bool core_lost (core_t *core, copykey_t *out, size_t max, size_t *n);
+/* Returns 1 if the chunk KEY is lost, 0 if it is not, or an error. */
+int core_is_lost (core_t *core, const copykey_t *key);
 /* State of a worker (enum worker_state), WORKER_REMOVED when not known. */
 int core_worker_state (const core_t *self, uint32_t worker);
 /* Returns the location that placement uses, or "". It is valid until the next step. */
@@ -185,6 +190,6 @@ const char *core_worker_location (const core_t *core, uint32_t id);
 /* Ignores case and a final dot. All loopback addresses are one host. */
 uint64_t core_host_hash (const char *host);
 /* May WORKER be removed? DFS_OK; DFS_ENOENT; DFS_EINUSE: data still depends on it. */
-int core_may_remove (const core_t *core, uint32_t worker);
+int core_may_remove (core_t *core, uint32_t worker);
 
 #endif

@@ -23,10 +23,12 @@ core_sources = \
 	broker/core/chunks/repair_status.c broker/core/chunks/repair_trim.c broker/core/chunks/chunks.c \
 	broker/core/chunks/chunks.h broker/core/chunks/drops.c broker/core/chunks/drops.h \
 	broker/core/chunks/health.c broker/core/chunks/health.h broker/core/chunks/reclaim.c \
-	broker/core/chunks/reclaim.h broker/core/chunks/sweep.c broker/core/chunks/sweep.h \
+	broker/core/chunks/reclaim.h broker/core/chunks/repair_hold.c \
 	broker/core/chunks/reclaim_unknown.c broker/core/chunks/verify.c \
 	broker/core/chunks/verify.h broker/core/chunks/walk.c broker/core/chunks/walk.h \
 	broker/core/chunks/convert.c broker/core/chunks/convert.h broker/core/chunks/health_stripe.c \
+	broker/core/scan/backlog.c broker/core/scan/backlog.h broker/core/scan/damage.c \
+	broker/core/scan/damage.h broker/core/scan/stripe_audit.c broker/core/scan/stripe_audit.h \
 	broker/core/chunks/cold.c broker/core/chunks/cold.h \
 	broker/core/chunks/gather_load.c broker/core/chunks/gather_load.h \
 	broker/core/chunks/recode.c broker/core/chunks/recode.h broker/core/chunks/repair_check.c \
@@ -39,7 +41,9 @@ core_sources = \
 broker_libcore_a_SOURCES = $(core_sources)
 core_libs = broker/libcore.a msgs/libmsgs.la
 
-sim_world = t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
+sim_groups = t/sim/core/groups.c t/sim/core/groups.h
+sim_world = $(sim_groups) \
+	t/sim/core/world.c t/sim/core/world.h t/sim/core/world_private.h \
 	t/sim/core/world_clients.c t/sim/core/world_reclaim.c t/sim/core/world_storage.c \
 	t/sim/core/world_workers.c t/sim/core/world_workers.h t/sim/core/world_faults.c \
 	t/sim/core/world_chunks.c t/sim/core/world_files.c t/sim/core/world_orders.c \
@@ -62,7 +66,7 @@ t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
 	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c \
-	$(core_sources)
+	$(sim_groups) $(core_sources)
 t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_stripe_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
 
@@ -71,9 +75,11 @@ core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry \
 	t/unit/broker/core/core_absence t/unit/broker/core/core_space \
 	t/unit/broker/core/core_counts t/unit/broker/core/core_listing \
+	t/unit/broker/core/core_damage \
 	t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
-core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h
+core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h \
+	$(sim_groups)
 t_unit_broker_core_core_parts_SOURCES = t/unit/broker/core/core_parts.c
 t_unit_broker_core_core_parts_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_members_SOURCES = t/unit/broker/core/core_members.c $(core_help)
@@ -92,6 +98,8 @@ t_unit_broker_core_core_space_SOURCES = t/unit/broker/core/core_space.c $(core_h
 t_unit_broker_core_core_space_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_counts_SOURCES = t/unit/broker/core/core_counts.c $(core_help)
 t_unit_broker_core_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_damage_SOURCES = t/unit/broker/core/core_damage.c $(core_help)
+t_unit_broker_core_core_damage_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)
 t_unit_broker_core_core_listing_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_sorting_SOURCES = t/unit/broker/core/core_sorting.c $(core_help)
@@ -103,5 +111,5 @@ t_unit_broker_core_core_route_LDADD = $(core_libs) $(CMOCKA_LIBS)
 
 # Figures, not a test: make t/bench/core_scale && ./t/bench/core_scale
 check_PROGRAMS += t/bench/core_scale
-t_bench_core_scale_SOURCES = t/bench/core_scale.c
+t_bench_core_scale_SOURCES = t/bench/core_scale.c $(sim_groups)
 t_bench_core_scale_LDADD = $(core_libs)

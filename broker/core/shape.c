@@ -13,6 +13,7 @@ enum {
     SHAPE_RECORDED = 1,
     SHAPE_REFERENCED = 2,
     SHAPE_LARGE = 4, /* large enough for a stripe or a bucket */
+    SHAPE_HUGE = 8,  /* too large for a stripe */
 };
 
 enum holder_state { HOLDER_INTACT, HOLDER_DAMAGED, HOLDER_DELETED };
@@ -89,16 +90,18 @@ size_t shape_pack (const core_chunk_t *chunk, uint8_t out[SHAPE_MAX])
     shape_holder_t *holders = (shape_holder_t *)(out + 1);
     const uint32_t n_copies = chunk->n_copies + chunk->n_dropped;
     const uint32_t n_shards = chunk->n_shards + chunk->n_shards_dropped;
-    bool large = chunk->n_shards > 0;
+    bool large = chunk->n_shards > 0, codable = large;
 
     memset (holders, 0, (n_copies + n_shards) * sizeof *holders);
     for (uint32_t i = 0; i < n_copies; i++) {
         const core_replica_t *copy = &chunk->copies[i];
+        const uint64_t stored = copy->stored > 0 ? copy->stored : chunk->length;
 
         put_be32 (holders[i] + AT_WORKER, copy->worker);
         holders[i][AT_STATE] =
             state_of (chunk, i >= chunk->n_copies, copy->damaged, copy->birth);
-        large |= (copy->stored > 0 ? copy->stored : chunk->length) >= STRIPE_BYTES_MIN;
+        large |= stored >= STRIPE_BYTES_MIN;
+        codable |= stored >= STRIPE_BYTES_MIN && stored <= STRIPE_BYTES_MAX;
     }
     for (uint32_t i = 0; i < n_shards; i++) {
         const core_shard_t *shard = &chunk->shards[i];
@@ -114,7 +117,8 @@ size_t shape_pack (const core_chunk_t *chunk, uint8_t out[SHAPE_MAX])
     qsort (holders, n_copies + n_shards, sizeof *holders, compare_holders);
     sort_interchangeable (holders + n_copies, n_shards);
     out[0] = (chunk->recorded ? SHAPE_RECORDED : 0) |
-             (chunk->refs > 0 ? SHAPE_REFERENCED : 0) | (large ? SHAPE_LARGE : 0);
+             (chunk->refs > 0 ? SHAPE_REFERENCED : 0) | (large ? SHAPE_LARGE : 0) |
+             (large && !codable ? SHAPE_HUGE : 0);
     return 1 + (n_copies + n_shards) * sizeof *holders;
 }
 
@@ -150,7 +154,9 @@ bool shape_unpack (const uint8_t *shape, size_t len, core_chunk_t *out)
         return false;
     *out = (core_chunk_t){.recorded = shape[0] & SHAPE_RECORDED,
                           .refs = shape[0] & SHAPE_REFERENCED ? 1 : 0,
-                          .length = shape[0] & SHAPE_LARGE ? STRIPE_BYTES_MIN : 1};
+                          .length = shape[0] & SHAPE_HUGE    ? STRIPE_BYTES_MAX + 1
+                                    : shape[0] & SHAPE_LARGE ? STRIPE_BYTES_MIN
+                                                             : 1};
     /* The deleted holders follow the others in a core_chunk_t. */
     for (int deleted = 0; deleted <= 1; deleted++)
         for (size_t at = 1; at < len; at += SHAPE_HOLDER)

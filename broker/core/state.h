@@ -23,7 +23,9 @@ enum core_timer {
     TIMER_DROPS,
     TIMER_TRIM,
     TIMER_RECLAIM,
-    TIMER_SWEEP,
+    TIMER_DAMAGE,
+    TIMER_BACKLOG,
+    TIMER_STRIPE_AUDIT,
     TIMER_BALANCE,
     TIMER_CONVERT,
     TIMER_UPLOADS,  /* the oldest one */
@@ -78,6 +80,7 @@ struct core {
     size_t uploading;      /* sessions that upload: copying leaves them room */
     core_status_t figures; /* those that are counted as things happen */
 
+    uint64_t changes_applied; /* replica reports, since the start */
     uint64_t late_at; /* last time that a step came much too late */
     uint64_t last_id; /* of tokens, orders, grants: never used twice */
 
@@ -91,7 +94,9 @@ struct core {
     map_t *grants;
     struct repair *care;
     map_t *copying;
-    struct sweep *sweep;
+    struct damage *damage;
+    struct backlog *backlog;
+    struct stripe_audit *stripe_audit;
     struct steal *steal;
     map_t *verify;
     struct drops *drops;

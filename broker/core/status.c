@@ -9,7 +9,7 @@
 #include "broker/core/cluster/members.h"
 #include "broker/core/cluster/policies.h"
 #include "broker/core/chunks/reclaim.h"
-#include "broker/core/chunks/sweep.h"
+#include "broker/core/scan/damage.h"
 #include "broker/core/uploads/uploads.h"
 #include "common/memory.h"
 
@@ -60,7 +60,7 @@ static void count_workers (const core_t *core, core_status_t *out)
             unlisted += awaits_inventory (worker);
         else if (core->leader)
             out->unchecked |=
-                core->now < worker->since + DEATH_COUNTS || !sweep_idle (core);
+                core->now < worker->since + DEATH_COUNTS || !damage_known (core);
     }
     /* A cluster may do without workers, and hold only inline files and remote links. */
     out->unchecked &= n > 0;
@@ -77,11 +77,11 @@ static void count_workers (const core_t *core, core_status_t *out)
 
 static bool drained (const core_t *core, const worker_t *worker)
 {
-    return worker->member.draining && worker->drain_scanned && sweep_idle (core) &&
-           core->figures.moves == 0;
+    return worker->member.draining && damage_known (core) &&
+           !damage_moves_pending (core);
 }
 
-int core_may_remove (const core_t *core, uint32_t id)
+int core_may_remove (core_t *core, uint32_t id)
 {
     const worker_t *worker = members_find (core, id);
     core_status_t status;
@@ -89,18 +89,31 @@ int core_may_remove (const core_t *core, uint32_t id)
     if (!worker)
         return DFS_ENOENT;
     core_status (core, &status);
-    if (status.under_replicated > 0 || status.lost > 0 || !sweep_idle (core))
+    if (status.under_replicated > 0 || status.lost > 0 || !damage_known (core))
         return DFS_EINUSE;
     if (worker->state == WORKER_DEAD || drained (core, worker))
         return DFS_OK;
     return DFS_EINUSE;
 }
 
-void core_status (const core_t *core, core_status_t *out)
+/* Returns whether the location table lacks chunks of a worker that is not dead. */
+static bool any_awaits_inventory (const core_t *core)
+{
+    size_t n;
+    worker_t *const *all = members_all (core, &n);
+
+    for (size_t i = 0; i < n; i++)
+        if (all[i]->state != WORKER_DEAD && awaits_inventory (all[i]))
+            return true;
+    return false;
+}
+
+void core_status (core_t *core, core_status_t *out)
 {
     size_t takers;
 
     *out = core->figures;
+    out->counts_current = !any_awaits_inventory (core) && damage_refresh (core);
     out->sessions = map_count (core->sessions);
     out->uploads = map_count (core->uploads);
     out->pins = core->place->pins;
@@ -111,8 +124,7 @@ void core_status (const core_t *core, core_status_t *out)
     for (size_t i = 0; i < takers; i++)
         out->repair_space += worker_repair_space (core, eligible[i]);
     out->max_fill_percent = core->config.max_fill_percent;
-    repair_status (core, out);
-    sweep_status (core, out);
+    damage_status (core, out);
     reclaim_status (core, out);
     balance_status (core, out);
     convert_status (core, out);
@@ -120,6 +132,25 @@ void core_status (const core_t *core, core_status_t *out)
     out->memory_timers = timer_heap_size (core->timers);
     out->memory_drops = drops_count (core);
     count_workers (core, out);
+}
+
+bool core_lost (core_t *core, copykey_t *out, size_t max, size_t *n)
+{
+    if (!any_awaits_inventory (core))
+        damage_refresh (core);
+    return damage_lost (core, out, max, n);
+}
+
+int core_is_lost (core_t *core, const copykey_t *key)
+{
+    core_chunk_t found;
+    int code = facts_chunk (core, key, &found);
+
+    if (code != DFS_OK)
+        return code;
+    const chunk_health_t health = health_classify (core, &found, &(claim_t){0});
+
+    return health_is_lost (&health);
 }
 
 size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
@@ -144,7 +175,7 @@ size_t core_workers (const core_t *core, core_worker_status_t *out, size_t max)
         to->caught_up = worker_caught_up (worker);
         to->behind = worker_behind (core, worker);
         to->granted = worker->granted;
-        to->leaving = worker->leaving;
+        to->leaving = damage_leaving (core, worker->member.id);
         to->awaited_ns = worker->awaited ? worker_wait_left (core, worker) : 0;
         to->maintenance_ns = worker_maintenance_left (core, worker);
         to->stored = worker_stored (core, worker);

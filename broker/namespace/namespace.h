@@ -25,6 +25,22 @@
 typedef struct namespace namespace_t;
 typedef struct namespace_reader namespace_reader_t;
 
+/* A chunk that may be lost. The entry with that index in the page counts it as lost. An
+ * index beyond the entries stands for the file in which the page ends. */
+typedef struct namespace_suspect {
+    copykey_t key;
+    size_t entry;
+} namespace_suspect_t;
+
+/* The chunks that a listing of lost files looks for, and those that it has found. */
+typedef struct namespace_lost {
+    bool any;        /* any chunk may be lost */
+    copykey_t *keys; /* otherwise only these; the reader sorts them */
+    size_t n_keys;
+    namespace_suspect_t *suspects; /* the owner of the struct frees both arrays */
+    size_t n_suspects, cap_suspects;
+} namespace_lost_t;
+
 /* Opens or makes DIR/namespace (LMDB). */
 namespace_t *namespace_open (const char *dir, dfs_error_t *err);
 /* Commits and closes. */
@@ -408,8 +424,9 @@ uint64_t namespace_reader_index (namespace_reader_t *self);
  * paths relative to the listed directory. A cursor goes on at its name: at the index
  * asked for, or, when that is not kept any more, not at all (DFS_ESTALE); without an
  * index at what is there now. */
-/* The chunks that listings of lost files look for: N keys, sorted here, taken. */
-void namespace_reader_lost (namespace_reader_t *self, copykey_t *keys, size_t n);
+/* Sets the chunks that listings of lost files look for. LOST is borrowed, and may be
+ * NULL. */
+void namespace_reader_lost (namespace_reader_t *self, namespace_lost_t *lost);
 /* ASKER: 0 for the broker itself. */
 void namespace_reader_ask_as (namespace_reader_t *self, uint32_t asker);
 int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *arena,

@@ -40,7 +40,6 @@ enum chunk_list {
     LIST_CONDEMNED, /* chunks marked for deletion, oldest mark first */
     LIST_DROPS,     /* replica deletions that no worker has confirmed yet */
     LIST_CHUNKS,    /* chunks that files refer to, by key; the rows have only a key */
-    LIST_COPIES,    /* the replicas and shards on one worker */
     /* The chunks of one group (core/facts.h), oldest first. The index of a row is the
      * birth of the chunk's oldest replica or shard. */
     LIST_GROUP,

@@ -305,18 +305,15 @@ static void find_extents (void *arg, const event_piece_t *pieces, size_t n,
     arena_destroy (&arena);
 }
 
-/* Keys of the copies on WORKER, or of the chunks that are committed. */
-static int find_keys (tables_t *tables, uint32_t worker, const copykey_t *after,
-                      reclaim_row_t *out, size_t max, dfs_error_t *err)
+/* Lists the keys of the chunks that files refer to. */
+static int find_keys (tables_t *tables, const copykey_t *after, reclaim_row_t *out,
+                      size_t max, dfs_error_t *err)
 {
-    copykey_t keys[ROWS_MAX];
     chunk_row_t chunks[ROWS_MAX];
-    int n = worker > 0
-                ? locations_of_worker (tables->locations, worker, after, keys, max, err)
-                : namespace_chunks (tables->ns, after, chunks, max, err);
+    int n = namespace_chunks (tables->ns, after, chunks, max, err);
 
     for (int i = 0; i < n; i++)
-        out[i] = (reclaim_row_t){.key = worker > 0 ? keys[i] : chunks[i].key};
+        out[i] = (reclaim_row_t){.key = chunks[i].key};
     return n;
 }
 
@@ -333,7 +330,7 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
     else if (list < LIST_CHUNKS)
         n = namespace_reclaim_rows (tables->ns, list, after, out, max, &err);
     else
-        n = find_keys (tables, group, after ? &after->key : NULL, out, max, &err);
+        n = find_keys (tables, after ? &after->key : NULL, out, max, &err);
     if (n < 0)
         log_error ("lookup_failed", "list=%d group=%u err=\"%s\"", (int)list, group,
                    err.text);

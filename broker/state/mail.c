@@ -20,6 +20,15 @@ void *mail_new (enum mail_kind kind, size_t size)
     return mail;
 }
 
+static void free_lost (namespace_lost_t *lost)
+{
+    if (!lost)
+        return;
+    free (lost->keys);
+    free (lost->suspects);
+    free (lost);
+}
+
 void mail_free (void *item)
 {
     mail_t *mail = item;
@@ -30,7 +39,7 @@ void mail_free (void *item)
     case MAIL_JOB:
         arena_destroy (&((job_t *)mail)->arena);
         arena_destroy (&((job_t *)mail)->out);
-        free (((job_t *)mail)->lost);
+        free_lost (((job_t *)mail)->lost);
         break;
     case MAIL_ACTIONS:
         actions_destroy (&((mail_actions_t *)mail)->actions);

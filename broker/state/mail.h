@@ -139,17 +139,13 @@ typedef struct job {
     copykey_t *keys;
     size_t n_keys;
     uint64_t next_offset;
-    /* A listing of lost files: the chunks without a live copy. */
-    copykey_t *lost; /* owned */
-    size_t n_lost;
+    namespace_lost_t *lost; /* owned; of a listing of lost files */
     uint64_t grace_ns; /* of condemned chunks */
     uint32_t round;    /* of what an administrator asked for; 0: one entry will do */
     keys_in_force_t in_force;       /* Backup: the keys at INDEX */
     uint64_t retain;                /* Backup: the index for journal_retain, or 0 */
     Dfs__OpClusterKeys *key_change; /* MasterKey: the entry to propose, or NULL */
 } job_t;
-
-#define LOST_CHUNKS 65536 /* files are looked through for the first so many */
 
 /* --- the core, on the storage thread --- */
 

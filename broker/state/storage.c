@@ -180,14 +180,17 @@ static void do_job (storage_t *self, job_t *job)
     bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
     bool known = storage_reader_knows (self, job);
 
+    if (job->lost) { /* it is back from the reader */
+        mailbox_push (lookup_lost_confirm (&self->tables, job) ? self->config.out : self->in,
+                      job);
+        return;
+    }
     if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
         if (!known)
             storage_commit (self);
         atomic_fetch_add (&self->listings, 1);
-        if (list && job->env->list->lost) {
-            job->lost = memory_zalloc (LOST_CHUNKS * sizeof *job->lost);
-            job->n_lost = core_lost (self->tables.core, job->lost, LOST_CHUNKS);
-        }
+        if (list && job->env->list->lost)
+            lookup_lost_begin (&self->tables, job);
         mailbox_push (self->reader_in, job);
         return;
     }

@@ -168,6 +168,10 @@ lookup_f lookup_census;
 lookup_f lookup_moment, lookup_snapshots, lookup_job_state;
 /* Packed bytes of the variable parts in one reply. */
 #define ANSWER_ROOM (900 * 1024)
+/* lookup_lost.c. Prepares JOB, a listing of lost files, for the reader. */
+void lookup_lost_begin (tables_t *tables, job_t *job);
+/* Checks some chunks of the reader's page. Returns true once the page is complete. */
+bool lookup_lost_confirm (tables_t *tables, job_t *job);
 /* lookup_keys.c */
 lookup_f lookup_keys;
 /* Describes the directory key ID to the client of JOB, which may use that key. */

@@ -53,15 +53,13 @@ static void read_listing (storage_t *self, job_t *job)
 
     if (job->expires && clock_mono () >= job->expires) /* nobody waits for it */
         return;
-    if (list && list->lost) {
-        namespace_reader_lost (self->reader, job->lost, job->n_lost);
-        job->lost = NULL;
-    }
+    namespace_reader_lost (self->reader, job->lost);
     namespace_reader_ask_as (self->reader, job->user);
     int code = list ? namespace_list (self->reader, list, job->out, &listing, &err)
                     : namespace_history (self->reader, job->env->history, job->out,
                                          &history, &err);
     namespace_reader_ask_as (self->reader, 0);
+    namespace_reader_lost (self->reader, NULL);
     if (code < 0)
         job_refuse (job, code, err.text);
     else
@@ -92,7 +90,10 @@ static void read_job (storage_t *self, job_t *job)
         atomic_fetch_sub (&self->listings, 1);
     } else
         read_moment (self, job);
-    mailbox_push (self->config.out, job);
+    const bool suspects = job->lost && job->lost->n_suspects > 0 &&
+                          job->answer.body_case == DFS__ENVELOPE__BODY_LISTING;
+
+    mailbox_push (suspects ? self->in : self->config.out, job);
 }
 
 /* A piece at a time: listings do not wait for all of it. */

@@ -16,6 +16,7 @@
 #include "broker/core/core.h"
 #include "common/dfs_error.h"
 #include "common/units.h"
+#include "t/sim/core/groups.h"
 
 #define COPIES  3
 #define RACKS   20
@@ -61,6 +62,7 @@ typedef struct later {
 typedef struct bench {
     core_t *core;
     actions_t *actions;
+    sim_groups_t *groups;
     uint64_t now, serial;
     uint32_t workers;
     uint32_t chunks;
@@ -193,28 +195,28 @@ static void find_extents (void *arg, const event_piece_t *pieces, size_t n,
     }
 }
 
-static int find_rows (void *arg, enum chunk_list which, uint32_t worker,
+static void read_chunk (void *arg, size_t number, core_chunk_t *out)
+{
+    fill (arg, number, out);
+}
+
+static int find_rows (void *arg, enum chunk_list which, uint32_t group,
                       const reclaim_row_t *after, reclaim_row_t *out, size_t max)
 {
     const bench_t *b = arg;
-    const uint32_t *list = &b->of_worker[worker ? b->first[worker - 1] : 0];
-    size_t all = worker ? b->first[worker] - b->first[worker - 1] : b->chunks;
-    size_t low = 0, high = all;
-    int n = 0;
 
-    if (which < LIST_CHUNKS)
-        return 0;
-    while (after && low < high) {
-        size_t middle = (low + high) / 2;
+    return which == LIST_GROUP ? sim_groups_rows (b->groups, group, after, out, max) : 0;
+}
 
-        if ((worker ? list[middle] : middle) <= number_of (&after->key))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    for (; low < all && (size_t)n < max; low++)
-        out[n++] = (reclaim_row_t){.key = key_of (worker ? list[low] : low)};
-    return n;
+static int find_group (void *arg, uint32_t from, core_group_t *out)
+{
+    return sim_groups_next (((bench_t *)arg)->groups, from, out);
+}
+
+static bool is_exact (void *arg)
+{
+    (void)arg;
+    return true;
 }
 
 static bool is_held (void *arg, uint64_t *index)
@@ -246,8 +248,10 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
     const bench_t *b = arg;
 
     for (size_t i = 0; i < said->n; i++)
-        if (number_of (&said->items[i].key) < b->chunks)
+        if (number_of (&said->items[i].key) < b->chunks) {
             b->extra[number_of (&said->items[i].key)] = said->worker;
+            sim_groups_touch (b->groups, number_of (&said->items[i].key));
+        }
     *mark = said->n > 0 ? said->first_seq + said->n - 1 : 0;
     return DFS_OK;
 }
@@ -516,6 +520,8 @@ static void begin (bench_t *b)
                                       .chunk = find_chunk,
                                       .extents = find_extents,
                                       .rows = find_rows,
+                                      .group = find_group,
+                                      .exact = is_exact,
                                       .held = is_held,
                                       .bytes = count_bytes,
                                       .keep = keep_stores,
@@ -523,6 +529,9 @@ static void begin (bench_t *b)
     event_t event = {.type = EVENT_POLICY,
                      .u.policy = {.id = 1, .replicas = COPIES, .min_replicas = 2}};
 
+    b->groups = sim_groups_new (b->chunks / 4, read_chunk, b);
+    sim_groups_touch_all (b->groups, b->chunks);
+    sim_groups_rows (b->groups, 1, NULL, NULL, 0); /* files them before any step */
     b->core = core_new (&config);
     b->actions = actions_new ();
     b->seq = calloc (b->workers, sizeof *b->seq);
@@ -572,6 +581,7 @@ static void end (bench_t *b)
     }
     free (b->heap);
     free (b->copies);
+    sim_groups_destroy (&b->groups);
     free (b->extra);
     free (b->of_worker);
     free (b->first);

@@ -8,7 +8,7 @@
 
 #include "broker/core/conditions.h"
 
-static inline bool health_is (const core_t *core, const char *health)
+static inline bool health_is (core_t *core, const char *health)
 {
     condition_list_t list = {.arena = arena_new (1 << 24)};
     core_status_t status;

@@ -143,15 +143,22 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
 {
     balance_t *self = core->balance;
     uint64_t bytes;
-    uint32_t target;
+    uint32_t target = 0;
+    uint16_t part = 0;
 
-    if (self->walk.worker != self->source || !may_start_move (core))
+    (void)row;
+    if (self->walk_source != self->source || !may_start_move (core))
         return false; /* another worker is now the fullest, or a limit is reached */
     if (found->refs == 0 || chunks_find (core, &found->key))
         return true;
-    target = row->key.part > 0
-                 ? balance_shard_target (core, found, row->key.part, &bytes)
-                 : balance_target (core, found, &bytes);
+    if (health_has_replica (core, found, FOR_TRIM, self->source))
+        target = balance_target (core, found, &bytes);
+    for (uint32_t i = 0; i < found->n_shards && target == 0; i++) {
+        if (found->shards[i].worker != self->source)
+            continue;
+        part = found->shards[i].part;
+        target = balance_shard_target (core, found, part, &bytes);
+    }
     if (target == 0)
         return true;
     if (!self->start_logged) {
@@ -164,10 +171,34 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
     if (!self->manual)
         pace (core, target, bytes);
     self->found_move = true;
-    repair_move (core, chunks_get (core, &found->key), found, row->key.part, bytes,
-                 self->source, target);
+    repair_move (core, chunks_get (core, &found->key), found, part, bytes, self->source,
+                 target);
     balance_pick_source (core);
     return true;
+}
+
+/* Selects the groups from which the source can give a replica or a shard away. */
+static uint64_t select_movable (core_t *core, const core_group_t *group)
+{
+    const core_chunk_t *sample = &group->sample;
+    uint32_t holders[CORE_REPLICAS + CORE_SHARDS];
+    uint64_t bytes;
+
+    return sample->refs > 0 &&
+                   is_among (core->balance->source, holders,
+                             walk_holders (sample, holders)) &&
+                   (sample->n_shards > 0 || balance_target (core, sample, &bytes) > 0)
+               ? UINT64_MAX
+               : 0;
+}
+
+/* Begins a walk with the group that follows AFTER. */
+static void begin_walk (balance_t *self, uint32_t after)
+{
+    self->walk =
+        (chunk_walk_t){.list = LIST_GROUP, .select = select_movable, .group = after};
+    self->walk_source = self->source;
+    self->walk_partial = after > 0;
 }
 
 /* Handles the end of the source's replicas. The walk restarts if it found a move.
@@ -176,8 +207,11 @@ static bool visit_chunk (core_t *core, const reclaim_row_t *row,
 static void end_walk (core_t *core)
 {
     balance_t *self = core->balance;
+    const bool partial = self->walk_partial;
 
-    self->walk.begun = false;
+    begin_walk (self, 0);
+    if (partial)
+        return;
     self->wait = !self->found_move;
     if (self->wait && core->figures.rebalance_moves == 0) {
         if (self->pause < PAUSE_MAX)
@@ -196,9 +230,10 @@ static void scan_page (core_t *core)
     balance_t *self = core->balance;
     size_t visited;
 
-    if (self->walk.worker != self->source)
-        self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = self->source};
-    if (walk_page (core, &self->walk, WALK_PAGE, &visited, visit_chunk) != DFS_OK)
+    /* A random start spreads the moves over the groups. */
+    if (self->walk_source != self->source)
+        begin_walk (self, (uint32_t)rng_next (&core->rng));
+    if (walk_page (core, &self->walk, WALK_COLD_PAGE, &visited, visit_chunk) != DFS_OK)
         end_walk (core);
 }
 

@@ -43,7 +43,9 @@ typedef struct balance {
     uint64_t started;  /* the cost of the moves since the last change of RATE */
     uint64_t rate_at;  /* the time of that change */
     uint32_t source;
-    chunk_walk_t walk; /* over the source's replicas */
+    chunk_walk_t walk; /* over the replicas and shards of WALK_SOURCE */
+    uint32_t walk_source;
+    bool walk_partial; /* it did not begin with the first group */
     bool found_move;   /* the current walk has started a move */
     bool wait;         /* the walk waits for the next check of the imbalance */
     uint64_t pause;    /* the backoff after a walk that found nothing */

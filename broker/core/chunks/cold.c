@@ -21,16 +21,17 @@ uint64_t cold_first_delay (const chunk_code_t *code)
     return coding < moving ? coding : moving;
 }
 
-/* Returns whether a copy with that BIRTH is older than AGE_NS. A birth is the index of
- * an earlier entry, so only a later entry proves the age. */
-static bool is_older (const core_t *core, uint64_t birth, uint64_t age_ns)
+/* Returns the log index before which a copy must be born to be older than AGE_NS. A
+ * birth is the index of an earlier entry, so only a later entry proves the age. */
+static uint64_t born_before (const core_t *core, uint64_t age_ns)
 {
     const core_facts_t *facts = &core->config.facts;
 
-    return birth != UINT64_MAX &&
-           (age_ns == 0 ||
-            (!core->clock_off && core->log_time > age_ns &&
-             birth < facts->index_at (facts->arg, core->log_time - age_ns)));
+    if (age_ns == 0)
+        return UINT64_MAX;
+    return !core->clock_off && core->log_time > age_ns
+               ? facts->index_at (facts->arg, core->log_time - age_ns)
+               : 0;
 }
 
 /* Returns the birth of the oldest replica whose size suits KIND, or UINT64_MAX. */
@@ -51,26 +52,45 @@ static uint64_t oldest_replica (const core_t *core, const core_chunk_t *found,
     return oldest;
 }
 
-bool cold_qualifies (core_t *core, const core_chunk_t *found, enum conversion kind)
+/* Returns the log index before which FOUND must be born to qualify for KIND, or 0.
+ * *OLDEST receives its birth. */
+static uint64_t birth_limit (core_t *core, const core_chunk_t *found,
+                             enum conversion kind, uint64_t *oldest)
 {
-    uint64_t delay = cold_delay (&found->code, kind), oldest;
+    uint64_t delay = cold_delay (&found->code, kind);
 
+    *oldest = UINT64_MAX;
     if (delay == UINT64_MAX)
-        return false;
-    oldest = oldest_replica (core, found, kind);
-    if (oldest == UINT64_MAX && found->n_shards == 0)
-        return false;
+        return 0;
+    *oldest = oldest_replica (core, found, kind);
+    if (*oldest == UINT64_MAX && found->n_shards == 0)
+        return 0;
     const chunk_health_t health = health_classify (core, found, &(claim_t){0});
     if (health.next != NEXT_NOTHING || health.archived ||
         (health.coded && kind == CONVERT_CODE))
-        return false;
+        return 0;
     if (health.coded) { /* the chunk was already old when its shards were born */
         delay -= delay < found->code.after_ns ? delay : found->code.after_ns;
         for (uint32_t i = 0; i < found->n_shards; i++)
-            if (found->shards[i].birth < oldest)
-                oldest = found->shards[i].birth;
+            if (found->shards[i].birth < *oldest)
+                *oldest = found->shards[i].birth;
     }
-    return is_older (core, oldest, delay);
+    return *oldest == UINT64_MAX ? 0 : born_before (core, delay);
+}
+
+bool cold_qualifies (core_t *core, const core_chunk_t *found, enum conversion kind)
+{
+    uint64_t oldest;
+    const uint64_t limit = birth_limit (core, found, kind, &oldest);
+
+    return oldest < limit;
+}
+
+uint64_t cold_limit (core_t *core, const core_chunk_t *sample, enum conversion kind)
+{
+    uint64_t oldest;
+
+    return birth_limit (core, sample, kind, &oldest);
 }
 
 /* Reads are recorded by the day, so a shorter delay only requires that the chunk is not

@@ -15,6 +15,9 @@ uint64_t cold_first_delay (const chunk_code_t *code);
 /* Returns whether the size and the age of FOUND qualify it for KIND, and it needs
  * nothing else. */
 bool cold_qualifies (core_t *core, const core_chunk_t *found, enum conversion kind);
+/* Returns the log index before which the chunks of the group with SAMPLE must be born
+ * to qualify for KIND, or 0 if none of them can. */
+uint64_t cold_limit (core_t *core, const core_chunk_t *sample, enum conversion kind);
 /* Returns whether the N ROWS of a peek show no read for AFTER_NS. */
 bool cold_is_unread (const core_t *core, const core_verified_t *rows, uint32_t n,
                      uint64_t after_ns);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A pass scans all chunks twice. The first scan counts the chunks that are old enough
- * and those that are blocked. The second one runs only if there is work, and advances
- * as fast as conversions end. Old chunks wait in a batch while their holders report
- * when they were last read. Chunks to be coded at commit have a queue of their own. */
+/* A pass visits the chunks that are old enough, in the groups that can be converted. It
+ * first counts them from the index of the groups. If there is work, it then reads them,
+ * as fast as conversions end. They wait in a batch while their holders report when they
+ * were last read. Chunks to be coded at commit have a queue of their own. */
 #include "broker/core/chunks/convert.h"
 
 #include "broker/core/chunks/cold.h"
@@ -30,7 +30,6 @@ typedef struct convert_tally {
     uint64_t no_domains, no_room;
     uint64_t too_weak; /* the part of NO_DOMAINS that an acceptance would unblock */
     uint64_t bucket_queued, no_bucket;
-    uint64_t audits;
 } convert_tally_t;
 
 typedef struct convert {
@@ -39,8 +38,6 @@ typedef struct convert {
     bool wanted; /* the next pass follows at once */
     uint64_t pass_at, began, took;
     convert_tally_t counting, tally; /* of the running count, and of the last one */
-    /* The pass checks the stripes that became due in this span of log time. */
-    uint64_t audit_from, audit_to;
     struct convert_candidate {
         copykey_t key;
         uint32_t rows; /* its copies in the peek */
@@ -153,19 +150,6 @@ static enum conversion due_conversion (core_t *core, const core_chunk_t *found)
                                                       : CONVERT_NONE;
 }
 
-/* Each stripe has a fixed time within the period, which follows from its key. The
- * checks are thus spread evenly, and need no record. */
-static bool is_audit_due (core_t *core, const core_chunk_t *found)
-{
-    const convert_t *self = core->convert;
-    uint64_t period = core->config.stripe_check_ns;
-    uint64_t offset = map_hash (copykey_hash (&found->key)) % period;
-
-    return found->n_shards > 0 &&
-           (self->audit_to + offset) / period != (self->audit_from + offset) / period &&
-           health_classify (core, found, &(claim_t){0}).coded;
-}
-
 /* Starts to convert KEY to KIND if it still qualifies. Returns its length, or 0. */
 static uint64_t start (core_t *core, const copykey_t *key, enum conversion kind)
 {
@@ -252,7 +236,6 @@ static bool count_chunk (core_t *core, const reclaim_row_t *row,
     convert_tally_t *tally = &self->counting;
 
     (void)row;
-    tally->audits += is_audit_due (core, found);
     enum conversion kind = due_conversion (core, found);
     if (kind == CONVERT_NONE || chunks_find (core, &found->key))
         return true;
@@ -281,8 +264,6 @@ static bool work_on_chunk (core_t *core, const reclaim_row_t *row,
     (void)row;
     if (!has_slot (core) || repair_load (core) >= REPAIR_LOAD_HALF)
         return false;
-    if (is_audit_due (core, found))
-        repair_audit (core, chunks_get (core, &found->key), found);
     enum conversion kind = due_conversion (core, found);
     if (kind == CONVERT_NONE || !can_start (core, found, kind))
         return true;
@@ -297,23 +278,39 @@ static bool work_on_chunk (core_t *core, const reclaim_row_t *row,
     return true;
 }
 
+/* Selects the chunks that are due. The work leaves out those that are blocked. */
+static uint64_t select_due (core_t *core, const core_group_t *group)
+{
+    uint64_t before = 0;
+
+    for (enum conversion kind = CONVERT_CODE; kind <= CONVERT_BUCKET; kind++) {
+        const uint64_t limit = cold_limit (core, &group->sample, kind);
+
+        if (limit > before && (core->convert->phase == PHASE_COUNT ||
+                               can_start (core, &group->sample, kind)))
+            before = limit;
+    }
+    return before;
+}
+
+static void begin_phase (convert_t *self, enum phase phase)
+{
+    self->phase = phase;
+    self->walk = (chunk_walk_t){
+        .list = LIST_GROUP, .select = select_due, .samples = phase == PHASE_COUNT};
+}
+
 static void begin_pass (core_t *core, uint64_t delay)
 {
     convert_t *self = core->convert;
     uint64_t every = delay / 4 + PASS_MIN + PASS_FACTOR * self->took;
 
-    self->phase = PHASE_COUNT;
-    self->walk = (chunk_walk_t){.list = LIST_CHUNKS};
+    begin_phase (self, PHASE_COUNT);
     self->counting = (convert_tally_t){0};
     self->wanted = false;
     self->began = core->now;
     self->pass_at =
         core->now + (every < core->config.pass_ns ? every : core->config.pass_ns);
-    /* A new leader repeats the span that the previous one may not have finished. */
-    self->audit_from = self->audit_to;
-    if (self->audit_to == 0 && core->log_time > core->config.pass_ns)
-        self->audit_from = core->log_time - core->config.pass_ns;
-    self->audit_to = core->log_time;
 }
 
 /* Scans one page. Returns false if the scan must wait. */
@@ -322,7 +319,7 @@ static bool scan_page (core_t *core)
     convert_t *self = core->convert;
     bool counting = self->phase == PHASE_COUNT;
     size_t visited;
-    int code = walk_page (core, &self->walk, WALK_PAGE, &visited,
+    int code = walk_page (core, &self->walk, counting ? WALK_PAGE : BATCH_MAX, &visited,
                           counting ? count_chunk : work_on_chunk);
 
     if (self->n_batch > 0) {
@@ -331,18 +328,15 @@ static bool scan_page (core_t *core)
     }
     if (code != WALK_END)
         return code == DFS_OK && visited > 0;
-    self->walk.begun = false;
     if (counting) {
         self->tally = self->counting;
         self->took = core->now - self->began;
     } else {
-        self->tally.queued = self->tally.eager_bytes = self->tally.audits = 0;
+        self->tally.queued = self->tally.eager_bytes = 0;
         self->tally.bucket_queued = 0;
     }
-    self->phase =
-        self->tally.queued + self->tally.bucket_queued + self->tally.audits > 0
-            ? PHASE_WORK
-            : PHASE_IDLE;
+    begin_phase (self, self->tally.queued + self->tally.bucket_queued > 0 ? PHASE_WORK
+                                                                          : PHASE_IDLE);
     return true;
 }
 

@@ -322,6 +322,31 @@ chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
     return health;
 }
 
+enum urgency health_urgency (const chunk_health_t *health)
+{
+    if (health->next == NEXT_NOTHING || health->next == NEXT_WAIT ||
+        health->next == NEXT_LOST || health->deferred)
+        return URGENCY_NONE;
+    if (health->next == NEXT_TRIM)
+        return URGENCY_TRIM;
+    if (!health->repair)
+        return URGENCY_MOVE;
+    return health->live <= 1   ? URGENCY_ONE
+           : health->live == 2 ? URGENCY_TWO
+                               : URGENCY_MORE;
+}
+
+bool health_is_lost (const chunk_health_t *health)
+{
+    return health->next == NEXT_LOST && health->repair;
+}
+
+bool health_is_optional (const chunk_health_t *health)
+{
+    return !health->repair && !health->exposed &&
+           (health->apart > 0 || health->next == NEXT_SPREAD);
+}
+
 enum next health_classify_marked (const core_t *core, const core_chunk_t *found,
                                   uint64_t index)
 {

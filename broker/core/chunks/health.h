@@ -192,6 +192,23 @@ typedef struct health {
 
 chunk_health_t health_classify (core_t *core, const core_chunk_t *found,
                                 const claim_t *claim);
+
+/* The order in which chunks get repair jobs. */
+enum urgency {
+    URGENCY_ONE, /* the chunk is under-replicated, and has one live replica */
+    URGENCY_TWO,
+    URGENCY_MORE,
+    URGENCY_MOVE, /* it has enough replicas, but in the wrong places or forms */
+    URGENCY_TRIM,
+    URGENCY_NONE, /* it needs nothing, or nothing can be done for it now */
+};
+
+enum urgency health_urgency (const chunk_health_t *health);
+/* Returns whether files refer to the chunk, and only dead workers have it, if any. */
+bool health_is_lost (const chunk_health_t *health);
+/* Returns whether the missing replica or shard would only improve the spread, so that
+ * it is not created if there is no place for it. */
+bool health_is_optional (const chunk_health_t *health);
 /* Returns the number of replicas on disks that a chunk with HEALTH needs. */
 uint32_t health_local_want (const chunk_health_t *health);
 /* Amends HEALTH, the verdict on the replicas of FOUND, for its shards. */

@@ -1,21 +1,32 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Scans one worker after another for replicas that the namespace does not know, as
- * described in reclaim.h. A replica counts only if it is older than any running upload
- * can be. This file runs on the storage thread. */
+/* Finds replicas that the namespace does not know, as described in reclaim.h. A replica
+ * counts only if it is older than any running upload can be. A pass reads only the
+ * groups that have no record, or a birth in the future. It first counts their replicas
+ * by worker, and marks the chunks only if no worker has too many. This file runs on the
+ * storage thread. */
 #include "broker/core/chunks/reclaim.h"
 
-#include <stdio.h>
+#include <stdlib.h>
 
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
+#include "broker/core/shape.h"
 #include "msgs/reason.h"
 #include "msgs/test_chunk.h"
 
-#define COLLECT_MAX       512       /* chunks marked per worker and pass */
 #define PAUSE             (20 * MS) /* between two pages */
 #define TOLERATED         32  /* unknown replicas that an upload may leave behind */
 #define TOLERATED_ONE_IN  100 /* the tolerated share beyond that */
 #define PASS_INTERVAL_MIN (2 * SEC)
+
+enum unknown_phase { UNKNOWN_IDLE, UNKNOWN_COUNT, UNKNOWN_MARK };
+
+/* The replicas and shards of one worker. */
+typedef struct unknown_count {
+    uint64_t all;
+    uint64_t unexplained; /* unknown ones that no operator has accepted */
+    uint64_t future;
+} unknown_count_t;
 
 typedef struct unknown {
     /* The log indexes of the last two barriers. A replica born before OLD_INDEX is
@@ -25,15 +36,20 @@ typedef struct unknown {
     uint64_t new_at;
     uint64_t next; /* the time of the next page or pass */
     uint64_t accepted;
-    chunk_walk_t walk; /* worker 0: no pass is running */
-    uint64_t visited;
-    uint64_t unexplained; /* unknown replicas that no operator has accepted */
-    uint64_t future;
-    core_reclaim_t items[COLLECT_MAX];
-    size_t n_items;
+    enum unknown_phase phase;
+    uint64_t born_before; /* OLD_INDEX at the start of the pass */
+    chunk_walk_t walk;
+    map_t *counts;     /* unknown_count_t by worker ID; NULL between passes */
+    uint64_t unmarked; /* chunks that were counted and are not yet marked */
 } unknown_t;
 
-const core_part_t unknown_part = {.size = sizeof (unknown_t)};
+static void free_counts (core_t *core)
+{
+    if (core->unknown->counts)
+        map_destroy (&core->unknown->counts, free);
+}
+
+const core_part_t unknown_part = {.size = sizeof (unknown_t), .end = free_counts};
 
 void reclaim_unknown_begin (core_t *core)
 {
@@ -47,108 +63,160 @@ static void on_proposed (core_t *core, int code)
     (void)code;
 }
 
-/* --- a pass, worker by worker --- */
+/* --- a pass --- */
 
-/* Returns the lowest member ID above ID, or 0 if there is none. */
-static uint32_t next_worker (const core_t *core, uint32_t id)
+static unknown_count_t *count_of (unknown_t *self, uint32_t worker)
+{
+    unknown_count_t *count = map_get (self->counts, worker);
+
+    if (!count) {
+        count = memory_zalloc (sizeof *count);
+        map_put (self->counts, worker, count);
+    }
+    return count;
+}
+
+static bool is_future (const core_t *core, uint64_t birth)
+{
+    return birth > core->log_index && birth > core->unknown->accepted;
+}
+
+static uint64_t select_unknown (core_t *core, const core_group_t *group)
+{
+    return group->sample.recorded ? 0 : core->unknown->born_before;
+}
+
+static uint64_t count_group (core_t *core, const core_group_t *group)
+{
+    uint32_t holders[CORE_REPLICAS + CORE_SHARDS];
+
+    for (size_t i = walk_holders (&group->sample, holders); i-- > 0;)
+        count_of (core->unknown, holders[i])->all += group->chunks;
+    return is_future (core, group->newest) ? UINT64_MAX : select_unknown (core, group);
+}
+
+/* Returns whether a replica or shard of CHUNK with that BIRTH is left over. */
+static bool is_unknown (const core_t *core, const core_chunk_t *chunk, uint64_t birth)
+{
+    return !chunk->recorded && birth < core->unknown->born_before &&
+           !chunks_find (core, &chunk->key);
+}
+
+static bool has_unknown (const core_t *core, const core_chunk_t *chunk)
+{
+    uint64_t oldest, newest;
+    uint32_t holders[CORE_REPLICAS + CORE_SHARDS];
+
+    shape_births (chunk, &oldest, &newest);
+    return walk_holders (chunk, holders) > 0 && is_unknown (core, chunk, oldest);
+}
+
+static void count_copy (core_t *core, const core_chunk_t *chunk, uint32_t worker,
+                        uint64_t birth)
+{
+    unknown_t *self = core->unknown;
+    unknown_count_t *count = count_of (self, worker);
+
+    count->future += is_future (core, birth);
+    count->unexplained += is_unknown (core, chunk, birth) && birth > self->accepted &&
+                          chunk->key.domain != TEST_CHUNK_DOMAIN;
+}
+
+static bool count_chunk (core_t *core, const reclaim_row_t *row,
+                         const core_chunk_t *chunk)
+{
+    (void)row;
+    for (uint32_t i = 0; i < chunk->n_copies; i++)
+        if (!chunk->copies[i].damaged)
+            count_copy (core, chunk, chunk->copies[i].worker, chunk->copies[i].birth);
+    for (uint32_t i = 0; i < chunk->n_shards; i++)
+        if (!chunk->shards[i].damaged)
+            count_copy (core, chunk, chunk->shards[i].worker, chunk->shards[i].birth);
+    core->unknown->unmarked += has_unknown (core, chunk);
+    return true;
+}
+
+/* Marks no more chunks than were counted, because others may have appeared since. */
+static bool mark_chunk (core_t *core, const reclaim_row_t *row,
+                        const core_chunk_t *chunk)
+{
+    unknown_t *self = core->unknown;
+
+    (void)row;
+    if (self->unmarked == 0 || !has_unknown (core, chunk))
+        return true;
+    self->unmarked--;
+    proposals_add (core, PROPOSE_CONDEMN,
+                   &(core_reclaim_t){.key = chunk->key, .length = chunk->length},
+                   on_proposed);
+    return true;
+}
+
+/* Pauses reclaim if the replicas of some worker suggest that the metadata is outdated.
+ * Returns whether it did. */
+static bool hold_if_suspicious (core_t *core)
 {
     size_t n;
     worker_t *const *all = members_all (core, &n);
-    uint32_t next = 0;
 
-    for (size_t i = 0; i < n; i++)
-        if (all[i]->member.id > id && (next == 0 || all[i]->member.id < next))
-            next = all[i]->member.id;
-    return next;
-}
+    for (size_t i = 0; i < n; i++) {
+        const unknown_count_t *count = count_of (core->unknown, all[i]->member.id);
+        const char *name = all[i]->member.name;
+        dfs_error_t why;
 
-static void begin_worker (core_t *core, uint32_t worker)
-{
-    unknown_t *self = core->unknown;
-    uint64_t every = core->config.upload_timeout_ns;
-
-    self->walk = (chunk_walk_t){.list = LIST_COPIES, .worker = worker};
-    self->visited = self->unexplained = self->future = 0;
-    self->n_items = 0;
-    if (worker == 0)
-        self->next =
-            core->now + (every > PASS_INTERVAL_MIN ? every : PASS_INTERVAL_MIN);
-}
-
-static void hold (core_t *core, const char *name)
-{
-    unknown_t *self = core->unknown;
-    dfs_error_t why;
-
-    if (self->future > 0)
-        fail_reason (&why, DFS_OK, REASON_PAUSE_NEWER_REPLICAS, name, self->future);
-    else
-        fail_reason (&why, DFS_OK, REASON_PAUSE_UNKNOWN_REPLICAS, self->unexplained,
-                     self->visited, name);
-    proposals_hold (core, &why, on_proposed);
-    core_log (core, LOG_WARN, "reclaim_held", "why=\"%s\"", why.text);
-}
-
-static void end_worker (core_t *core)
-{
-    unknown_t *self = core->unknown;
-    const worker_t *worker = members_find (core, self->walk.worker);
-
-    if (worker &&
-        (self->future > 0 || (self->unexplained > TOLERATED &&
-                              self->unexplained * TOLERATED_ONE_IN > self->visited))) {
-        hold (core, worker->member.name);
-        begin_worker (core, 0);
-        return;
+        if (count->future > 0)
+            fail_reason (&why, DFS_OK, REASON_PAUSE_NEWER_REPLICAS, name,
+                         count->future);
+        else if (count->unexplained > TOLERATED &&
+                 count->unexplained * TOLERATED_ONE_IN > count->all)
+            fail_reason (&why, DFS_OK, REASON_PAUSE_UNKNOWN_REPLICAS,
+                         count->unexplained, count->all, name);
+        else
+            continue;
+        proposals_hold (core, &why, on_proposed);
+        core_log (core, LOG_WARN, "reclaim_held", "why=\"%s\"", why.text);
+        return true;
     }
-    for (size_t i = 0; i < self->n_items; i++)
-        proposals_add (core, PROPOSE_CONDEMN, &self->items[i], on_proposed);
-    begin_worker (core, next_worker (core, self->walk.worker));
+    return false;
 }
 
-/* Counts one replica or shard of CHUNK. */
-static void count_copy (core_t *core, const core_chunk_t *chunk, uint64_t birth)
+static void begin_pass (unknown_t *self)
 {
-    unknown_t *self = core->unknown;
-
-    self->visited++;
-    if (birth > core->log_index && birth > self->accepted)
-        self->future++;
-    if (chunk->recorded || birth >= self->old_index || chunks_find (core, &chunk->key))
-        return;
-    self->unexplained +=
-        birth > self->accepted && chunk->key.domain != TEST_CHUNK_DOMAIN;
-    if (self->n_items < COLLECT_MAX)
-        self->items[self->n_items++] =
-            (core_reclaim_t){.key = chunk->key, .length = chunk->length};
+    self->phase = UNKNOWN_COUNT;
+    self->born_before = self->old_index;
+    self->walk = (chunk_walk_t){.list = LIST_GROUP, .select = count_group};
+    self->counts = map_new (0);
+    self->unmarked = 0;
 }
 
-static bool visit_chunk (core_t *core, const reclaim_row_t *row,
-                         const core_chunk_t *chunk)
+static void end_pass (core_t *core)
 {
-    uint32_t worker = core->unknown->walk.worker;
+    const uint64_t every = core->config.upload_timeout_ns;
 
-    for (uint32_t i = 0; row->key.part == 0 && i < chunk->n_copies; i++)
-        if (chunk->copies[i].worker == worker && !chunk->copies[i].damaged)
-            count_copy (core, chunk, chunk->copies[i].birth);
-    for (uint32_t i = 0; i < chunk->n_shards; i++)
-        if (chunk->shards[i].worker == worker &&
-            chunk->shards[i].part == row->key.part && !chunk->shards[i].damaged)
-            count_copy (core, chunk, chunk->shards[i].birth);
-    return true;
+    free_counts (core);
+    core->unknown->phase = UNKNOWN_IDLE;
+    core->unknown->next =
+        core->now + (every > PASS_INTERVAL_MIN ? every : PASS_INTERVAL_MIN);
 }
 
 static void scan_page (core_t *core)
 {
     unknown_t *self = core->unknown;
+    const bool counting = self->phase == UNKNOWN_COUNT;
     size_t visited;
-    int code = walk_page (core, &self->walk, WALK_PAGE, &visited, visit_chunk);
+    int code = walk_page (core, &self->walk, WALK_PAGE, &visited,
+                          counting ? count_chunk : mark_chunk);
 
     self->next = core->now + PAUSE;
-    if (code < 0)
-        begin_worker (core, 0);
-    else if (code == WALK_END)
-        end_worker (core);
+    if (code == DFS_OK)
+        return;
+    if (code == WALK_END && counting && !hold_if_suspicious (core) &&
+        self->unmarked > 0) {
+        self->phase = UNKNOWN_MARK;
+        self->walk = (chunk_walk_t){.list = LIST_GROUP, .select = select_unknown};
+    } else {
+        end_pass (core);
+    }
 }
 
 /* --- the age of replicas --- */
@@ -187,9 +255,13 @@ uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted)
     }
     if (core->now < self->next)
         return self->next;
-    if (self->walk.worker == 0)
-        begin_worker (core, next_worker (core, 0));
-    if (self->walk.worker > 0)
-        scan_page (core);
+    if (!core->config.facts.exact (core->config.facts.arg)) {
+        end_pass (core); /* the groups may lack replicas that call for a pause */
+        self->next = core->now + PASS_INTERVAL_MIN;
+        return self->next;
+    }
+    if (self->phase == UNKNOWN_IDLE)
+        begin_pass (self);
+    scan_page (core);
     return self->next;
 }

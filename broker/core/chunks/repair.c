@@ -29,16 +29,6 @@ const core_part_t care_part = {
 
 /* --- jobs --- */
 
-static void set_lost (core_t *core, repair_job_t *job, bool lost)
-{
-    if (job->lost == lost)
-        return;
-    job->lost = lost;
-    core->figures.lost += lost;
-    core->figures.lost -= !lost;
-    core->figures.lost_changes++;
-}
-
 void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
 {
     repair_t *self = core->care;
@@ -50,9 +40,6 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
     if (job->candidate)
         job->candidate->job = NULL;
     job->candidate = NULL;
-    /* A job that waits for a recheck keeps its lost status until then. */
-    if (queue != QUEUE_RECHECK)
-        set_lost (core, job, queue == QUEUE_LOST);
     job->queue = queue;
     job->round = self->rounds[queue];
     list_push (&self->queues[queue], &job->node);
@@ -65,18 +52,13 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue)
 static void set_health (core_t *core, repair_job_t *job, chunk_health_t health)
 {
     repair_t *self = core->care;
-    bool move = !health.repair && health.missing > 0 && health.want > 0;
+    /* The groups of chunks do not show these moves. */
+    bool move = health.missing > 0 && (job->target > 0 || health_is_optional (&health));
 
-    core->figures.under_replicated += health.repair;
-    core->figures.under_replicated -= job->health.repair;
+    self->repairs += health.repair;
+    self->repairs -= job->health.repair;
     self->idle_repairs += job->idle && health.repair;
     self->idle_repairs -= job->idle && job->health.repair;
-    core->figures.stripes_degraded += health.coded && health.repair;
-    core->figures.stripes_degraded -= job->health.coded && job->health.repair;
-    core->figures.stripes_exposed += health.exposed;
-    core->figures.stripes_exposed -= job->health.exposed;
-    core->figures.bucket_damaged += health.lost_object;
-    core->figures.bucket_damaged -= job->health.lost_object;
     core->figures.moves += move;
     core->figures.moves -= job->move;
     job->health = health;
@@ -125,8 +107,9 @@ void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found
         health.next = health.coded ? NEXT_SPREAD : NEXT_REPLICATE;
         health.missing = 1;
     }
+    if (health_urgency (&health) != health_urgency (&job->health))
+        repair_complete (core, job);
     set_health (core, job, health);
-    repair_count_draining (core, job, found);
 }
 
 void repair_free_job (core_t *core, repair_job_t *job)
@@ -137,8 +120,6 @@ void repair_free_job (core_t *core, repair_job_t *job)
     list_remove (&job->node);
     repair_account (core, job, false);
     set_health (core, job, (chunk_health_t){0});
-    repair_count_draining (core, job, NULL);
-    set_lost (core, job, false);
     repair_end_conversion (core, job, false);
     self->jobs--;
     self->bytes_queued -= job->length;
@@ -159,13 +140,19 @@ void repair_free_job (core_t *core, repair_job_t *job)
     chunks_release (core, chunk);
 }
 
+void repair_forget_job (core_t *core, repair_job_t *job)
+{
+    repair_free_job (core, job);
+    core->care->tally.forgotten++;
+}
+
 static enum queue class_of (const chunk_health_t *health)
 {
-    if (health->urgent)
-        return QUEUE_URGENT;
-    if (!health->repair)
-        return QUEUE_MOVE;
-    return health->live <= 1 ? QUEUE_ONE : health->live == 2 ? QUEUE_TWO : QUEUE_MORE;
+    const enum urgency urgency = health_urgency (health);
+
+    return health->urgent           ? QUEUE_URGENT
+           : urgency < URGENCY_MOVE ? (enum queue) (QUEUE_ONE + urgency)
+                                    : QUEUE_MOVE;
 }
 
 repair_job_t *repair_get_job (core_t *core, chunk_t *chunk, uint64_t length)
@@ -217,6 +204,8 @@ void repair_delay (core_t *core, repair_job_t *job, enum queue queue)
                                                               : STUCK_DELAY);
     if (PLANTED (BUG_STUCK) && queue < QUEUE_SURPLUS_NOW)
         job->retry_at += 1000000 * SEC;
+    if (queue >= QUEUE_STUCK && job->block == BLOCK_NONE)
+        job->block = BLOCK_OTHER;
     repair_enqueue (core, job, queue);
     if (queue >= QUEUE_SURPLUS_NOW)
         core_ring (core, TIMER_TRIM);
@@ -239,7 +228,7 @@ static bool requeue_due (core_t *core)
     repair_t *self = core->care;
     size_t n = 0;
 
-    for (int q = QUEUE_FAILED; q <= QUEUE_LOST; q++)
+    for (int q = QUEUE_FAILED; q <= QUEUE_UNCERTAIN; q++)
         while (!list_empty (&self->queues[q])) {
             repair_job_t *job = LIST_OF (self->queues[q].next, repair_job_t, node);
             bool worker = job->round != self->rounds[q];
@@ -268,9 +257,9 @@ static enum started handle_no_target (core_t *core, repair_job_t *job,
         return ENDED;
     }
     if (job->n_orders == 0) {
-        job->stuck = placement->full      ? STUCK_NO_SPACE
-                     : job->health.repair ? STUCK_NO_WORKER
-                                          : STUCK_MOVE;
+        job->block = placement->full      ? BLOCK_NO_SPACE
+                     : job->health.repair ? BLOCK_NO_WORKER
+                                          : BLOCK_MOVE;
         repair_mark_stuck (core, job);
     }
     return SETTLED;
@@ -322,16 +311,16 @@ static enum started start_one (core_t *core, repair_job_t *job,
     return STARTED;
 }
 
-/* Parks a job whose chunk has no readable replica. */
+/* Handles a job whose chunk has no readable replica. A lost chunk gets a new job when a
+ * worker returns, and the clients of running uploads send it again. */
 static void wait_for_replicas (core_t *core, repair_job_t *job)
 {
-    /* A lost chunk is checked again too, because its files may have been deleted. */
-    repair_delay (core, job,
-                  job->health.next == NEXT_WAIT ? QUEUE_UNCERTAIN : QUEUE_LOST);
-    /* If only uploads need the chunk, their clients send it again. */
-    if (!job->health.repair && job->health.next == NEXT_LOST)
+    if (job->health.next != NEXT_WAIT) {
         repair_free_job (core, job);
-    else if (!list_empty (&job->chunk->pins))
+        return;
+    }
+    repair_delay (core, job, QUEUE_UNCERTAIN);
+    if (!list_empty (&job->chunk->pins))
         internal_event_add (
             core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = job->chunk->key});
 }
@@ -401,8 +390,9 @@ static enum started run_job (core_t *core, repair_job_t *job)
     return STARTED;
 }
 
-/* Frees the newest jobs of a queue that exceeds max_repairs; a later sweep finds their
- * chunks again. Jobs with orders in flight or with pinned chunks are kept. */
+/* Frees the newest jobs of a queue that exceeds max_repairs; a later round finds their
+ * chunks again. Jobs with orders in flight or with pinned chunks are kept, and so are
+ * those that stand for their group in the status, up to twice the limit. */
 static void limit_queue (core_t *core, enum queue which)
 {
     repair_t *self = core->care;
@@ -414,10 +404,10 @@ static void limit_queue (core_t *core, enum queue which)
         repair_job_t *job = LIST_OF (node, repair_job_t, node);
 
         node = node->prev;
-        if (job->n_orders > 0 || !list_empty (&job->chunk->pins))
+        if (job->n_orders > 0 || !list_empty (&job->chunk->pins) ||
+            (job->reported && self->counts[which] <= 2 * core->config.max_repairs))
             continue;
-        repair_free_job (core, job);
-        self->tally.forgotten++;
+        repair_forget_job (core, job);
     }
 }
 
@@ -439,7 +429,6 @@ void repair_dispatch (core_t *core)
     limit_queue (core, QUEUE_STUCK);
     limit_queue (core, QUEUE_LATER);
     limit_queue (core, QUEUE_UNCERTAIN);
-    limit_queue (core, QUEUE_LOST);
     for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++) {
         list_t *queue = &self->queues[q];
         size_t failures = 0;
@@ -457,6 +446,7 @@ void repair_dispatch (core_t *core)
             }
             if (run_job (core, job) != BUSY)
                 continue;
+            job->block = BLOCK_NONE;
             /* Move the job to the back, because other jobs may have idle workers. */
             repair_enqueue (core, job, q);
             if (++failures < BUSY_MAX && failures < self->counts[q])
@@ -466,10 +456,4 @@ void repair_dispatch (core_t *core)
         }
     }
     core->rang[TIMER_CARE] = false;
-}
-
-void repair_hold (core_t *core, uint64_t until)
-{
-    core->care->hold_until = until;
-    core_ring (core, TIMER_CARE);
 }

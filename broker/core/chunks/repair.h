@@ -46,14 +46,35 @@ core_timer_f repair_order_timer;
 /* Removes the chunks from the trim batch that rely on WORKER, which is no longer
  * live. */
 void repair_trim_worker_down (core_t *core, const worker_t *worker);
-void repair_worker_changed (core_t *core, worker_t *worker);
+void repair_worker_changed (core_t *core, worker_t *worker, int before);
 /* Starts as many orders as the limits allow. It runs at the end of each step. */
 void repair_dispatch (core_t *core);
 /* Drops surplus replicas if no repair is pending. It runs at the end of each step. */
 void repair_trim (core_t *core);
-/* Pauses repair until UNTIL, except for chunks that have only one live replica or that
- * an upload waits for. 0 ends the pause. */
-void repair_hold (core_t *core, uint64_t until);
+/* Pauses repair after a mass failure, except for chunks that have only one live replica
+ * or that an upload waits for, or ends the pause. It runs at the end of each step. */
+void repair_check_hold (core_t *core);
+/* Ends the pause. The workers that are dead now cannot cause another one. */
+core_event_f repair_resume;
+
+/* An account counts the jobs that have completed the step for which they were assigned
+ * to it. A job that is blocked or abandoned does not count. */
+#define REPAIR_ACCOUNTS 512
+/* Assigns the job of KEY to ACCOUNT. Returns false if there is no job with URGENCY. */
+bool repair_assign (core_t *core, const copykey_t *key, enum urgency urgency,
+                    size_t account);
+uint64_t repair_completed (const core_t *core, size_t account);
+
+/* The reason why a job cannot proceed. */
+enum repair_block {
+    BLOCK_NONE,
+    BLOCK_OTHER,
+    BLOCK_NO_WORKER, /* every eligible worker already has a replica */
+    BLOCK_MOVE,      /* likewise, but the chunk has enough replicas */
+    BLOCK_NO_SPACE,  /* the possible targets lack free space */
+};
+/* Returns why the job of KEY is blocked, and keeps that job in preference to others. */
+enum repair_block repair_blocked (core_t *core, const copykey_t *key);
 
 /* Returns whether an order for CHUNK is in flight. */
 bool repair_in_flight (const chunk_t *chunk);
@@ -63,11 +84,12 @@ enum repair_load {
     REPAIR_LOAD_LIGHT,
     REPAIR_LOAD_HALF,     /* at least half of the limit */
     REPAIR_LOAD_FULL,     /* only chunks with at most one replica get a job */
-    REPAIR_LOAD_OVERFULL, /* sweeps pause */
+    REPAIR_LOAD_OVERFULL, /* no chunk gets a job, unless an upload needs it */
 };
 enum repair_load repair_load (const core_t *core);
 /* Returns the number of under-replicated chunks whose repair can make progress. */
 size_t repair_backlog (const core_t *core);
+size_t repair_jobs (const core_t *core);
 /* Returns whether all jobs, if there are any, are blocked or only wait for a trim. */
 bool repair_idle (const core_t *core);
 /* Returns whether there is time for optional work: repair has no backlog and is not
@@ -82,6 +104,9 @@ typedef struct repair_totals {
     uint64_t made, trimmed, forgotten;
 } repair_totals_t;
 repair_totals_t repair_totals (const core_t *core);
-void repair_status (const core_t *core, core_status_t *out);
+/* CHUNKS with BYTES need a repair that is not blocked, whether they have a job or not.
+ */
+void repair_status (const core_t *core, uint64_t chunks, uint64_t bytes,
+                    core_status_t *out);
 
 #endif

@@ -7,9 +7,9 @@
 #include "broker/core/chunks/repair_private.h"
 #include "broker/core/cluster/credit.h"
 
-#define RATE_PAUSE (10 * SEC)
-#define ORDER_WAIT (10 * SEC) /* the timeout, plus one second per 4 MiB */
-#define ORDER_RATE (4 * MIB)
+#define RATE_PAUSE    (10 * SEC)
+#define ORDER_WAIT    (10 * SEC) /* the timeout, plus one second per 4 MiB */
+#define ORDER_RATE    (4 * MIB)
 #define RECODE_FACTOR 2 /* a Recode both receives and sends */
 
 /* --- orders --- */
@@ -69,10 +69,12 @@ static void fail_order (core_t *core, repair_order_t *order, bool source, bool t
     LIST_EACH (repair_order_t, other, &job->orders, in_job)
         if (other->group == group)
             repair_end_order (core, other);
-    if (job->failures < FAILURES_MAX)
+    if (job->failures < FAILURES_MAX) {
         repair_delay (core, job, QUEUE_FAILED);
-    else
-        repair_mark_stuck (core, job);
+        return;
+    }
+    repair_complete (core, job); /* the other chunks of its group may fare better */
+    repair_mark_stuck (core, job);
 }
 
 static void count_progress (core_t *core, uint64_t bytes)
@@ -110,6 +112,7 @@ repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *sou
     order->credit = credit;
     list_push (&job->orders, &order->in_job);
     job->n_orders++;
+    job->block = BLOCK_NONE;
     source->copying_from++;
     target->copying_to++;
     target->copying_bytes += credit;

@@ -2,8 +2,8 @@
 /* The state that the files of the repair module share: repair.c (jobs and queues),
  * repair_source.c (sources and throttling), repair_orders.c (orders in flight),
  * repair_trim.c (surplus replicas), repair_stripe.c and repair_check.c (shards and
- * buckets) and repair_status.c (counters). A job is in exactly one queue. Only the
- * storage thread uses this state. */
+ * buckets), repair_hold.c (the pause) and repair_status.c (counters). A job is in
+ * exactly one queue. Only the storage thread uses this state. */
 #ifndef BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 #define BROKER_CORE_CHUNKS_REPAIR_PRIVATE_H
 
@@ -15,7 +15,6 @@
 /* The number of failed workers that a job remembers. After so many failures, the choice
  * of a target ignores failure domains. */
 #define BAD_WORKERS  4
-#define DRAINING_MAX 4   /* draining workers for which one job is counted */
 #define BATCH        128 /* chunks per trim batch */
 #define ORDER_CREDIT (4 * MIB)
 #define STUCK_DELAY  (10 * SEC)
@@ -24,7 +23,7 @@
 enum queue {
     QUEUE_RECHECK, /* the chunk changed and must be classified again */
     QUEUE_URGENT,
-    QUEUE_ONE, /* one live replica is left */
+    QUEUE_ONE, /* this and the next three follow enum urgency */
     QUEUE_TWO,
     QUEUE_MORE,
     QUEUE_MOVE,   /* there are enough replicas, but in the wrong places */
@@ -34,7 +33,6 @@ enum queue {
     QUEUE_STUCK,     /* no source or target; waits for a worker or STUCK_DELAY */
     QUEUE_LATER,     /* waits for a dead worker, or for a time to check a stripe */
     QUEUE_UNCERTAIN, /* all replicas are on suspect or joining workers */
-    QUEUE_LOST,      /* no replica is on a worker that is not dead */
     /* Over-replicated chunks. The surplus of a move is trimmed at once, and any other
      * after trim_delay_ns. The remaining replicas are verified in QUEUE_BATCH. */
     QUEUE_SURPLUS_NOW,
@@ -43,31 +41,21 @@ enum queue {
     QUEUES,
 };
 
-/* The reason why a job is in QUEUE_STUCK, if an operator can remedy it. */
-enum stuck {
-    STUCK_OTHER,
-    STUCK_NO_WORKER, /* every eligible worker already has a replica */
-    STUCK_MOVE,      /* likewise, but the chunk has enough replicas */
-    STUCK_NO_SPACE,  /* the possible targets lack free space */
-};
-
 typedef struct repair_job {
     chunk_t *chunk;
-    chunk_health_t health; /* the result of the last classification */
-    bool move;             /* there are enough replicas, but in the wrong places */
-    uint32_t source;       /* rebalancing: the worker to move from; 0: none */
-    uint32_t target;       /* the worker to move to; 0: reached or abandoned */
-    uint16_t move_part;    /* the part that moves */
-    uint64_t move_bytes;   /* its stored length */
-    bool lost;             /* the chunk was lost at the last check */
-    enum stuck stuck;      /* counted in the status while in QUEUE_STUCK */
-    uint32_t stuck_want;
+    chunk_health_t health;   /* the result of the last classification */
+    bool move;               /* it is counted as an optional move */
+    uint32_t source;         /* rebalancing: the worker to move from; 0: none */
+    uint32_t target;         /* the worker to move to; 0: reached or abandoned */
+    uint16_t move_part;      /* the part that moves */
+    uint64_t move_bytes;     /* its stored length */
+    enum repair_block block; /* it stays set while a blocked job is retried */
+    bool reported;           /* the job stands for its group in the status */
+    uint32_t account;        /* 1 + the account that awaits its completion; 0: none */
     enum queue queue;
     list_t node;
     list_t orders;
     uint32_t n_orders;
-    uint32_t draining[DRAINING_MAX]; /* the holders whose `leaving` counts this job */
-    uint32_t n_draining;
     bool idle;       /* counted in idle_repairs if under-replicated */
     uint64_t length; /* counted in bytes_queued */
     uint32_t failures;
@@ -118,12 +106,18 @@ struct repair {
     list_t queues[QUEUES];
     size_t counts[QUEUES];
     size_t jobs;
+    size_t repairs;      /* jobs of under-replicated chunks */
     size_t idle_repairs; /* under-replicated chunks whose jobs are blocked */
     uint64_t bytes_queued;
     uint64_t bytes_idle; /* the part of BYTES_QUEUED in blocked and trim jobs */
     repair_totals_t tally;
     uint64_t abandoned_at; /* no abandoned shard has a later birth */
-    uint64_t hold_until;
+    uint64_t completed[REPAIR_ACCOUNTS];
+    /* The pause after a mass failure. */
+    uint64_t hold_until;   /* 0: repair is not paused */
+    uint64_t deaths_after; /* earlier deaths do not count toward a pause */
+    bool deaths;           /* a worker died in this step */
+    bool worker_changes;   /* a worker changed in this step */
     /* Counts the worker changes that may unblock the jobs of each queue. Jobs that
      * entered in an earlier round are checked again. */
     uint64_t rounds[QUEUES];
@@ -153,6 +147,8 @@ void repair_enqueue (core_t *core, repair_job_t *job, enum queue queue);
 void repair_classify (core_t *core, repair_job_t *job, const core_chunk_t *found);
 /* Frees JOB, which must have no orders in flight. */
 void repair_free_job (core_t *core, repair_job_t *job);
+/* Frees JOB because there are too many, although its chunk still needs work. */
+void repair_forget_job (core_t *core, repair_job_t *job);
 /* Queues JOB, whose chunk is over-replicated, for a trim. */
 void repair_queue_trim (core_t *core, repair_job_t *job);
 /* Moves JOB to QUEUE, which is one of the queues with a delay. Each queue has a fixed
@@ -163,9 +159,8 @@ void repair_delay (core_t *core, repair_job_t *job, enum queue queue);
 void repair_mark_stuck (core_t *core, repair_job_t *job);
 /* Updates the counters when JOB enters its queue (ENTERS) or leaves it. */
 void repair_account (core_t *core, repair_job_t *job, bool comes);
-/* Counts JOB for each draining worker that has a replica in FOUND. If FOUND is NULL,
- * the job is counted for no worker. */
-void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t *found);
+/* Credits the account of JOB, if it has one. */
+void repair_complete (core_t *core, repair_job_t *job);
 void repair_send_order (core_t *core, repair_job_t *job, worker_t *source,
                         worker_t *target, uint64_t credit);
 /* Tracks an order that the caller sends. A RECODE gets a longer timeout. */

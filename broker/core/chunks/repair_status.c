@@ -17,48 +17,48 @@ void repair_account (core_t *core, repair_job_t *job, bool enters)
         self->idle_repairs += job->health.repair ? (size_t)delta : 0;
         job->idle = enters;
     }
-    if (job->queue != QUEUE_STUCK)
-        return;
-    if (enters)
-        job->stuck_want =
-            job->health.want < CORE_REPLICAS ? job->health.want : CORE_REPLICAS;
-    core->figures.waiting_few[job->stuck_want] +=
-        job->stuck == STUCK_NO_WORKER ? delta : 0;
-    core->figures.waiting_moves += job->stuck == STUCK_MOVE ? delta : 0;
-    core->figures.waiting_room += job->stuck == STUCK_NO_SPACE ? delta : 0;
-    if (!enters)
-        job->stuck = STUCK_OTHER;
 }
 
-void repair_count_draining (core_t *core, repair_job_t *job, const core_chunk_t *found)
+void repair_complete (core_t *core, repair_job_t *job)
 {
-    worker_t *holders[CORE_REPLICAS];
-    uint32_t n;
+    if (job->account > 0)
+        core->care->completed[job->account - 1]++;
+    job->account = 0;
+}
 
-    while (job->n_draining > 0) {
-        worker_t *worker = members_find (core, job->draining[--job->n_draining]);
+static repair_job_t *find_job (const core_t *core, const copykey_t *key)
+{
+    const chunk_t *chunk = chunks_find (core, key);
 
-        if (worker)
-            worker->leaving--;
-    }
-    if (!found || members_draining (core) == 0)
-        return;
-    n = health_copies (core, found, FOR_ANY, holders);
-    for (uint32_t i = 0; i < n && job->n_draining < DRAINING_MAX; i++) {
-        if (!holders[i]->member.draining)
-            continue;
-        holders[i]->leaving++;
-        job->draining[job->n_draining++] = holders[i]->member.id;
-    }
-    for (uint32_t i = 0; i < found->n_shards && job->n_draining < DRAINING_MAX; i++) {
-        worker_t *holder = health_shard (core, found, &found->shards[i], FOR_ANY);
+    return chunk ? chunk->job : NULL;
+}
 
-        if (!holder || !holder->member.draining ||
-            is_among (holder->member.id, job->draining, job->n_draining))
-            continue;
-        holder->leaving++;
-        job->draining[job->n_draining++] = holder->member.id;
-    }
+bool repair_assign (core_t *core, const copykey_t *key, enum urgency urgency,
+                    size_t account)
+{
+    repair_job_t *job = find_job (core, key);
+
+    if (!job || health_urgency (&job->health) != urgency)
+        return false;
+    job->account = (uint32_t)account + 1;
+    if (job->failures >= FAILURES_MAX)
+        repair_complete (core, job);
+    return true;
+}
+
+uint64_t repair_completed (const core_t *core, size_t account)
+{
+    return core->care->completed[account];
+}
+
+enum repair_block repair_blocked (core_t *core, const copykey_t *key)
+{
+    repair_job_t *job = find_job (core, key);
+
+    if (!job)
+        return BLOCK_NONE;
+    job->reported = true;
+    return job->block;
 }
 
 /* Wakes only the queues that the change of WORKER can affect. The queues may be long,
@@ -76,7 +76,6 @@ static void wake_jobs (core_t *core, worker_t *worker)
     worker->repair_view = now;
     self->rounds[QUEUE_UNCERTAIN] += changed || usable;
     self->rounds[QUEUE_LATER] += changed || usable || worker->state == WORKER_DEAD;
-    self->rounds[QUEUE_LOST] += usable;
     self->rounds[QUEUE_STUCK] +=
         usable || became_eligible || (changed && !worker_uncertain (worker));
     if (changed || usable || became_eligible || worker->state == WORKER_DEAD)
@@ -101,8 +100,10 @@ static void end_orders (core_t *core, uint32_t worker)
     }
 }
 
-void repair_worker_changed (core_t *core, worker_t *worker)
+void repair_worker_changed (core_t *core, worker_t *worker, int before)
 {
+    core->care->worker_changes = true;
+    core->care->deaths |= worker->state == WORKER_DEAD && before != WORKER_DEAD;
     if (!worker_live (worker))
         end_orders (core, worker->member.id);
     wake_jobs (core, worker);
@@ -110,20 +111,12 @@ void repair_worker_changed (core_t *core, worker_t *worker)
 
 size_t repair_backlog (const core_t *core)
 {
-    return core->figures.under_replicated - core->care->idle_repairs;
+    return core->care->repairs - core->care->idle_repairs;
 }
 
-size_t core_lost (const core_t *core, copykey_t *out, size_t max)
+size_t repair_jobs (const core_t *core)
 {
-    repair_t *self = core->care;
-    list_t *const lists[] = {&self->queues[QUEUE_LOST], &self->queues[QUEUE_RECHECK]};
-    size_t n = 0;
-
-    for (size_t i = 0; i < 2 && core->figures.lost > 0; i++)
-        LIST_EACH (const repair_job_t, job, lists[i], node)
-            if (job->lost && n < max)
-                out[n++] = job->chunk->key;
-    return n;
+    return core->care->jobs;
 }
 
 /* Returns the number of jobs that are neither blocked nor waiting for a trim. */
@@ -167,32 +160,34 @@ enum repair_load repair_load (const core_t *core)
                              : REPAIR_LOAD_LIGHT;
 }
 
-/* Estimates the seconds that the active jobs need, rounded up. The result is 0 only if
- * there are none. */
-static uint64_t eta (const core_t *core, uint64_t rate)
+/* Estimates the seconds that the active jobs and CHUNKS with BYTES need, rounded up.
+ * The result is 0 only if there are none. */
+static uint64_t eta (const core_t *core, uint64_t chunks, uint64_t bytes, uint64_t rate)
 {
     const repair_t *self = core->care;
+    const uint64_t in_jobs = self->bytes_queued - self->bytes_idle;
 
-    if (active (self) == 0)
+    if (active (self) + chunks == 0)
         return 0;
     if (rate == 0 || core->now < self->rate_since + ETA_AFTER)
         return CORE_ETA_UNKNOWN;
-    return (self->bytes_queued - self->bytes_idle) / rate + 1;
+    return (bytes > in_jobs ? bytes : in_jobs) / rate + 1;
 }
 
-void repair_status (const core_t *core, core_status_t *out)
+void repair_status (const core_t *core, uint64_t chunks, uint64_t bytes,
+                    core_status_t *out)
 {
     const repair_t *self = core->care;
 
     out->repair_active = map_count (core->copying);
-    out->repair_queued = active (self) - self->counts[QUEUE_RUNNING];
-    out->repair_waiting = self->counts[QUEUE_STUCK] + self->counts[QUEUE_UNCERTAIN];
+    out->repair_queued =
+        (chunks > active (self) ? chunks : active (self)) - self->counts[QUEUE_RUNNING];
     out->repair_done = self->tally.made;
     /* The rate is 0 unless repair is running. The margin covers the pauses between
      * orders that a bandwidth limit causes. */
     out->repair_bytes_per_second =
         core->now < self->rate_at + 5 * SEC && active (self) > 0 ? self->rate : 0;
-    out->repair_eta_seconds = eta (core, out->repair_bytes_per_second);
+    out->repair_eta_seconds = eta (core, chunks, bytes, out->repair_bytes_per_second);
     out->trim_queued = repair_surplus (core);
     out->trimmed = self->tally.trimmed;
     out->repair_held = core->now < self->hold_until;

@@ -187,7 +187,7 @@ static enum started abandon (core_t *core, repair_job_t *job)
 
 static enum started block (core_t *core, repair_job_t *job, bool full)
 {
-    job->stuck = full ? STUCK_NO_SPACE : job->health.repair ? STUCK_OTHER : STUCK_MOVE;
+    job->block = full ? BLOCK_NO_SPACE : job->health.repair ? BLOCK_OTHER : BLOCK_MOVE;
     repair_mark_stuck (core, job);
     return SETTLED;
 }

@@ -10,7 +10,6 @@
 #include "broker/core/chunks/verify.h"
 #include "broker/core/proposals.h"
 
-#define SURPLUS_MAX 65536       /* jobs; the next full sweep finds the rest */
 #define BATCH_BYTES (256 * MIB) /* the most that one worker hashes per batch */
 #define RETRY_DELAY (500 * MS)  /* while repair has more important work */
 
@@ -22,10 +21,10 @@ void repair_queue_trim (core_t *core, repair_job_t *job)
         return; /* the job already waits for a trim */
     if (job->source > 0 || job->converting != CONVERT_NONE)
         repair_delay (core, job, QUEUE_SURPLUS_NOW);
-    else if (self->counts[QUEUE_SURPLUS] < SURPLUS_MAX)
+    else if (self->counts[QUEUE_SURPLUS] < core->config.max_repairs)
         repair_delay (core, job, QUEUE_SURPLUS);
     else
-        repair_free_job (core, job);
+        repair_forget_job (core, job);
 }
 
 /* Retries the trim later. A conversion that waits for it gives up its slot. */

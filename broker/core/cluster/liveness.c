@@ -271,7 +271,7 @@ void members_heartbeat (core_t *core, const event_t *event)
         (worker->incarnation != 0 && beat->incarnation != worker->incarnation))
         return;
     /* The replicas on a failing worker stay readable but need replacements, so a change
-     * in either direction requires a sweep. */
+     * in either direction requires a new count. */
     if ((worker->beat.condition == CONDITION_FAILING) !=
         (beat->condition == CONDITION_FAILING))
         core->any_lost = true;

@@ -333,8 +333,6 @@ void members_reset_work (core_t *core)
         list_init (&worker->slots);
         worker->granted = worker->ordered = worker->copying_bytes = 0;
         worker->copying_from = worker->copying_to = 0;
-        worker->unswept = worker->drain_scanned = false;
-        worker->leaving = 0;
         worker->moving = 0;
     }
 }

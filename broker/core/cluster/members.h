@@ -70,9 +70,6 @@ typedef struct worker {
     size_t deferred;     /* the number of its deferred reports (changes.c) */
     bool eligible;       /* it is in members_eligible and gets new chunks */
     uint64_t last_reply; /* the last Placed reply that includes its address */
-    bool unswept;        /* its replicas wait for a sweep (sweep.c) */
-    bool drain_scanned;  /* all its chunks were swept since its drain began */
-    uint64_t leaving;    /* draining: its chunks that have a repair job */
     bool damped;         /* it is up but damped, and counted in n_damped */
 
     /* The bytes of its ingest window that are issued as credit. */

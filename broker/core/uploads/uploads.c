@@ -7,7 +7,7 @@
 
 #include "broker/core/internal_event.h"
 #include "broker/core/chunks/reclaim.h"
-#include "broker/core/chunks/sweep.h"
+#include "broker/core/scan/backlog.h"
 
 static bool match_upload (const void *entry, const void *key)
 {
@@ -273,7 +273,7 @@ static void check_committed (core_t *core, const chunk_t *chunk)
 
     if (chunks_lookup (core, &chunk->key, &found) != DFS_OK ||
         health_classify (core, &found, &none).next != NEXT_NOTHING)
-        sweep_check (core, &chunk->key);
+        backlog_check (core, &chunk->key);
 }
 
 void uploads_committed (core_t *core, const event_t *event)

@@ -7,6 +7,7 @@
 #include "broker/namespace/db/readers.h"
 #include "broker/namespace/db/tables.h"
 #include "common/clock.h"
+#include "common/memory.h"
 
 enum { KEPT = 32 };
 #define KEEP_NS                                                                        \
@@ -28,8 +29,7 @@ struct namespace_reader {
     arena_t *scratch;
     ways_t ways[WAYS_KEPT]; /* by user; their epoch is the index of the snapshot */
     uint32_t asker;
-    copykey_t *lost; /* sorted */
-    size_t n_lost;
+    namespace_lost_t *lost; /* borrowed */
     namespace_t *asked; /* what namespace_reader_begin gives; NULL: never yet */
 };
 
@@ -65,7 +65,6 @@ void namespace_reader_destroy (namespace_reader_t **self_p)
         free (self->ways[i].dirs);
     arena_destroy (&self->scratch);
     free (self->asked);
-    free (self->lost);
     free (self);
     *self_p = NULL;
 }
@@ -90,19 +89,24 @@ static int compare (const void *a, const void *b)
     return copykey_cmp (a, b);
 }
 
-void namespace_reader_lost (namespace_reader_t *self, copykey_t *keys, size_t n)
+void namespace_reader_lost (namespace_reader_t *self, namespace_lost_t *lost)
 {
-    free (self->lost);
-    self->lost = keys;
-    self->n_lost = n;
-    if (n > 0)
-        qsort (keys, n, sizeof *keys, compare);
+    self->lost = lost;
+    if (lost && lost->n_keys > 0)
+        qsort (lost->keys, lost->n_keys, sizeof *lost->keys, compare);
 }
 
-bool reader_is_lost (const namespace_reader_t *self, const copykey_t *key)
+bool reader_suspect (const namespace_reader_t *self, const copykey_t *key, size_t entry)
 {
-    return self->n_lost > 0 &&
-           bsearch (key, self->lost, self->n_lost, sizeof *key, compare);
+    namespace_lost_t *lost = self->lost;
+
+    if (!lost || (!lost->any && (lost->n_keys == 0 ||
+                                 !bsearch (key, lost->keys, lost->n_keys, sizeof *key,
+                                           compare))))
+        return false;
+    ARRAY_GROW (lost->suspects, lost->cap_suspects, lost->n_suspects);
+    lost->suspects[lost->n_suspects++] = (namespace_suspect_t){*key, entry};
+    return true;
 }
 
 void readers_tidy (namespace_t *ns, uint64_t now)

@@ -21,7 +21,8 @@ int reader_take (namespace_reader_t *self, uint64_t index, snapshot_t *out,
 /* Gives it back: kept for a next page, or ended. */
 void reader_give (namespace_reader_t *self, snapshot_t *snapshot, bool keep);
 /* Files are looked through for this chunk. */
-bool reader_is_lost (const namespace_reader_t *self, const copykey_t *key);
+/* Returns whether the chunk KEY may be lost, and if so records it for ENTRY. */
+bool reader_suspect (const namespace_reader_t *self, const copykey_t *key, size_t entry);
 /* Scratch of the reader's thread. */
 /* Whose question it is; 0: the broker's own. */
 uint32_t reader_asker (const namespace_reader_t *self);

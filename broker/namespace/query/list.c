@@ -165,8 +165,8 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     }
     l->part = l->part_lost = 0;
     if (wanted) {
-        int rc = l->asked->basic ? add_row (l, inode, type)
-                                 : add_entry (l, inode, type, lost);
+        int rc = l->asked->basic && !l->asked->lost ? add_row (l, inode, type)
+                                                    : add_entry (l, inode, type, lost);
         if (rc != 0)
             return rc;
         l->n_listed++;

@@ -76,7 +76,7 @@ int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended)
                 extents[i]->digest.len != sizeof key.digest)
                 continue;
             memcpy (key.digest, extents[i]->digest.data, sizeof key.digest);
-            n_lost += reader_is_lost (l->reader, &key);
+            n_lost += reader_suspect (l->reader, &key, l->out->n_entries);
         }
         at += n;
         l->visited += n;

@@ -249,27 +249,3 @@ int locations_between (locations_t *self, const uint8_t from[32], const uint8_t 
     }
     return (int)n;
 }
-
-int locations_of_worker (locations_t *self, uint32_t worker, const copykey_t *after,
-                         copykey_t *out, size_t max, dfs_error_t *err)
-{
-    copykey_t chunk = after ? *after : (copykey_t){0};
-    size_t n = 0;
-    int rc = 1;
-
-    for (; rc > 0 && n < max; rc = locations_next (self, &chunk, &chunk, err)) {
-        if ((rc = row_load (self, &chunk, err)) < 0)
-            break;
-        for (size_t i = 0; i < self->row.n && n < max; i++) {
-            const row_holder_t *holder = &self->row.holders[i];
-
-            chunk.part = holder->part;
-            if (disks_of (self, holder)->record.worker == worker &&
-                (!after || copykey_cmp (&chunk, after) > 0)) {
-                out[n] = chunk;
-                after = &out[n++];
-            }
-        }
-    }
-    return rc < 0 ? rc : (int)n;
-}

@@ -119,9 +119,6 @@ int locations_next (locations_t *self, const copykey_t *after, copykey_t *out,
  * They need not have replicas. Returns their number. */
 int locations_between (locations_t *self, const uint8_t from[32], const uint8_t to[32],
                        copykey_t *out, size_t max, dfs_error_t *err);
-/* Lists up to MAX replicas and shards on WORKER after AFTER. Returns their number. */
-int locations_of_worker (locations_t *self, uint32_t worker, const copykey_t *after,
-                         copykey_t *out, size_t max, dfs_error_t *err);
 /* Gets the number and the stored bytes of the replicas and shards on WORKER. */
 void locations_count (locations_t *self, uint32_t worker, uint64_t *copies,
                       uint64_t *bytes);

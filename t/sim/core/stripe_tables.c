@@ -111,13 +111,15 @@ static int compare_rows (const void *a, const void *b)
     return order ? order : (int)x->worker - (int)y->worker;
 }
 
-static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
+static int find_rows (void *arg, enum chunk_list list, uint32_t group,
                       const reclaim_row_t *after, reclaim_row_t *out, size_t max)
 {
     static reclaim_row_t all[SITE_DROPS];
     const site_t *self = arg;
     size_t n = 0, n_out = 0;
 
+    if (list == LIST_GROUP)
+        return sim_groups_rows (self->groups, group, after, out, max);
     for (; list == LIST_DROPS && n < self->n_drops; n++)
         all[n] = self->drops[n];
     for (uint32_t c = 0; c < self->config.chunks; c++) {
@@ -129,16 +131,23 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
         if (index > 0 || (list == LIST_CHUNKS && chunk->refs > 0))
             all[n++] = (reclaim_row_t){
                 .key = site_key (c, 0), .index = index, .time_ns = chunk->since};
-        for (uint32_t i = 0; list == LIST_COPIES && i < chunk->table.n; i++)
-            if (chunk->table.of[i].worker == worker)
-                all[n++] =
-                    (reclaim_row_t){.key = site_key (c, chunk->table.of[i].part)};
     }
     qsort (all, n, sizeof *all, compare_rows);
     for (size_t i = 0; i < n && n_out < max; i++)
         if (!after || compare_rows (&all[i], after) > 0)
             out[n_out++] = all[i];
     return (int)n_out;
+}
+
+static int find_group (void *arg, uint32_t from, core_group_t *out)
+{
+    return sim_groups_next (((site_t *)arg)->groups, from, out);
+}
+
+static bool is_exact (void *arg)
+{
+    (void)arg;
+    return true;
 }
 
 static bool is_held (void *arg, uint64_t *index)
@@ -173,6 +182,7 @@ static int keep_stores (void *arg, uint32_t id, const core_store_t *stores, size
     if (worker->marked_incarnation != stores->incarnation) {
         for (uint32_t c = 0; c < self->config.chunks; c++)
             site_remove (&self->chunks[c].table, id, -1);
+        sim_groups_touch_all (self->groups, self->config.chunks);
         worker->marked_incarnation = stores->incarnation;
         worker->mark = 0;
     }
@@ -191,6 +201,7 @@ static int apply_changes (void *arg, const event_changes_t *report, uint64_t *ma
         const core_change_t *change = &report->items[i];
         site_copies_t *table = &self->chunks[site_chunk_of (&change->key)].table;
 
+        sim_groups_touch (self->groups, site_chunk_of (&change->key));
         if (change->kind == CHANGE_GONE)
             site_remove (table, report->worker, change->key.part);
         else
@@ -204,12 +215,23 @@ static int apply_changes (void *arg, const event_changes_t *report, uint64_t *ma
     return DFS_OK;
 }
 
+static void read_chunk (void *arg, size_t number, core_chunk_t *out)
+{
+    const copykey_t key = site_key ((uint32_t)number, 0);
+
+    find_chunk (arg, &key, out);
+}
+
 core_facts_t site_facts (site_t *self)
 {
+    if (!self->groups)
+        self->groups = sim_groups_new (16, read_chunk, self);
     return (core_facts_t){.arg = self,
                           .chunk = find_chunk,
                           .extents = find_extents,
                           .rows = find_rows,
+                          .group = find_group,
+                          .exact = is_exact,
                           .held = is_held,
                           .bytes = count_bytes,
                           .index_at = find_index,

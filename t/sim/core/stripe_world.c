@@ -162,7 +162,11 @@ void site_feed (site_t *self, event_t event)
     event.log_time = site_log_time (self);
     event.log_index = self->index;
     actions_reset (self->actions);
+    sim_groups_touch_all (self->groups, self->config.chunks);
     core_step (self->core, &event, self->actions);
+    const char *wrong = sim_groups_recount (self->groups, self->core);
+    if (wrong)
+        site_fail (self, wrong, __FILE__, __LINE__);
     for (size_t i = 0; i < actions_count (self->actions); i++) {
         const action_t *action = actions_at (self->actions, i);
 
@@ -314,6 +318,7 @@ void site_destroy (site_t **self_p)
         free_task ((site_task_t *)(uintptr_t)id);
     for (uint32_t w = 0; w < SITE_WORKERS; w++)
         free (self->workers[w].changes);
+    sim_groups_destroy (&self->groups);
     timer_heap_destroy (&self->agenda);
     actions_destroy (&self->actions);
     core_destroy (&self->core);

@@ -13,6 +13,7 @@
 #include "common/rng.h"
 #include "common/timer.h"
 #include "common/units.h"
+#include "t/sim/core/groups.h"
 
 #define SITE_WORKERS 13 /* IDs start at 1 */
 #define SITE_CHUNKS  160
@@ -28,8 +29,8 @@ typedef struct site_config {
     uint32_t workers;
     uint32_t domains; /* worker W is in domain W modulo this; 0: each has its own */
     uint8_t racks[SITE_WORKERS]; /* of each worker */
-    bool accepted;    /* stripes may tolerate fewer failures than the replicas */
-    uint32_t bucket;  /* the worker that has a bucket instead of a disk; 0: none */
+    bool accepted;   /* stripes may tolerate fewer failures than the replicas */
+    uint32_t bucket; /* the worker that has a bucket instead of a disk; 0: none */
     uint32_t chunks;
     uint32_t replicas;
     chunk_code_t code;
@@ -86,8 +87,8 @@ typedef struct site_read {
 
 enum bucket_fault {
     BUCKET_WORKS,
-    BUCKET_DOWN, /* every request fails */
-    BUCKET_LIES, /* every object is read with wrong bytes, but stays intact */
+    BUCKET_DOWN,    /* every request fails */
+    BUCKET_LIES,    /* every object is read with wrong bytes, but stays intact */
     BUCKET_FOREIGN, /* it has another owner, so the worker only reads */
 };
 
@@ -100,6 +101,7 @@ typedef struct site {
     uint64_t now, term, conns, upload;
     site_worker_t workers[SITE_WORKERS];
     site_chunk_t chunks[SITE_CHUNKS];
+    sim_groups_t *groups;
     enum bucket_fault fault;
     /* The log. TIMES has the log time of each index. */
     uint64_t index, *times;

@@ -191,6 +191,15 @@ static void idle (world_t *self, void *arg)
     world_answer (self, core, &event);
 }
 
+/* The counts of damage equal those of a recount. */
+static void check_counts (world_t *self)
+{
+    const char *wrong = sim_groups_recount (self->leader.table.groups, self->leader.core);
+
+    if (wrong)
+        world_fail (self, wrong, __FILE__, __LINE__);
+}
+
 static void feed (world_t *self, sim_core_t *to, event_t *event)
 {
     event->now = self->now;
@@ -224,6 +233,7 @@ static void feed (world_t *self, sim_core_t *to, event_t *event)
         check_windows (self);
         check_memory (self);
     }
+    check_counts (self);
 }
 
 void world_feed (world_t *self, event_t *event)
@@ -257,6 +267,7 @@ static void begin_core (world_t *self, sim_core_t *to, uint64_t term)
     table_make (self, &to->table);
     if (self->follower.disk)
         table_copy (self, &to->table, &self->follower);
+    table_group (&to->table, to->asker);
 }
 
 static void end_core (sim_core_t *core)

@@ -17,6 +17,7 @@ void world_refer (world_t *self, const copykey_t *key, uint64_t refs)
         world_drop (self, id);
     }
     chunk->refs = refs;
+    world_touch (self, chunk);
 }
 
 void world_take_file (world_t *self, size_t c)

@@ -3,6 +3,7 @@
 #ifndef T_SIM_CORE_WORLD_PRIVATE_H
 #define T_SIM_CORE_WORLD_PRIVATE_H
 
+#include "t/sim/core/groups.h"
 #include "t/sim/core/world.h"
 
 #define CHECK(self, what)                                                              \
@@ -47,6 +48,7 @@ typedef struct sim_table {
     uint64_t *birth;       /* likewise */
     uint64_t *mark;        /* by worker and disk */
     uint64_t *incarnation; /* likewise */
+    sim_groups_t *groups;  /* NULL in the table of the follower */
 } sim_table_t;
 
 typedef struct sim_disk {
@@ -170,6 +172,10 @@ size_t world_chunk (const world_t *self, const copykey_t *key);
  * when that one is gone. */
 void table_make (const world_t *self, sim_table_t *table);
 void table_copy (const world_t *self, sim_table_t *to, const sim_table_t *from);
+/* Gives groups to the table of the core that ASKER stands for. */
+void table_group (sim_table_t *table, sim_asker_t *asker);
+/* The record of CHUNK is about to change. */
+void world_touch (world_t *self, const sim_chunk_t *chunk);
 void table_free (sim_table_t *table);
 sim_table_t *world_table (world_t *self, uint64_t core);
 uint64_t world_log_time (world_t *self);

@@ -73,6 +73,7 @@ void world_take (world_t *self, size_t id)
 
     if (chunk->refs == 0 && chunk->condemned > 0)
         effect (&effects, self, EFFECT_LIFTED, id, 0, 0, false);
+    world_touch (self, chunk);
     chunk->recorded = true;
     chunk->refs++;
     chunk->freed = chunk->condemned = 0;
@@ -88,6 +89,7 @@ void world_drop (world_t *self, size_t id)
     sim_chunk_t *chunk = &self->chunks[id];
 
     CHECK (self, chunk->refs > 0);
+    world_touch (self, chunk);
     if (--chunk->refs == 0) {
         chunk->freed = self->log_index;
         chunk->since = world_log_time (self);
@@ -120,6 +122,7 @@ static void condemn (world_t *self, size_t id, effects_t *effects)
 
     if (chunk->refs > 0 || chunk->condemned == self->log_index)
         return;
+    world_touch (self, chunk);
     chunk->recorded = true;
     chunk->freed = 0;
     chunk->condemned = self->log_index;
@@ -160,6 +163,7 @@ static void drop (world_t *self, size_t id, const core_reclaim_t *item,
     }
     if (chunk->limit[w] >= item->limit)
         return;
+    world_touch (self, chunk);
     chunk->limit[w] = item->limit;
     chunk->trim[w] = item->trim;
     effect (effects, self, EFFECT_DROP, id, item->worker, item->limit, item->trim);
@@ -176,6 +180,7 @@ static void dropped (world_t *self, size_t id, const core_reclaim_t *item,
     effect (effects, self, EFFECT_DROPPED, id, item->worker, chunk->limit[w], false);
     /* Confirmed is what was meant: no such copy is there any more. */
     CHECK (self, !chunk->stored[w] || chunk->birth[w] >= chunk->limit[w]);
+    world_touch (self, chunk);
     chunk->limit[w] = 0;
 }
 
@@ -190,6 +195,7 @@ static void forget (world_t *self, size_t id, effects_t *effects)
             return;
     if (chunk->condemned > self->forgotten)
         self->forgotten = chunk->condemned;
+    world_touch (self, chunk);
     chunk->recorded = false;
     chunk->condemned = chunk->freed = 0;
     self->stats.forgotten++;
@@ -370,6 +376,8 @@ void world_policy (world_t *self, uint32_t replicas)
 
     self->log_index++;
     self->config.replicas = replicas;
+    for (size_t i = 0; i < self->n_chunks; i++)
+        world_touch (self, &self->chunks[i]);
     event.u.policy = (core_policy_t){
         .id = 1, .replicas = replicas, .min_replicas = self->config.min_replicas};
     world_feed (self, &event);

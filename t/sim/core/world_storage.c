@@ -38,6 +38,7 @@ void table_copy (const world_t *self, sim_table_t *to, const sim_table_t *from)
 
 void table_free (sim_table_t *table)
 {
+    sim_groups_destroy (&table->groups);
     free (table->disk);
     free (table->birth);
     free (table->mark);
@@ -57,8 +58,10 @@ static void forget (const world_t *self, sim_table_t *table, uint32_t worker,
                     uint8_t disk)
 {
     for (size_t i = 0; i < self->n_chunks; i++)
-        if (table->disk[cell (self, i, worker - 1)] == disk)
+        if (table->disk[cell (self, i, worker - 1)] == disk) {
             table->disk[cell (self, i, worker - 1)] = 0;
+            sim_groups_touch (table->groups, i);
+        }
     table->mark[(worker - 1) * WORLD_DISKS + disk - 1] = 0;
 }
 
@@ -67,6 +70,7 @@ static void apply_one (world_t *self, sim_table_t *table, uint32_t worker, uint8
 {
     size_t at = cell (self, world_chunk (self, &change->key), worker - 1);
 
+    sim_groups_touch (table->groups, world_chunk (self, &change->key));
     if (change->kind == CHANGE_STORED || change->kind == CHANGE_RENEWED) {
         table->disk[at] = disk;
         table->birth[at] = change->birth;
@@ -101,6 +105,27 @@ static void fill (world_t *self, const sim_table_t *table, size_t id, core_chunk
             out->n_dropped += (uint32_t)dropped;
             out->n_copies += !dropped;
         }
+}
+
+static void read_chunk (void *arg, size_t number, core_chunk_t *out)
+{
+    const sim_asker_t *asker = arg;
+
+    fill (asker->world, world_table (asker->world, asker->core), number, out);
+}
+
+void table_group (sim_table_t *table, sim_asker_t *asker)
+{
+    table->groups = sim_groups_new (64, read_chunk, asker);
+    sim_groups_touch_all (table->groups, asker->world->n_chunks);
+}
+
+void world_touch (world_t *self, const sim_chunk_t *chunk)
+{
+    if (self->leader.core)
+        sim_groups_touch (self->leader.table.groups, (size_t)(chunk - self->chunks));
+    if (self->old.core)
+        sim_groups_touch (self->old.table.groups, (size_t)(chunk - self->chunks));
 }
 
 static int keep_stores (void *arg, uint32_t worker, const core_store_t *stores,
@@ -181,7 +206,7 @@ static void find_extents (void *arg, const event_piece_t *pieces, size_t n,
     }
 }
 
-static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
+static int find_rows (void *arg, enum chunk_list list, uint32_t group,
                       const reclaim_row_t *after, reclaim_row_t *out, size_t max)
 {
     const sim_asker_t *asker = arg;
@@ -191,12 +216,26 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
 
     if (list < LIST_CHUNKS)
         return world_reclaim_rows (self, (int)list, after, out, max);
+    if (list == LIST_GROUP)
+        return sim_groups_rows (table->groups, group, after, out, max);
     for (size_t i = after ? world_chunk (self, &after->key) + 1 : 0;
          i < self->n_chunks && n < max; i++)
-        if (list == LIST_CHUNKS ? self->chunks[i].refs > 0
-                                : table->disk[cell (self, i, worker - 1)] > 0)
+        if (self->chunks[i].refs > 0)
             out[n++] = (reclaim_row_t){.key = world_key (i)};
     return (int)n;
+}
+
+static int find_group (void *arg, uint32_t from, core_group_t *out)
+{
+    const sim_asker_t *asker = arg;
+
+    return sim_groups_next (world_table (asker->world, asker->core)->groups, from, out);
+}
+
+static bool is_exact (void *arg)
+{
+    (void)arg;
+    return true;
 }
 
 static bool is_held (void *arg, uint64_t *index)
@@ -226,6 +265,8 @@ core_facts_t world_facts (sim_asker_t *asker)
                           .chunk = find_chunk,
                           .extents = find_extents,
                           .rows = find_rows,
+                          .group = find_group,
+                          .exact = is_exact,
                           .held = is_held,
                           .bytes = count_bytes,
                           .keep = keep_stores,

@@ -79,12 +79,16 @@ static core_chunk_t *get (cluster_core_t *self, const copykey_t *key)
     if (self->n_chunks == self->cap_chunks) {
         self->cap_chunks = self->cap_chunks ? 2 * self->cap_chunks : 16;
         self->chunks = realloc (self->chunks, self->cap_chunks * sizeof *self->chunks);
-        assert_non_null (self->chunks);
+        self->numbered =
+            realloc (self->numbered, self->cap_chunks * sizeof *self->numbered);
+        assert_true (self->chunks && self->numbered);
     }
     memmove (self->chunks + at + 1, self->chunks + at,
              (self->n_chunks++ - at) * sizeof *self->chunks);
     self->chunks[at] = calloc (1, sizeof *self->chunks[at]);
     self->chunks[at]->key = *key;
+    self->numbered[self->n_chunks - 1] = self->chunks[at];
+    sim_groups_touch (self->groups, self->n_chunks - 1);
     return self->chunks[at];
 }
 
@@ -144,43 +148,47 @@ static void find_extents (void *arg, const event_piece_t *pieces, size_t n,
     }
 }
 
-static int find_keys (cluster_core_t *self, uint32_t worker, const reclaim_row_t *after,
-                      reclaim_row_t *out, size_t max)
+static void read_chunk (void *arg, size_t number, core_chunk_t *out)
 {
-    int n = 0;
-
-    self->listed |= 1ULL << worker;
-    self->pages++;
-    if (self->failures > 0) {
-        self->failures--;
-        return DFS_EIO;
-    }
-    for (size_t i = after ? position (self, &after->key) : 0;
-         i < self->n_chunks && (size_t)n < max; i++) {
-        const core_chunk_t *chunk = self->chunks[i];
-        bool wanted = worker == 0 && chunk->refs > 0;
-
-        for (uint32_t k = 0; worker > 0 && k < chunk->n_copies; k++)
-            wanted |= chunk->copies[k].worker == worker;
-        if (wanted && (!after || copykey_cmp (&chunk->key, &after->key) > 0))
-            out[n++] = (reclaim_row_t){.key = chunk->key};
-    }
-    return n;
+    *out = *((const cluster_core_t *)arg)->numbered[number];
 }
 
-static int find_rows (void *arg, enum chunk_list list, uint32_t worker,
+static bool read_fails (cluster_core_t *self)
+{
+    if (self->failures == 0)
+        return false;
+    self->failures -= self->stepping;
+    return true;
+}
+
+static int find_rows (void *arg, enum chunk_list list, uint32_t group,
                       const reclaim_row_t *after, reclaim_row_t *out, size_t max)
 {
     cluster_core_t *self = arg;
     int n = 0;
 
-    if (list >= LIST_CHUNKS)
-        return find_keys (self, worker, after, out, max);
+    assert_int_not_equal (list, LIST_CHUNKS);
+    if (list == LIST_GROUP)
+        return sim_groups_rows (self->groups, group, after, out, max);
     for (size_t i = 0; i < self->n_lists[list] && (size_t)n < max; i++)
         if (!after || self->lists[list][i].index > after->index)
             out[n++] = self->lists[list][i];
     self->rows += (size_t)n;
     return n;
+}
+
+static int find_group (void *arg, uint32_t from, core_group_t *out)
+{
+    cluster_core_t *self = arg;
+
+    self->listed |= self->stepping && from == 1;
+    self->pages += self->stepping && from == 1;
+    return read_fails (self) ? DFS_EIO : sim_groups_next (self->groups, from, out);
+}
+
+static bool is_exact (void *arg)
+{
+    return !((const cluster_core_t *)arg)->recounting;
 }
 
 static bool is_held (void *arg, uint64_t *index)
@@ -232,6 +240,7 @@ static int apply (void *arg, const event_changes_t *said, uint64_t *mark)
 {
     cluster_core_t *self = arg;
 
+    sim_groups_touch_all (self->groups, self->n_chunks);
     self->said = *said;
     self->n_said++;
     for (size_t i = 0; self->refuse == DFS_OK && i < said->n; i++)
@@ -250,11 +259,14 @@ static void quiet_step (cluster_core_t *self, event_t event)
     event.now = self->now;
     event.log_time = cluster_log_time (self);
     event.log_index = self->index;
+    self->stepping = true;
     core_step (self->core, &event, self->actions);
+    self->stepping = false;
 }
 
 void cluster_step (cluster_core_t *self, event_t event)
 {
+    sim_groups_touch_all (self->groups, self->n_chunks);
     actions_reset (self->actions);
     self->n_said = 0;
     quiet_step (self, event);
@@ -276,6 +288,7 @@ void cluster_pass (cluster_core_t *self, uint64_t after, uint64_t alive)
 {
     uint64_t end = self->now + after, beat = self->now;
 
+    sim_groups_touch_all (self->groups, self->n_chunks);
     actions_reset (self->actions);
     for (;;) {
         uint64_t wake = core_wake (self->core);
@@ -381,6 +394,8 @@ void cluster_make (cluster_core_t *self, const core_config_t *config, size_t n,
                                 .chunk = find_chunk,
                                 .extents = find_extents,
                                 .rows = find_rows,
+                                .group = find_group,
+                                .exact = is_exact,
                                 .held = is_held,
                                 .bytes = count_bytes,
                                 .keep = keep_stores,
@@ -388,6 +403,7 @@ void cluster_make (cluster_core_t *self, const core_config_t *config, size_t n,
     self->now = mine.now = SEC;
     self->index = 100;
     self->workers = n;
+    self->groups = sim_groups_new (16, read_chunk, self);
     self->core = core_new (&mine);
     self->actions = actions_new ();
     cluster_step (self, event);
@@ -411,6 +427,8 @@ void cluster_free (cluster_core_t *self)
     for (size_t i = 0; i < self->n_chunks; i++)
         free (self->chunks[i]);
     free (self->chunks);
+    free (self->numbered);
+    sim_groups_destroy (&self->groups);
 }
 
 copykey_t cluster_key (uint64_t number)

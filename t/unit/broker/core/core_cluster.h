@@ -14,6 +14,7 @@
 #include "broker/core/core.h"
 #include "common/dfs_error.h"
 #include "common/units.h"
+#include "t/sim/core/groups.h"
 
 typedef struct cluster_core {
     core_t *core;
@@ -31,12 +32,16 @@ typedef struct cluster_core {
     uint64_t bytes[65]; /* by worker */
     uint64_t used[65];  /* what their heartbeats report */
     uint32_t disk_permille; /* likewise, for all workers */
-    size_t failures;    /* so many of the next pages of keys cannot be read */
+    core_chunk_t **numbered; /* the same chunks, in the order of their creation */
+    sim_groups_t *groups;
+    bool recounting;    /* the groups are not exact */
+    size_t failures;    /* so many of the next reads of a group fail */
     int refuse;         /* what workers report is not taken, because of that */
     uint64_t forgotten; /* bits of workers of whose changes nothing is known */
     uint64_t marks[65]; /* else how far they are known; 0: all of them */
     /* what they were asked */
-    uint64_t listed; /* a bit for each worker whose copies were listed; 0: all chunks */
+    bool stepping; /* only reads during a step count, and use up FAILURES */
+    bool listed; /* the groups were read from the beginning */
     size_t pages;
     size_t looked;        /* chunks */
     size_t rows;          /* of lists */

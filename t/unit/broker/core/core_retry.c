@@ -274,13 +274,15 @@ static void test_bounded (void **state)
     cluster_know_many (&c, 1, N, 1000, 2, 1 << 1 | 1 << 2);
     cluster_pass (&c, 3 * SEC, ALL & ~2ULL);
     for (int turn = 0; turn < 100 && made < N; turn++) {
-        uint64_t short_of = cluster_status (&c).under_replicated;
+        const core_status_t status = cluster_status (&c);
 
-        if (short_of > most)
-            most = short_of;
+        if (status.memory_chunks > most)
+            most = status.memory_chunks;
         made = 0;
         for (uint64_t i = 1; i <= N; i++)
             made += (cluster_copies (&c, i) & 1 << 3) > 0;
+        assert_int_equal (status.under_replicated, N - made);
+        assert_int_equal (status.repair_queued + status.repair_active, N - made);
         for (uint64_t i = 1, n = 0; i <= N && n < 64; i++) {
             if (cluster_copies (&c, i) & 1 << 3)
                 continue;
@@ -290,7 +292,7 @@ static void test_bounded (void **state)
         cluster_pass (&c, 20 * MS, ALL & ~2ULL);
     }
     assert_int_equal (made, N);
-    assert_in_range (most, 100, 2 * 100 + 256);
+    assert_in_range (most, 100, 2 * 100);
     assert_int_equal (cluster_status (&c).under_replicated, 0);
     cluster_free (&c);
 }
@@ -312,7 +314,7 @@ static void test_few_passes (void **state)
         cluster_pass (&c, 20 * MS, ALL & ~2ULL);
     }
     assert_int_equal (cluster_status (&c).under_replicated, 0);
-    assert_in_range (c.pages, 1, N / 4);
+    assert_in_range (c.pages, 0, N / 4);
     cluster_free (&c);
 }
 
@@ -332,10 +334,11 @@ static void test_stuck_and_others (void **state)
     assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 0);
     cluster_know_many (&c, 2000, 2, 1000, 3, 1 << 1 | 1 << 2 | 1 << 3);
     cluster_look (&c);
-    cluster_pass (&c, 100 * MS, ALL & ~2ULL);
     assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 2);
     cluster_pass (&c, 9 * SEC, ALL & ~2ULL);
-    assert_in_range (cluster_status (&c).under_replicated, 600 + 2, 600 + 256);
+    assert_in_range (cluster_status (&c).memory_chunks, 600 + 2, 600 + 256);
+    assert_int_equal (cluster_status (&c).under_replicated, 1000 + 2);
+    assert_int_equal (cluster_status (&c).waiting_few[5], 1000);
     cluster_free (&c);
 }
 

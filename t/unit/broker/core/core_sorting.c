@@ -19,6 +19,17 @@ static core_status_t status_of (const cluster_core_t *c)
     return status;
 }
 
+static size_t lost_keys (const cluster_core_t *c)
+{
+    copykey_t keys[MANY];
+    size_t n;
+
+    assert_false (core_lost (c->core, keys, MANY - 1, &n));
+    assert_true (core_lost (c->core, keys, MANY, &n));
+    assert_int_equal (core_is_lost (c->core, &keys[n - 1]), 1);
+    return n;
+}
+
 /* Looks at whatever is to be looked at now. */
 static void calm (cluster_core_t *c)
 {
@@ -48,7 +59,6 @@ static bool looks (cluster_core_t *c, uint32_t worker, int condition)
 static void test_lost (void **state)
 {
     cluster_core_t c;
-    copykey_t keys[MANY];
 
     (void)state;
     cluster_make (&c, NULL, 4, 2, 1, NULL);
@@ -56,7 +66,7 @@ static void test_lost (void **state)
     assert_int_equal (cluster_state (&c, 1), WORKER_DEAD);
     know_all (&c, 1 << 1, 2);
     assert_int_equal (status_of (&c).lost, MANY);
-    assert_int_equal (core_lost (c.core, keys, MANY), MANY);
+    assert_int_equal (lost_keys (&c), MANY);
     for (int i = 0; i < 4; i++) {
         assert_false (looks (&c, 2, i % 2 ? CONDITION_OK : CONDITION_FULL));
         assert_int_equal (status_of (&c).lost, MANY);
@@ -76,7 +86,6 @@ static void test_lost (void **state)
 static void test_lost_does_not_flicker (void **state)
 {
     cluster_core_t c;
-    copykey_t keys[MANY];
     uint64_t changes;
 
     (void)state;
@@ -90,7 +99,7 @@ static void test_lost_does_not_flicker (void **state)
     for (int i = 0; i < 20; i++) {
         assert_int_equal (status_of (&c).lost, MANY);
         assert_true (health_is (c.core, "critical"));
-        assert_int_equal (core_lost (c.core, keys, MANY), MANY);
+        assert_int_equal (lost_keys (&c), MANY);
         assert_int_equal (status_of (&c).lost_changes, changes);
         c.now += 1;
         cluster_step (&c, (event_t){.type = EVENT_TICK});
@@ -191,6 +200,8 @@ static size_t note_orders (const cluster_core_t *c, order_t *orders, size_t n)
 static uint64_t leaving (const cluster_core_t *c, uint32_t worker)
 {
     core_worker_status_t all[8];
+
+    assert_true (status_of (c).counts_current);
     size_t n = core_workers (c->core, all, 8);
 
     for (size_t i = 0; i < n; i++)

@@ -384,12 +384,14 @@ static void chunks_are_listed_in_key_order (void **state)
 
 static void lose (lister_t *l, const char *tags)
 {
-    size_t n = strlen (tags);
-    copykey_t *keys = calloc (n + 1, sizeof *keys);
+    static copykey_t keys[8];
+    static namespace_lost_t lost = {.keys = keys};
 
-    for (size_t i = 0; i < n; i++)
+    lost.n_keys = strlen (tags);
+    lost.n_suspects = 0;
+    for (size_t i = 0; i < lost.n_keys; i++)
         ns_digest (tags[i], keys[i].digest);
-    namespace_reader_lost (l->reader, keys, n);
+    namespace_reader_lost (l->reader, &lost);
     set_field (&l->asked, lost, 1);
     set_field (&l->asked, recursive, 1);
 }

@@ -277,30 +277,6 @@ static void every_field_of_a_holder_is_kept (void **state)
     }
 }
 
-static void copies_of_a_worker_come_in_key_order (void **state)
-{
-    fixture_t *fx = *state;
-    copykey_t keys[7];
-    uint64_t seq1 = 0, seq2 = 0;
-    for (int i = 1; i <= 20; i++)
-        assert_int_equal (i % 3 ? change (fx, 1, s1, 7, ++seq1, STORED, 21 - i, 5)
-                                : change (fx, 1, s2, 7, ++seq2, STORED, 21 - i, 5),
-                          0);
-    assert_int_equal (change (fx, 1, s2, 7, ++seq2, STORED, 1, 5), 0); /* on both */
-    int total = 0, n;
-    copykey_t last;
-    while ((n = locations_of_worker (fx->l, 1, total ? &last : NULL, keys, 7, NULL)) >
-           0)
-        for (int i = 0; i < n; i++) {
-            last = keys[i];
-            copykey_t want = key_of (++total);
-            assert_int_equal (copykey_cmp (&last, &want), 0);
-        }
-    assert_int_equal (n, 0);
-    assert_int_equal (total, 20);
-    assert_int_equal (locations_of_worker (fx->l, 2, NULL, keys, 7, NULL), 0);
-}
-
 static void a_removed_worker_is_forgotten_at_once (void **state)
 {
     fixture_t *fx = *state;
@@ -414,7 +390,6 @@ int main (void)
         TEST (an_interrupted_inventory_removes_nothing),
         TEST (an_inventory_of_known_replicas_needs_no_recount),
         TEST (every_field_of_a_holder_is_kept),
-        TEST (copies_of_a_worker_come_in_key_order),
         TEST (a_removed_worker_is_forgotten_at_once),
         TEST (a_damaged_table_is_made_anew),
         TEST (many_stores),
