@@ -77,6 +77,7 @@ static void request_page (links_t *links, const Dfs__Listing *page)
         message_tell (list_request, part, page->part);
         message_tell (list_request, part_lost, page->part_lost);
     }
+    job->index = page ? 0 : links->log_index; /* the scan includes the latest files */
     links->lost_files->page_in_flight = true;
     storage_push (links->storage, &job->head);
 }

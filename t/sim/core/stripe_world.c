@@ -131,7 +131,9 @@ void site_settle (site_t *self, bool coded)
 {
     uint64_t limit = self->now + SETTLE_MAX;
 
-    while (!site_is_settled (self, coded) || site_status (self).memory_chunks > 0) {
+    /* Chunks whose workers have yet to return have no job. */
+    while (!site_is_settled (self, coded) || site_status (self).memory_chunks > 0 ||
+           site_status (self).lost + site_status (self).repair_waiting > 0) {
         REQUIRE (self, self->now < limit);
         site_run (self, SEC);
     }

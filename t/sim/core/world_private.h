@@ -46,6 +46,7 @@ typedef struct sim_chunk {
 typedef struct sim_table {
     uint8_t *disk;         /* by chunk and worker: 1 + the disk, 0 none */
     uint64_t *birth;       /* likewise */
+    uint64_t *bytes;       /* by worker */
     uint64_t *mark;        /* by worker and disk */
     uint64_t *incarnation; /* likewise */
     sim_groups_t *groups;  /* NULL in the table of the follower */

@@ -21,6 +21,7 @@ void table_make (const world_t *self, sim_table_t *table)
 
     table->disk = calloc (all, sizeof *table->disk);
     table->birth = calloc (all, sizeof *table->birth);
+    table->bytes = calloc (self->config.workers, sizeof *table->bytes);
     table->mark = calloc (disks, sizeof *table->mark);
     table->incarnation = calloc (disks, sizeof *table->incarnation);
 }
@@ -32,6 +33,7 @@ void table_copy (const world_t *self, sim_table_t *to, const sim_table_t *from)
 
     memcpy (to->disk, from->disk, all * sizeof *to->disk);
     memcpy (to->birth, from->birth, all * sizeof *to->birth);
+    memcpy (to->bytes, from->bytes, self->config.workers * sizeof *to->bytes);
     memcpy (to->mark, from->mark, disks * sizeof *to->mark);
     memcpy (to->incarnation, from->incarnation, disks * sizeof *to->incarnation);
 }
@@ -41,6 +43,7 @@ void table_free (sim_table_t *table)
     sim_groups_destroy (&table->groups);
     free (table->disk);
     free (table->birth);
+    free (table->bytes);
     free (table->mark);
     free (table->incarnation);
     memset (table, 0, sizeof *table);
@@ -53,29 +56,38 @@ sim_table_t *world_table (world_t *self, uint64_t core)
     return self->old.core && self->old.id == core ? &self->old.table : NULL;
 }
 
+/* Records that WORKER has CHUNK on DISK, or nowhere if that is 0. */
+static void set_disk (const world_t *self, sim_table_t *table, size_t chunk,
+                      uint32_t worker, uint8_t disk)
+{
+    uint8_t *at = &table->disk[cell (self, chunk, worker - 1)];
+
+    table->bytes[worker - 1] -= *at ? self->chunks[chunk].length : 0;
+    table->bytes[worker - 1] += disk ? self->chunks[chunk].length : 0;
+    *at = disk;
+    sim_groups_touch (table->groups, chunk);
+}
+
 /* Everything that TABLE has of the disk is gone. */
 static void forget (const world_t *self, sim_table_t *table, uint32_t worker,
                     uint8_t disk)
 {
     for (size_t i = 0; i < self->n_chunks; i++)
-        if (table->disk[cell (self, i, worker - 1)] == disk) {
-            table->disk[cell (self, i, worker - 1)] = 0;
-            sim_groups_touch (table->groups, i);
-        }
+        if (table->disk[cell (self, i, worker - 1)] == disk)
+            set_disk (self, table, i, worker, 0);
     table->mark[(worker - 1) * WORLD_DISKS + disk - 1] = 0;
 }
 
 static void apply_one (world_t *self, sim_table_t *table, uint32_t worker, uint8_t disk,
                        const core_change_t *change)
 {
-    size_t at = cell (self, world_chunk (self, &change->key), worker - 1);
+    size_t chunk = world_chunk (self, &change->key), at = cell (self, chunk, worker - 1);
 
-    sim_groups_touch (table->groups, world_chunk (self, &change->key));
     if (change->kind == CHANGE_STORED || change->kind == CHANGE_RENEWED) {
-        table->disk[at] = disk;
+        set_disk (self, table, chunk, worker, disk);
         table->birth[at] = change->birth;
     } else if (table->disk[at] == disk) {
-        table->disk[at] = 0;
+        set_disk (self, table, chunk, worker, 0);
     }
 }
 
@@ -249,14 +261,8 @@ static bool is_held (void *arg, uint64_t *index)
 static uint64_t count_bytes (void *arg, uint32_t worker)
 {
     const sim_asker_t *asker = arg;
-    const world_t *self = asker->world;
-    const sim_table_t *table = world_table (asker->world, asker->core);
-    uint64_t bytes = 0;
 
-    for (size_t i = 0; i < self->n_chunks; i++)
-        if (table->disk[cell (self, i, worker - 1)])
-            bytes += self->chunks[i].length;
-    return bytes;
+    return world_table (asker->world, asker->core)->bytes[worker - 1];
 }
 
 core_facts_t world_facts (sim_asker_t *asker)

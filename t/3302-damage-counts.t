@@ -12,11 +12,11 @@ status_has () {
     test "$(json "$1" status.json)" = "$2"
 }
 
-test_expect_success 'a cluster has many small files, and some inline ones' '
-    cluster_up c --workers 2 --replicas 2 --inline-max 16 &&
-    mkdir -p in/chunks in/inline &&
+test_expect_success 'a cluster has many small files' '
+    cluster_up c --workers 2 --replicas 2 --inline-max 0 &&
+    mkdir -p in/chunks &&
     head -c $((files * 100)) /dev/urandom | split -a 5 -b 100 - in/chunks/ &&
-    echo one >in/inline/one && dfs-client put -q -r in /in
+    : >in/empty && dfs-client put -q -r in /in
 '
 
 test_expect_success 'with one worker down, every chunk is under-replicated' '
@@ -34,9 +34,9 @@ test_expect_success 'analyze names these files, and no file with a live replica'
     dfs-cluster add-worker "$PWD/c" w3 && dfs-cluster add-worker "$PWD/c" w4 &&
     wait_until 30 worker_is w3 up && wait_until 30 worker_is w4 up &&
     random_file new 100000 new && dfs-client put new /in/chunks/aaaab-intact &&
-    { dfs-client analyze >analysis || :; } &&
-    test "$(grep -c "/in/chunks/[a-z]\{5\}\$" analysis)" -eq $files &&
-    ! grep -e intact$ -e /in/inline/one analysis
+    dfs-client analyze --json >analysis.json &&
+    json lost_files.$((files - 1)).path analysis.json && ! json lost_files.$files.path analysis.json &&
+    test "$(json lost_files.2.path analysis.json)" = /in/chunks/aaaac
 '
 
 test_expect_success 'the counts return to zero with the workers' '
