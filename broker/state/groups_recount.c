@@ -165,8 +165,10 @@ int groups_fsck (const char *dir, groups_fault_f *fault, void *arg, dfs_error_t 
 
     if (!tables.locations)
         return 0; /* the broker will migrate or rebuild the table */
+    /* On a read-only or full disk, the table is compared only with itself. */
     tables.ns = namespace_open (dir, err);
-    int rc = tables.ns ? groups_check (&tables, fault, arg, err) : err->code;
+    int rc = tables.ns ? groups_check (&tables, fault, arg, err)
+                       : locations_check (tables.locations, fault, arg, err);
     if (rc < 0 && locations_failure (tables.locations, err) < 0) {
         fault (err->text, arg);
         rc = 1;
