@@ -11,6 +11,8 @@ common_libcommon_la_SOURCES = \
 	common/io.c common/io.h \
 	common/host.c common/host.h \
 	common/kv.c common/kv.h \
+	common/kv_copy.c common/kv_copy.h \
+	common/page_cache.c common/page_cache.h \
 	common/list.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \
@@ -73,6 +75,9 @@ t_unit_common_tcp_burst_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/resolve
 t_unit_common_resolve_SOURCES = t/unit/common/resolve.c
 t_unit_common_resolve_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/common/kv_copy
+t_unit_common_kv_copy_SOURCES = t/unit/common/kv_copy.c
+t_unit_common_kv_copy_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_common_kv_SOURCES = t/unit/common/kv.c
 t_unit_common_kv_LDADD = common/libcommon.la $(CMOCKA_LIBS)
 t_unit_common_daemon_SOURCES = t/unit/common/daemon.c

@@ -52,6 +52,10 @@ void namespace_abandon (namespace_t **self_p);
  * thread, while the namespace is open. */
 int namespace_copy (namespace_t *self, const char *path, uint64_t *index,
                     dfs_error_t *err);
+/* The same, but a long copy fails with DFS_ECANCELED when *CANCEL becomes nonzero. */
+int namespace_copy_unless (namespace_t *self, const char *path,
+                           const _Atomic int *cancel, uint64_t *index,
+                           dfs_error_t *err);
 /* Applied index of such a file, and the cluster it is of (zeros before the seed; may be
  * NULL); DFS_EDAMAGED, DFS_EVERSION. */
 int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[16],

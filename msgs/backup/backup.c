@@ -10,6 +10,7 @@
 #include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
+#include "common/page_cache.h"
 #include "msgs/backup/backup_block.h"
 #include "msgs/backup/backup_cipher.h"
 
@@ -137,6 +138,7 @@ bool backup_expects (const backup_t *self, const Dfs__BackupReply *reply)
 
 static int write_all (backup_t *self, const void *data, size_t len, dfs_error_t *err)
 {
+    const uint64_t from = self->written;
     const uint8_t *p = data;
 
     while (len > 0) {
@@ -149,7 +151,7 @@ static int write_all (backup_t *self, const void *data, size_t len, dfs_error_t 
         len -= (size_t)n;
         self->written += (uint64_t)n;
     }
-    return DFS_OK;
+    return page_cache_written (self->fd, from, self->written, err);
 }
 
 static int put_block (backup_t *self, enum block_kind kind, uint64_t index,

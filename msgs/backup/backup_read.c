@@ -7,6 +7,7 @@
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/memory.h"
+#include "common/page_cache.h"
 #include "msgs/backup/backup_block.h"
 #include "msgs/backup/backup_cipher.h"
 
@@ -210,6 +211,7 @@ int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *foun
         rc = visit_block (&scan, &block, data, err);
         if (rc == 0) {
             digest_sha256 (head, sizeof head, found->chain);
+            page_cache_read (fd, found->end, found->end + BLOCK_HEAD + block.len);
             found->end += BLOCK_HEAD + block.len;
         }
     }

@@ -8,6 +8,7 @@
 
 #include "broker/namespace/db/tables.h"
 #include "common/io.h"
+#include "common/kv_copy.h"
 #include "msgs/level.h"
 
 #define DATA_FILE "data.mdb"
@@ -90,11 +91,18 @@ int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[
 int namespace_copy (namespace_t *self, const char *path, uint64_t *index,
                     dfs_error_t *err)
 {
+    return namespace_copy_unless (self, path, NULL, index, err);
+}
+
+int namespace_copy_unless (namespace_t *self, const char *path,
+                           const atomic_int *cancel, uint64_t *index, dfs_error_t *err)
+{
     int fd = io_open (path, O_WRONLY | O_CREAT | O_TRUNC, 0600, err);
     if (fd < 0)
         return fd;
-    int rc = mdb_env_copyfd2 (kv_env (self->view.kv), fd, MDB_CP_COMPACT);
-    int code = rc == 0 ? io_fsync (fd, err) : kv_fail (err, rc, path);
+    int code = kv_copy (self->view.kv, fd, cancel, err);
+    if (code == DFS_OK)
+        code = io_fsync (fd, err);
     io_close (fd);
     if (code == DFS_OK)
         code = namespace_file_index (path, index, NULL, err);
