@@ -186,6 +186,16 @@ static int on_read_log (uint64_t from, uint64_t to, size_t max,
     return rc;
 }
 
+static void on_measured (uint64_t namespace_bytes, void *arg)
+{
+    broker_t *self = arg;
+
+    pthread_mutex_lock (&self->reading);
+    if (self->journal)
+        journal_measure (self->journal, namespace_bytes);
+    pthread_mutex_unlock (&self->reading);
+}
+
 static int on_address (const char *name, char *host, size_t cap, uint16_t *port,
                        void *arg, dfs_error_t *err)
 {
@@ -297,6 +307,7 @@ static int start_storage (void *ctx, dfs_error_t *err)
                  .repair_bandwidth = cluster->repair_bandwidth},
         .before_commit = on_before_commit,
         .read_log = on_read_log,
+        .measured = on_measured,
         .failed = give_up,
         .arg = self};
 

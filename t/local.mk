@@ -162,6 +162,7 @@ SHELL_TESTS += \
 	t/6510-restore.t \
 	t/6520-snapshots.t \
 	t/6530-backup.t \
+	t/6531-slow-copies.t \
 	t/6540-erase.t \
 	t/6545-locks.t \
 	t/6560-administration.t \

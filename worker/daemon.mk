@@ -28,6 +28,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/directory.c worker/links/directory.h \
 	worker/links/epoch.c worker/links/epoch.h \
 	worker/links/hot_list.c worker/links/hot_list.h \
+	worker/links/link_backup.c \
 	worker/links/link_brokers.c \
 	worker/links/link_changes.c worker/links/link_handlers.c \
 	worker/links/link_orders.c \

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <sys/statvfs.h>
 
 #include "common/clock.h"
 #include "common/units.h"
@@ -51,6 +53,7 @@ static void init (journal_t *self, const journal_config_t *config)
     self->level = config->level ? config->level : 1;
     self->trailing = config->trailing ? config->trailing : TRAILING;
     self->log_bytes = config->log_bytes ? config->log_bytes : LOG_BYTES;
+    self->pinned = self->space_bytes = UINT64_MAX;
     self->hang_ms = config->hang_ms;
     self->window_bytes = config->window_bytes;
     self->election_ms = config->election_ms ? config->election_ms : ELECTION_MS;
@@ -213,18 +216,44 @@ void journal_read_point (journal_t *self, uint64_t cookie)
 void journal_applied (journal_t *self, uint64_t index)
 {
     atomic_store (&self->applied, index);
-    bool large = wal_bytes (self->wal) > self->log_bytes || writer_stuck (self->writer);
+    atomic_store (&self->trims, true);
+    const uint64_t bytes = wal_bytes (self->wal);
+    const bool stuck = writer_stuck (self->writer);
     pthread_mutex_lock (&self->lock);
-    bool far = index >= self->stats.point + self->trailing;
-    if (far || (large && index > self->stats.point))
+    if (stuck || bytes > MAX (self->log_bytes, self->state_bytes) ||
+        index >= self->stats.point + self->trailing)
         self->point_due = true;
     engine_unlock (self, self->point_due || self->full);
 }
 
 void journal_retain (journal_t *self, uint64_t index)
 {
+    const uint64_t applied = atomic_load (&self->applied);
+
     pthread_mutex_lock (&self->lock);
-    log_retention_add (&self->retention, index, clock_mono () / MS);
+    log_retention_add (&self->retention, MIN (index, applied), clock_mono () / MS);
+    pthread_mutex_unlock (&self->lock);
+}
+
+void journal_pin (journal_t *self, uint64_t index)
+{
+    pthread_mutex_lock (&self->lock);
+    self->pinned = index;
+    pthread_mutex_unlock (&self->lock);
+    atomic_store (&self->trims, true);
+}
+
+void journal_measure (journal_t *self, uint64_t state_bytes)
+{
+    const uint64_t bytes = wal_bytes (self->wal);
+    struct statvfs st;
+    const uint64_t space = statvfs (self->dir, &st) == 0
+                               ? (bytes + (uint64_t)st.f_bavail * st.f_frsize) / 2
+                               : UINT64_MAX;
+
+    pthread_mutex_lock (&self->lock);
+    self->state_bytes = state_bytes;
+    self->space_bytes = space;
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -239,6 +268,9 @@ int journal_read (journal_t *self, uint64_t from, uint64_t to, size_t max,
 {
     wal_entries_t read;
     int rc = wal_read (self->wal, from, to, max, &read, err);
+    if (rc == DFS_EPRUNED)
+        return fail (err, DFS_ENOENT, "log entry %llu is no longer kept",
+                     (unsigned long long)from);
     if (rc != DFS_OK)
         return rc;
     for (size_t i = 0; i < read.n; i++) {

@@ -92,8 +92,8 @@ typedef struct journal_config {
     const char *dir;  /* marked data directory; the log is in DIR/journal */
     uint64_t applied; /* durable applied index of the namespace: replay starts behind */
     uint64_t segment_size;  /* the largest; 0: 64 MiB */
-    uint64_t trailing;      /* entries kept behind the trim point; 0: 16384 */
-    uint64_t log_bytes;     /* of disk for what is kept, about; 0: 2 GiB */
+    uint64_t trailing;      /* entries kept before the oldest needed one; 0: 16384 */
+    uint64_t log_bytes;     /* size limit, unless the state is larger; 0: 2 GiB */
     bool memory_durability; /* no fsync: only when asked for */
     uint64_t id;            /* of this broker's disk; 0: 1 */
     const char *name;       /* of this broker; NULL: "" */
@@ -134,8 +134,15 @@ void journal_read_point (journal_t *self, uint64_t cookie);
  * delivered while 64 MiB are not known to be there. */
 void journal_applied (journal_t *self, uint64_t index);
 /* Keeps the entries after INDEX for the next minute at least, as far as the log's size
- * limits allow. A backup can then continue without a new copy of the namespace. */
+ * limits allow. UINT64_MAX stands for the index of a copy that is about to be made. */
 void journal_retain (journal_t *self, uint64_t index);
+/* Keeps the entries after INDEX until the next call, within the same limits. UINT64_MAX
+ * keeps none. Nothing is trimmed before the first call of this or journal_applied. The
+ * journal itself keeps the entries that other brokers need. */
+void journal_pin (journal_t *self, uint64_t index);
+/* Updates the size limits from the size of the state machine and from the free space.
+ * Call it every few seconds, on any thread that may wait. */
+void journal_measure (journal_t *self, uint64_t state_bytes);
 /* Makes durable what was delivered, which it is already unless MEMORY_DURABILITY: to be
  * called, by any thread that may wait, before the namespace makes it so, for a log that
  * ends before its namespace is refused. */
@@ -204,6 +211,7 @@ typedef struct journal_member {
     bool stalled;      /* at the leader: it lacks entries, and makes no progress */
     uint64_t heard_ns; /* since the last packet; UINT64_MAX: never */
     enum journal_trouble trouble;
+    uint64_t copied;  /* grows while a state for it is made, sent or checked */
     uint64_t sent;    /* bytes of a state on its way there... */
     uint64_t to_send; /* ...of these; 0: none */
     journal_word_t word;

@@ -1,6 +1,7 @@
 # The replicated log (journal.h is its interface).
 noinst_LIBRARIES += broker/libjournal.a
 broker_libjournal_a_SOURCES = \
+	broker/journal/log/archive.c broker/journal/log/archive.h \
 	broker/journal/log/places.c broker/journal/log/places.h \
 	broker/journal/log/point.c broker/journal/log/point.h \
 	broker/journal/log/reader.c broker/journal/log/reader.h \
@@ -10,6 +11,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/log/spare.c broker/journal/log/spare.h \
 	broker/journal/log/vote.c broker/journal/log/vote.h \
 	broker/journal/log/wal.c broker/journal/log/wal.h \
+	broker/journal/log/wal_archive.c \
 	broker/journal/log/wal_open.c \
 	broker/journal/log/wal_private.h \
 	broker/journal/log/wal_read.c \
@@ -27,12 +29,14 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/raft/raft_send.c \
 	broker/journal/raft/raft_start.c \
 	broker/journal/raft/raft_tail.c broker/journal/raft/raft_tail.h \
+	broker/journal/raft/raft_trail.c \
 	broker/journal/raft/raft_wire.c broker/journal/raft/raft_wire.h \
 	broker/journal/transport/datagrams.c broker/journal/transport/datagrams.h \
 	broker/journal/transport/peers.c broker/journal/transport/peers.h \
 	broker/journal/transport/peers_frames.c \
 	broker/journal/transport/peers_links.c \
 	broker/journal/transport/peers_private.h \
+	broker/journal/snapshot/copier.c broker/journal/snapshot/copier.h \
 	broker/journal/snapshot/lane.c broker/journal/snapshot/lane.h \
 	broker/journal/snapshot/lane_get.c \
 	broker/journal/snapshot/lane_private.h \
@@ -42,6 +46,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/engine_datagrams.c \
 	broker/journal/engine/engine_news.c \
 	broker/journal/engine/engine_orders.c \
+	broker/journal/engine/engine_trim.c \
 	broker/journal/engine/journal_open.c \
 	broker/journal/engine/offline.c broker/journal/engine/offline.h \
 	broker/journal/engine/journal_private.h \
@@ -117,6 +122,11 @@ UNIT_TESTS += t/unit/broker/journal/journal_retention
 t_unit_broker_journal_journal_retention_SOURCES = t/unit/broker/journal/journal_retention.c \
 	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_trio.c
 t_unit_broker_journal_journal_retention_LDADD = $(journal_test_libs)
+
+UNIT_TESTS += t/unit/broker/journal/wal_archive
+t_unit_broker_journal_wal_archive_SOURCES = t/unit/broker/journal/wal_archive.c \
+	t/unit/broker/journal/journal_dir.c
+t_unit_broker_journal_wal_archive_LDADD = $(journal_test_libs)
 
 UNIT_TESTS += t/unit/broker/journal/raft_reads
 t_unit_broker_journal_raft_reads_SOURCES = t/unit/broker/journal/raft_reads.c $(raft_hand)

@@ -88,6 +88,7 @@ struct links {
     uint64_t backup_confirmed_at;
     uint64_t backup_confirmed_index; /* the end of that backup */
     uint64_t backup_due_index;       /* the next confirmation must reach this entry */
+    map_t *backup_positions;         /* member ID → uint64_t (backend_backup.c) */
     map_t *worker_versions;          /* member ID → software version (upgrade.c) */
     Dfs__Worker **directory;         /* the workers, as last reported by the core */
     size_t n_directory;

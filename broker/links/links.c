@@ -92,6 +92,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->throttle = throttle_new (frontend_serve_held);
     self->registry = registry_new ();
     self->worker_versions = map_new (0);
+    self->backup_positions = map_new (0);
     self->check = memory_zalloc (sizeof *self->check);
     self->stall = memory_zalloc (sizeof *self->stall);
     self->feed = memory_zalloc (sizeof *self->feed);
@@ -198,6 +199,7 @@ void links_destroy (links_t **self_p)
     registry_destroy (&self->registry);
     keyring_destroy (&self->keyring);
     map_destroy (&self->worker_versions, free);
+    map_destroy (&self->backup_positions, free);
     for (int i = 0; i < DOORS; i++)
         link_clear (door (self, i));
     map_destroy (&self->workers, NULL);

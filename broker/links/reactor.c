@@ -151,7 +151,7 @@ static void reload (links_t *self, mail_reload_t *mail)
 /* JOB comes back to whoever asked. */
 static void take_job (links_t *self, job_t *job)
 {
-    if (job->retain)
+    if (job->retain && !job->worker) /* backend_backup_pin covers the workers */
         journal_retain (self->journal, job->retain);
     if (job->worker)
         backend_backup_done (self, job);
@@ -185,6 +185,7 @@ static void take_mail (links_t *self, mail_t *mail)
         applied (self, (mail_applied_t *)mail);
         break;
     case MAIL_DURABLE:
+        backend_backup_pin (self);
         journal_applied (self->journal, ((mail_durable_t *)mail)->index);
         break;
     case MAIL_CHECKED:
@@ -279,6 +280,7 @@ static void tick (links_t *self)
     maintenance_scan (self);
     maintenance_expire_keys (self);
     reads_tick (self);
+    backend_backup_pin (self);
     lost_files_tick (self);
     arena_reset (self->scratch);
     if (self->registry->directory)

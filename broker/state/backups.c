@@ -2,42 +2,34 @@
 /* Serves Backup requests on its own thread. A backup consists of a copy of the
  * namespace, which is sent in pieces, and the log entries that follow it. At most one
  * copy exists at a time. All clients share it, and it is deleted after a minute without
- * use. In a cluster with a master key, every piece is encrypted here, so that no
- * receiver needs a key. */
+ * use. While it is being made, requests for it get DFS_EAGAIN, which receivers take as
+ * progress. In a cluster with a master key, every piece is encrypted here, so that
+ * no receiver needs a key. */
 #include "broker/state/storage_private.h"
 
-#include <fcntl.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
+#include "broker/journal/snapshot/copier.h"
 #include "common/clock.h"
-#include "common/io.h"
-#include "common/log.h"
 #include "common/memory.h"
-#include "common/rng.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
 #include "msgs/backup/backup_cipher.h"
 
-#define KEEP_NS (60 * SEC) /* how long an unused copy is kept */
 #define POLL_MS 5000
-/* A smaller namespace is cheap to copy again, so the log is not kept for its backups.
- */
-#define RETAIN_FROM (64 * MIB)
-
-typedef struct copy {
-    int fd; /* -1: there is no copy */
-    uint64_t number, index, size, used;
-} state_copy_t;
+#define COPY_MS 2000 /* how long the request that starts a copy waits for it */
 
 typedef struct backups {
     storage_t *storage;
     mailbox_t *in;
     pthread_t thread;
-    char path[4200];
-    state_copy_t copy;
+    copier_t *copier;
+    atomic_bool has_copy; /* a copy exists or is being made */
+    uint64_t copy_from;   /* the copy that is being made has at least this index */
+    uint64_t measured_at;
     arena_t *key_arena;      /* holds KEY */
     Dfs__KeyGeneration *key; /* SECRET in its wrapped forms; NULL: no encryption */
     uint8_t secret[SECRET_LEN];
@@ -94,45 +86,49 @@ static Dfs__KeyGeneration *copy_key (const backups_t *self, arena_t *arena)
 
 /* --- the copy of the namespace --- */
 
-static void discard_copy (backups_t *self)
+static int make_copy (const char *path, uint64_t *index, void *arg, dfs_error_t *err)
 {
-    if (self->copy.fd >= 0) {
-        io_close (self->copy.fd);
-        io_unlink (self->path, NULL);
-    }
-    self->copy = (state_copy_t){.fd = -1};
+    return storage_copy (arg, path, index, err);
 }
 
-static int make_copy (backups_t *self, dfs_error_t *err)
+static void skip_entry (const journal_entry_t *entry, void *arg)
 {
-    state_copy_t copy = {.fd = -1, .number = rng_secret_u64 () | 1};
-
-    discard_copy (self);
-    int rc = storage_copy (self->storage, self->path, &copy.index, err);
-    if (rc == DFS_OK) {
-        copy.fd = io_open (self->path, O_RDONLY, 0, err);
-        rc = copy.fd < 0 ? copy.fd : io_size (copy.fd, &copy.size, err);
-    }
-    if (rc == DFS_OK)
-        log_info ("backup_begins", "index=%llu bytes=%llu",
-                  (unsigned long long)copy.index, (unsigned long long)copy.size);
-    self->copy = copy;
-    if (rc < 0)
-        discard_copy (self);
-    return rc;
+    (void)entry;
+    (void)arg;
 }
 
-static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *arena,
-                        Dfs__BackupReply *reply, dfs_error_t *err)
+/* Returns false if the log cannot continue the copy up to the entry LAST. */
+static bool log_continues (const backups_t *self, uint64_t last)
 {
-    const state_copy_t *copy = &self->copy;
-    bool same = copy->fd >= 0 && request->has_copy && request->copy == copy->number;
+    const storage_config_t *config = &self->storage->config;
+    const uint64_t next = copier_info (self->copier)->index + 1;
+    dfs_error_t err;
+
+    return next > last || !config->read_log ||
+           config->read_log (next, next, 1, skip_entry, NULL, config->arg, &err) !=
+               DFS_ENOENT;
+}
+
+static int serve_state (backups_t *self, const job_t *job, Dfs__BackupReply *reply,
+                        dfs_error_t *err)
+{
+    const Dfs__Backup *request = job->env->backup;
+    const copy_info_t *copy = copier_info (self->copier);
+    const bool same = copy->token && request->has_copy && request->copy == copy->token;
+    arena_t *arena = job->out;
+
     /* A new client shares the existing copy, because a new copy would abort the
      * transfers of the others. The log entries supply the later changes. */
-    int rc = copy->fd >= 0 ? DFS_OK : make_copy (self, err);
-
+    if (copy->token && !same && !log_continues (self, reply->last))
+        copier_discard (self->copier);
+    if (!copier_busy (self->copier))
+        self->copy_from = job->retain;
+    atomic_store (&self->has_copy, true);
+    int rc = copier_get (self->copier, copier_busy (self->copier) ? 0 : COPY_MS, err);
     if (rc < 0)
         return rc;
+    if (copy->index < job->in_force.changed)
+        return fail (err, DFS_EAGAIN, "the master key has changed during the copy");
     reply->offset = same ? request->offset : 0;
     if (reply->offset > copy->size)
         return fail (err, DFS_EPROTO,
@@ -140,11 +136,11 @@ static int serve_state (backups_t *self, const Dfs__Backup *request, arena_t *ar
     uint64_t left = copy->size - reply->offset;
     reply->piece.len = left < BACKUP_PIECE ? (size_t)left : BACKUP_PIECE;
     reply->piece.data = arena_need (arena, reply->piece.len);
-    message_set (reply, copy, copy->number);
+    message_set (reply, copy, copy->token);
     reply->index = copy->index;
     reply->size = copy->size;
-    self->copy.used = clock_mono ();
-    rc = io_pread (copy->fd, reply->piece.data, reply->piece.len, reply->offset, err);
+    rc = copier_read (self->copier, reply->piece.data, reply->piece.len, reply->offset,
+                      err);
     if (rc == DFS_OK)
         encrypt_piece (self, copy->index, reply->offset, arena, &reply->piece);
     return rc;
@@ -204,15 +200,11 @@ static int serve_entries (backups_t *self, const Dfs__Backup *request, arena_t *
         return DFS_OK;
     int rc = config->read_log (request->after + 1, reply->last, BACKUP_PIECE / 2,
                                pack_entry, &all, config->arg, err);
-    if (rc == DFS_ENOENT) {
-        /* The log cannot continue such an old copy either. */
-        if (self->copy.index <= request->after)
-            discard_copy (self);
+    if (rc == DFS_ENOENT)
         rc = fail (err, DFS_EPRUNED,
                    "the metadata log no longer goes back to entry %llu: make a new "
                    "full backup",
                    (unsigned long long)request->after);
-    }
     if (rc == DFS_OK) {
         ProtobufCBinaryData entries = {all.len, all.data};
         encrypt_piece (self, all.index, BACKUP_PLACE_ENTRIES, arena, &entries);
@@ -229,6 +221,7 @@ static void answer (backups_t *self, job_t *job)
 {
     storage_config_t *config = &self->storage->config;
     const Dfs__Backup *request = job->env->backup;
+    const copy_info_t *copy = copier_info (self->copier);
     Dfs__BackupReply *reply = message_new (job->out, backup_reply);
     dfs_error_t err = {0};
 
@@ -236,8 +229,8 @@ static void answer (backups_t *self, job_t *job)
     reply->cluster_id.len = sizeof config->cluster_id;
     reply->last = reply->index = job->index;
     /* A backup must not depend on keys that a rotation has replaced. */
-    if (self->copy.index < job->in_force.changed)
-        discard_copy (self);
+    if (copy->token && copy->index < job->in_force.changed)
+        copier_discard (self->copier);
     int rc = prepare_key (self, job, &err);
     if (rc == DFS_OK && request->after && request->after < job->in_force.changed)
         rc = fail (&err, DFS_EPRUNED,
@@ -245,9 +238,11 @@ static void answer (backups_t *self, job_t *job)
                    "new full backup");
     if (rc == DFS_OK)
         rc = request->after ? serve_entries (self, request, job->out, reply, &err)
-                            : serve_state (self, request, job->out, reply, &err);
-    if (job->retain)
-        job->retain = request->after ? request->after : reply->index;
+                            : serve_state (self, job, reply, &err);
+    if (copier_busy (self->copier) && !request->after)
+        job->retain = self->copy_from;
+    else if (rc == DFS_OK)
+        job->retain = request->after ? request->after : copy->index;
     reply->key = copy_key (self, job->out);
     message_tell (reply, after, self->key ? request->after : 0);
     if (rc < 0)
@@ -257,22 +252,42 @@ static void answer (backups_t *self, job_t *job)
     mailbox_push (config->out, job);
 }
 
+static void measure (backups_t *self)
+{
+    const storage_config_t *config = &self->storage->config;
+    struct stat st;
+
+    if (!config->measured || clock_mono () < self->measured_at + SEC)
+        return;
+    self->measured_at = clock_mono ();
+    char *path = memory_printf ("%s/namespace/data.mdb", config->dir);
+    config->measured (stat (path, &st) == 0 ? (uint64_t)st.st_size : 0, config->arg);
+    free (path);
+}
+
 static void *run (void *arg)
 {
     backups_t *self = arg;
 
     for (;;) {
         mail_t *mail = mailbox_wait (self->in, POLL_MS);
-        if (self->copy.fd >= 0 && clock_mono () > self->copy.used + KEEP_NS)
-            discard_copy (self);
-        if (!mail)
-            continue;
-        if (mail->kind == MAIL_STOP) {
+
+        if (mail && mail->kind == MAIL_STOP) {
             mail_free (mail);
             return NULL;
         }
-        answer (self, (job_t *)mail);
+        if (mail)
+            answer (self, (job_t *)mail);
+        copier_expire (self->copier);
+        atomic_store (&self->has_copy,
+                      copier_busy (self->copier) || copier_info (self->copier)->token);
+        measure (self);
     }
+}
+
+bool backups_will_copy (const backups_t *self, const Dfs__Backup *request)
+{
+    return !request->after && !atomic_load (&self->has_copy);
 }
 
 void backups_push (backups_t *self, job_t *job)
@@ -280,7 +295,7 @@ void backups_push (backups_t *self, job_t *job)
     namespace_t *ns = self->storage->tables.ns;
 
     job->index = namespace_applied (ns);
-    job->retain = namespace_size (ns) >= RETAIN_FROM ? job->index : 0;
+    job->retain = namespace_durable (ns);
     mailbox_push (self->in, job);
 }
 
@@ -289,10 +304,11 @@ backups_t *backups_new (storage_t *storage)
     backups_t *self = memory_zalloc (sizeof *self);
 
     self->storage = storage;
-    self->copy.fd = -1;
     self->key_arena = arena_new (MIB);
-    snprintf (self->path, sizeof self->path, "%s/backup.copy", storage->config.dir);
-    io_unlink (self->path, NULL);
+    char *path = memory_printf ("%s/backup.copy", storage->config.dir);
+    self->copier = copier_new (&(copier_config_t){
+        .path = path, .event = "backup_begins", .make = make_copy, .arg = storage});
+    free (path);
     self->in = mailbox_new ();
     if (pthread_create (&self->thread, NULL, run, self))
         abort ();
@@ -307,7 +323,7 @@ void backups_destroy (backups_t **self_p)
         return;
     mailbox_push (self->in, mail_new (MAIL_STOP, sizeof (mail_t)));
     pthread_join (self->thread, NULL);
-    discard_copy (self);
+    copier_destroy (&self->copier);
     mailbox_destroy (&self->in, mail_free);
     arena_destroy (&self->key_arena);
     explicit_bzero (self->secret, sizeof self->secret);

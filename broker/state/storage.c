@@ -202,7 +202,7 @@ static void do_job (storage_t *self, job_t *job)
     if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
         job->in_force = lookup_keys_in_force (&self->tables);
         if (namespace_durable (self->tables.ns) < job->in_force.changed ||
-            (!job->env->backup->after && !job->env->backup->has_copy))
+            backups_will_copy (self->backups, job->env->backup))
             storage_commit (self); /* a backup copies only what is durable */
         backups_push (self->backups, job);
         return;
@@ -346,7 +346,7 @@ static void close_tables (storage_t *self)
 {
     storage_close_readers (self);
     locations_close (&self->tables.locations);
-    pthread_mutex_lock (&self->swap); /* a backup may be copying it */
+    storage_lock_swap (self); /* a backup may be copying it */
     namespace_close (&self->tables.ns);
     pthread_mutex_unlock (&self->swap);
 }
@@ -443,6 +443,7 @@ void storage_push (storage_t *self, mail_t *mail)
 void storage_hurry (storage_t *self)
 {
     atomic_store (&self->stopping, true);
+    atomic_fetch_add (&self->copy_canceled, 1);
 }
 
 void storage_close (storage_t **self_p)

@@ -26,6 +26,8 @@ typedef struct storage_config {
     int (*read_log) (uint64_t from, uint64_t to, size_t max,
                      void (*each) (const journal_entry_t *entry, void *each_arg),
                      void *each_arg, void *arg, dfs_error_t *err);
+    /* As journal_measure, every few seconds on the backup thread; may be NULL. */
+    void (*measured) (uint64_t namespace_bytes, void *arg);
     /* The broker cannot go on; called once, on the storage thread. */
     void (*failed) (const dfs_error_t *err, void *arg);
     void *arg;

@@ -53,6 +53,7 @@ struct storage {
     atomic_bool doubted;         /* it is not copied for others */
     atomic_uint_fast64_t busy_since;
     pthread_mutex_t swap; /* the namespace is not closed while it is copied */
+    atomic_int copy_canceled; /* SWAP is wanted, or the broker is stopping */
     sem_t opened;         /* by the storage thread, or open_error says why not */
     dfs_error_t open_error;
     uint64_t applied;        /* at the start */
@@ -90,6 +91,8 @@ struct storage {
  * and entries of the log. */
 struct backups *backups_new (storage_t *storage);
 void backups_destroy (struct backups **self_p);
+/* Returns true if REQUEST will start a new copy, which should be of a recent commit. */
+bool backups_will_copy (const struct backups *self, const Dfs__Backup *request);
 /* Takes JOB, a Backup. Only the storage thread may call this function. */
 void backups_push (struct backups *self, job_t *job);
 
@@ -149,6 +152,8 @@ void storage_recover_locations (storage_t *self);
 /* All that was kept is durable. */
 void storage_let_go (storage_t *self);
 /* storage_state.c. */
+/* Locks SWAP, and cancels a long copy that holds it. */
+void storage_lock_swap (storage_t *self);
 /* Opens the namespace anew as it is on the disk. */
 int storage_reopen (storage_t *self, dfs_error_t *err);
 int storage_open_namespace (storage_t *self, dfs_error_t *err);

@@ -33,11 +33,18 @@ void storage_close_readers (storage_t *self)
     namespace_reader_destroy (&self->reader);
 }
 
+void storage_lock_swap (storage_t *self)
+{
+    atomic_fetch_add (&self->copy_canceled, 1);
+    pthread_mutex_lock (&self->swap);
+    atomic_fetch_sub (&self->copy_canceled, 1);
+}
+
 /* The reader has no snapshot of the old tables open, and nobody copies them. */
 static int put_state (storage_t *self, const mail_install_t *mail, dfs_error_t *err)
 {
     storage_stop_reader (self);
-    pthread_mutex_lock (&self->swap);
+    storage_lock_swap (self);
     storage_close_readers (self);
     if (!self->broken)
         groups_doubt (&self->tables);
@@ -63,7 +70,7 @@ static int put_state (storage_t *self, const mail_install_t *mail, dfs_error_t *
 int storage_reopen (storage_t *self, dfs_error_t *err)
 {
     storage_stop_reader (self);
-    pthread_mutex_lock (&self->swap);
+    storage_lock_swap (self);
     storage_close_readers (self);
     namespace_abandon (&self->tables.ns);
     int rc = storage_open_namespace (self, err);
@@ -98,7 +105,8 @@ int storage_copy (storage_t *self, const char *path, uint64_t *index, dfs_error_
             ? fail (
                   err, DFS_EDAMAGED,
                   "cannot copy the metadata of this broker, because it may be corrupt")
-            : namespace_copy (self->tables.ns, path, index, err);
+            : namespace_copy_unless (self->tables.ns, path, &self->copy_canceled, index,
+                                     err);
     pthread_mutex_unlock (&self->swap);
     return rc;
 }

@@ -72,24 +72,6 @@ static void take_results (broker_link_t *self)
     }
 }
 
-/* From the leader, or from nobody. */
-static void keep_names (broker_link_t *self)
-{
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
-    Dfs__Backup ask;
-
-    for (size_t i = 0; i < self->n; i++) {
-        peer_t *peer = &self->peers[i];
-        if (!peer->welcomed || !peer->backups ||
-            strcmp (peer->node->name, self->leader) != 0 ||
-            !metadata_backup_next_request (self->names, self->now, &ask))
-            continue;
-        env.body_case = DFS__ENVELOPE__BODY_BACKUP;
-        env.backup = &ask;
-        peer_send (self, peer, &env);
-    }
-}
-
 static void tick (broker_link_t *self)
 {
     brokers_update (self);
@@ -101,7 +83,7 @@ static void tick (broker_link_t *self)
         access_refresh (self->config.access);
     }
     changes_feed (self);
-    keep_names (self);
+    backup_link_tick (self);
 }
 
 static long next_wait (const broker_link_t *self)

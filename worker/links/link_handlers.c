@@ -44,7 +44,7 @@ static void set_leader (broker_link_t *self, const peer_t *peer, const char *nam
         return;
     snprintf (self->leader, sizeof self->leader, "%s", name);
     self->beat_at = 0;
-    metadata_backup_leader_changed (self->names);
+    metadata_backup_source_changed (self->names);
     log_info ("leader", "peer=%s", self->leader);
 }
 
@@ -140,6 +140,7 @@ static int on_welcome (broker_link_t *self, peer_t *peer, const Dfs__Envelope *e
     peer->hello_at = 0;
     peer->session = w->session;
     peer->backups = w->has_level_max;
+    peer->backup_reported = 0;
     peer_level (self, w->has_level ? w->level : LEVEL_FIRST);
     choose_session (self, w->worker);
     log_info ("welcome", "peer=%s worker=%u epoch=%u.%" PRIu64, peer->node->name,
@@ -181,8 +182,7 @@ static int on_backup (broker_link_t *self, peer_t *peer, const Dfs__Envelope *en
                       dfs_error_t *err)
 {
     (void)err;
-    if (strcmp (peer->node->name, self->leader) == 0)
-        metadata_backup_reply (self->names, env->backup_reply);
+    backup_link_reply (self, peer, env->backup_reply);
     return DFS_OK;
 }
 

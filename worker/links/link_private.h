@@ -59,7 +59,18 @@ typedef struct peer {
     uint32_t incarnation; /* epoch, as last heard from it */
     uint64_t term;
     position_t positions[LINK_DISKS];
+    uint64_t backup_reported; /* the position of the metadata backup that it knows */
 } peer_t;
+
+/* The state of link_backup.c. */
+typedef struct backup_route {
+    peer_t *source;     /* of the current copy, until the leader has continued it */
+    peer_t *asked;      /* received the last request */
+    bool wants_copy;    /* that request is for the copy */
+    uint64_t reply_due; /* 0: the request was answered */
+    uint64_t report_at;
+    uint64_t connected_by; /* when the wait for the followers ends */
+} backup_route_t;
 
 struct broker_link {
     link_config_t config;
@@ -77,6 +88,7 @@ struct broker_link {
     peer_list_t *peer_list;
     peer_check_t *peer_check;
     metadata_backup_t *names;
+    backup_route_t backup;
     thread_pool_t *dial;    /* looks names up */
     thread_pool_t *history; /* reads changes and inventories */
     mailbox_t *results; /* of both: result_t */
@@ -200,5 +212,10 @@ bool changes_current (const broker_link_t *self, const peer_t *peer);
 /* Every broker that is there has applied the changes of DISK up to SEQ. */
 bool changes_known (const broker_link_t *self, size_t disk, uint64_t seq);
 void history_work (void *job, void *arg);
+
+/* link_backup.c */
+/* Sends the requests of the metadata backup that are due. */
+void backup_link_tick (broker_link_t *self);
+void backup_link_reply (broker_link_t *self, peer_t *peer, const Dfs__BackupReply *reply);
 
 #endif

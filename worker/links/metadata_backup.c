@@ -267,7 +267,15 @@ bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now,
     return due;
 }
 
-void metadata_backup_leader_changed (metadata_backup_t *self)
+uint64_t metadata_backup_position (metadata_backup_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    const uint64_t position = self->next.after;
+    pthread_mutex_unlock (&self->lock);
+    return position;
+}
+
+void metadata_backup_source_changed (metadata_backup_t *self)
 {
     pthread_mutex_lock (&self->lock);
     if (self->in_flight || self->idle)

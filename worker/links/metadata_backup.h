@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Keeps a backup of the metadata on this worker's disk, so that chunks can still be
- * mapped to files after the loss of all brokers. The leader decides which workers keep
- * one, and serves them like any other backup client (doc/format/backup.md). A new
+ * mapped to files after the loss of all brokers. The brokers decide which workers keep
+ * one, and serve them like any other backup client (doc/format/backup.md). A new
  * backup replaces the previous file only when it is complete and synced.
  *
  * Only the link thread calls these functions. A job thread writes the file. */
@@ -22,13 +22,15 @@ typedef struct metadata_backup metadata_backup_t;
 metadata_backup_t *metadata_backup_new (const char *const *dirs, size_t n,
                                         dfs_error_t *err);
 void metadata_backup_destroy (metadata_backup_t **self_p);
-/* Returns true and fills REQUEST if a request to the leader is due. */
+/* Returns true and fills REQUEST if a request to a broker is due. */
 bool metadata_backup_next_request (metadata_backup_t *self, uint64_t now,
                                    Dfs__Backup *request);
-/* Reports a new leader, which then receives any unanswered request. A late reply from
- * the previous leader must not be passed to metadata_backup_reply. */
-void metadata_backup_leader_changed (metadata_backup_t *self);
-/* Queues a copy of the leader's reply for the job thread. */
+/* Returns the last log index in the backup, or 0 while a copy is being received. */
+uint64_t metadata_backup_position (metadata_backup_t *self);
+/* Reports that another broker now serves the backup, so that an unanswered request is due
+ * again. A late reply from the previous one must not reach metadata_backup_reply. */
+void metadata_backup_source_changed (metadata_backup_t *self);
+/* Queues a copy of a broker's reply for the job thread. */
 void metadata_backup_reply (metadata_backup_t *self, const Dfs__BackupReply *reply);
 /* Returns true while a transfer is in progress, so that the next request is due at
  * once. */

@@ -65,7 +65,7 @@ static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
         out->clock_off_ns = known->clock_off;
     }
     if (self->lane && !out->self)
-        lane_given (self->lane, out->name, &out->sent, &out->to_send);
+        lane_given (self->lane, out);
 }
 
 static bool is_stalled (journal_t *self, uint64_t now, const journal_member_t *m)
@@ -76,9 +76,9 @@ static bool is_stalled (journal_t *self, uint64_t now, const journal_member_t *m
         return false;
     if (self->role != JOURNAL_LEADER || !m->connected || !known->progress_at ||
         m->match >= raft_driver_last (self->driver) ||
-        known->progress != m->match + m->sent)
+        known->progress != m->match + m->copied)
         known->progress_at = now;
-    known->progress = m->match + m->sent;
+    known->progress = m->match + m->copied;
     return now > known->progress_at + STALL_MS;
 }
 

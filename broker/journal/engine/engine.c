@@ -125,39 +125,6 @@ static void submit (journal_t *self, const queue_t *queue, uint64_t now)
         raft_driver_read (self->driver, now, queue->reads[i]);
 }
 
-/* Returns the number of applied entries that followers and backups may still need. */
-static uint64_t entries_to_keep (journal_t *self, uint64_t applied, uint64_t now)
-{
-    const uint64_t most = 64 * self->trailing;
-
-    pthread_mutex_lock (&self->lock);
-    uint64_t oldest = log_retention_oldest (&self->retention, now);
-    pthread_mutex_unlock (&self->lock);
-    uint64_t keep = self->trailing + (applied > oldest ? applied - oldest : 0);
-    return keep > most || (self->lane && lane_giving (self->lane)) ? most : keep;
-}
-
-/* A state machine that is far enough ahead of the log's start lets it be trimmed; while
- * somebody gets a state, what comes behind that state is kept a good deal longer. But
- * no longer than there is room for it: a follower that needs it gets another state. */
-static void announce_point (journal_t *self, uint64_t now)
-{
-    uint64_t applied = atomic_load (&self->applied);
-    uint64_t point = raft_driver_point (self->driver);
-    if (self->installing || applied <= point)
-        return;
-    uint64_t keep = entries_to_keep (self, applied, now);
-    uint64_t first =
-        wal_within (self->wal, writer_stuck (self->writer) ? 0 : self->log_bytes);
-    if (first > applied + 1)
-        first = applied + 1;
-    bool large = first > wal_first (self->wal);
-    if (large && keep > applied + 1 - first)
-        keep = applied + 1 - first;
-    if (large || applied >= point + keep)
-        raft_driver_snapshot (self->driver, now, applied, keep);
-}
-
 static void say_role (journal_t *self, uint64_t now)
 {
     enum journal_role now_role = raft_driver_role (self->driver);
@@ -294,8 +261,8 @@ static void work (journal_t *self, round_t *round)
     if (now >= self->grace && !self->founding)
         raft_driver_tick (self->driver, now);
     engine_install_work (self, now);
-    if (round->point_due)
-        announce_point (self, now);
+    engine_trim (self, round->point_due || (round->point_done && round->point_saved),
+                 now);
     brokers_work (self, now);
     brokers_tick (self, now);
     watch_fitness (self, now);

@@ -71,12 +71,9 @@ static void save_point (const raft_point_t *at, void *arg)
     writer_point (self->writer, &(point_t){.at = *at});
 }
 
-static void point_taken (const raft_point_t *at, uint64_t trim, void *arg)
+static void trim (uint64_t index, void *arg)
 {
-    journal_t *self = arg;
-    self->point = (point_t){.at = *at};
-    if (trim)
-        writer_trim (self->writer, trim);
+    writer_trim (((journal_t *)arg)->writer, index);
 }
 
 static void send (uint64_t to, const void *bytes, size_t len, void *arg)
@@ -168,7 +165,7 @@ static void install (const raft_point_t *point, uint64_t from, void *arg)
 }
 
 /* While a state is on its way this broker cannot vote: when the leader that has it is
- * silent, the others may need it. */
+ * silent, the others may need it. A short outage alone does not end a long transfer. */
 static void watch_fetch (journal_t *self, uint64_t now)
 {
     if (!self->installing || !self->lane || self->install_ready || self->install_failed)
@@ -179,7 +176,7 @@ static void watch_fetch (journal_t *self, uint64_t now)
     if (self->refused_until && (silent || now >= self->refused_until)) {
         self->refused_until = 0;
         self->install_failed = true;
-    } else if (silent) {
+    } else if (silent && raft_driver_vote_wanted (self->driver)) {
         lane_give_up (self->lane);
     }
 }
@@ -259,7 +256,7 @@ bool engine_start (journal_t *self, uint64_t now)
                 .read = read_log,
                 .look = look,
                 .save_point = save_point,
-                .point_taken = point_taken,
+                .trim = trim,
                 .send = send,
                 .install = install,
                 .committed = committed,

@@ -139,7 +139,9 @@ int journal_open_log (journal_t *self, const journal_config_t *config, dfs_error
     if (rc == DFS_OK)
         /* Peers tell this run from those before by it. */
         rc = wal_begin (self->wal, &self->boot, err);
-    if (rc != DFS_OK)
+    if (rc == DFS_OK)
+        wal_archive (self->wal, self->point.at.index);
+    else
         wal_close (&self->wal);
     return rc;
 }

@@ -56,6 +56,7 @@ typedef struct known {
     bool empty;     /* has no log, and no set of brokers */
     bool foreign;   /* has the log of another founding */
     uint64_t last;  /* index of its log */
+    uint64_t copy_from; /* the point when it began to need a snapshot; 0: none */
     uint64_t list;  /* its list of brokers, as a number */
     uint64_t term;
     enum journal_trouble trouble;
@@ -143,6 +144,7 @@ struct journal {
     pthread_t thread;
     mailbox_t *wakeups; /* any item ends the engine's poll */
     atomic_uint_fast64_t applied;
+    atomic_bool trims; /* the owner has had the chance to pin the log */
 
     /* The engine's. */
     raft_driver_t *driver;
@@ -164,6 +166,7 @@ struct journal {
     uint64_t waiting_told;
     char waits_for[200]; /* whom, and why */
     uint64_t hello_at;
+    uint64_t trim_at;
     datagrams_t *datagrams; /* NULL: all goes by connections */
     uint64_t active_at;     /* ms: when there was more to do than to say "I am here" */
     bool datagrams_due;     /* the last poll did not rule out waiting datagrams */
@@ -204,6 +207,9 @@ struct journal {
     bool stopping; /* the engine knows */
     dfs_error_t failed;
     log_retention_t retention;
+    uint64_t pinned;      /* by journal_pin */
+    uint64_t state_bytes; /* from journal_measure */
+    uint64_t space_bytes; /* the log's share of its file system */
     journal_stats_t stats;
     journal_word_t word; /* of this broker */
 };
@@ -232,6 +238,8 @@ bool engine_start (journal_t *self, uint64_t now);
 /* ENTRY NULL: if this broker is to write it. */
 void engine_found (journal_t *self, uint64_t now, const uint8_t *entry, size_t len);
 void engine_install_work (journal_t *self, uint64_t now);
+/* Trims the log and saves a new point, if it is time or DUE is true. */
+void engine_trim (journal_t *self, bool due, uint64_t now);
 /* The state that was asked for is not here. */
 void engine_not_fetched (journal_t *self, const dfs_error_t *err, uint64_t now);
 /* engine_news.c, from any thread. Releases the lock, and then wakes the engine if WAKE

@@ -58,6 +58,14 @@ void places_trim (places_t *self, uint64_t index)
     self->first += gone;
     if (self->n == 0)
         self->front = 0;
+    if (self->cap > 8 * self->n + 1024) {
+        memmove (self->all, self->all + self->front, self->n * sizeof *self->all);
+        self->front = 0;
+        self->cap = 2 * self->n + 1024;
+        self->all = reallocarray (self->all, self->cap, sizeof *self->all);
+        if (!self->all)
+            abort ();
+    }
 }
 
 void places_reset (places_t *self, uint64_t index, uint64_t term)

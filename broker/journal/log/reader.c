@@ -72,7 +72,8 @@ static void *run (void *arg)
             wal_entries_free (&read);
         else if (rc == DFS_OK)
             keep (self, &read);
-        else if (rc != DFS_ENOENT || !self->late) /* it may have been trimmed since */
+        else if (rc != DFS_EPRUNED && /* the owner will trim it */
+                 (rc != DFS_ENOENT || !self->late)) /* it may have been trimmed since */
             self->failed = err;
         bool late = self->late;
         self->void_ = self->late = false;

@@ -222,6 +222,9 @@ static void drop_segments (wal_t *self)
     pthread_mutex_lock (&self->lock);
     const log_place_t *first = places_get (&self->places, self->places.first);
     uint64_t keep = first ? first->seq : wal_current (self)->header.seq;
+    if (!archive_empty (&self->archive))
+        keep = self->archive.seq;
+    wal_forget_scans (self, keep);
     size_t n = 0;
     while (self->segments[n]->header.seq < keep && !self->segments[n]->refs)
         spare_remove (self->spare, self->segments[n++]);
@@ -239,6 +242,7 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err)
     if (rc != DFS_OK)
         return rc;
     pthread_mutex_lock (&self->lock);
+    archive_clear (&self->archive);
     places_reset (&self->places, index, term);
     pthread_mutex_unlock (&self->lock);
     drop_segments (self);
@@ -248,6 +252,7 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err)
 void wal_trim (wal_t *self, uint64_t index)
 {
     pthread_mutex_lock (&self->lock);
+    archive_trim (&self->archive, index + 1);
     places_trim (&self->places, index);
     pthread_mutex_unlock (&self->lock);
     drop_segments (self);
@@ -299,6 +304,8 @@ void wal_close (wal_t **self_p)
         segment_close (&self->segments[i]);
     free (self->segments);
     free (self->group);
+    wal_forget_scans (self, UINT64_MAX);
+    archive_clear (&self->archive);
     places_release (&self->places);
     pthread_mutex_destroy (&self->lock);
     free (self);

@@ -3,8 +3,8 @@
  * one fdatasync make a group durable; any failure of either is final (nothing is
  * written any more, nothing is tried twice). Format: doc/format/journal.md.
  *
- * Threads: append, truncate, reset, trim and close belong to one writer; wal_read and
- * the questions may come from any thread meanwhile. */
+ * Threads: append, truncate, reset, trim, archive and close belong to one writer;
+ * wal_read and the questions may come from any thread meanwhile. */
 #ifndef BROKER_JOURNAL_LOG_WAL_H
 #define BROKER_JOURNAL_LOG_WAL_H
 
@@ -62,13 +62,20 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err);
 /* Forgets the entries up to INDEX (at most wal_last) and removes segments that only
  * hold such. */
 void wal_trim (wal_t *self, uint64_t index);
+/* Archives the segments before the one with the entry INDEX, which the saved point
+ * covers. Their entries stay readable, but cost no memory and no time at a start. */
+void wal_archive (wal_t *self, uint64_t index);
+/* Returns the index after the last archived segment that was found damaged, or 0. The
+ * owner should trim the entries before it. */
+uint64_t wal_readable (wal_t *self);
 
 /* First and last index; first = last + 1 when empty; 1, 0 when new. */
 uint64_t wal_first (wal_t *self);
 uint64_t wal_last (wal_t *self);
 /* Term of the entry at INDEX or of the one before the first; 0 when not known. */
 uint64_t wal_term (wal_t *self, uint64_t index);
-/* Term and type of the entry at INDEX; false when it is not here. */
+/* Term and type of the entry at INDEX; false when it is not here. The type of an
+ * archived entry is not known, and is given as RECORD_END. */
 bool wal_look (wal_t *self, uint64_t index, uint64_t *term, enum record_type *type);
 /* Bytes of disk in use. */
 uint64_t wal_bytes (wal_t *self);
@@ -86,7 +93,8 @@ typedef struct wal_entries {
 
 /* Entries FROM…TO (both in the log, else DFS_ENOENT), but no more than MAX_BYTES of
  * data (one at least): *OUT is returned owned (wal_entries_free). DFS_EDAMAGED names
- * segment and offset. */
+ * segment and offset. A read of archived entries stops at the end of their segment, and
+ * its only error is DFS_EPRUNED. */
 int wal_read (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
               wal_entries_t *out, dfs_error_t *err);
 void wal_entries_free (wal_entries_t *entries);

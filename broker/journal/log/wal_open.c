@@ -158,15 +158,20 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
             return err->code;
         wal_push_segment (self, segment);
     }
-    recover_config_t config = {self->dir, self->segments, self->n_segments,
-                               recovered, self,           self->read_only};
+    const size_t live =
+        archive_load (&self->archive, self->dir, self->segments, self->n_segments);
+    recover_config_t config = {
+        self->dir, self->segments + live, self->n_segments - live, recovered,
+        self,      self->read_only};
     recover_end_t end = {0};
     rc = recover_run (&config, &end, err);
+    if (self->archive.end != self->places.first) /* the log was reset since */
+        archive_clear (&self->archive);
     if (rc != DFS_OK || self->read_only)
         return rc;
     self->end = end.offset;
     self->epoch = end.epoch + 1;
-    segment_t *ready = leave_spare (self, end.segment + 1);
+    segment_t *ready = leave_spare (self, live + end.segment + 1);
     const segment_t *last = ready ? ready : wal_current (self);
     self->spare = spare_new (self->dir, self->segment_size, &last->header, ready);
     return DFS_OK;

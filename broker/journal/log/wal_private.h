@@ -1,16 +1,33 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The log's own state, for the files of which it is made: wal.c (writing), wal_open.c
- * (recovery), wal_read.c. */
+ * (recovery), wal_read.c, wal_archive.c. */
 #ifndef BROKER_JOURNAL_LOG_WAL_PRIVATE_H
 #define BROKER_JOURNAL_LOG_WAL_PRIVATE_H
 
 #include <limits.h>
 #include <pthread.h>
 
+#include "broker/journal/log/archive.h"
 #include "broker/journal/log/places.h"
 #include "broker/journal/log/segment.h"
 #include "broker/journal/log/spare.h"
 #include "broker/journal/log/wal.h"
+
+#define WAL_SCANS 8 /* one for each follower and backup that may be catching up */
+
+typedef struct wal_span {
+    uint32_t offset; /* 0: the entry was not found */
+    uint32_t len;
+} wal_span_t;
+
+/* The positions of the N entries from FIRST on, in the archived segment SEQ. */
+typedef struct wal_scan {
+    uint64_t seq; /* 0: the slot is free */
+    uint64_t first;
+    size_t n;
+    wal_span_t *spans;
+    uint64_t used;
+} wal_scan_t;
 
 struct wal {
     char dir[PATH_MAX];
@@ -29,8 +46,17 @@ struct wal {
     segment_t **segments; /* those in use, oldest first, numbers without a gap */
     size_t n_segments;
     uint64_t synced; /* segments before this one are, without `unsynced` all */
-    places_t places;
+    archive_t archive;
+    places_t places; /* of the entries that follow the archive */
+    wal_scan_t scans[WAL_SCANS];
+    uint64_t scans_used;
+    uint64_t readable; /* see wal_readable */
 };
+
+static inline segment_t *wal_segment (const wal_t *self, uint64_t seq)
+{
+    return self->segments[seq - self->segments[0]->header.seq];
+}
 
 /* The segment that is written. */
 static inline segment_t *wal_current (const wal_t *self)
@@ -44,5 +70,15 @@ void wal_push_segment (wal_t *self, segment_t *segment);
 /* Recovers the log from the files in its directory, or makes a new one (unless EXISTS);
  * starts the helper. */
 int wal_recover (wal_t *self, bool exists, dfs_error_t *err);
+
+/* wal_archive.c. The caller holds the lock. */
+/* Returns the positions of up to MAX_BYTES of the entries FROM to TO in *PLACES, which
+ * the caller frees. FROM is archived. The function may release the lock temporarily. */
+int wal_find_archived (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
+                       log_place_t **places, size_t *n, dfs_error_t *err);
+/* Records that the archived entry INDEX is unreadable, and returns DFS_EPRUNED. */
+int wal_give_up_segment (wal_t *self, uint64_t index, dfs_error_t *err);
+/* Frees the scans of the segments with numbers below BEFORE. */
+void wal_forget_scans (wal_t *self, uint64_t before);
 
 #endif

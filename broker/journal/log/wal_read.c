@@ -22,10 +22,16 @@ bool wal_hopeful (wal_t *self)
     return spare_hopeful (self->spare);
 }
 
+/* The lock is held. */
+static uint64_t first_index (const wal_t *self)
+{
+    return archive_empty (&self->archive) ? self->places.first : self->archive.first;
+}
+
 uint64_t wal_first (wal_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    uint64_t first = self->places.first;
+    uint64_t first = first_index (self);
     pthread_mutex_unlock (&self->lock);
     return first;
 }
@@ -45,6 +51,8 @@ uint64_t wal_term (wal_t *self, uint64_t index)
     uint64_t term = place                             ? place->term
                     : index + 1 == self->places.first ? self->places.base_term
                                                       : 0;
+    if (archive_has (&self->archive, index))
+        term = archive_term (&self->archive, index);
     pthread_mutex_unlock (&self->lock);
     return term;
 }
@@ -57,8 +65,13 @@ bool wal_look (wal_t *self, uint64_t index, uint64_t *term, enum record_type *ty
         *term = place->term;
         *type = (enum record_type)place->type;
     }
+    const bool archived = archive_has (&self->archive, index);
+    if (archived) {
+        *term = archive_term (&self->archive, index);
+        *type = RECORD_END;
+    }
     pthread_mutex_unlock (&self->lock);
-    return place != NULL;
+    return place || archived;
 }
 
 uint64_t wal_bytes (wal_t *self)
@@ -106,6 +119,8 @@ uint64_t wal_within (wal_t *self, uint64_t max)
             high = middle;
     }
     uint64_t first = self->places.first + low;
+    if (low == 0 && !archive_empty (&self->archive))
+        first = archive_start (&self->archive, seq);
     pthread_mutex_unlock (&self->lock);
     return first;
 }
@@ -158,43 +173,58 @@ static void hold (wal_t *self, const log_place_t *places, size_t n, bool take)
         self->segments[places[i].seq - base]->refs += take ? 1u : ~0u;
 }
 
+/* As wal_find_archived, for the entries that follow the archive. */
+static void find_live (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
+                       log_place_t **places, size_t *n)
+{
+    const log_place_t *first = places_get (&self->places, from);
+    size_t data = first->len;
+    for (*n = 1; from + *n <= to && data + first[*n].len <= max_bytes; ++*n)
+        data += first[*n].len;
+    *places = malloc (*n * sizeof **places);
+    if (!*places)
+        abort ();
+    memcpy (*places, first, *n * sizeof **places);
+}
+
 int wal_read (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
               wal_entries_t *out, dfs_error_t *err)
 {
+    dfs_error_t local;
+    log_place_t *places = NULL;
+    size_t n = 0, bytes = 0;
+    int rc = DFS_OK;
+    err = err ? err : &local;
     *out = (wal_entries_t){0};
     assert (from <= to);
     pthread_mutex_lock (&self->lock);
-    if (!places_get (&self->places, from) || !places_get (&self->places, to)) {
-        uint64_t first = self->places.first, last = places_last (&self->places);
-        pthread_mutex_unlock (&self->lock);
-        return fail (err, DFS_ENOENT,
-                     "cannot read log entries %" PRIu64 " to %" PRIu64
-                     ": the journal holds entries %" PRIu64 " to %" PRIu64,
-                     from, to, first, last);
-    }
-    size_t n = 0, bytes = 0, data = 0;
-    for (uint64_t i = from; i <= to; i++, n++) {
-        const log_place_t *place = places_get (&self->places, i);
-        if (n && data + place->len > max_bytes)
-            break;
-        data += place->len;
-        bytes += record_size (place->len);
-    }
-    log_place_t *places = malloc (n * sizeof *places);
-    wal_entry_t *entries = malloc (n * sizeof *entries + bytes);
-    if (!places || !entries)
-        abort ();
-    memcpy (places, places_get (&self->places, from), n * sizeof *places);
-    hold (self, places, n, true);
+    const uint64_t first = first_index (self), last = places_last (&self->places);
+    const bool archived = archive_has (&self->archive, from);
+    if (from < first || to > last)
+        rc = fail (err, DFS_ENOENT,
+                   "cannot read log entries %" PRIu64 " to %" PRIu64
+                   ": the journal holds entries %" PRIu64 " to %" PRIu64,
+                   from, to, first, last);
+    else if (!archived)
+        find_live (self, from, to, max_bytes, &places, &n);
+    else if (wal_find_archived (self, from, to, max_bytes, &places, &n, err) < 0)
+        rc = wal_give_up_segment (self, from, err);
+    if (rc == DFS_OK)
+        hold (self, places, n, true);
     pthread_mutex_unlock (&self->lock);
+    if (rc != DFS_OK)
+        return rc;
 
-    int rc = DFS_OK;
+    for (size_t i = 0; i < n; i++)
+        bytes += record_size (places[i].len);
+    wal_entry_t *entries = malloc (n * sizeof *entries + bytes);
+    if (!entries)
+        abort ();
     uint8_t *p = (uint8_t *)(entries + n);
     for (size_t i = 0; rc == DFS_OK && i < n;) {
         size_t k = run_length (places + i, n - i);
         pthread_mutex_lock (&self->lock);
-        const segment_t *segment =
-            self->segments[places[i].seq - self->segments[0]->header.seq];
+        const segment_t *segment = wal_segment (self, places[i].seq);
         pthread_mutex_unlock (&self->lock);
         rc = read_run (self, segment, from + i, places + i, k, p, entries + i, err);
         for (size_t j = i; j < i + k; j++)
@@ -203,6 +233,8 @@ int wal_read (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
     }
     pthread_mutex_lock (&self->lock);
     hold (self, places, n, false);
+    if (rc != DFS_OK && archived)
+        rc = wal_give_up_segment (self, from, err);
     pthread_mutex_unlock (&self->lock);
     free (places);
     if (rc != DFS_OK) {

@@ -92,6 +92,8 @@ static void do_errand (writer_t *self, const errand_t *errand)
     dfs_error_t err;
     if (errand->point_due) {
         int rc = point_save (self->config.dir, POINT_FILE, &errand->point, &err);
+        if (rc == DFS_OK)
+            wal_archive (self->config.wal, errand->point.at.index);
         if (rc == DFS_OK || error_passes (rc))
             self->config.point_done (rc == DFS_OK, self->config.arg);
         else {

@@ -252,11 +252,18 @@ static void receive_part (raft_driver_t *self, uint64_t now, struct raft_message
     guard_vote_end (&self->r, &vote);
     if (leads)
         self->heard = now;
+    self->vote_wanted = !leads && (self->vote_wanted || m->type == RAFT_REQUEST_VOTE);
 }
 
 static void receive_entries (raft_driver_t *self, uint64_t now, struct raft_message *m)
 {
     guard_compacted (&self->r, &m->append_entries);
+    /* Entries cost memory until they are applied, so a follower that catches up must not
+     * run far ahead of its state machine. The leader sends the entries again. */
+    if (self->r.commit_index > self->seen + self->config.backlog) {
+        m->append_entries.n_entries = 0;
+        m->append_entries.entries = NULL;
+    }
     struct raft_append_entries whole = m->append_entries;
     unsigned i = 0;
     do {

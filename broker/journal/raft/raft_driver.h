@@ -34,8 +34,8 @@ typedef struct raft_driver_ops {
     /* Own snapshot POINT is to be kept for the next start: call raft_driver_point_saved
      * when it is durable. */
     void (*save_point) (const raft_point_t *point, void *arg);
-    /* It counts now: entries up to TRIM are not needed any more. */
-    void (*point_taken) (const raft_point_t *point, uint64_t trim, void *arg);
+    /* The entries up to INDEX are not needed any more. */
+    void (*trim) (uint64_t index, void *arg);
     void (*send) (uint64_t to, const void *bytes, size_t len, void *arg);
     /* Fetch the state of POINT from broker FROM, make state, POINT and an empty log
      * behind it durable, then call raft_driver_installed. */
@@ -61,6 +61,7 @@ typedef struct raft_driver_config {
     size_t cache_bytes;    /* of durable entries kept in memory; 0: 16 MiB */
     size_t window_bytes;   /* delivered and not yet applied; 0: 64 MiB */
     size_t step_bytes;     /* delivered at one time; 0: 4 MiB */
+    uint64_t backlog;      /* committed entries that may await delivery; 0: 2^20 */
     unsigned hang_ms;      /* without any write that ends: stuck; 0: 5000 */
     bool no_pre_vote;
     /* What is durable: */
@@ -124,10 +125,11 @@ void raft_driver_not_installed (raft_driver_t *self, uint64_t now, uint64_t firs
                                 uint64_t last);
 /* The state machine is durable up to INDEX: more may be delivered. */
 void raft_driver_applied (raft_driver_t *self, uint64_t now, uint64_t index);
-/* Announces a snapshot at INDEX, up to where the state machine is durable, if it may;
- * the KEEP entries before it stay in the log. */
-void raft_driver_snapshot (raft_driver_t *self, uint64_t now, uint64_t index,
-                           uint64_t keep);
+/* Announces a snapshot at INDEX, up to where the state machine is durable, if it may.
+ */
+void raft_driver_snapshot (raft_driver_t *self, uint64_t index);
+/* Discards the entries up to INDEX, as far as the last snapshot covers them. */
+void raft_driver_trim (raft_driver_t *self, uint64_t index);
 /* The snapshot that was given to save_point is durable, or (not SAVED) there was no
  * room for it. */
 void raft_driver_point_saved (raft_driver_t *self, uint64_t now, bool saved);
@@ -161,11 +163,14 @@ const dfs_error_t *raft_driver_failed (const raft_driver_t *self);
 enum journal_role raft_driver_role (const raft_driver_t *self);
 uint64_t raft_driver_term (const raft_driver_t *self);
 uint64_t raft_driver_committed (const raft_driver_t *self);
+uint64_t raft_driver_first (const raft_driver_t *self);
 uint64_t raft_driver_last (const raft_driver_t *self);
 /* Leads, and an entry of its own term is committed and delivered. */
 bool raft_driver_leads (const raft_driver_t *self);
 /* When a leader was last heard; 0: never. */
 uint64_t raft_driver_heard (const raft_driver_t *self);
+/* Returns true if a candidate has requested a vote since a leader was last heard. */
+bool raft_driver_vote_wanted (const raft_driver_t *self);
 /* Number of this log's founding; 0: it has no entry yet. */
 uint64_t raft_driver_founding (const raft_driver_t *self);
 /* Id of the leader, 0 when none is known. */

@@ -38,6 +38,11 @@ uint64_t raft_driver_heard (const raft_driver_t *self)
     return self->heard;
 }
 
+bool raft_driver_vote_wanted (const raft_driver_t *self)
+{
+    return self->vote_wanted;
+}
+
 uint64_t raft_driver_leader (const raft_driver_t *self)
 {
     return self->role_leader;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Snapshots: this broker's own, and those that come from a leader. */
+#include <limits.h>
 #include <string.h>
 
 #include "broker/journal/raft/raft_private.h"
 
 /* --- own --- */
 
-void raft_driver_snapshot (raft_driver_t *self, uint64_t now, uint64_t index,
-                           uint64_t keep)
+void raft_driver_snapshot (raft_driver_t *self, uint64_t index)
 {
     if (self->failed.code || self->saving.index || index > self->seen ||
         !guard_snapshot (&self->r, index, self->conf_index))
@@ -17,12 +17,10 @@ void raft_driver_snapshot (raft_driver_t *self, uint64_t now, uint64_t index,
                           .founding = self->founding,
                           .conf_index = self->conf_index,
                           .conf_len = self->conf_len};
-    (void)now;
     if (point.term == 0)
         return;
     memcpy (point.conf, self->conf, self->conf_len);
     self->saving = point;
-    self->saving_keep = keep;
     self->config.ops.save_point (&point, self->config.ops.arg);
 }
 
@@ -36,18 +34,14 @@ void raft_driver_point_saved (raft_driver_t *self, uint64_t now, bool saved)
     if (self->failed.code || !saved || !point.index ||
         !guard_snapshot (&self->r, point.index, point.conf_index))
         return;
-    uint64_t keep = self->saving_keep < point.index ? self->saving_keep : point.index;
     event.snapshot.metadata.index = point.index;
     event.snapshot.metadata.term = point.term;
     event.snapshot.metadata.configuration_index = point.conf_index;
-    event.snapshot.trailing = (unsigned)keep;
+    event.snapshot.trailing = UINT_MAX; /* raft_driver_trim shortens the log */
     if (guard_configuration (&buf, &event.snapshot.metadata.configuration, NULL))
         return;
-    uint64_t trim = point.index - keep;
     self->point = point;
     driver_step (self, &event, NULL);
-    raft_tail_evict (&self->tail, trim, 0);
-    self->config.ops.point_taken (&point, trim, self->config.ops.arg);
 }
 
 /* --- a leader's --- */

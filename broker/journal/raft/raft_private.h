@@ -85,6 +85,7 @@ struct raft_driver {
     uint64_t lead_index;
     uint64_t founding; /* of the log, or of the leader that a newcomer follows */
     uint64_t heard;    /* when the leader was last heard, ms */
+    bool vote_wanted;  /* a candidate has asked since then */
     bool advancing;
     bool abstains;          /* never asks for votes */
     bool mute;              /* the step's messages are not sent */
@@ -114,7 +115,6 @@ struct raft_driver {
     uint64_t step_at;    /* ...this time */
     bool more;           /* there is something left */
     raft_point_t saving; /* own snapshot on its way to the disk; index 0: none */
-    uint64_t saving_keep;
     uint64_t disk_at;    /* when a write last ended, or began with none before it */
     uint64_t no_room_at; /* since when there is no room for any; 0: there is */
     uint64_t handed_on;  /* when the lead was last handed on for that */
@@ -133,6 +133,8 @@ int driver_step (raft_driver_t *self, struct raft_event *event,
 /* Starts the core on what is durable, the log being FIRST to LAST. */
 int driver_start (raft_driver_t *self, uint64_t first, uint64_t last, uint64_t term,
                   uint64_t voted_for, uint64_t now);
+/* Adds the stored entries from FIRST on to the log of a core that has just started. */
+void driver_extend_trail (raft_driver_t *self, uint64_t first);
 /* Term of the entry at INDEX, 0 when it is not known. */
 uint64_t driver_term_of (raft_driver_t *self, uint64_t index);
 

@@ -20,6 +20,7 @@
 #define CACHE_BYTES  (16u * 1024 * 1024)
 #define WINDOW_BYTES (64u * 1024 * 1024)
 #define STEP_BYTES   (4u * 1024 * 1024)
+#define BACKLOG      (1u << 20)
 #define HANG_MS      5000
 
 /* --- memory of the library ---
@@ -207,6 +208,9 @@ int driver_start (raft_driver_t *self, uint64_t first, uint64_t last, uint64_t t
     struct raft_entry *entries;
     wal_entries_t *keep = NULL;
     size_t n_keep = 0;
+    /* The entries that the point covers can be many, and only their terms matter. */
+    const uint64_t retained = first;
+    first = first > self->point.index ? first : self->point.index + 1;
     int rc = load (self, first, last, &entries, &keep, &n_keep);
     self->seen = self->point.index;
     raft_tail_reset (&self->tail, last + 1);
@@ -226,6 +230,7 @@ int driver_start (raft_driver_t *self, uint64_t first, uint64_t last, uint64_t t
         lent = entries;
         driver_step (self, &event, NULL);
         lent = NULL;
+        driver_extend_trail (self, retained);
     }
     for (size_t i = 0; i < n_keep; i++)
         wal_entries_free (&keep[i]);
@@ -254,6 +259,7 @@ raft_driver_t *raft_driver_new (const raft_driver_config_t *config, uint64_t now
     c->cache_bytes = c->cache_bytes ? c->cache_bytes : CACHE_BYTES;
     c->window_bytes = c->window_bytes ? c->window_bytes : WINDOW_BYTES;
     c->step_bytes = c->step_bytes ? c->step_bytes : STEP_BYTES;
+    c->backlog = c->backlog ? c->backlog : BACKLOG;
     c->hang_ms = c->hang_ms ? c->hang_ms : HANG_MS;
     self->point = config->point;
     self->applied =

@@ -39,9 +39,7 @@ void lane_fetch (lane_t *self, const raft_point_t *point, const char *name,
 /* Nobody waits any more for what is being fetched: unless all of it is here already,
  * `fetched` says soon that it is not. */
 void lane_give_up (lane_t *self);
-/* True while somebody gets a state here: its log must not be trimmed too soon. */
-bool lane_giving (lane_t *self);
-/* How much of how much was given to NAME lately; false: nothing. */
-bool lane_given (lane_t *self, const char *name, uint64_t *sent, uint64_t *total);
+/* Fills in the progress of a recent transfer to MEMBER, if there is one. */
+void lane_given (lane_t *self, journal_member_t *member);
 
 #endif

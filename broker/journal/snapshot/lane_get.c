@@ -12,13 +12,15 @@
 #include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/page_cache.h"
 #include "common/units.h"
 #include "msgs/transport/sock.h"
 
 #include "broker/journal/snapshot/lane_private.h"
 
 #define AGAIN_MS  1000       /* a question without an answer is asked again */
-#define SILENT_NS (20 * SEC) /* without any piece: given up */
+#define SILENT_NS (20 * SEC) /* without any answer: given up */
+#define WAIT_MS   300        /* between questions while the copy is being made */
 
 /* One state on its way. */
 typedef struct fetch {
@@ -47,6 +49,14 @@ static bool stopped (lane_t *self)
     return stop;
 }
 
+static bool closing (lane_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    bool stop = self->stop;
+    pthread_mutex_unlock (&self->lock);
+    return stop;
+}
+
 /* Connects, or anew when the other's address has changed. */
 static int connect_to (fetch_t *f, dfs_error_t *err)
 {
@@ -71,13 +81,14 @@ static int connect_to (fetch_t *f, dfs_error_t *err)
     return rc;
 }
 
-static void ask (fetch_t *f)
+static void ask (fetch_t *f, uint32_t flags, uint64_t offset)
 {
     uint8_t bytes[LANE_ASK] = {0};
     put_le32 (bytes, LANE_VERSION);
+    put_le32 (bytes + 4, flags);
     put_le64 (bytes + 8, f->point.index);
     put_le64 (bytes + 16, f->token);
-    put_le64 (bytes + 24, f->at);
+    put_le64 (bytes + 24, offset);
     peers_send_on (f->sock, f->lane->config.name, PEERS_ASK, bytes, sizeof bytes);
 }
 
@@ -96,6 +107,10 @@ static int take (fetch_t *f, const peers_message_t *m, dfs_error_t *err)
                      "broker %s cannot provide a copy of its metadata", f->from);
     if (get_le32 (m->bytes + 44) != digest_crc32c (0, data, len))
         return 0;
+    if (token == 0) { /* the copy is still being made */
+        zmq_poll (NULL, 0, WAIT_MS);
+        return 1;
+    }
     if (token != f->token) { /* another copy than before */
         if (offset != 0)
             return 0;
@@ -118,6 +133,8 @@ static int take (fetch_t *f, const peers_message_t *m, dfs_error_t *err)
     if (offset != f->at || len > f->size - f->at || (len == 0 && f->at < f->size))
         return 0;
     int rc = len ? io_pwrite (f->fd, data, len, f->at, err) : DFS_OK;
+    if (rc == DFS_OK)
+        rc = page_cache_written (f->fd, f->at, f->at + len, err);
     if (rc != DFS_OK)
         return rc;
     f->crc = digest_crc32c (f->crc, data, len);
@@ -152,7 +169,7 @@ static int get_all (fetch_t *f, dfs_error_t *err)
                          "the metadata transfer from broker %s was canceled", f->from);
         int rc = connect_to (f, err);
         if (rc == DFS_OK) {
-            ask (f);
+            ask (f, 0, f->at);
             rc = hear (f, err);
             if (rc < 0)
                 return rc;
@@ -169,6 +186,31 @@ static int get_all (fetch_t *f, dfs_error_t *err)
     return DFS_OK;
 }
 
+/* Reads the file back, and reports the progress to the sender once a second. */
+static int checksum (fetch_t *f, uint32_t *crc, dfs_error_t *err)
+{
+    uint8_t *buf = malloc (LANE_PIECE);
+    if (!buf)
+        abort ();
+    uint64_t told = clock_mono ();
+    int rc = DFS_OK;
+    *crc = 0;
+    for (uint64_t at = 0; rc == DFS_OK && at < f->size; at += LANE_PIECE) {
+        size_t n = f->size - at < LANE_PIECE ? (size_t)(f->size - at) : LANE_PIECE;
+        rc = closing (f->lane) ? fail (err, DFS_ECANCELED, "this broker is stopping")
+                               : io_pread (f->fd, buf, n, at, err);
+        if (rc == DFS_OK)
+            *crc = digest_crc32c (*crc, buf, n);
+        page_cache_read (f->fd, at, at + n);
+        if (clock_mono () > told + SEC) {
+            told = clock_mono ();
+            ask (f, LANE_CHECKING, at);
+        }
+    }
+    free (buf);
+    return rc;
+}
+
 /* All is here: checks it, and makes it the state. From point.next on, a restart goes
  * by which state it finds. */
 static int install (fetch_t *f, bool *fatal, dfs_error_t *err)
@@ -177,7 +219,7 @@ static int install (fetch_t *f, bool *fatal, dfs_error_t *err)
     uint32_t crc;
     int rc = io_fsync (f->fd, err);
     if (rc == DFS_OK)
-        rc = lane_checksum (f->fd, f->size, &crc, err);
+        rc = checksum (f, &crc, err);
     if (rc != DFS_OK)
         return rc;
     if (crc != f->whole || crc != f->crc)

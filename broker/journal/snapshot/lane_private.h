@@ -8,32 +8,27 @@
 
 #include "common/thread/mailbox.h"
 
+#include "broker/journal/snapshot/copier.h"
 #include "broker/journal/snapshot/lane.h"
 
 #define LANE_VERSION 1
-#define LANE_ASK     32 /* version, 0, index, token, offset */
+#define LANE_ASK     32 /* version, flags, index, token, offset */
 #define LANE_HEAD    48 /* version, code, token, index, size, offset, CRCs */
 #define LANE_PIECE   (512 * 1024)
 
-typedef struct lane_copy {
-    uint64_t token; /* 0: none */
-    uint64_t index;
-    uint64_t size;
-    uint32_t crc; /* of all of it */
-    int fd;
-    uint64_t used; /* monotonic */
-} lane_copy_t;
+#define LANE_CHECKING 1 /* flag of a request: it only says that the check advances */
 
 typedef struct lane_given {
     char name[JOURNAL_NAME];
     uint64_t sent;
     uint64_t total;
+    uint64_t progress;
     uint64_t at;
 } lane_given_t;
 
 struct lane {
     lane_config_t config;
-    char copy_path[PATH_MAX];
+    copier_t *copier; /* the giver's */
     char part_path[PATH_MAX];
     mailbox_t *asks;
     pthread_t giver;
@@ -45,8 +40,6 @@ struct lane {
     pthread_mutex_t lock; /* guards the rest */
     pthread_cond_t wake;
     bool stop;
-    bool copying;
-    lane_copy_t copy; /* written by the giver under the lock */
     lane_given_t given[JOURNAL_MEMBERS];
     size_t n_given;
     bool wanted;
@@ -58,7 +51,6 @@ struct lane {
 };
 
 void lane_free_ask (void *item);
-int lane_checksum (int fd, uint64_t size, uint32_t *crc, dfs_error_t *err);
 void *lane_get_main (void *lane);
 
 #endif

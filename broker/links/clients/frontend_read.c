@@ -143,6 +143,8 @@ int frontend_query (links_t *self, conn_t *conn, job_t *job)
 int frontend_lookup (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
+    if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP && !job->env->backup->after)
+        journal_retain (self->journal, UINT64_MAX);
     reads_submit (self, job);
     return DFS_OK;
 }

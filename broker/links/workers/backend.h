@@ -39,6 +39,8 @@ int backend_parse_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *e
 /* Sends a worker the backup data that the storage thread has read, and releases the
  * reference to JOB. */
 void backend_backup_done (links_t *self, job_t *job);
+/* Tells the journal which entries the backups of the workers still need. */
+void backend_backup_pin (links_t *self);
 /* Makes the workers update their backups within a second. */
 void backend_backup_hurry (links_t *self);
 /* Returns a status note if no worker has a current metadata backup, or NULL. */

@@ -208,11 +208,11 @@ static void do_save_point (const raft_point_t *point, void *arg)
     queue_op (b, op);
 }
 
-static void do_point_taken (const raft_point_t *point, uint64_t trim, void *arg)
+static void do_trim (uint64_t trim, void *arg)
 {
     broker_t *b = arg;
-    if (b->point.index != point->index)
-        violated ("broker %" PRIu64 " takes a point that is not on disk", b->id);
+    if (trim > b->point.index)
+        violated ("broker %" PRIu64 " trims beyond the point that is on disk", b->id);
     world.count->snapshots++;
     trim_log (b, trim);
 }
@@ -367,6 +367,6 @@ raft_driver_ops_t orders_of (broker_t *b)
 {
     return (raft_driver_ops_t){
         do_save_vote,   do_append,     do_read,    do_look,      do_save_point,
-        do_point_taken, do_send,       do_install, do_committed, do_dropped,
+        do_trim,        do_send,       do_install, do_committed, do_dropped,
         do_role,        do_read_point, b};
 }

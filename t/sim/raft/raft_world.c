@@ -80,6 +80,7 @@ void start_broker (broker_t *b)
         .cache_bytes = chance (500) ? 1 : 100000,
         .window_bytes = chance (500) ? between (100, 3000) : 0,
         .step_bytes = chance (500) ? between (1, 500) : 0,
+        .backlog = chance (300) ? between (1, 50) : 0,
         .no_pre_vote = chance (300),
         .term = b->term,
         .voted_for = b->vote,
@@ -189,8 +190,12 @@ static void save (broker_t *b)
     raft_driver_applied (b->driver, time_of (b), b->applied);
     bool keeps_log = world.config->rollback && world.config->seed % 3 == 0;
     if (!keeps_log && b->saved_applied > raft_driver_point (b->driver) + 40)
-        raft_driver_snapshot (b->driver, time_of (b), b->saved_applied,
-                              between (0, TRAILING));
+        raft_driver_snapshot (b->driver, b->saved_applied);
+    /* Mostly the log ends near the point, but sometimes it reaches back many terms. */
+    const uint64_t point = raft_driver_point (b->driver);
+    const uint64_t keep = between (0, world.config->seed % 4 ? TRAILING : 20 * TRAILING);
+    if (point > keep && chance (world.config->seed % 4 ? 500 : 20))
+        raft_driver_trim (b->driver, point - keep);
     later (between (10, 60), SAVE, b);
 }
 

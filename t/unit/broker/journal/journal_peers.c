@@ -356,6 +356,7 @@ static void test_replace_whom (void **state)
     (void)state;
     trio_new (3, false);
     trio.trailing = 100;
+    trio.log_bytes = 64 * 1024;
     trio_start_all ();
     trio_commit (700);
     trio_same (700);

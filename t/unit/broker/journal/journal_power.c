@@ -206,11 +206,11 @@ static void after (enum io_op op, int fd, const char *path, uint64_t offset,
         if (!((int)len & O_CREAT) || !inside (self, path))
             break;
         i = find_name (self, base (path));
-        if (i < 0) {
-            struct stat st;
-            fstat (fd, &st);
+        struct stat st;
+        fstat (fd, &st);
+        /* io_replace removes its temporary file without the hook. */
+        if (i < 0 || self->files[i].ino != st.st_ino)
             add_pending (self, base (path), new_file (self, st.st_ino));
-        }
         break;
     case IO_FDATASYNC:
     case IO_FSYNC:

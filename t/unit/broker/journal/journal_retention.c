@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The log keeps the entries that a backup needs, within limits. */
+/* The log keeps the entries that backups and other brokers need, within limits. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 
 #include "broker/journal/engine/log_retention.h"
+#include "common/units.h"
 #include "t/unit/broker/journal/journal_dir.h"
 #include "t/unit/broker/journal/journal_trio.h"
 
@@ -29,26 +32,143 @@ static void the_slowest_backup_counts_until_it_expires (void **state)
     assert_int_equal (log_retention_oldest (&retention, 4 * period), UINT64_MAX);
 }
 
-/* Commits entries, while only broker 0 has a backup, until BROKER trims its log. */
-static void commit_until_trimmed (size_t broker)
+#define TRAILING 20
+
+static void start (size_t n, uint64_t log_bytes)
 {
-    for (int i = 0; i < 1000 && trio_stats (broker).first_index < 200; i++) {
-        journal_retain (trio.nodes[0].journal, 5);
-        trio_commit (100);
-        trio_same (1);
-    }
-    assert_true (trio_stats (broker).first_index >= 200);
+    trio_new (n, false);
+    trio.trailing = TRAILING;
+    trio.log_bytes = log_bytes;
+    trio.election_ms = 1000; /* another leader would make another copy */
+    trio_start_all ();
 }
 
-static void a_backup_delays_trimming_but_cannot_prevent_it (void **state)
+/* Commits N entries, which are far more than TRAILING, until BROKER has a later point.
+ */
+static void commit (size_t broker, uint64_t n)
+{
+    const uint64_t goal = trio_stats (broker).last_index + n;
+
+    while (trio_stats (broker).point < goal)
+        trio_commit (100);
+}
+
+static void await_trimming (uint64_t index)
+{
+    trio_commit (1); /* reports the applied index to every journal */
+    for (size_t i = 0; i < trio.n; i++)
+        TRIO_UNTIL (trio_stats (i).first_index > index);
+}
+
+static void a_backup_delays_trimming_up_to_the_size_limit (void **state)
 {
     (void)state;
-    trio_new (2, false);
-    trio.trailing = 100;
-    trio_start_all ();
-    commit_until_trimmed (1);
-    assert_in_range (trio_stats (0).first_index, 1, 6);
-    commit_until_trimmed (0);
+    start (1, MIB);
+    journal_retain (trio.nodes[0].journal, 5);
+    commit (0, 100 * TRAILING);
+    assert_int_equal (trio_stats (0).first_index, 1);
+    commit (0, 4000);
+    TRIO_UNTIL (trio_stats (0).first_index > 100);
+    trio_destroy ();
+}
+
+static void the_limit_grows_with_the_state_and_a_released_log_shrinks (void **state)
+{
+    (void)state;
+    start (1, 128 * KIB);
+    journal_t *journal = trio.nodes[0].journal;
+    journal_measure (journal, 4 * MIB);
+    journal_pin (journal, 500);
+    commit (0, 3000);
+    TRIO_UNTIL (trio_stats (0).first_index == 500 - TRAILING + 1);
+    journal_pin (journal, UINT64_MAX); /* no new entry follows */
+    TRIO_UNTIL (trio_stats (0).first_index > 2900);
+    trio_destroy ();
+}
+
+/* The follower comes back after the two others have restarted and changed roles. */
+static void an_absent_follower_needs_no_copy (void **state)
+{
+    (void)state;
+    start (3, 0);
+    commit (trio_leader (), 200);
+    trio_same (200);
+    await_trimming (100);
+    const size_t leader = trio_leader (), away = (leader + 1) % 3,
+                 other = (leader + 2) % 3;
+    trio_stop (away);
+    commit (other, 1500);
+    trio_stop (other);
+    trio_start (other);
+    commit (other, 1500);
+    trio_same (3000);
+    trio_stop (leader);
+    trio_start (away);
+    commit (away, 100);
+    assert_int_equal (trio.nodes[away].taken, 0);
+    trio_start (leader);
+    trio_same (3000);
+    await_trimming (3000);
+    trio_destroy ();
+}
+
+/* With DFS_LONG, the copy takes longer than a receiver waits for a silent sender. */
+static void a_new_broker_needs_one_copy_however_slow (void **state)
+{
+    (void)state;
+    start (3, 0);
+    commit (trio_leader (), 200);
+    trio_same (200);
+    await_trimming (100);
+    const size_t leader = trio_leader (), wiped = (leader + 1) % 3;
+    node_t *source = &trio.nodes[leader], *fresh = &trio.nodes[wiped];
+    trio_stop (wiped);
+    trio_wipe (wiped);
+    trio.holds_copy = true;
+    trio_start (wiped);
+    while (source->copies == 0) {
+        const uint64_t answers = source->n_answers;
+        journal_replace (source->journal, fresh->name, fresh->name, 5);
+        TRIO_WAIT (source->copies > 0 || source->n_answers > answers);
+    }
+    commit (leader, 100 * TRAILING);
+    if (getenv ("DFS_LONG"))
+        sleep (35);
+    commit (leader, 100);
+    pthread_mutex_lock (&trio.lock);
+    trio.holds_copy = false;
+    pthread_cond_broadcast (&trio.changed);
+    pthread_mutex_unlock (&trio.lock);
+    trio_same (2200);
+    assert_int_equal (source->copies, 1);
+    assert_int_equal (fresh->taken, 1);
+    trio_destroy ();
+}
+
+/* The leader survives, and sends a copy instead. */
+static void damage_in_the_retained_log_costs_a_copy (void **state)
+{
+    char dir[4300];
+
+    (void)state;
+    start (3, 0);
+    trio_commit (10);
+    trio_same (10);
+    const size_t away = (trio_leader () + 1) % 3;
+    trio_stop (away);
+    for (size_t i = 1; i < 3; i++) {
+        const size_t broker = (away + i) % 3;
+        commit (broker, 1000);
+        trio_stop (broker);
+        snprintf (dir, sizeof dir, "%s/journal", trio.nodes[broker].dir);
+        segment_put (dir, 2, 8000, "damaged!", 8);
+        trio_start (broker);
+    }
+    trio_start (away);
+    trio_same (2000);
+    assert_true (trio.nodes[away].taken > 0);
+    for (size_t i = 0; i < 3; i++)
+        assert_int_equal (trio.nodes[i].failed, 0);
     trio_destroy ();
 }
 
@@ -56,7 +176,11 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (the_slowest_backup_counts_until_it_expires),
-        cmocka_unit_test (a_backup_delays_trimming_but_cannot_prevent_it),
+        cmocka_unit_test (a_backup_delays_trimming_up_to_the_size_limit),
+        cmocka_unit_test (the_limit_grows_with_the_state_and_a_released_log_shrinks),
+        cmocka_unit_test (an_absent_follower_needs_no_copy),
+        cmocka_unit_test (a_new_broker_needs_one_copy_however_slow),
+        cmocka_unit_test (damage_in_the_retained_log_costs_a_copy),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

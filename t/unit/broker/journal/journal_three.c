@@ -174,6 +174,7 @@ static void test_state_for_one_behind (void **state)
     (void)state;
     trio_new (3, true);
     trio.trailing = 200;
+    trio.log_bytes = 128 * 1024;
     trio_start_all ();
     trio_commit (100);
     trio_same (100);
@@ -226,6 +227,7 @@ static void test_wiped (void **state)
     (void)state;
     trio_new (3, true);
     trio.trailing = 200;
+    trio.log_bytes = 128 * 1024;
     trio_start_all ();
     trio_commit (1500);
     trio_same (1500);
@@ -299,6 +301,7 @@ static void test_state_refused (void **state)
     (void)state;
     trio_new (3, true);
     trio.trailing = 200;
+    trio.log_bytes = 128 * 1024;
     trio_start_all ();
     trio_commit (100);
     trio_same (100);

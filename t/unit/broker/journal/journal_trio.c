@@ -130,6 +130,10 @@ static int copy_state (const char *path, uint64_t *index, void *arg, dfs_error_t
     (void)err;
     pthread_mutex_lock (&trio.lock);
     state_t state = node->state;
+    node->copies++;
+    pthread_cond_broadcast (&trio.changed);
+    while (trio.holds_copy)
+        pthread_cond_wait (&trio.changed, &trio.lock);
     pthread_mutex_unlock (&trio.lock);
     *index = state.index;
     FILE *f = fopen (path, "w");

@@ -40,6 +40,7 @@ typedef struct node {
     uint64_t n_dropped;
     uint64_t n_final; /* of them with a code that is not "ask again" */
     uint64_t taken;   /* states that were installed */
+    uint64_t copies;  /* states that were made here */
     bool refuses;     /* any state... */
     uint64_t refused;
     uint64_t read_index;
@@ -66,6 +67,7 @@ typedef struct trio {
     unsigned hang_ms;
     size_t window_bytes;
     uint64_t log_bytes;
+    bool holds_copy; /* a state that is being made does not get finished */
 } trio_t;
 
 extern trio_t trio;

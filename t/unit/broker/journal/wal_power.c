@@ -30,6 +30,7 @@ typedef struct oracle {
     uint64_t acked;
     uint64_t may;   /* last index of the operation under way */
     uint64_t floor; /* the log may have been cut down to here */
+    uint64_t archived;
     uint64_t trimmed;
     uint64_t serial;
 } oracle_t;
@@ -82,6 +83,7 @@ static int step (wal_t *wal, oracle_t *o, rng_t *rng)
     switch (rng_below (rng, 12)) {
     case 0: {
         uint64_t least = wal_first (wal);
+        least = least > o->archived ? least : o->archived + 1;
         if (o->acked <= least)
             return DFS_OK;
         uint64_t at = o->acked - rng_below (rng, o->acked - least < 9 ? 1 : 9);
@@ -96,6 +98,12 @@ static int step (wal_t *wal, oracle_t *o, rng_t *rng)
         if (o->acked > o->trimmed + 50) {
             o->trimmed = o->acked - 40;
             wal_trim (wal, o->trimmed);
+        }
+        return DFS_OK;
+    case 2:
+        if (o->acked > o->archived + 60) {
+            o->archived = o->acked - 20;
+            wal_archive (wal, o->archived);
         }
         return DFS_OK;
     default:

@@ -54,7 +54,7 @@ static void names_are_asked_for_again_soon (void **state)
     reply.code = DFS_ENOTLEADER;
     metadata_backup_reply (names, &reply);
     assert_true (asks_in_time (names, &ask));
-    metadata_backup_leader_changed (names); /* the old leader will never reply */
+    metadata_backup_source_changed (names); /* the old leader will never reply */
     assert_true (asks_in_time (names, &ask));
     metadata_backup_destroy (&names);
     remove_tree (dir);

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Decides how much of the log to keep, on the engine thread. The log reaches back to
+ * the position of the slowest broker or backup, as far as its size limits allow
+ * (doc/design/0079-log-retention.md). Followers apply the same rule as the leader. */
+#include <sys/param.h>
+
+#include "broker/journal/engine/journal_private.h"
+
+#define TRIM_EVERY_MS 500
+#define ABSENT_MS     5000 /* without a message, after which a broker counts as absent */
+#define ENTRIES_MAX   (UINT32_MAX / 2) /* the Raft library counts entries in 32 bits */
+
+/* Returns the index after which the broker SERVER needs the log, or UINT64_MAX. */
+static uint64_t broker_needs (journal_t *self, const raft_server_info_t *server,
+                              uint64_t now)
+{
+    known_t *known = brokers_known (self, server->address);
+    const uint64_t first = raft_driver_first (self->driver);
+
+    /* A broker that has come back under another ID has lost its log. */
+    if (server->id == self->id || !known || (known->id && known->id != server->id))
+        return UINT64_MAX;
+    if (!known->hello)
+        return 0; /* its position is not known since the start of this process */
+    if (known->last + 1 >= first)
+        return known->last;
+    /* The log cannot continue this broker, so it will receive a copy of the namespace
+     * for the current point. Its hellos report that point during the transfer. */
+    if (now > known->heard + ABSENT_MS)
+        known->copy_from = 0;
+    else if (known->copy_from < first)
+        known->copy_from = raft_driver_point (self->driver);
+    return known->copy_from ? known->copy_from : UINT64_MAX;
+}
+
+static uint64_t brokers_need (journal_t *self, uint64_t now)
+{
+    raft_server_info_t servers[JOURNAL_MEMBERS];
+    const size_t n = brokers_servers (self, servers);
+    uint64_t oldest = UINT64_MAX;
+
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t needs = broker_needs (self, &servers[i], now);
+        oldest = MIN (oldest, needs);
+    }
+    return oldest;
+}
+
+/* Returns the first entry to keep for a reader at POSITION. The margin covers a
+ * position that falls back, because its last entries were not committed or not synced.
+ */
+static uint64_t with_margin (const journal_t *self, uint64_t position)
+{
+    return MAX (position, self->trailing) - self->trailing + 1;
+}
+
+static uint64_t first_to_keep (journal_t *self, uint64_t applied, uint64_t now)
+{
+    pthread_mutex_lock (&self->lock);
+    const uint64_t leased = log_retention_oldest (&self->retention, now);
+    const uint64_t backups = MIN (leased, self->pinned);
+    const uint64_t limit = MAX (self->log_bytes, self->state_bytes);
+    const uint64_t space = self->space_bytes;
+    pthread_mutex_unlock (&self->lock);
+
+    const uint64_t brokers = brokers_need (self, now);
+    const uint64_t wanted = with_margin (self, MIN (brokers, backups));
+    const uint64_t affordable = wal_within (self->wal, space);
+    const uint64_t allowed =
+        wal_within (self->wal, writer_stuck (self->writer) ? 0 : limit);
+    const uint64_t readable = wal_readable (self->wal);
+    uint64_t first = MIN (MAX (wanted, affordable), with_margin (self, applied));
+
+    first = MAX (first, MAX (allowed, readable));
+    first = MAX (first, MAX (applied, ENTRIES_MAX) - ENTRIES_MAX);
+    return MIN (first, applied + 1);
+}
+
+void engine_trim (journal_t *self, bool due, uint64_t now)
+{
+    if (!due && now < self->trim_at)
+        return;
+    self->trim_at = now + TRIM_EVERY_MS;
+    if (self->installing || !atomic_load (&self->trims))
+        return;
+    const uint64_t applied = atomic_load (&self->applied);
+    const uint64_t point = raft_driver_point (self->driver);
+    const uint64_t first = first_to_keep (self, applied, now);
+
+    raft_driver_trim (self->driver, first - 1);
+    if (applied >= point + self->trailing || first > point + 1)
+        raft_driver_snapshot (self->driver, applied);
+}

@@ -1,0 +1,176 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Archived segments stay readable, but cost neither memory nor reads at a start. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "broker/journal/log/wal_private.h"
+#include "common/rng.h"
+#include "t/unit/broker/journal/journal_dir.h"
+
+#include <cmocka.h> /* last: it has a macro fail */
+
+#define SEGMENT (16 * 1024)
+#define ENTRIES 40000
+#define BATCH   100
+
+static uint64_t terms[ENTRIES + BATCH]; /* the model of the log */
+
+static wal_t *open_wal (const char *dir)
+{
+    wal_t *wal = wal_open (&(wal_config_t){dir, SEGMENT, .unsynced = true}, NULL);
+
+    assert_non_null (wal);
+    return wal;
+}
+
+static uint32_t length (uint64_t index, uint64_t term)
+{
+    return (uint32_t)(16 + (index * 7 + term) % 100);
+}
+
+static void add (wal_t *wal, uint64_t n, uint64_t term)
+{
+    while (n--) {
+        const uint64_t index = wal_last (wal) + 1, data[16] = {index, term};
+        const wal_entry_t entry = {index, term, RECORD_COMMAND, length (index, term),
+                                   data};
+        size_t done;
+
+        assert_int_equal (wal_append (wal, &entry, 1, &done, NULL), DFS_OK);
+        terms[index] = term;
+    }
+}
+
+static void expect_from (wal_t *wal, uint64_t index)
+{
+    while (index <= wal_last (wal)) {
+        wal_entries_t read;
+
+        assert_int_equal (wal_read (wal, index, wal_last (wal), 3000, &read, NULL), 0);
+        for (size_t i = 0; i < read.n; i++, index++) {
+            const uint64_t data[] = {index, terms[index]};
+
+            assert_int_equal (read.entries[i].len, length (index, terms[index]));
+            assert_memory_equal (read.entries[i].data, data, sizeof data);
+            assert_int_equal (wal_term (wal, index), terms[index]);
+        }
+        wal_entries_free (&read);
+    }
+}
+
+static void random_operations_keep_the_log (void **state)
+{
+    uint64_t term = 1, point = 0, trimmed = 0;
+    wal_t *wal = open_wal (*state);
+    rng_t rng;
+
+    rng_seed (&rng, 1);
+    for (int step = 0; step < 600 && wal_last (wal) < ENTRIES - 1000; step++) {
+        const uint64_t last = wal_last (wal), choice = rng_below (&rng, 100);
+
+        if (choice < 45)
+            add (wal, rng_below (&rng, 400), term += rng_below (&rng, 2));
+        else if (choice < 60 && last > point) {
+            const uint64_t at = point + 1 + rng_below (&rng, last - point);
+            assert_int_equal (wal_truncate (wal, at, NULL), DFS_OK);
+            term++;
+        } else if (choice < 80)
+            wal_archive (wal, point += rng_below (&rng, last - point + 1));
+        else if (choice < 85)
+            wal_trim (wal, trimmed += rng_below (&rng, point - trimmed + 1));
+        else if (choice < 86) {
+            point = trimmed = last + 5;
+            assert_int_equal (wal_reset (wal, point, term, NULL), DFS_OK);
+        } else {
+            wal_close (&wal);
+            wal = open_wal (*state);
+            assert_int_equal (wal_last (wal), last);
+            assert_in_range (wal_first (wal), 1, trimmed + 1);
+            expect_from (wal, trimmed + 1);
+        }
+    }
+    expect_from (wal, trimmed + 1);
+    wal_close (&wal);
+}
+
+static wal_t *long_log (const char *dir)
+{
+    wal_t *wal = open_wal (dir);
+
+    for (uint64_t term = 1; term <= 20; term++) {
+        add (wal, 500, term);
+        wal_archive (wal, wal_last (wal));
+    }
+    assert_true (dir_count (dir, ".wal") > 60);
+    return wal;
+}
+
+static void a_start_reads_only_the_headers_of_archived_segments (void **state)
+{
+    wal_t *wal = long_log (*state);
+
+    assert_in_range (wal->places.cap, 1, 3000);
+    wal_close (&wal);
+    faults_arm (IO_PREAD, 0, 0);
+    wal = open_wal (*state);
+    assert_in_range (faults_count (IO_PREAD), 1, dir_count (*state, ".wal") + 10);
+    assert_in_range (wal->places.n, 1, 300);
+    assert_int_equal (wal_first (wal), 1);
+    expect_from (wal, 1);
+    const uint64_t first = wal_within (wal, 30 * SEGMENT);
+    wal_trim (wal, first - 1);
+    assert_int_equal (wal_bytes (wal), 30 * SEGMENT);
+    expect_from (wal, first);
+    wal_close (&wal);
+}
+
+static void a_damaged_index_is_ignored (void **state)
+{
+    wal_t *wal = long_log (*state);
+    char path[PATH_MAX];
+
+    wal_close (&wal);
+    snprintf (path, sizeof path, "%s/" ARCHIVE_FILE, (char *)*state);
+    assert_int_equal (truncate (path, 100), 0);
+    wal = open_wal (*state);
+    expect_from (wal, 1);
+    wal_close (&wal);
+}
+
+static void a_damaged_segment_is_given_up (void **state)
+{
+    wal_t *wal = long_log (*state);
+    wal_entries_t read;
+    uint64_t index = 1;
+    int rc;
+
+    segment_put (*state, 5, SEGMENT_HEADER + 2000, "damaged!", 8);
+    while ((rc = wal_read (wal, index, index, 1, &read, NULL)) == DFS_OK) {
+        wal_entries_free (&read);
+        index++;
+    }
+    assert_int_equal (rc, DFS_EPRUNED);
+    assert_in_range (wal_readable (wal), index + 1, index + 300);
+    expect_from (wal, wal_readable (wal));
+    wal_close (&wal);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown (name, dir_setup, dir_teardown)
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST (random_operations_keep_the_log),
+        TEST (a_start_reads_only_the_headers_of_archived_segments),
+        TEST (a_damaged_index_is_ignored),
+        TEST (a_damaged_segment_is_given_up),
+    };
+
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("wal_archive", tests, NULL, NULL);
+}
