@@ -8,6 +8,7 @@
  * The file namespace/check holds the position and the last result. It is not synced,
  * because its loss only repeats work. */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -150,6 +151,8 @@ static void *run (void *arg)
 
 static void finish (selfcheck_t *self, int result, const dfs_error_t *err)
 {
+    if (self->scanning && result == SCAN_INTACT)
+        log_info ("check_finished", "result=intact");
     self->scanning = false;
     self->delay = PERIOD;
     memset (record_scan_of (self->storage->tables.ns), 0, sizeof (record_scan_t));
@@ -174,6 +177,8 @@ void selfcheck_step (selfcheck_t *self)
     const int result = err.code < 0 ? err.code : record_scan_step (ns, &err);
 
     if (result == SCAN_CONTINUES) {
+        if (!self->scanning)
+            log_info ("check_started", "bytes=%" PRIu64, namespace_size (ns));
         self->scanning = true;
         self->delay = STEP_PAUSE;
         if (clock_mono () - self->saved_at >= SAVE_INTERVAL)

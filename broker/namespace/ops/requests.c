@@ -111,17 +111,18 @@ int request_end (op_t *op, const Dfs__Entry *entry, Dfs__RecSession *session,
     if (done < session->done_below)
         done = session->done_below;
     int rc = 0;
-    /* DONE can advance by more than FORGET_MAX, so later entries drop the rest. */
-    if (done > session->done_below ||
-        (done && namespace_level (op->ns) >= FEATURE_RESULT_LIMIT))
-        rc = forget_below (op, id, done, FORGET_MAX, err);
     /* What must wait is decided when it is asked again. */
     bool later = op->result->has_code && op->result->code == DFS_EAGAIN;
-    if (rc >= 0 && request && request >= done && !later) {
+    if (request && request >= done && !later) {
         uint8_t key[KEY_MAX];
         rc = table_write (op, T_REQUEST, key, key_pair (key, id, request),
                           &op->result->base, PUT_NEW, err);
     }
+    /* DONE can advance by more than FORGET_MAX, so later entries drop the rest. This
+     * comes last, because LMDB writes an extra page each time a table becomes empty. */
+    if (rc >= 0 && (done > session->done_below ||
+                    (done && namespace_level (op->ns) >= FEATURE_RESULT_LIMIT)))
+        rc = forget_below (op, id, done, FORGET_MAX, err);
     if (rc < 0)
         return rc;
     session->seen_ns = op->time;

@@ -67,6 +67,18 @@ static void acknowledged_results_are_dropped (void **state)
     assert_in_range (table_size (&fx->ns->view, T_REQUEST), 1, 500);
 }
 
+static void a_sequence_of_requests_takes_no_new_pages (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    assert_ok (namespace_commit (fx->ns, NULL));
+    const uint64_t before = namespace_size (fx->ns);
+    for (uint64_t i = 1; i <= 500; i++)
+        ns_mkdir_as (fx, 3, i, i, 0, "/");
+    assert_ok (namespace_commit (fx->ns, NULL));
+    assert_in_range (namespace_size (fx->ns) - before, 0, 50 * 4096);
+}
+
 /* Brokers of release 3 must compute the same state. */
 static void level_3_drops_results_as_before (void **state)
 {
@@ -384,6 +396,7 @@ int main (void)
         TEST (acknowledged_results_are_dropped),
         cmocka_unit_test_setup_teardown (level_3_drops_results_as_before,
                                          ns_setup_level_3, ns_teardown),
+        TEST (a_sequence_of_requests_takes_no_new_pages),
         TEST (sessions_expire_with_their_uploads),
         TEST (small_trees_go_at_once),
         TEST (large_trees_go_by_a_job),
