@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: MPL-2.0
+"""A cluster on this machine that is filled with synthetic files, for t/bench/scale.py. The observed broker is b1."""
+from __future__ import annotations
+
+import contextlib
+import json
+import multiprocessing
+import os
+import random
+import re
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import page_cache
+
+FULL_SIZE = 20_000_000
+MEMORY = 2 << 30
+TIMEOUT = 4 * 3600
+
+
+def run(*command: str | Path | int) -> str:
+    result = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, text=True, check=False)
+    if result.returncode:
+        sys.exit(f"failed: {' '.join(map(str, command))}")
+    return result.stdout
+
+
+def succeeds(*command: str | Path) -> bool:
+    return subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode == 0
+
+
+def wait_until(condition: Callable[[], object], what: str) -> None:
+    begun = time.monotonic()
+    while not condition():
+        waited = time.monotonic() - begun
+        if waited > TIMEOUT:
+            sys.exit(f"timed out while waiting until {what}")
+        time.sleep(min(0.1 + waited / 10, 5))
+
+
+@contextlib.contextmanager
+def repeating(action: Callable[[], None], pause: float) -> Iterator[None]:
+    """Repeats ACTION in another process, where it cannot delay the measuring thread."""
+    context = multiprocessing.get_context("fork")
+    stop = context.Event()
+
+    def loop() -> None:
+        while not stop.wait(pause):
+            action()
+
+    process = context.Process(target=loop)
+    process.start()
+    try:
+        yield
+    finally:
+        stop.set()
+        process.join()
+    if process.exitcode:
+        sys.exit(f"the background task {action.__name__} has failed")
+
+
+class Cluster:
+    def __init__(self, directory: Path, files: int, cgroup: Path | None) -> None:
+        self.directory = directory
+        self.files = files
+        self.cgroup = cgroup
+        self.broker = directory / "data/b1"
+        self.databases = [self.broker / "namespace/data.mdb", self.broker / "locations/data.mdb"]
+        self.filled: dict[str, Any] = {}
+
+    def control(self, command: str, *arguments: str) -> None:
+        run("dfs-cluster", "-q", command, self.directory, *arguments)
+
+    def create(self, fill: Path, workers: int) -> None:
+        """Leaves the cluster stopped."""
+        run("dfs-cluster", "-q", "init", self.directory, "--base-port", 0, "--workers", workers, "--inline-max", 0)
+        os.environ["DFS_CONFIG"] = str(self.directory / "cluster.cfg")
+        self.control("start")
+        self.wait_until_healthy()
+        wait_until((self.broker / "namespace/check").exists, "the first daily check has ended")
+        self.control("stop")
+        shutil.rmtree(self.broker / "journal")
+        for path in [*self.directory.glob("data/w*/names"), *self.directory.glob("logs/*")]:
+            path.unlink()
+        self.filled = json.loads(run(fill, self.directory / "cluster.cfg", self.files))
+
+    def start(self, *nodes: str) -> None:
+        self.control("start", *nodes)
+        if self.cgroup:
+            (self.cgroup / "cgroup.procs").write_text(str(self.pid("b1")))
+
+    def pid(self, node: str) -> int:
+        return int(re.findall(r"^pid (\d+)", (self.directory / f"run/{node}.ready").read_text(), re.M)[0])
+
+    def logged(self, node: str, event: str) -> int:
+        return (self.directory / f"logs/{node}.log").read_text().count(f" {event} ")
+
+    def status(self) -> dict[str, Any]:
+        result = subprocess.run(["dfs-client", "status", "--json"], capture_output=True, check=False)
+        return dict(json.loads(result.stdout or "{}"))
+
+    def wait_until_healthy(self) -> None:
+        wait_until(lambda: self.status().get("health") == "ok", "the cluster is healthy")
+
+    def leader(self) -> str | None:
+        return next((broker["name"] for broker in self.status().get("brokers", []) if broker["role"] == "leader"), None)
+
+    def elect(self, broker: str) -> None:
+        wait_until(lambda: succeeds("dfs-client", "admin", "brokers", "transfer", broker) and self.leader() == broker,
+                   f"{broker} leads")
+        self.wait_until_healthy()
+
+    def random_file(self) -> str:
+        number = random.randrange(self.files)
+        return f"/data/{number // 1000}/IMG_{number:08}.jpg"
+
+    def workers(self, with_backup: bool) -> list[str]:
+        names = sorted(path.name for path in self.directory.glob("data/w*"))
+        return [name for name in names if bool(self.logged(name, "names_kept")) == with_backup]
+
+    def discard_backups(self) -> None:
+        """Three automatic backups would triple the disk space for the namespace, and nothing reads them here."""
+        for path in self.directory.glob("data/w*/names*"):
+            with contextlib.suppress(FileNotFoundError):
+                page_cache.discard_content(path)
+
+    def faults(self, node: str = "b1") -> int:
+        """Returns the pages that a node has read from its databases. LMDB reads one page for each major fault."""
+        return int(Path(f"/proc/{self.pid(node)}/stat").read_text().rsplit(") ", 1)[1].split()[9])
+
+    def pages(self, key: str) -> float:
+        """Returns the pages of all files that the broker has read from the disk (read_bytes) or has written (wchar)."""
+        return page_cache.counter(self.pid("b1"), "io", key) / page_cache.PAGE
+
+    def evict(self, node: str, running: bool) -> None:
+        for path in (self.directory / "data" / node).rglob("*"):
+            with contextlib.suppress(FileNotFoundError, IsADirectoryError):
+                page_cache.evict(path, self.pid(node) if running and path.name == "data.mdb" else None)
+
+    def cache_limit(self) -> int:
+        """Returns the cache for the databases: the rest of 2 GiB at the full size, and the same share at any other."""
+        return (MEMORY - 1024 * page_cache.counter(self.pid("b1"), "status", "RssAnon")) * self.files // FULL_SIZE
+
+    def cached_bytes(self) -> int:
+        return sum(map(page_cache.cached_bytes, self.databases))
+
+    def limit_cache(self) -> None:
+        if self.cgroup and self.files >= FULL_SIZE:
+            return
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError, IndexError):  # the broker is restarting
+            page_cache.trim(self.databases, self.pid("b1"), self.cache_limit())
