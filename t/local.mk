@@ -69,8 +69,8 @@ SHELL_TESTS += \
 	t/3190-refusals.t \
 	t/3200-unreachable.t \
 	t/3300-repair.t \
-	t/3305-host-down.t \
 	t/3302-damage-counts.t \
+	t/3305-host-down.t \
 	t/3310-drain.t \
 	t/3320-policy.t \
 	t/3325-upload-policy.t \

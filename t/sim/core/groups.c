@@ -9,7 +9,7 @@
 #include "broker/core/chunks/health.h"
 #include "broker/core/shape.h"
 
-#define RECOUNT_RATE      8
+#define RECOUNT_RATE      2
 #define RECOUNT_RATE_LONG 1024
 
 typedef struct sim_group {

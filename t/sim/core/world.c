@@ -229,10 +229,11 @@ static void feed (world_t *self, sim_core_t *to, event_t *event)
         to->idling = true;
         world_at (self, self->now + world_delay (self, 100000), idle, core);
     }
-    if (self->stats.events % (1 + self->config.workers / 16) == 0) {
+    if (self->stats.events % (1 + self->config.workers / 16) == 0)
         check_windows (self);
+    /* The status classifies all groups of chunks, and a leak does not go away. */
+    if (self->stats.events % (16 + self->config.workers / 16) == 0)
         check_memory (self);
-    }
     check_counts (self);
 }
 
