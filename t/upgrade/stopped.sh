@@ -42,6 +42,10 @@ cases_before_upgrade () {
         files_intact new && history_intact
     '
 
+    test_expect_success 'the workers use their stored indexes' '
+        cat c/logs/w*.log >workers.log && test -s workers.log && ! grep -E "index_(rebuild|damaged)" workers.log
+    '
+
     test_expect_success 'the cluster accepts changes' '
         random_file more 200000 more && dfs-client put more /more && dfs-client append more /more && cat more more >twice &&
         dfs-client mkdir -p /new/dir && dfs-client mv /more /new/dir/ && dfs-client cp /new/dir/more /copy && dfs-client rm /copy &&

@@ -65,27 +65,21 @@ typedef int (visit_f) (disk_t *disk, const copykey_t *key, const entry_t *entry,
 /* Calls VISIT, locked, for each copy in quarantine. */
 static int walk (disk_t *disk, visit_f *visit, void *arg, dfs_error_t *err)
 {
-    copykey_t *keys = malloc (PAGE * sizeof *keys);
-    entry_t *entries = malloc (PAGE * sizeof *entries);
-    assert (keys && entries);
-    copykey_t after;
-    bool more = false;
-    int n = 1;
-    int rc = DFS_OK;
-    while (rc == 0 && n > 0) {
+    index_row_t rows[PAGE], after = {0};
+    int n = 0, rc = DFS_OK;
+    while (rc >= 0 &&
+           (n = index_quarantined (disk->index, &after, rows, PAGE, err)) > 0) {
         pthread_mutex_lock (&disk->lock);
-        n = index_walk (disk->index, more ? &after : NULL, keys, entries, PAGE, err);
-        for (int i = 0; rc == 0 && i < n; i++)
-            if (entries[i].state == ENTRY_DROPPED)
-                rc = visit (disk, &keys[i], &entries[i], arg, err);
+        for (int i = 0; rc >= 0 && i < n; i++) {
+            entry_t entry;
+            rc = index_get (disk->index, &rows[i].key, &entry, err);
+            if (rc == 1 && entry.state == ENTRY_DROPPED && entry.dropped == rows[i].at)
+                rc = visit (disk, &rows[i].key, &entry, arg, err);
+        }
         pthread_mutex_unlock (&disk->lock);
-        if (n > 0)
-            after = keys[n - 1];
-        more = true;
+        after = rows[n - 1];
     }
-    free (keys);
-    free (entries);
-    return n < 0 ? n : rc;
+    return n < 0 ? n : rc < 0 ? rc : DFS_OK;
 }
 
 static int print (disk_t *disk, const copykey_t *key, const entry_t *entry, void *arg,

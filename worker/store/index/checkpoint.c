@@ -63,13 +63,12 @@ static int write_hot_row (index_t *self, MDB_txn *txn,
                           const uint8_t packed[COPYKEY_LEN], const entry_t *entry,
                           bool add, dfs_error_t *err)
 {
-    uint8_t row[HOT_ROW_LEN];
+    uint8_t row[ROW_LEN];
 
     if (entry->state != ENTRY_LIVE || entry->stripe.id ||
         !read_history_is_hot (entry->history, entry->history.day))
         return DFS_OK;
-    put_be32 (row, entry->history.day);
-    memcpy (row + 4, packed, COPYKEY_LEN);
+    row_pack (entry->history.day, packed, row);
     return add ? kv_put (self->kv, txn, INDEX_HOT, row, sizeof row, "", 0, err)
                : kv_del (self->kv, txn, INDEX_HOT, row, sizeof row, err);
 }

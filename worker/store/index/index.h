@@ -128,15 +128,18 @@ void index_prefetch_walk (index_t *self, const copykey_t *after, size_t max);
 void index_prefetch_changes (index_t *self, uint64_t first, size_t max);
 void index_prefetch_expired (index_t *self, size_t max);
 
-/* A replica that was hot on DAY, the day of its last read. */
-typedef struct hot_row {
-    uint16_t day;
+/* A row of a table that orders replicas by time. */
+typedef struct index_row {
+    uint64_t at;
     copykey_t key;
-} hot_row_t;
+} index_row_t;
 
-/* Reads the rows of the last checkpoint that follow AFTER, in the order of day and key.
- * The rows are hints. Returns their number or an error. */
-int index_hot (index_t *self, const hot_row_t *after, hot_row_t *rows, size_t max,
+/* These read the rows of the last checkpoint that follow AFTER, and return their number
+ * or an error. The caller must check each row against its entry. AT is the start of the
+ * quarantine, or the day of the last read of a replica that was then hot. */
+int index_quarantined (index_t *self, const index_row_t *after, index_row_t *rows,
+                       size_t max, dfs_error_t *err);
+int index_hot (index_t *self, const index_row_t *after, index_row_t *rows, size_t max,
                dfs_error_t *err);
 
 #endif

@@ -11,8 +11,7 @@
 
 #define INDEX_FORMAT 1
 #define STATE_PACKED 60                /* the checkpoint's own record, in table meta */
-#define ROW_LEN      (8 + COPYKEY_LEN) /* quarantine: when, then the key */
-#define HOT_ROW_LEN  (4 + COPYKEY_LEN) /* the day, then the key */
+#define ROW_LEN      (8 + COPYKEY_LEN) /* quarantine and hot: when, then the key */
 
 struct index {
     kv_t *kv;

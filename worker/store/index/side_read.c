@@ -8,10 +8,10 @@
 
 typedef struct side_read {
     enum index_table table;
-    uint8_t from[HOT_ROW_LEN + 1]; /* the lowest key to read */
-    size_t from_len;               /* 0: start at the first row */
+    uint8_t from[ROW_LEN + 1]; /* the lowest key to read */
+    size_t from_len;           /* 0: start at the first row */
     size_t max;
-    hot_row_t *hot; /* receives the rows of INDEX_HOT */
+    index_row_t *rows; /* NULL for a prefetch */
     MDB_txn *txn;
     MDB_cursor *cursor;
 } side_read_t;
@@ -40,11 +40,11 @@ static int read_rows (index_t *self, side_read_t *read, dfs_error_t *err)
         op = MDB_NEXT;
         if (read->table == INDEX_QUARANTINE && k.mv_size == ROW_LEN)
             prefetch_entry (self, read->txn, key + 8);
-        if (read->hot && k.mv_size != HOT_ROW_LEN)
+        if (read->rows && k.mv_size != ROW_LEN)
             continue;
-        if (read->hot) {
-            read->hot[n].day = (uint16_t)get_be32 (key);
-            copykey_unpack (key + 4, &read->hot[n].key);
+        if (read->rows) {
+            read->rows[n].at = get_be64 (key);
+            copykey_unpack (key + 8, &read->rows[n].key);
         }
         n++;
     }
@@ -100,14 +100,26 @@ void index_prefetch_expired (index_t *self, size_t max)
     run (self, &(side_read_t){.table = INDEX_QUARANTINE, .max = max}, NULL);
 }
 
-int index_hot (index_t *self, const hot_row_t *after, hot_row_t *rows, size_t max,
-               dfs_error_t *err)
+static int read_after (index_t *self, enum index_table table, const index_row_t *after,
+                       index_row_t *rows, size_t max, dfs_error_t *err)
 {
     /* The extra zero byte makes the key sort directly after that of AFTER. */
     side_read_t read = {
-        .table = INDEX_HOT, .from_len = HOT_ROW_LEN + 1, .max = max, .hot = rows};
+        .table = table, .from_len = ROW_LEN + 1, .max = max, .rows = rows};
 
-    put_be32 (read.from, after->day);
-    copykey_pack (&after->key, read.from + 4);
+    put_be64 (read.from, after->at);
+    copykey_pack (&after->key, read.from + 8);
     return run (self, &read, err);
+}
+
+int index_quarantined (index_t *self, const index_row_t *after, index_row_t *rows,
+                       size_t max, dfs_error_t *err)
+{
+    return read_after (self, INDEX_QUARANTINE, after, rows, max, err);
+}
+
+int index_hot (index_t *self, const index_row_t *after, index_row_t *rows, size_t max,
+               dfs_error_t *err)
+{
+    return read_after (self, INDEX_HOT, after, rows, max, err);
 }

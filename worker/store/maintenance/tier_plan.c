@@ -70,7 +70,7 @@ struct tier_plan {
     uint64_t cold_at[DISKS_MAX]; /* no cold scan of the disk starts before this time */
 
     disk_t *hot; /* NULL: the scan is not running */
-    hot_row_t hot_after;
+    index_row_t hot_after;
     size_t hot_turn;
     uint64_t hot_at;
 };
@@ -377,7 +377,7 @@ static int plan_down (tier_plan_t *self, dfs_error_t *err)
 static int scan_hot (tier_plan_t *self, dfs_error_t *err)
 {
     disk_t *hdd = self->hot;
-    hot_row_t rows[PAGE];
+    index_row_t rows[PAGE];
     int n = hdd->usable ? index_hot (hdd->index, &self->hot_after, rows, PAGE, err) : 0;
 
     for (int i = 0; i < n; i++) {
@@ -409,7 +409,7 @@ static int plan_up (tier_plan_t *self, dfs_error_t *err)
             disk_checkpoint (disk, NULL); /* it writes the rows of the latest reads */
             self->hot = disk;
             self->hot_after =
-                (hot_row_t){.day = (uint16_t)(disk_today (disk) - READ_HISTORY_DAYS)};
+                (index_row_t){.at = (uint16_t)(disk_today (disk) - READ_HISTORY_DAYS)};
         }
     }
     if (!self->hot)

@@ -2,6 +2,7 @@
 /* Tests a bucket store against a server that fails, hangs, loses objects or returns
  * wrong bytes, and tests the scrub that finds such faults. Each case has a private
  * server. */
+#include "common/kv.h"
 #include "t/unit/worker/bucket/bucket_fixture.h"
 
 #include <arpa/inet.h>
@@ -282,6 +283,30 @@ static void wrong_bytes_are_damage (void **state)
     assert_int_equal (storetest_check (&f->t, 1, LARGE), DFS_OK);
 }
 
+/* Release 0.3.0 has no table of the standby rows. */
+static void a_standby_object_of_an_older_index_recovers (void **state)
+{
+    static const char *const tables[] = {"standby"};
+    fixture_t *f = *state;
+    copykey_t key = fixture_put (f, 1, LARGE);
+    char object[1024], index[400];
+    dfs_error_t err;
+
+    fixture_objects (f, &key, object);
+    flip_bit (object, 20 + 2 * BLOCK);
+    assert_int_equal (read_block (f, &key, 2, &err), DFS_EDAMAGED);
+    storetest_close (&f->t);
+    snprintf (index, sizeof index, "%s/bucket-index", f->t.dirs[0]);
+    kv_t *kv = kv_open (index, tables, 1, GIB, 0, &err);
+    MDB_txn *txn = kv_begin (kv, true, &err);
+    assert_int_equal (mdb_drop (txn, kv_dbi (kv, 0), 1), 0);
+    assert_int_equal (kv_commit (kv, &txn, &err), DFS_OK);
+    kv_close (&kv);
+    flip_bit (object, 20 + 2 * BLOCK);
+    fixture_reopen (f);
+    WAIT_UNTIL (fixture_disk (f).chunks == 1);
+}
+
 static void a_deletion_with_a_lost_reply_is_final (void **state)
 {
     fixture_t *f = *state;
@@ -387,6 +412,7 @@ int main (void)
         FIXTURE_TEST (a_wrong_prefix_marks_nothing),
         FIXTURE_TEST (an_upload_counts_only_after_it_was_read_back),
         FIXTURE_TEST (wrong_bytes_are_damage),
+        FIXTURE_TEST (a_standby_object_of_an_older_index_recovers),
         FIXTURE_TEST (a_deletion_with_a_lost_reply_is_final),
         FIXTURE_TEST (scrub_compares_weekly_and_reads_a_sample),
         FIXTURE_TEST (a_wrong_listing_marks_and_deletes_nothing),

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/kv.h"
 #include "common/memory.h"
 #include "msgs/node.h"
 #include "t/lib/iofault.h"
@@ -208,6 +209,38 @@ static void a_copy_of_the_disk_leaves_the_original_its_index (void **state)
     free (copy);
 }
 
+static atomic_bool ssd_is_full;
+
+static int refuse_commit (void *arg)
+{
+    (void)arg;
+    return ssd_is_full ? ENOSPC : 0;
+}
+
+static void a_full_ssd_stops_only_writes (void **state)
+{
+    storetest_t t;
+    const uint64_t incarnation = fill (&t, SSD_A);
+
+    (void)state;
+    kv_set_hook (refuse_commit, NULL);
+    ssd_is_full = true;
+    storetest_open (&t);
+    assert_int_equal (state_of (&t).fault, STORE_FAULT_INDEX_PLACE);
+    assert_int_equal (storetest_put_wait (&t, CHUNKS + 1, SMALL, 1), DFS_ENOSPC);
+    storetest_close (&t);
+    storetest_open (&t);
+    expect_chunks (&t, 1, CHUNKS);
+    ssd_is_full = false;
+    while (state_of (&t).fault != STORE_FAULT_NONE)
+        usleep (10000);
+    put_range (&t, CHUNKS + 1, CHUNKS + 1, SMALL);
+    storetest_close (&t);
+    storetest_open (&t);
+    assert_int_equal (state_of (&t).incarnation, incarnation);
+    storetest_end (&t);
+}
+
 static void formatting_deletes_the_index (void **state)
 {
     storetest_t t;
@@ -230,6 +263,7 @@ int main (void)
         cmocka_unit_test (a_snapshot_from_before_a_compaction_is_refused),
         cmocka_unit_test (the_index_of_another_history_is_refused),
         cmocka_unit_test (a_copy_of_the_disk_leaves_the_original_its_index),
+        cmocka_unit_test (a_full_ssd_stops_only_writes),
         cmocka_unit_test (formatting_deletes_the_index),
     };
     storetest_quiet ();

@@ -191,6 +191,54 @@ static void the_mover_reads_only_what_has_changed (void **state)
     storetest_end (&t);
 }
 
+/* The SSD has more replicas than one sample. Only every 100th of them is large. */
+static void a_large_ssd_is_sampled (void **state)
+{
+    enum { REPLICAS = 8 * MANY, EVERY = 100 };
+    store_disk_t disks[2];
+    storetest_t t;
+
+    (void)state;
+    if (!getenv ("DFS_LONG"))
+        skip_because ("this runs only in make check-long");
+    prepare (&t, GIB);
+    storetest_open (&t);
+    for (uint64_t first = 1; first < REPLICAS; first += MANY)
+        put_many (&t, first);
+    put_range (&t, 1, REPLICAS / EVERY, LARGE);
+    resize_ssd (&t, 230 * MIB);
+    assert_int_equal (settle (&t), 0);
+    store_disks (t.store, disks, 2);
+    assert_in_range (disks[HDD].chunks, 100, 300);
+    assert_int_equal (disks[SSD].moved_down, disks[HDD].chunks * LARGE);
+    storetest_end (&t);
+}
+
+static void listing_the_quarantine_reads_only_its_replicas (void **state)
+{
+    char *text = NULL;
+    size_t len, lines = 0;
+    storetest_t t;
+
+    (void)state;
+    storetest_init (&t, 1);
+    storetest_open (&t);
+    put_many (&t, 1);
+    for (uint64_t seed = 1; seed <= 3; seed++)
+        storetest_drop (&t, seed, TINY);
+    reopen_cold (&t);
+    storetest_close (&t);
+    FILE *out = open_memstream (&text, &len);
+    assert_int_equal (store_quarantine (t.dirs[0], NULL, out, &(dfs_error_t){0}), 0);
+    fclose (out);
+    for (size_t i = 0; i < len; i++)
+        lines += text[i] == '\n';
+    assert_int_equal (lines, 3);
+    assert_in_range (cached_pages (&t, 0, false), 1, FEW_PAGES);
+    free (text);
+    storetest_end (&t);
+}
+
 static atomic_uint opening;
 
 /* Returns only after both disks have begun to open. */
@@ -227,6 +275,8 @@ int main (void)
         cmocka_unit_test (the_scrub_reads_forward_and_resumes),
         cmocka_unit_test (the_scrub_finds_the_replicas_of_an_unreadable_batch),
         cmocka_unit_test (the_mover_reads_only_what_has_changed),
+        cmocka_unit_test (a_large_ssd_is_sampled),
+        cmocka_unit_test (listing_the_quarantine_reads_only_its_replicas),
         cmocka_unit_test (
             disks_open_in_parallel), /* last, because it replaces the hook */
     };
