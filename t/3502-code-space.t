@@ -47,6 +47,14 @@ test_expect_success 'an import with --code-after 0 fits where its replicas would
     wait_until 120 is_coded /import/60 5 && dfs-client cat /import/60 | cmp - f && cluster_down small
 '
 
+# A nearly full worker keeps the replicas of coded chunks for a minute, so this takes several minutes.
+test -z "${DFS_LONG-}" || test_expect_success 'such an import waits for the quarantine' '
+    cluster_make slow --workers 3 --replicas 2 && patient && set_capacity 200MiB w1 w2 w3 && dfs-cluster start slow &&
+    dfs-client admin policy set default --code 4+2 --code-after 0 &&
+    for i in $(seq 21); do random_file f $((16 << 20)) 2$i && dfs-client put f /$i || return 1; done &&
+    dfs-client cat /21 | cmp - f && cluster_down slow && rm -r slow
+'
+
 # tree_takes CLUSTER on|off: prints the KiB that this project's source takes with that compression setting.
 tree_takes () {
     { cluster_up "$1" --workers 2 --replicas 2 && dfs-client admin policy set default --compress "$2" && dfs-client put -r tree /tree &&

@@ -17,7 +17,7 @@
 #define RATE         (8 * MIB)  /* bytes/s per worker, unless coding is at commit */
 #define BUSY_DIVISOR 8          /* divides that rate while clients are busy */
 #define BACKLOG_PART 20         /* uploads wait above 1/20 of the capacity */
-#define PROGRESS_NS  (30 * SEC) /* but only if a conversion ended so recently */
+#define PROGRESS_NS  (90 * SEC) /* but only so long after a conversion ended */
 #define RETRY_DELAY  SEC
 #define PASS_MIN     (10 * SEC)
 #define PASS_FACTOR  20 /* passes are at least so many counting scans apart */
@@ -26,7 +26,8 @@ enum phase { PHASE_IDLE, PHASE_COUNT, PHASE_WORK };
 
 typedef struct convert_tally {
     uint64_t queued;
-    uint64_t eager_bytes; /* of the queued chunks that are to be coded at commit */
+    uint64_t eager_bytes;   /* of the queued chunks that are to be coded at commit */
+    uint64_t starved_bytes; /* of such chunks that lack the space for their shards */
     uint64_t no_domains, no_room;
     uint64_t too_weak; /* the part of NO_DOMAINS that an acceptance would unblock */
     uint64_t bucket_queued, no_bucket;
@@ -150,6 +151,15 @@ static enum conversion due_conversion (core_t *core, const core_chunk_t *found)
                                                       : CONVERT_NONE;
 }
 
+/* Returns the bytes by which FOUND, which cannot start, makes uploads wait. */
+static uint64_t starved_bytes (const core_t *core, const core_chunk_t *found,
+                               enum conversion kind)
+{
+    return kind == CONVERT_CODE && core->convert->full && found->code.after_ns == 0
+               ? found->length
+               : 0;
+}
+
 /* Starts to convert KEY to KIND if it still qualifies. Returns its length, or 0. */
 static uint64_t start (core_t *core, const copykey_t *key, enum conversion kind)
 {
@@ -163,6 +173,7 @@ static uint64_t start (core_t *core, const copykey_t *key, enum conversion kind)
         return 0;
     if (!can_start (core, &found, kind)) {
         pass_soon (core); /* the pass counts the chunk as blocked */
+        core->convert->tally.starved_bytes += starved_bytes (core, &found, kind);
         return 0;
     }
     repair_convert (core, chunks_get (core, key), &found, kind);
@@ -244,6 +255,7 @@ static bool count_chunk (core_t *core, const reclaim_row_t *row,
     } else if (!is_placeable (core, found)) {
         ++*(self->full ? &tally->no_room : &tally->no_domains);
         tally->too_weak += self->weak;
+        tally->starved_bytes += starved_bytes (core, found, kind);
     } else {
         tally->queued++;
         tally->eager_bytes += found->code.after_ns == 0 ? found->length : 0;
@@ -332,6 +344,7 @@ static bool scan_page (core_t *core)
         self->tally = self->counting;
         self->took = core->now - self->began;
     } else {
+        self->tally.starved_bytes += self->full ? self->tally.eager_bytes : 0;
         self->tally.queued = self->tally.eager_bytes = 0;
         self->tally.bucket_queued = 0;
     }
@@ -397,7 +410,7 @@ bool convert_congested (const core_t *core, const core_policy_t *policy)
         return false;
     for (size_t i = 0; i < n; i++)
         capacity += worker_live (all[i]) ? all[i]->beat.capacity : 0;
-    return self->fresh_bytes + self->tally.eager_bytes +
+    return self->fresh_bytes + self->tally.eager_bytes + self->tally.starved_bytes +
                core->figures.coding_running_bytes >
            capacity / BACKLOG_PART;
 }
