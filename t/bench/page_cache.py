@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import errno
 import mmap
 import os
 import random
@@ -60,7 +61,9 @@ def unmap(pid: int, path: Path, offset: int, length: int) -> None:
             end = min(end, start + offset + length - mapped_from)
             for address in range(start + max(offset - mapped_from, 0), end, MADVISE_MAX):
                 vector = (ctypes.c_size_t * 2)(address, min(end - address, MADVISE_MAX))
-                checked(libc.syscall(SYS_PROCESS_MADVISE, process, vector, ctypes.c_size_t(1), MADV_PAGEOUT, 0), "process_madvise")
+                result = libc.syscall(SYS_PROCESS_MADVISE, process, vector, ctypes.c_size_t(1), MADV_PAGEOUT, 0)
+                if ctypes.get_errno() != errno.ENOMEM:  # else the process has just unmapped the file
+                    checked(result, "process_madvise")
     finally:
         os.close(process)
 

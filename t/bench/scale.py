@@ -16,7 +16,6 @@ import argparse
 import importlib
 import os
 import shutil
-import signal
 import statistics
 import subprocess
 import sys
@@ -132,6 +131,7 @@ class Benchmark:
 
     def events(self) -> None:
         cluster = self.cluster
+        time.sleep(self.settle)
         self.event("status", cluster.status)
         self.event("worker", self.restart_worker)
         self.event("policy", self.assign_policy)
@@ -156,23 +156,23 @@ class Benchmark:
     # --- damage ---
 
     def damage(self) -> None:
-        """Kills three workers at once. That pauses repair, so the counts stay constant. No file may have been added."""
+        """Kills three workers while repair is almost stopped. No file may have been added since the fill."""
         cluster = self.cluster
         dead = cluster.workers(with_backup=False)[-3:]
         pairs = [((a in dead) + (b in dead), chunks) for a, b, chunks in cluster.filled["pairs"]]
-        for pid in [cluster.pid(worker) for worker in dead]:
-            os.kill(pid, signal.SIGKILL)
-        wait_until(lambda: sum(worker["state"] == "dead" for worker in cluster.status()["workers"]) == 3, "the workers are dead")
-        time.sleep(self.settle)
-        status = cluster.status()
+        with cluster.configured("repair\n    bandwidth = 1\n"):
+            for worker in dead:
+                cluster.control("kill", worker)
+            wait_until(lambda: [worker["state"] for worker in cluster.status()["workers"]].count("dead") == 3, "the workers are dead")
+            time.sleep(self.settle)
+            status = cluster.status()
+            cluster.start(*dead)
         surviving = sum(worker["chunks"] for worker in status["workers"] if worker["name"] not in dead)
         repaired = surviving - sum((2 - missing) * chunks for missing, chunks in pairs)
-        lost, short = (sum(chunks for missing, chunks in pairs if missing == count) for count in (2, 1))
-        self.note("lost", abs(status["chunks_lost"] - lost), f"({status['chunks_lost']} reported, {lost} true)")
-        reported = status["chunks_under_replicated"]
-        self.note("short", abs(reported - short + repaired), f"({reported} reported, {short - repaired} true)")
-        cluster.start(*dead)
-        cluster.wait_until_healthy()
+        lost = sum(chunks for missing, chunks in pairs if missing == 2)
+        short = sum(chunks for missing, chunks in pairs if missing) - repaired
+        for key, reported, true in ("lost", status["chunks_lost"], lost), ("short", status["chunks_under_replicated"], short):
+            self.note(key, abs(reported - true), f"({reported} reported, {true} true, {repaired} repaired)")
 
     # --- operations with a warm cache ---
 
@@ -215,6 +215,7 @@ class Benchmark:
     def latency(self, key: str, client: Any, lasts: Callable[[], bool]) -> None:
         """Looks up random files while the activity lasts, but for a limited time."""
         times: list[int] = []
+        client.stat("/")  # the client may have to reconnect
         end = time.monotonic() + self.seconds
         while not times or (time.monotonic() < end and lasts()):
             pause = time.monotonic() + 0.1
@@ -243,7 +244,6 @@ class Benchmark:
         saved = record.read_bytes()
         record.unlink()
         cluster.start("b1")
-        client.stat("/")
         wait_until(lambda: cluster.logged("b1", "check_started") > started, "the check has started")
         self.latency("check", client, lambda: cluster.logged("b1", "check_finished") == finished)
         cluster.control("stop", "b1")

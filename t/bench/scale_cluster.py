@@ -94,6 +94,22 @@ class Cluster:
         if self.cgroup:
             (self.cgroup / "cgroup.procs").write_text(str(self.pid("b1")))
 
+    @contextlib.contextmanager
+    def configured(self, section: str) -> Iterator[None]:
+        """Runs the broker with an additional section in cluster.cfg."""
+        config = self.directory / "cluster.cfg"
+        original = config.read_text()
+
+        def restart_with(text: str) -> None:
+            self.control("stop", "b1")
+            config.write_text(text)
+            self.start("b1")
+            self.wait_until_healthy()
+
+        restart_with(f"{original}\n{section}")
+        yield
+        restart_with(original)
+
     def pid(self, node: str) -> int:
         return int(re.findall(r"^pid (\d+)", (self.directory / f"run/{node}.ready").read_text(), re.M)[0])
 
