@@ -13,8 +13,8 @@ enum internal_event_kind {
     INTERNAL_CHANGE, /* WORKER reported a CHANGE of KEY, which is now applied */
     INTERNAL_CHUNK,  /* the replicas of KEY must be counted again */
     INTERNAL_STUCK,  /* no further replica of KEY can be created for now */
-    /* WORKER left the state BEFORE, gained or lost its eligibility for new chunks or
-     * its space for repair, became synced, or began or ceased to be awaited. */
+    /* WORKER left the state BEFORE, gained or lost its eligibility for new chunks,
+     * became synced, or began or ceased to be awaited. */
     INTERNAL_WORKER,
 };
 

@@ -116,8 +116,12 @@ static void count_copy (core_t *core, const core_chunk_t *chunk, uint32_t worker
 {
     unknown_t *self = core->unknown;
     unknown_count_t *count = count_of (self, worker);
+    const worker_t *holder = members_find (core, worker);
 
     count->future += is_future (core, birth);
+    /* The table may lack the last deletions of a worker that died before this term. */
+    if (holder && !holder->synced_in_term)
+        return;
     count->unexplained += is_unknown (core, chunk, birth) && birth > self->accepted &&
                           chunk->key.domain != TEST_CHUNK_DOMAIN;
 }

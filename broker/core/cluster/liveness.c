@@ -295,6 +295,4 @@ void members_heartbeat (core_t *core, const event_t *event)
     mark_seen (core, worker);
     note_stop (core, worker, beat->away_ns > 0);
     members_set_condition (core, worker, beat->condition);
-    if (members_update_fill (core, worker))
-        members_notify (core, worker, worker->state);
 }

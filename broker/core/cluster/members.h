@@ -79,7 +79,6 @@ typedef struct worker {
     /* The state of repair, rebalancing and reclaim. */
     bool drops_skipped;   /* drop orders wait for this worker to return */
     bool reclaim_skipped; /* so do chunks that are marked for deletion */
-    bool at_fill_limit;   /* it had no space for repair at its last heartbeat */
     uint64_t deleted_at;  /* when it last reported a deletion; 0: never */
     struct repair_view {
         int state;

@@ -48,10 +48,8 @@ void members_set_timer (core_t *core, worker_t *worker);
 void members_send_probe (core_t *core, worker_t *worker);
 /* Updates the eligibility of WORKER for new chunks, and returns whether it changed. */
 bool members_update_eligible (core_t *core, worker_t *worker);
-/* These update the fields `awaited` and `at_fill_limit` of WORKER, and return whether
- * the field changed. */
+/* Updates whether repair waits for WORKER, and returns whether that changed. */
 bool members_update_awaited (core_t *core, worker_t *worker);
-bool members_update_fill (core_t *core, worker_t *worker);
 /* Returns the time at which the wait for WORKER must be checked, or UINT64_MAX. */
 uint64_t worker_wait_check (const core_t *core, const worker_t *worker);
 /* Returns whether WORKER has the spare space for new chunks with USED bytes in use. */

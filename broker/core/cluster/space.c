@@ -73,17 +73,6 @@ uint64_t worker_repair_space (const core_t *core, const worker_t *worker)
     return space_below (core, worker, core->config.max_fill_percent);
 }
 
-bool members_update_fill (core_t *core, worker_t *worker)
-{
-    const bool before = worker->at_fill_limit;
-    const uint64_t limit =
-        excess (share (worker, core->config.max_fill_percent), spare (worker));
-
-    worker->at_fill_limit =
-        worker->beat.used > limit && worker_stored (core, worker) > limit;
-    return worker->at_fill_limit != before;
-}
-
 uint32_t members_freeing (const core_t *core, uint64_t length)
 {
     const members_t *self = core->members;
