@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "broker/journal/snapshot/copier.h"
@@ -22,6 +23,11 @@
 #define POLL_MS 5000
 #define COPY_MS 2000 /* how long the request that starts a copy waits for it */
 
+/* While the broker serves lookups, a piece holds the bytes that BUSY_RATE allows since
+ * the previous piece, but at least BUSY_PIECE. */
+#define BUSY_PIECE (64 * KIB)
+#define BUSY_RATE  (32 * MIB) /* per second */
+
 typedef struct backups {
     storage_t *storage;
     mailbox_t *in;
@@ -30,6 +36,9 @@ typedef struct backups {
     atomic_bool has_copy; /* a copy exists or is being made */
     uint64_t copy_from;   /* the copy that is being made has at least this index */
     uint64_t measured_at;
+    uint64_t piece_at;       /* when the last piece of a copy was read */
+    uint64_t n_jobs;         /* the storage thread's count of jobs at the last Backup */
+    atomic_bool busy;        /* other jobs have arrived between the last two Backups */
     arena_t *key_arena;      /* holds KEY */
     Dfs__KeyGeneration *key; /* SECRET in its wrapped forms; NULL: no encryption */
     uint8_t secret[SECRET_LEN];
@@ -109,6 +118,18 @@ static bool log_continues (const backups_t *self, uint64_t last)
                DFS_ENOENT;
 }
 
+/* One thread encrypts all messages to clients, so a lookup waits for the piece before
+ * it. A distant receiver asks rarely, and still gets large pieces. */
+static size_t piece_size (backups_t *self)
+{
+    const uint64_t now = clock_mono (), elapsed = MIN (now - self->piece_at, SEC);
+
+    self->piece_at = now;
+    if (!atomic_load (&self->busy))
+        return BACKUP_PIECE;
+    return MAX (BUSY_PIECE, MIN (elapsed * BUSY_RATE / SEC, BACKUP_PIECE));
+}
+
 static int serve_state (backups_t *self, const job_t *job, Dfs__BackupReply *reply,
                         dfs_error_t *err)
 {
@@ -133,8 +154,8 @@ static int serve_state (backups_t *self, const job_t *job, Dfs__BackupReply *rep
     if (reply->offset > copy->size)
         return fail (err, DFS_EPROTO,
                      "invalid Backup request: the offset is out of range");
-    uint64_t left = copy->size - reply->offset;
-    reply->piece.len = left < BACKUP_PIECE ? (size_t)left : BACKUP_PIECE;
+    const size_t most = piece_size (self);
+    reply->piece.len = (size_t)MIN (copy->size - reply->offset, most);
     reply->piece.data = arena_need (arena, reply->piece.len);
     message_set (reply, copy, copy->token);
     reply->index = copy->index;
@@ -294,6 +315,8 @@ void backups_push (backups_t *self, job_t *job)
 {
     namespace_t *ns = self->storage->tables.ns;
 
+    atomic_store (&self->busy, self->storage->n_jobs > self->n_jobs + 1);
+    self->n_jobs = self->storage->n_jobs;
     job->index = namespace_applied (ns);
     job->retain = namespace_durable (ns);
     mailbox_push (self->in, job);

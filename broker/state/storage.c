@@ -180,6 +180,7 @@ static void do_job (storage_t *self, job_t *job)
     bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
     bool known = storage_reader_knows (self, job);
 
+    self->n_jobs++;
     if (job->lost) { /* it is back from the reader */
         mailbox_push (lookup_lost_confirm (&self->tables, job) ? self->config.out : self->in,
                       job);

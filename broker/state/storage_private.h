@@ -46,6 +46,7 @@ struct storage {
     pthread_t thread;
     pthread_t reader_thread;
     struct backups *backups;
+    uint64_t n_jobs; /* lookups, listings and Backup requests since the start */
     bool running;
     bool reading;
     atomic_uint listings; /* and histories that the reader has not read yet */
