@@ -109,6 +109,11 @@ static int add_node (zpl_t *self, int line, const char *name, const char *value,
                      int level, open_nodes_t *open, dfs_error_t *err)
 {
     const zpl_node_t *twin = zpl_child (open->node[level], name);
+    /* A setting that is repeated with the same value is not ambiguous. */
+    if (twin && value && *value && twin->value && strcmp (value, twin->value) == 0) {
+        open->depth = level - 1;
+        return 0;
+    }
     if (twin)
         return zpl_fail (self, line, err, "duplicate '%s' (first defined on line %d)",
                          name, twin->line);

@@ -315,6 +315,9 @@ static void unknown_and_duplicate_keys_have_a_line (void **state)
     load_bad (HEAD "policy = 3\n" B1 W1, 3, "cannot have a value");
     load_bad (HEAD "policy\n    history = 1h\n    history = 2h\n" B1 W1, 5,
               "duplicate 'history' (first defined on line 4)");
+    cluster_t *c = load_good (HEAD "policy\n    replicas = 1\n    replicas = 1\n" B1 W1 W2);
+    assert_int_equal (c->replicas, 1);
+    cluster_destroy (&c);
     load_bad (HEAD B1 W1 B1, 11, "duplicate 'brokers'");
     load_bad (HEAD B1 W1 "    w1\n        data = x\n", 11, "duplicate 'w1'");
     load_bad (HEAD B1 "workers\n    b1\n        data = x\n", 8,
