@@ -41,6 +41,7 @@ enum mail_kind {
     MAIL_PROBE,     /* reactor → prober → reactor */
     MAIL_RELOAD,    /* main → reactor */
     MAIL_INSTALL,   /* journal → storage */
+    MAIL_WAKE,      /* reactor → storage: a lookup waits in its own mailbox */
     MAIL_STOP,      /* to a thread: end */
 };
 

@@ -312,6 +312,9 @@ static bool do_mail (storage_t *self, mail_t *mail)
         waits (self);
         storage_do_install (self, (mail_install_t *)mail);
         break;
+    case MAIL_WAKE:
+        mail_free (mail);
+        break;
     case MAIL_CHECKED:
         selfcheck_step (self->selfcheck);
         mail_free (mail);
@@ -377,7 +380,11 @@ static void *storage_main (void *arg)
         waits (self);
         mail_t *mail = mailbox_wait (self->in, waits_for_idle (self) ? 0 : wait);
         for (; mail != NULL; mail = going ? mailbox_pop (self->in) : NULL) {
+            mail_t *lookup = mailbox_pop (self->lookups);
+
             storage_begins (self);
+            if (lookup)
+                do_mail (self, lookup);
             going = do_mail (self, mail);
             steps_tell (self);
             storage_commit_if_due (self);
@@ -418,6 +425,7 @@ storage_t *storage_open (const storage_config_t *config, dfs_error_t *err)
     self->actions = actions_new ();
     self->clock.now = config->core.now;
     self->in = mailbox_new ();
+    self->lookups = mailbox_new ();
     self->reader_in = mailbox_new ();
     sem_init (&self->opened, 0, 0);
     pthread_mutex_init (&self->swap, NULL);
@@ -441,6 +449,12 @@ void storage_push (storage_t *self, mail_t *mail)
     mailbox_push (self->in, mail);
 }
 
+void storage_push_lookup (storage_t *self, job_t *job)
+{
+    mailbox_push (self->lookups, job);
+    mailbox_push (self->in, mail_new (MAIL_WAKE, sizeof (mail_t)));
+}
+
 void storage_hurry (storage_t *self)
 {
     atomic_store (&self->stopping, true);
@@ -460,6 +474,7 @@ void storage_close (storage_t **self_p)
     }
     backups_destroy (&self->backups);
     mailbox_destroy (&self->in, mail_free);
+    mailbox_destroy (&self->lookups, mail_free);
     mailbox_destroy (&self->reader_in, mail_free);
     storage_let_go (self);
     if (self->first)

@@ -60,6 +60,9 @@ uint64_t storage_growth (size_t len);
 uint64_t storage_window (const storage_t *self);
 /* Any thread; takes the mail. */
 void storage_push (storage_t *self, mail_t *mail);
+/* Like storage_push, but JOB overtakes other mail, such as the reports of a repair. It
+ * must not depend on the core, or on entries that are not applied yet. */
+void storage_push_lookup (storage_t *self, job_t *job);
 /* For the journal, on threads that may wait. Copies the namespace as it is on disk, of
  * *INDEX, to the file PATH; puts the file PATH, of INDEX, in its place (DFS_EDAMAGED
  * when it is not of INDEX or of another cluster). */

@@ -42,6 +42,7 @@ struct storage {
     storage_config_t config;
     namespace_reader_t *reader;
     mailbox_t *in;
+    mailbox_t *lookups; /* one is answered before each mail of IN */
     mailbox_t *reader_in;
     pthread_t thread;
     pthread_t reader_thread;

@@ -73,7 +73,11 @@ void reads_submit (links_t *links, job_t *job)
         return;
     job->refs++;
     job->log_time = links_log_time (links);
-    storage_push (links->storage, &job->head);
+    if (job->env->body_case == DFS__ENVELOPE__BODY_STAT ||
+        (job->env->body_case == DFS__ENVELOPE__BODY_OPEN && !job->env->open->prefetch))
+        storage_push_lookup (links->storage, job);
+    else
+        storage_push (links->storage, &job->head);
 }
 
 void reads_request_totals (links_t *links, job_t *job, uint32_t worker)

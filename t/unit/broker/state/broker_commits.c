@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests when the storage thread commits, and when it runs the daily check. */
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -29,9 +30,24 @@ static void failed (const dfs_error_t *err, void *arg)
     fail_msg ("%s", err->text);
 }
 
+/* The next commit takes a count of CLOSED, posts REACHED, and waits for OPENED. */
+static sem_t gate_closed, gate_reached, gate_opened;
+
+static int pass_gate (void *arg, dfs_error_t *err)
+{
+    (void)arg;
+    (void)err;
+    if (sem_trywait (&gate_closed) == 0) {
+        sem_post (&gate_reached);
+        sem_wait (&gate_opened);
+    }
+    return DFS_OK;
+}
+
 static void start (rig_t *self)
 {
-    storage_config_t config = {.dir = self->fx->dir, .failed = failed};
+    storage_config_t config = {
+        .dir = self->fx->dir, .failed = failed, .before_commit = pass_gate};
     dfs_error_t err;
 
     memcpy (config.cluster_id, "cluster-identity", sizeof config.cluster_id);
@@ -242,6 +258,37 @@ static void a_check_continues_after_a_restart (void **state)
     toggle_damage (self);
 }
 
+static void a_lookup_overtakes_other_mail (void **state)
+{
+    rig_t *self = *state;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Stat body = DFS__STAT__INIT;
+    ProtobufCBinaryData path;
+    job_t *job = job_new ();
+    char name[32];
+
+    start (self);
+    sem_post (&gate_closed);
+    make_directory (self, "/0");
+    sem_wait (&gate_reached);
+    for (int i = 0; i < 10; i++)
+        make_directory (self, "/0");
+    snprintf (name, sizeof name, "/0/new-%u", (unsigned)self->index);
+    ns_text (&path, name);
+    body.paths = &path;
+    body.n_paths = 1;
+    env.body_case = DFS__ENVELOPE__BODY_STAT;
+    env.stat = &body;
+    job->env = &env;
+    dfs__envelope__init (&job->answer);
+    storage_push_lookup (self->storage, job);
+    sem_post (&gate_opened);
+    assert_ptr_equal (receive (self, MAIL_JOB), job);
+    assert_code (job->answer.stat_reply->results[0]->code, DFS_ENOENT);
+    mail_free (job);
+    stop (self);
+}
+
 static void the_limit_follows_the_disk (void **state)
 {
     (void)state;
@@ -262,9 +309,13 @@ int main (void)
         TEST (only_a_changed_directory_forces_a_commit),
         TEST (a_restart_neither_repeats_a_check_nor_forgets_damage),
         TEST (a_check_continues_after_a_restart),
+        TEST (a_lookup_overtakes_other_mail),
         cmocka_unit_test (the_limit_follows_the_disk),
     };
 
+    sem_init (&gate_closed, 0, 0);
+    sem_init (&gate_reached, 0, 0);
+    sem_init (&gate_opened, 0, 0);
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("commits and checks", tests, NULL, NULL);
 }
