@@ -18,7 +18,7 @@ nothing_is_copied () {
         ! wait_at_most 2 count_is chunks_under_replicated 0 && live_replicas "$before"
 }
 below_limit () {
-    dfs-client status --json >status.json || return 1
+    dfs-client status --json >status.json
     for w; do
         used=$(json workers.$w.bytes_live status.json) && free=$(json workers.$w.bytes_free status.json) &&
             test $((used * 100 / (used + free))) -le 90 || return 1

@@ -38,6 +38,7 @@ void repair_end_order (core_t *core, repair_order_t *order)
     if (target) {
         target->copying_to--;
         target->copying_bytes -= order->credit;
+        target->copied += order->credit;
         credit_release (target, order->credit);
     }
     map_remove (core->copying, order->id);

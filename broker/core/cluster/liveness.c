@@ -283,7 +283,7 @@ void members_heartbeat (core_t *core, const event_t *event)
     worker->has_beat = true;
     if (worker_serving_reads (worker))
         worker->read_at = core->now;
-    worker->ordered = 0;
+    worker->ordered = worker->copied = 0;
     for (size_t i = 0; i < beat->n_stores && beat->stores; i++) {
         const core_store_t *reported = &beat->stores[i];
         store_state_t *store =

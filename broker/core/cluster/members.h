@@ -76,6 +76,8 @@ typedef struct worker {
     uint64_t granted;
     /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
+    /* The credit of the repair orders to it that have ended since then. */
+    uint64_t copied;
     /* The state of repair, rebalancing and reclaim. */
     bool drops_skipped;   /* drop orders wait for this worker to return */
     bool reclaim_skipped; /* so do chunks that are marked for deletion */

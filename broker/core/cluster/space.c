@@ -8,6 +8,8 @@
 #define SPARE_PART     64         /* of the capacity, if that is less */
 #define PADDING        (4 * KIB)  /* the most that a volume adds to a record */
 #define UNREPORTED_MAX (8 * GIB)  /* that may arrive between two heartbeats */
+/* Less than the 5% below which a worker shortens its quarantine. */
+#define HEADROOM_PERCENT 4
 /* A nearly full worker frees a quarantined replica after one minute. */
 #define QUARANTINE_WAIT (75 * SEC)
 
@@ -52,20 +54,30 @@ static uint64_t share (const worker_t *worker, uint32_t percent)
 static uint64_t space_below (const core_t *core, const worker_t *worker,
                              uint32_t percent)
 {
-    const uint64_t available = worker_free_space (worker);
-    const uint64_t below = excess (share (worker, percent),
-                                   worker_stored (core, worker) + worker->granted);
+    return excess (share (worker, percent),
+                   worker_stored (core, worker) + worker->granted);
+}
 
-    return percent < 100 && below < available ? below : available;
+/* The quarantine does not count toward the limit, but writes cannot use its space. Some
+ * real space therefore stays free too. */
+static uint64_t headroom (const worker_t *worker, uint32_t percent)
+{
+    const uint64_t half = share (worker, 100 - percent) / 2;
+
+    return half < share (worker, HEADROOM_PERCENT) ? half
+                                                   : share (worker, HEADROOM_PERCENT);
 }
 
 bool worker_fits_below (const core_t *core, const worker_t *worker, uint64_t bytes,
                         uint32_t percent)
 {
     /* Far below the limit, the last heartbeat is exact enough, and is cheaper. */
-    return worker->beat.used + worker->granted + bytes + UNREPORTED_MAX <
-               share (worker, percent) ||
-           bytes <= space_below (core, worker, percent);
+    if (worker->beat.used + worker->granted + bytes + UNREPORTED_MAX <
+        share (worker, percent))
+        return true;
+    return worker->copied + bytes + headroom (worker, percent) <=
+               worker_free_space (worker) &&
+           (percent == 100 || bytes <= space_below (core, worker, percent));
 }
 
 uint64_t worker_repair_space (const core_t *core, const worker_t *worker)

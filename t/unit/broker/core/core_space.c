@@ -35,6 +35,22 @@ static void test_repair_leaves_space (void **state)
     cluster_free (&c);
 }
 
+/* Writes cannot use the space of the quarantine until the worker has freed it. */
+static void test_quarantine_leaves_space (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    make (&c, 0, 50 * GIB);
+    c.used[2] = 97 * GIB;
+    cluster_pass (&c, 8 * SEC, ALL & ~W (3));
+    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 0);
+    c.used[2] = 95 * GIB;
+    cluster_pass (&c, 11 * SEC, ALL & ~W (3));
+    assert_true (cluster_count (&c, ACTION_REPLICATE) > 0);
+    cluster_free (&c);
+}
+
 static void test_setting (void **state)
 {
     cluster_core_t c;
@@ -104,6 +120,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_repair_leaves_space),
+        cmocka_unit_test (test_quarantine_leaves_space),
         cmocka_unit_test (test_setting),
         cmocka_unit_test (test_drain),
         cmocka_unit_test (test_failing_disk),
