@@ -156,11 +156,16 @@ static void add_replica (fill_t *self, worker_t *worker, const copykey_t *key,
     const location_report_t report = {
         .birth = birth, .length = FILE_BYTES, .stored = FILE_BYTES};
     uint32_t crc;
+    int rc;
 
     digest_blocks (data, FILE_BYTES, &crc);
     wait_for_puts (self, PUTS_IN_FLIGHT);
     atomic_fetch_add (&self->in_flight, 1);
-    check (self, store_put (worker->store, &replica, data, &crc, 1, &self->err));
+    /* A store refuses writes while a sync of its disk takes seconds. */
+    while ((rc = store_put (worker->store, &replica, data, &crc, 1, &self->err)) ==
+           DFS_ETIMEOUT)
+        nanosleep (&(struct timespec){.tv_nsec = 100 * MS}, NULL);
+    check (self, rc);
     check (self, locations_change (self->tables.locations, worker->id, worker->disk.id,
                                    worker->disk.incarnation, ++worker->disk.last_seq,
                                    DFS__LOCATION_KIND__LOCATION_STORED, key, &report,
