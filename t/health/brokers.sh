@@ -37,7 +37,7 @@ clock_ahead () { # SECONDS
 # rotating_disk BROKER: starts three brokers. This one has a rotating disk, and its own cgroup.
 rotating_disk () {
     kernel_says "/sys/dev/block/$(stat -c %Hd:%Ld .)/queue/rotational" 1 && kernel_says /proc/self/cgroup 0::/system.slice/dfs &&
-        three_brokers && OTHERHOST=$PWD/kernel preload otherhost dfs-cluster restart c "$1" && lead b1
+        cluster --brokers 3 --workers 2 && OTHERHOST=$PWD/kernel preload otherhost dfs-cluster restart c "$1" && lead b1
 }
 kernel_says () { # FILE TEXT
     mkdir -p "kernel${1%/*}" && echo "$2" >"kernel$1"
