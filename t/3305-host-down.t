@@ -20,7 +20,7 @@ nothing_is_copied () {
 below_limit () {
     dfs-client status --json >status.json
     for w; do
-        used=$(json workers.$w.bytes_live status.json) && free=$(json workers.$w.bytes_free status.json) &&
+        used=$(json "workers.$w.bytes_live" status.json) && free=$(json "workers.$w.bytes_free" status.json) &&
             test $((used * 100 / (used + free))) -le 90 || return 1
     done
 }
