@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/statvfs.h>
 
 #include "broker/journal/engine/log_retention.h"
 #include "common/units.h"
@@ -83,6 +84,31 @@ static void the_limit_grows_with_the_state_and_a_released_log_shrinks (void **st
     TRIO_UNTIL (trio_stats (0).first_index == 500 - TRAILING + 1);
     journal_pin (journal, UINT64_MAX); /* no new entry follows */
     TRIO_UNTIL (trio_stats (0).first_index > 2900);
+    trio_destroy ();
+}
+
+static uint64_t free_bytes = GIB;
+
+/* Replaces the function of the C library. */
+int statvfs (const char *restrict path, struct statvfs *restrict out)
+{
+    (void)path;
+    *out = (struct statvfs){.f_frsize = 1, .f_bavail = free_bytes};
+    return 0;
+}
+
+static void the_log_leaves_half_of_its_space_free (void **state)
+{
+    (void)state;
+    start (1, 0);
+    journal_t *journal = trio.nodes[0].journal;
+    journal_pin (journal, 0);
+    commit (0, 3000);
+    free_bytes = 0;
+    journal_measure (journal, 0);
+    free_bytes = GIB;
+    TRIO_UNTIL (trio_stats (0).first_index > 1);
+    assert_in_range (trio_stats (0).first_index, 1300, 2100);
     trio_destroy ();
 }
 
@@ -178,6 +204,7 @@ int main (void)
         cmocka_unit_test (the_slowest_backup_counts_until_it_expires),
         cmocka_unit_test (a_backup_delays_trimming_up_to_the_size_limit),
         cmocka_unit_test (the_limit_grows_with_the_state_and_a_released_log_shrinks),
+        cmocka_unit_test (the_log_leaves_half_of_its_space_free),
         cmocka_unit_test (an_absent_follower_needs_no_copy),
         cmocka_unit_test (a_new_broker_needs_one_copy_however_slow),
         cmocka_unit_test (damage_in_the_retained_log_costs_a_copy),
