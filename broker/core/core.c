@@ -341,6 +341,7 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
     if (worker_live (worker) && worker->synced)
         grants_check_worker (core, worker, false);
     damage_worker_changed (core, worker, before);
+    backlog_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);
     reclaim_worker_changed (core, worker);
     convert_worker_changed (core, worker);

@@ -20,8 +20,9 @@
 
 #define RETRY_DELAY (1 * SEC)
 #define STALL_LIMIT (10 * SEC) /* then groups without progress make way for others */
-#define ROUND_DELAY (60 * SEC) /* before chunks that were left behind are tried again  \
-                                */
+#define ROUND_DELAY                                                                    \
+    (60 * SEC) /* before chunks that were left behind are tried again                  \
+                */
 
 /* The position of a round in one group. */
 typedef struct backlog_cursor {
@@ -35,6 +36,7 @@ typedef struct backlog {
     copykey_t *checks;
     size_t n_checks;
     size_t cap_checks;
+    bool claims_due; /* the chunks of running uploads need a check */
     /* The running round. */
     uint32_t urgencies; /* a bit for each urgency that is left; the lowest is served */
     uint32_t after;     /* the last group that was examined for this urgency */
@@ -77,6 +79,12 @@ static bool admits (const core_t *core, enum urgency urgency)
 
 /* --- single chunks --- */
 
+static void add_check (backlog_t *self, const copykey_t *key)
+{
+    ARRAY_GROW (self->checks, self->cap_checks, self->n_checks);
+    self->checks[self->n_checks++] = *key;
+}
+
 void backlog_check (core_t *core, const copykey_t *key)
 {
     backlog_t *self = core->backlog;
@@ -85,8 +93,27 @@ void backlog_check (core_t *core, const copykey_t *key)
         self->skipped = true;
         return;
     }
-    ARRAY_GROW (self->checks, self->cap_checks, self->n_checks);
-    self->checks[self->n_checks++] = *key;
+    add_check (self, key);
+}
+
+void backlog_worker_changed (core_t *core, const worker_t *worker, int before)
+{
+    core->backlog->claims_due |= worker->state != before
+                                     ? !worker_uncertain (worker)
+                                     : worker->synced != worker->repair_view.synced;
+}
+
+/* No file refers to the chunks of a running upload yet, so their groups need nothing.
+ * Their clients rely on the promised replicas, and may be unable to send them again. */
+static void check_claims (core_t *core)
+{
+    const chunk_t *chunk;
+    size_t cursor = 0;
+
+    core->backlog->claims_due = false;
+    while ((chunk = map_next (core->chunks, &cursor)))
+        if (chunk->claim.promised + chunk->claim.waited > 0)
+            add_check (core->backlog, &chunk->key);
 }
 
 void backlog_committed (core_t *core, const event_t *event)
@@ -357,6 +384,8 @@ void backlog_flush (core_t *core)
 
     if (!core->leader)
         return;
+    if (self->claims_due && self->n_checks < CHECKS_MAX)
+        check_claims (core);
     if (self->n_checks > 0)
         run_checks (core);
     /* A step goes on with the next urgency when it has completed one. */

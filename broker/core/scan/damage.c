@@ -17,7 +17,7 @@
 
 /* The pause before a pass that is not urgent. It grows with the number of groups. */
 #define PAUSE_MIN       (100 * MS)
-#define PAUSE_PER_GROUP (MS / 20)
+#define PAUSE_PER_GROUP (MS / 50)
 
 #define LOST_GROUPS 4096
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The counts of damage are exact, and an event reads only the chunks that it affects. */
+/* The counts of damage are exact, and an event reads only the chunks that it affects.
+ */
 #include "t/lib/core_health.h"
 #include "t/unit/broker/core/core_cluster.h"
 
@@ -153,6 +154,24 @@ static void a_recount_of_the_table_is_not_healthy (void **state)
     cluster_free (&c);
 }
 
+/* The client of a stream cannot send a chunk again once it was reported as durable. */
+static void uncommitted_chunks_are_repaired (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    const grant_t grant = cluster_put (&c, 1, 1000)->grant;
+
+    cluster_change (&c, grant.targets[0], CHANGE_STORED, 1, 1000);
+    cluster_change (&c, grant.targets[1], CHANGE_STORED, 1, 1000);
+    assert_int_equal (cluster_count (&c, ACTION_DURABLE), 1);
+    cluster_pass (&c, 3 * SEC, without (grant.targets[0]));
+    assert_int_equal (cluster_want (&c, ACTION_REPLICATE)->u.replicate.worker,
+                      grant.targets[1]);
+    cluster_free (&c);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -161,6 +180,7 @@ int main (void)
         cmocka_unit_test (lost_chunks_need_no_job),
         cmocka_unit_test (every_survivor_is_a_source),
         cmocka_unit_test (blocked_groups_are_not_read),
+        cmocka_unit_test (uncommitted_chunks_are_repaired),
         cmocka_unit_test (a_recount_of_the_table_is_not_healthy),
     };
 
