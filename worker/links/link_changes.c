@@ -11,7 +11,7 @@
 #define ASK_PATIENCE (2 * SEC)
 #define RETRY_NS     (200 * MS)
 #define FOLLOWER_NS  (50 * MS) /* between reports to a follower */
-enum { UNACKED_MAX = 64 * SEQUENCE_PAGE };
+enum { LAG_MAX = 64 * SEQUENCE_PAGE }; /* changes that a current broker may lack */
 
 void link_add_change (broker_link_t *self, const note_t *note)
 {
@@ -128,6 +128,9 @@ void changes_welcome (broker_link_t *self, peer_t *peer, Dfs__StoreMark *const *
             known = false;
             store_outdated (self->config.store);
         }
+        /* An inventory is in key order, so an empty table takes it much faster. */
+        if (seq == 0 && last_change (self, disk) > LAG_MAX)
+            known = false;
         position_start (position, known, seq, self->now);
         position_window (position, pages);
         log_info ("changes_start", "peer=%s disk=%zu from=%" PRIu64 " listing=%d",
@@ -148,7 +151,7 @@ bool changes_current (const broker_link_t *self, const peer_t *peer)
 
         if (self->disks[disk].usable && p->state != POSITION_OFF &&
             (p->state == POSITION_LISTING ||
-             p->acked + UNACKED_MAX < last_change (self, disk)))
+             p->acked + LAG_MAX < last_change (self, disk)))
             return false;
     }
     return peer->welcomed;
@@ -321,7 +324,7 @@ static void feed (broker_link_t *self, peer_t *peer, size_t disk)
         (last - position->next < SEQUENCE_PAGE && holds_back (self, peer, position)))
         return;
     position->report_at = self->now + FOLLOWER_NS;
-    while (position->next <= last && position->next - position->acked < UNACKED_MAX) {
+    while (position->next <= last && position_may_send (position)) {
         store_change_t changes[SEQUENCE_PAGE];
         size_t n =
             recent_get (self->recent[disk], position->next, changes, SEQUENCE_PAGE);

@@ -5,6 +5,8 @@
 
 #include "worker/links/sequence.h"
 
+#define BACKOFF_MAX 4 /* doublings of the timeout */
+
 /* A ring: change SEQ lies at SEQ % SEQUENCE_RECENT. */
 struct recent {
     uint64_t first; /* oldest kept */
@@ -62,6 +64,7 @@ void position_start (position_t *self, bool known, uint64_t seq, uint64_t now)
     *self = (position_t){.state = POSITION_FOLLOWING,
                          .next = seq + 1,
                          .acked = seq,
+                         .sent = seq,
                          .moved = now,
                          .asked_as = asked_as};
     if (!known)
@@ -111,6 +114,7 @@ void position_stop (position_t *self)
 static void go_back (position_t *self, uint64_t now)
 {
     self->next = self->acked + 1;
+    self->resent = self->sent;
     self->moved = now;
     self->asked = false;
     self->asked_as++;
@@ -118,16 +122,21 @@ static void go_back (position_t *self, uint64_t now)
 
 bool position_acked (position_t *self, uint64_t seq, uint64_t now)
 {
-    if (self->state != POSITION_FOLLOWING || seq >= self->next)
+    if (self->state != POSITION_FOLLOWING || seq > self->sent)
         return false;
     if (seq > self->acked) {
         self->acked = seq;
         self->moved = now;
+        self->timeouts = 0;
+        if (self->next <= seq) /* the broker was only slow */
+            self->next = seq + 1;
         return false;
     }
     /* A broker acknowledges what it applied; the same again, or less, means that
-     * something between is missing there. */
-    if (seq + 1 == self->next)
+     * something between is missing there. It also repeats its acknowledgment for each
+     * duplicate, and answering that with more duplicates would never end. */
+    if (seq + 1 == self->next ||
+        (seq == self->acked && self->resent > 0 && seq <= self->resent))
         return false;
     self->acked = seq;
     go_back (self, now);
@@ -136,11 +145,19 @@ bool position_acked (position_t *self, uint64_t seq, uint64_t now)
 
 bool position_late (position_t *self, uint64_t patience, uint64_t now)
 {
+    patience <<= self->timeouts < BACKOFF_MAX ? self->timeouts : BACKOFF_MAX;
     if (self->state != POSITION_FOLLOWING || self->acked + 1 == self->next ||
         now < self->moved + patience)
         return false;
+    self->timeouts++;
     go_back (self, now);
     return true;
+}
+
+/* A broker that does not acknowledge may be busy, so it gets only one message. */
+bool position_may_send (const position_t *self)
+{
+    return self->next - self->acked <= (self->timeouts > 0 ? 1 : SEQUENCE_WINDOW);
 }
 
 void position_sent (position_t *self, size_t n, uint64_t now)
@@ -148,12 +165,14 @@ void position_sent (position_t *self, size_t n, uint64_t now)
     if (self->acked + 1 == self->next)
         self->moved = now;
     self->next += n;
+    if (self->sent < self->next - 1)
+        self->sent = self->next - 1;
 }
 
 void position_listed (position_t *self, uint64_t now)
 {
     self->state = POSITION_FOLLOWING;
     self->next = self->stands + 1;
-    self->acked = self->stands;
+    self->acked = self->sent = self->stands;
     self->moved = now;
 }

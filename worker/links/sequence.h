@@ -12,6 +12,7 @@
 #include "worker/store/store.h"
 
 #define SEQUENCE_PAGE   512  /* changes in a message */
+#define SEQUENCE_WINDOW (8 * SEQUENCE_PAGE) /* changes in flight to one broker */
 #define SEQUENCE_RECENT 8192 /* changes of a disk kept in memory */
 
 /* ---- recent changes of a disk ---- */
@@ -41,6 +42,9 @@ typedef struct position {
     enum position_state state;
     uint64_t next;       /* first change not sent yet */
     uint64_t acked;      /* broker has applied up to here */
+    uint64_t sent;       /* the highest change that was ever sent */
+    uint64_t resent;     /* changes up to here may have been sent twice; 0: none */
+    uint32_t timeouts;   /* consecutive ones without an acknowledgment */
     uint64_t moved;      /* when `acked` last moved, or sending began */
     uint64_t page;       /* LISTING: pages sent */
     uint64_t stands;     /* LISTING: the sequence the inventory stands for */
@@ -70,6 +74,8 @@ bool position_may_list (position_t *self, uint64_t patience, uint64_t now, bool 
 bool position_acked (position_t *self, uint64_t seq, uint64_t now);
 /* True when acknowledgements have stayed away for PATIENCE: `next` went back. */
 bool position_late (position_t *self, uint64_t patience, uint64_t now);
+/* Returns whether the change `next` may be sent before further acknowledgments. */
+bool position_may_send (const position_t *self);
 /* N changes from `next` on were sent. */
 void position_sent (position_t *self, size_t n, uint64_t now);
 /* The inventory is sent: follow from the sequence it stands for. */

@@ -191,6 +191,38 @@ static void position_follows_acknowledgements (void **state)
     assert_int_equal (p.acked, 51);
 }
 
+/* A slow broker acknowledges every message, also a duplicate. */
+static void a_slow_broker_gets_few_duplicates (void **state)
+{
+    enum { CHANGES = 200 * SEQUENCE_PAGE, QUEUE = 4096, BURST = 8 };
+    static uint64_t queue[QUEUE]; /* the first change of each message */
+    size_t head = 0, tail = 0, most = 0;
+    uint64_t applied = 0;
+    position_t p = {0};
+
+    (void)state;
+    position_start (&p, true, 0, 0);
+    for (uint64_t tick = 0; applied < CHANGES; tick++) {
+        const uint64_t now = tick * 100 * MS;
+
+        position_late (&p, SEC, now);
+        while (p.next <= CHANGES && position_may_send (&p)) {
+            assert_true (tail < QUEUE);
+            queue[tail++] = p.next;
+            position_sent (&p, SEQUENCE_PAGE, now);
+        }
+        most = tail - head > most ? tail - head : most;
+        /* It stalls for a minute, and then works in bursts three seconds apart. */
+        if (tick >= 600 && tick % 30 < BURST && head < tail) {
+            assert_true (queue[head] <= applied + 1);
+            applied += queue[head++] == applied + 1 ? SEQUENCE_PAGE : 0;
+            assert_false (position_acked (&p, applied, now));
+        }
+    }
+    assert_in_range (most, 1, 3 * SEQUENCE_WINDOW / SEQUENCE_PAGE);
+    assert_in_range (tail, 200, 3 * 200);
+}
+
 static void unknown_disk_is_listed (void **state)
 {
     (void)state;
@@ -422,6 +454,7 @@ int main (void)
         cmocka_unit_test (keys_that_come_late_get_in),
         cmocka_unit_test (recent_keeps_the_newest),
         cmocka_unit_test (position_follows_acknowledgements),
+        cmocka_unit_test (a_slow_broker_gets_few_duplicates),
         cmocka_unit_test (unknown_disk_is_listed),
         cmocka_unit_test (listing_waits_for_pages),
         cmocka_unit_test (window_lends_and_counts),
