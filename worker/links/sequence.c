@@ -127,9 +127,12 @@ bool position_acked (position_t *self, uint64_t seq, uint64_t now)
     if (seq > self->acked) {
         self->acked = seq;
         self->moved = now;
-        self->timeouts = 0;
-        if (self->next <= seq) /* the broker was only slow */
+        /* After a timeout, the broker was most likely only slow, and has the rest. */
+        if (self->timeouts > 0)
+            self->next = self->sent + 1;
+        else if (self->next <= seq)
             self->next = seq + 1;
+        self->timeouts = 0;
         return false;
     }
     /* A broker acknowledges what it applied; the same again, or less, means that
