@@ -58,7 +58,7 @@ test_expect_success OLD 'after a rollback, release 3 rebuilds its table, which i
     counts_are_right
 '
 
-test_expect_success !OLD 'a cluster stores files' '
+test_have_prereq OLD || test_expect_success 'a cluster stores files' '
     cluster_up c --workers 2 --replicas 2 --inline-max 0 && mkdir many && seq 1000 | split -l 1 -a 4 - many/ &&
     dfs-client put -q -r many /many && counts_are_right
 '
