@@ -64,7 +64,7 @@ enum read_way { READ_CACHED, READ_DIRECT, READ_WAYS };
 /* One round of the scrub: the volumes that are due, and then the audit if it is due. */
 typedef struct scrub_round {
     bool running;
-    position_t limit; /* what was durable when it began */
+    position_t limit; /* the end of the durable data at the start of the round */
     uint32_t volume;  /* it continues with this one, or with the next that exists */
     bool entered;     /* it has decided where VOLUME starts */
     uint32_t records; /* of the next batch that are already verified */

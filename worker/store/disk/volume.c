@@ -368,7 +368,7 @@ int volume_remove (disk_t *self, volume_t *vol, dfs_error_t *err)
 
 /* --- bytes --- */
 
-/* Whole pages: the kernel keeps those of which it is told a part. */
+/* The range is widened to full pages, because the kernel evicts no partial page. */
 void volume_forget_pages (const volume_t *vol, uint64_t offset, uint64_t len)
 {
     uint64_t page = (uint64_t)sysconf (_SC_PAGESIZE);

@@ -86,9 +86,9 @@ static int unpack (const MDB_val *k, const MDB_val *v, store_change_t *change,
     return DFS_OK;
 }
 
-/* A broker acknowledges changes before they are durable in its own table, so only the
- * size limits what is kept. A replay of more changes than replicas would cost more than
- * an inventory. */
+/* A broker acknowledges changes before they are durable in its own table, so only
+ * their number limits their retention. A replay of more changes than replicas would
+ * cost more than an inventory. */
 uint64_t changes_keep_from (uint64_t first, uint64_t next, uint64_t replicas,
                             uint64_t minimum)
 {

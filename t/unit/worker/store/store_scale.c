@@ -89,7 +89,7 @@ static store_scrub_t scrub_of (storetest_t *t)
     return scrub;
 }
 
-/* Verifies what was never verified. */
+/* Scrubs the volumes that have never been verified. */
 static int scrub_new (storetest_t *t, uint64_t budget)
 {
     return store_scrub (t->store, budget, 1, &(dfs_error_t){0});
