@@ -376,16 +376,26 @@ int disk_compact (disk_t *disk, uint64_t budget, unsigned live_percent, uint32_t
     return rc;
 }
 
+/* Returns the number of the first volume that a full compaction leaves alone, so that
+ * what it writes is not compacted again. The `tending` lock is needed because the
+ * background thread may have started a new active volume that is not durable yet. */
+static uint32_t compaction_limit (disk_t *disk, unsigned live_percent)
+{
+    pthread_mutex_lock (&disk->tending);
+    leave_sparse (disk, live_percent);
+    pthread_mutex_lock (&disk->lock);
+    uint32_t below = disk->durable.volume;
+    pthread_mutex_unlock (&disk->lock);
+    pthread_mutex_unlock (&disk->tending);
+    return below;
+}
+
 int disks_compact (store_t *self, unsigned live_percent, dfs_error_t *err)
 {
     for (size_t i = 0; i < self->n; i++) {
         if (!self->disks[i]->usable)
             continue;
-        leave_sparse (self->disks[i], live_percent);
-        /* What this itself writes is not compacted again. */
-        pthread_mutex_lock (&self->disks[i]->lock);
-        uint32_t below = self->disks[i]->durable.volume;
-        pthread_mutex_unlock (&self->disks[i]->lock);
+        uint32_t below = compaction_limit (self->disks[i], live_percent);
         int rc;
         while ((rc = disk_compact (self->disks[i], UINT64_MAX, live_percent, below,
                                    err)) == 1)

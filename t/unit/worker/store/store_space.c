@@ -261,6 +261,57 @@ static void a_sparse_active_volume_is_left (void **state)
     storetest_end (&t);
 }
 
+static int slow_syncs (enum io_op op, int fd, const char *path, const char *path2,
+                       uint64_t offset, uint64_t len, const struct iovec *iov, int n,
+                       void *arg)
+{
+    (void)fd, (void)path, (void)path2, (void)offset, (void)len, (void)iov, (void)n;
+    (void)arg;
+    if (op == IO_FDATASYNC && atomic_load (&hold.on))
+        nanosleep (&(struct timespec){.tv_nsec = 300000000}, NULL);
+    return 0;
+}
+
+static bool first_volume_is_active (disk_t *disk)
+{
+    pthread_mutex_lock (&disk->lock);
+    bool active = disk->active->number == 1;
+    pthread_mutex_unlock (&disk->lock);
+    return active;
+}
+
+/* The background thread has replaced the sparse active volume, and the first batch of
+ * the new volume is not durable yet. A compaction that starts now must still remove the
+ * sparse volume. */
+static void compaction_waits_for_a_volume_change (void **state)
+{
+    (void)state;
+    static const io_hook_t hook = {.before = slow_syncs};
+    enum { N = 100, LEN = 20000 };
+    storetest_t t;
+    dfs_error_t err;
+    io_set_hook (&hook);
+    init (&t);
+    t.config.compact_rate = 1;
+    storetest_open (&t);
+    for (uint64_t i = 0; i < N; i++)
+        storetest_put (&t, i, LEN, 1);
+    storetest_wait_all (&t);
+    for (uint64_t i = 1; i < N; i++)
+        storetest_drop (&t, i, LEN);
+    storetest_wait_changes (&t, GONE, N - 1);
+    atomic_store (&hold.on, true);
+    assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+    while (first_volume_is_active (t.store->disks[0]))
+        pause_a_little ();
+    assert_int_equal (store_compact (t.store, 50, &err), 0);
+    atomic_store (&hold.on, false);
+    assert_true (allocated (&t) < 200 * KIB);
+    assert_int_equal (storetest_check (&t, 0, LEN), 0);
+    storetest_end (&t);
+    io_set_hook (NULL);
+}
+
 /* Notes about copies that stay elsewhere are no reason to move on for ever. */
 static void a_volume_of_notes_is_not_left_again_and_again (void **state)
 {
@@ -393,6 +444,7 @@ int main (void)
         cmocka_unit_test (a_replaced_copy_waits_for_its_readers),
         cmocka_unit_test (twins_of_one_batch_stay_until_another_follows),
         cmocka_unit_test (a_sparse_active_volume_is_left),
+        cmocka_unit_test (compaction_waits_for_a_volume_change),
         cmocka_unit_test (a_volume_of_notes_is_not_left_again_and_again),
         cmocka_unit_test (space_ahead_is_given_back),
         cmocka_unit_test (tiny_chunks_cost_what_they_weigh),
