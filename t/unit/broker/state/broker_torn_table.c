@@ -54,7 +54,8 @@ static void write_damaged (const groups_fixture_t *self, const image_t *image,
         for (size_t i = 0; i < PAGE && (damage == ZEROED || damage == RANDOM); i++)
             page[i] = damage == RANDOM ? (uint8_t)rng_next (rng) : 0;
         if (damage == FLIPPED) /* the records are at the end of a page */
-            page[PAGE - 1 - rng_below (rng, PAGE / 2)] ^= 1 << rng_below (rng, 8);
+            page[PAGE - 1 - rng_below (rng, PAGE / 2)] ^=
+                (uint8_t)(1U << rng_below (rng, 8));
         assert_ok (io_pwrite (fd, page, PAGE, at, NULL));
     }
     close (fd);
