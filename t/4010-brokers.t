@@ -109,6 +109,16 @@ test_expect_success 'with a majority it goes on, and nothing half-done is there'
     dfs-client cat /big >out && cmp big out && for l in led[0-9]*; do "$builddir/t/lib/ledger" check "$C" $l || return 1; done
 '
 
+# The successor is paused while the leader transfers the leadership and exits. It then starts one election after
+# another, each with a new term.
+test_expect_success 'a candidate that cannot win reports the other brokers as down' '
+    first=$(who_leads) && successor=$(who_follows | head -n 1) &&
+    for b in b1 b2 b3; do test $b = "$first" || test $b = "$successor" || dfs-cluster kill c $b KILL || return 1; done &&
+    kill -STOP "$(cluster_pid c "$successor")" && dfs-cluster stop c "$first" &&
+    kill -CONT "$(cluster_pid c "$successor")" && wait_until 30 two_down && grep "no quorum: only 1 of 3" text &&
+    dfs-cluster start c && wait_until 60 health_is ok
+'
+
 test_expect_success 'all stop by themselves, and their namespaces are sound' '
     cluster_down c && for b in b1 b2 b3; do dfs-broker --config "$C" --node $b --fsck || return 1; done
 '

@@ -69,9 +69,10 @@ struct links {
     uint64_t term;
     enum journal_role role;
     char leader[64];
-    uint64_t role_at; /* monotonic: last change of role, term or leader */
-    uint32_t voters;  /* number of Raft voters */
-    bool replicated;  /* cluster.cfg listed other brokers at startup */
+    uint64_t role_at;     /* monotonic: last change of role, term or leader */
+    uint64_t followed_at; /* monotonic: the start, or when it last followed a leader */
+    uint32_t voters;      /* number of Raft voters */
+    bool replicated;      /* cluster.cfg listed other brokers at startup */
 
     /* Conditions that decide whether this broker serves requests. */
     bool leads;       /* the core acts as leader, and the directory is of this term */

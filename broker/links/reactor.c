@@ -86,6 +86,8 @@ static void set_role (links_t *self, enum journal_role role, uint64_t term,
     bool other = role != self->role || term != self->term;
     if (leads)
         state_check_compare_clocks (self); /* what time it is, before it is told */
+    if (!self->role_at || (self->role == JOURNAL_FOLLOWER && self->leader[0]))
+        self->followed_at = self->now;
     if (other || strcmp (self->leader, leader) != 0)
         self->role_at = self->now;
     self->role = role;

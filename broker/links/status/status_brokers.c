@@ -39,8 +39,10 @@ static const char *role_of (const links_t *self, const journal_member_t *m)
     if (m->self)
         return self->role == JOURNAL_LEADER ? "leader" : "follower";
     /* Followers need not exchange messages, so their silence proves nothing. A leader
-     * or a candidate soon receives from every running broker. */
-    if (m->heard_ns > BROKER_DOWN_NS && self->now - self->role_at > BROKER_DOWN_NS &&
+     * or a candidate soon receives from every running broker. A new term does not
+     * restart that wait, because failing elections follow each other faster. */
+    if (m->heard_ns > BROKER_DOWN_NS &&
+        self->now - self->followed_at > BROKER_DOWN_NS &&
         (self->role == JOURNAL_LEADER || !leader))
         return "down";
     return leader && strcmp (leader, m->name) == 0 ? "leader" : "follower";
