@@ -14,7 +14,7 @@
 static uint64_t broker_needs (journal_t *self, const raft_server_info_t *server,
                               uint64_t now)
 {
-    known_t *known = brokers_known (self, server->address);
+    const known_t *known = brokers_known (self, server->address);
     const uint64_t first = raft_driver_first (self->driver);
 
     /* A broker that has come back under another ID has lost its log. */
@@ -24,13 +24,9 @@ static uint64_t broker_needs (journal_t *self, const raft_server_info_t *server,
         return 0; /* its position is not known since the start of this process */
     if (known->last + 1 >= first)
         return known->last;
-    /* The log cannot continue this broker, so it will receive a copy of the namespace
-     * for the current point. Its hellos report that point during the transfer. */
-    if (now > known->heard + ABSENT_MS)
-        known->copy_from = 0;
-    else if (known->copy_from < first)
-        known->copy_from = raft_driver_point (self->driver);
-    return known->copy_from ? known->copy_from : UINT64_MAX;
+    /* The log cannot continue this broker, so it will receive a copy of the namespace.
+     * The entire log is kept until its hellos report the point of that copy. */
+    return now > known->heard + ABSENT_MS ? UINT64_MAX : 0;
 }
 
 static uint64_t brokers_need (journal_t *self, uint64_t now)

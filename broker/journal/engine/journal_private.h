@@ -56,7 +56,6 @@ typedef struct known {
     bool empty;     /* has no log, and no set of brokers */
     bool foreign;   /* has the log of another founding */
     uint64_t last;  /* index of its log */
-    uint64_t copy_from; /* the point when it began to need a snapshot; 0: none */
     uint64_t list;  /* its list of brokers, as a number */
     uint64_t term;
     enum journal_trouble trouble;
