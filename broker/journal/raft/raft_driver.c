@@ -341,6 +341,9 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
     } else if (m->type == RAFT_APPEND_ENTRIES) {
         follow_log (self, &packet);
         receive_entries (self, now, m);
+    } else if (m->type == RAFT_INSTALL_SNAPSHOT &&
+               driver_ignores_snapshot (self, now, &m->install_snapshot)) {
+        rc = DFS_OK;
     } else if (m->type == RAFT_INSTALL_SNAPSHOT) {
         follow_log (self, &packet);
         /* The library keeps, closes or leaks this configuration: it gets its own. */

@@ -55,7 +55,7 @@ typedef struct raft_driver_config {
     unsigned seed;
     unsigned election_ms;  /* 0: 300 */
     unsigned heartbeat_ms; /* 0: 50 */
-    unsigned install_ms;   /* a snapshot is sent again after this; 0: 30000 */
+    unsigned install_ms;   /* a snapshot is sent again after this; 0: 1000 */
     unsigned in_flight;    /* entries to one follower; 0: 1024 */
     size_t flight_bytes;   /* of them, beside the first packet; 0: 32 MiB */
     size_t cache_bytes;    /* of durable entries kept in memory; 0: 16 MiB */

@@ -70,6 +70,8 @@ void raft_driver_installed (raft_driver_t *self, uint64_t now)
     driver_drop_cookies (self, 0, DFS_EUNAVAIL);
     raft_tail_reset (&self->tail, pending.index + 1);
     self->point = pending;
+    self->installed = pending.index;
+    self->late_until = 0;
     self->conf_index = pending.conf_index;
     self->conf_len = pending.conf_len;
     memcpy (self->conf, pending.conf, pending.conf_len);
@@ -85,6 +87,23 @@ void raft_driver_installed (raft_driver_t *self, uint64_t now)
                              &self->failed))
         return;
     driver_step (self, &event, NULL);
+}
+
+/* During an installation, the leader repeats InstallSnapshot with its latest snapshot.
+ * A packet that crosses the follower's confirmation would start a second transfer. A
+ * leader that cannot continue with its log keeps repeating the packet. */
+bool driver_ignores_snapshot (raft_driver_t *self, uint64_t now,
+                              const struct raft_install_snapshot *m)
+{
+    if (!self->installed || self->installed != raft_driver_last (self) ||
+        m->term != self->r.current_term || self->r.state != RAFT_FOLLOWER)
+        return false;
+    if (!self->late_until)
+        self->late_until = now + 2 * (uint64_t)self->config.election_ms;
+    if (now >= self->late_until)
+        return false;
+    self->heard = self->r.election_timer_start = now; /* the leader is alive */
+    return true;
 }
 
 void raft_driver_skip (raft_driver_t *self, uint64_t index)

@@ -76,6 +76,8 @@ struct raft_driver {
     guard_writes_t writes;
     raft_point_t point;   /* last snapshot */
     raft_point_t pending; /* being installed */
+    uint64_t installed;   /* the index of the last snapshot that was installed */
+    uint64_t late_until;  /* see driver_ignores_snapshot; 0: no packet has followed */
     uint64_t conf_index;  /* of the last committed configuration, which is... */
     size_t conf_len;
     uint8_t conf[POINT_CONF_MAX];
@@ -144,6 +146,11 @@ void driver_advance (raft_driver_t *self);
 void driver_drop_cookies (raft_driver_t *self, uint64_t index, int code);
 /* Nothing that was delivered waits to be applied any more, up to INDEX. */
 void driver_forget_handed (raft_driver_t *self, uint64_t index);
+
+/* Returns true if the InstallSnapshot M may have been sent before the leader knew that
+ * this broker has installed an earlier snapshot. */
+bool driver_ignores_snapshot (raft_driver_t *self, uint64_t now,
+                              const struct raft_install_snapshot *m);
 
 void driver_send_message (raft_driver_t *self, const struct raft_message *m);
 /* What RESULT says of the entries on their way to its sender. */

@@ -14,7 +14,7 @@
 
 #define ELECTION_MS  300
 #define HEARTBEAT_MS 50
-#define INSTALL_MS   30000
+#define INSTALL_MS   1000
 #define IN_FLIGHT    1024
 #define FLIGHT_BYTES (32u * 1024 * 1024)
 #define CACHE_BYTES  (16u * 1024 * 1024)
