@@ -22,6 +22,10 @@ static uint64_t broker_needs (journal_t *self, const raft_server_info_t *server,
         return UINT64_MAX;
     if (!known->hello)
         return 0; /* its position is not known since the start of this process */
+    /* A hello includes entries that are not durable yet. After a lost packet, the
+     * leader continues from the last confirmed entry. */
+    if (server->match && server->match + 1 >= first && server->match < known->last)
+        return server->match;
     if (known->last + 1 >= first)
         return known->last;
     /* The log cannot continue this broker, so it will receive a copy of the namespace.

@@ -2,11 +2,15 @@
 /* The log keeps the entries that backups and other brokers need, within limits. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 #include "broker/journal/engine/log_retention.h"
 #include "common/units.h"
@@ -138,6 +142,42 @@ static void an_absent_follower_needs_no_copy (void **state)
     trio_destroy ();
 }
 
+static const char *_Atomic blocked_dir;
+
+/* Replaces the function of the C library. It waits while FD is in blocked_dir. */
+int fdatasync (int fd)
+{
+    char link[64], path[4400] = "";
+
+    snprintf (link, sizeof link, "/proc/self/fd/%d", fd);
+    if (readlink (link, path, sizeof path - 1) < 0)
+        return -1;
+    for (const char *dir; (dir = blocked_dir) && strstr (path, dir);)
+        usleep (5000);
+    return (int)syscall (SYS_fdatasync, fd);
+}
+
+/* The follower reports entries that it has received, but cannot confirm them. */
+static void the_leader_keeps_what_a_slow_disk_has_not_confirmed (void **state)
+{
+    (void)state;
+    start (3, 0);
+    commit (trio_leader (), 200);
+    trio_same (200);
+    const size_t leader = trio_leader (), slow = (leader + 1) % 3;
+    const uint64_t term = trio_stats (leader).term;
+    blocked_dir = trio.nodes[slow].dir;
+    const uint64_t confirmed = trio_stats (leader).last_index;
+    commit (leader, 300);
+    sleep (2); /* for several hellos and rounds of trimming */
+    const journal_stats_t after = trio_stats (leader);
+    blocked_dir = NULL;
+    trio_same (500);
+    trio_destroy ();
+    if (after.role == JOURNAL_LEADER && after.term == term)
+        assert_in_range (after.first_index, 1, confirmed);
+}
+
 /* With DFS_LONG, the copy takes longer than a receiver waits for a silent sender. */
 static void a_new_broker_needs_one_copy_however_slow (void **state)
 {
@@ -206,6 +246,7 @@ int main (void)
         cmocka_unit_test (the_limit_grows_with_the_state_and_a_released_log_shrinks),
         cmocka_unit_test (the_log_leaves_half_of_its_space_free),
         cmocka_unit_test (an_absent_follower_needs_no_copy),
+        cmocka_unit_test (the_leader_keeps_what_a_slow_disk_has_not_confirmed),
         cmocka_unit_test (a_new_broker_needs_one_copy_however_slow),
         cmocka_unit_test (damage_in_the_retained_log_costs_a_copy),
     };
