@@ -231,6 +231,7 @@ static void damage_in_the_retained_log_costs_a_copy (void **state)
         trio_start (broker);
     }
     trio_start (away);
+    trio_commit (1); /* a restarted journal trims only after a report of its owner */
     trio_same (2000);
     assert_true (trio.nodes[away].taken > 0);
     for (size_t i = 0; i < 3; i++)
