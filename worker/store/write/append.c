@@ -13,6 +13,8 @@
 #include "worker/store/write/append.h"
 
 #define ROUNDS_FOR (5 * SEC) /* disks are asked again */
+#define CLASS_WAIT (3 * SEC) /* for a busy disk, before the other class is used */
+#define BUSY        500       /* puts a disk last within its class */
 #define OTHER_CLASS 1000      /* exceeds the fullness of any disk that accepts chunks */
 #define SIBLING     10 /* does so too, but 16 of them are less than OTHER_CLASS */
 
@@ -55,8 +57,10 @@ static int check_present (store_t *self, const store_new_t *what, uint64_t cooki
 
 static double fullness (disk_t *disk)
 {
-    if (disk_answers (disk, NULL) < 0 || !disk_try (disk))
+    if (disk_answers (disk, NULL) < 0)
         return 1e9;
+    if (!disk_try (disk))
+        return BUSY;
     uint64_t capacity = disk_capacity (disk);
     double full = capacity ? (double)disk->used / (double)capacity : 1;
     if (disk_writable (disk, NULL) < 0)
@@ -65,16 +69,20 @@ static double fullness (disk_t *disk)
     return full;
 }
 
+static bool is_preferred (const disk_t *disk, const copykey_t *key)
+{
+    return disk->disk_class == (key->part == 0 ? DISK_SSD : DISK_HDD);
+}
+
 /* Sorts the disks in the order in which they should take KEY. SSDs come first for a
  * replica, and HDDs for a shard. Within a class, the disks with the fewest other
  * shards of the chunk come first, and among those the emptiest. */
 static void order_disks (store_t *self, const copykey_t *key, disk_t **order)
 {
-    int preferred = key->part == 0 ? DISK_SSD : DISK_HDD;
     double full[64];
     for (size_t i = 0; i < self->n; i++) {
         double f = self->n > 1 ? fullness (self->disks[i]) : 0;
-        if (self->disks[i]->disk_class != preferred)
+        if (!is_preferred (self->disks[i], key))
             f += OTHER_CLASS;
         if (key->part && self->n > 1)
             f += SIBLING * shards_on_disk (self, self->disks[i], key);
@@ -164,13 +172,16 @@ store_append_t *disks_begin (store_t *self, const store_new_t *what, uint64_t co
     uint64_t since = clock_mono ();
     bool slow;
     do {
+        bool wait_for_class = false;
         slow = false;
         order_disks (self, &what->key, order);
         for (size_t i = 0; rc < 0 && i < self->n; i++) {
-            if (home && order[i] != home)
+            const bool preferred = is_preferred (order[i], &what->key);
+            if ((home && order[i] != home) || (wait_for_class && !preferred))
                 continue;
             rc = reserve (order[i], append, &mine);
             slow = slow || was_slow (order[i], rc);
+            wait_for_class = slow && preferred && clock_mono () - since < CLASS_WAIT;
         }
     } while (rc < 0 && another_round (self, slow, since));
     if (rc < 0) {

@@ -3,6 +3,7 @@
  * the leader by acknowledging changes. */
 #include <unistd.h>
 
+#include "common/io.h"
 #include "t/unit/worker/store/tier_fixture.h"
 #include "worker/store/maintenance/move.h"
 
@@ -41,6 +42,37 @@ static void replicas_prefer_ssds_and_shards_hdds (void **state)
     large = put_shard (&t, 12, LARGE);
     assert_int_equal (holders_of (&t, &large), ON_SSD); /* the HDD is full */
     storetest_end (&t);
+}
+
+static atomic_bool delays_open;
+
+/* Delays one creation of a volume for longer than the store waits for one attempt. */
+static int delay_open (enum io_op op, int fd, const char *path, const char *path2,
+                       uint64_t offset, uint64_t len, const struct iovec *iov,
+                       int iovcnt, void *arg)
+{
+    (void)fd, (void)path, (void)path2, (void)offset, (void)len;
+    (void)iov, (void)iovcnt, (void)arg;
+    if (op == IO_OPEN && atomic_exchange (&delays_open, false))
+        usleep (600000);
+    return 0;
+}
+
+static void a_briefly_busy_ssd_still_gets_the_replica (void **state)
+{
+    static const io_hook_t hook = {.before = delay_open};
+    storetest_t t;
+
+    (void)state;
+    io_set_hook (&hook);
+    prepare (&t, 10 * MIB);
+    storetest_open (&t);
+    delays_open = true;
+    put_range (&t, 1, 1, LARGE);
+    assert_false (delays_open);
+    assert_int_equal (holders (&t, 1, LARGE), ON_SSD);
+    storetest_end (&t);
+    io_set_hook (NULL);
 }
 
 static void one_class_spreads_and_never_moves (void **state)
@@ -334,6 +366,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (replicas_prefer_ssds_and_shards_hdds),
+        cmocka_unit_test (a_briefly_busy_ssd_still_gets_the_replica),
         cmocka_unit_test (moves_keep_the_shards_of_a_stripe_apart),
         cmocka_unit_test (one_class_spreads_and_never_moves),
         cmocka_unit_test (the_coldest_chunks_move_down),
