@@ -91,6 +91,7 @@ broker_libbroker_a_SOURCES = \
 	broker/state/storage.c broker/state/storage.h broker/state/storage_private.h \
 	broker/state/core_steps.c broker/state/storage_reader.c \
 	broker/state/storage_cache.c broker/state/storage_commit.c \
+	broker/state/storage_jobs.c \
 	broker/state/storage_space.c broker/state/storage_state.c
 broker_libs = broker/libbroker.a broker/libcore.a broker/libnamespace.a $(journal_libs) $(CZMQ_LIBS) $(JANSSON_LIBS)
 

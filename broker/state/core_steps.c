@@ -15,11 +15,19 @@ static void step (storage_t *self, event_t *event)
     self->stepped = true;
 }
 
+/* The namespace does not change during such a step, so lookups can interrupt it. */
+static void step_with_pauses (storage_t *self, event_t *event)
+{
+    self->tables.pausing = self;
+    step (self, event);
+    self->tables.pausing = NULL;
+}
+
 void steps_idle (storage_t *self)
 {
     event_t event = {.type = EVENT_IDLE};
 
-    step (self, &event);
+    step_with_pauses (self, &event);
 }
 
 void steps_take (storage_t *self, mail_event_t *mail)
@@ -34,7 +42,7 @@ void steps_take (storage_t *self, mail_event_t *mail)
         self->epoch = event->u.role;
     if (event->type == EVENT_TICK)
         self->told_wake = 0; /* the reactor needs a new wakeup time */
-    step (self, event);
+    step_with_pauses (self, event);
     mail_free (&mail->head);
 }
 

@@ -72,6 +72,7 @@ int lookup_chunk_facts (tables_t *tables, const copykey_t *key, core_chunk_t *ou
 {
     location_t found[LOCATIONS_MAX];
 
+    tables_pause (tables);
     memset (out, 0, sizeof *out);
     out->key = *key;
     int rc = namespace_chunk (tables->ns, key, facts, err);
@@ -325,6 +326,7 @@ static int find_rows (void *arg, enum chunk_list list, uint32_t group,
     int n;
 
     assert (max <= ROWS_MAX);
+    tables_pause (tables);
     if (list == LIST_GROUP)
         n = locations_members (tables->locations, group, after, out, max, &err);
     else if (list < LIST_CHUNKS)

@@ -175,44 +175,6 @@ static void apply (storage_t *self, mail_entries_t *mail)
         storage_push_directory (self, 0);
 }
 
-static void do_job (storage_t *self, job_t *job)
-{
-    bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
-    bool known = storage_reader_knows (self, job);
-
-    self->n_jobs++;
-    if (job->lost) { /* it is back from the reader */
-        mailbox_push (lookup_lost_confirm (&self->tables, job) ? self->config.out : self->in,
-                      job);
-        return;
-    }
-    if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
-        if (!known)
-            storage_commit (self);
-        atomic_fetch_add (&self->listings, 1);
-        if (list && job->env->list->lost)
-            lookup_lost_begin (&self->tables, job);
-        mailbox_push (self->reader_in, job);
-        return;
-    }
-    /* A page of a listing may take long: look-ups do not wait for it. */
-    if (known && atomic_load (&self->listings) == 0) {
-        mailbox_push (self->reader_in, job);
-        return;
-    }
-    if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
-        job->in_force = lookup_keys_in_force (&self->tables);
-        if (namespace_durable (self->tables.ns) < job->in_force.changed ||
-            backups_will_copy (self->backups, job->env->backup))
-            storage_commit (self); /* a backup copies only what is durable */
-        backups_push (self->backups, job);
-        return;
-    }
-    lookup_job (&self->tables, job);
-    steps_prefetch (self, job);
-    mailbox_push (self->config.out, job);
-}
-
 static void do_change (storage_t *self, mail_change_t *mail)
 {
     const bool for_reader = mail->shred || mail->erase;
@@ -264,25 +226,13 @@ static void recount (storage_t *self)
     self->recount_at = clock_mono ();
 }
 
-/* A state could not be put in the place of another: there is nothing to ask, and the
- * broker ends. */
-static void refuse (storage_t *self, mail_t *mail)
-{
-    if (mail->kind != MAIL_JOB) {
-        mail_free (mail);
-        return;
-    }
-    job_refuse ((job_t *)mail, DFS_EUNAVAIL,
-                "the metadata database of this broker has failed");
-    mailbox_push (self->config.out, mail);
-}
-
 /* Returns false for the mail that ends the thread. */
 static bool do_mail (storage_t *self, mail_t *mail)
 {
+    /* After a failed installation there are no tables, and the broker ends. */
     if (self->broken && !self->reading && mail->kind != MAIL_STOP &&
-        mail->kind != MAIL_INSTALL) {
-        refuse (self, mail);
+        mail->kind != MAIL_INSTALL && mail->kind != MAIL_JOB) {
+        mail_free (mail);
         return true;
     }
     switch (mail->kind) {
@@ -293,7 +243,7 @@ static bool do_mail (storage_t *self, mail_t *mail)
         apply (self, (mail_entries_t *)mail);
         break;
     case MAIL_JOB:
-        do_job (self, (job_t *)mail);
+        storage_do_job (self, (job_t *)mail);
         break;
     case MAIL_EVENT:
         steps_take (self, (mail_event_t *)mail);
@@ -380,11 +330,8 @@ static void *storage_main (void *arg)
         waits (self);
         mail_t *mail = mailbox_wait (self->in, waits_for_idle (self) ? 0 : wait);
         for (; mail != NULL; mail = going ? mailbox_pop (self->in) : NULL) {
-            mail_t *lookup = mailbox_pop (self->lookups);
-
             storage_begins (self);
-            if (lookup)
-                do_mail (self, lookup);
+            storage_answer_lookup (self);
             going = do_mail (self, mail);
             steps_tell (self);
             storage_commit_if_due (self);

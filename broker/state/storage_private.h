@@ -28,6 +28,7 @@ typedef struct tables {
     core_t *core;
     uint64_t locations_since; /* since when LOCATIONS is not committed; 0: it is */
     recount_pace_t recount;
+    storage_t *pausing; /* set while its work may pause for lookups; see tables_pause */
 } tables_t;
 
 /* How the uncommitted entries compare with storage_window. */
@@ -42,7 +43,7 @@ struct storage {
     storage_config_t config;
     namespace_reader_t *reader;
     mailbox_t *in;
-    mailbox_t *lookups; /* one is answered before each mail of IN */
+    mailbox_t *lookups; /* one is answered before each mail of IN, and at each pause */
     mailbox_t *reader_in;
     pthread_t thread;
     pthread_t reader_thread;
@@ -119,6 +120,14 @@ void steps_tell (storage_t *self);
 /* If JOB is a completed Open that asks for it, orders workers to send its small files.
  */
 void steps_prefetch (storage_t *self, job_t *job);
+
+/* storage_jobs.c. Takes JOB. */
+void storage_do_job (storage_t *self, job_t *job);
+/* Answers the oldest job in the queue of lookups, if there is one. */
+void storage_answer_lookup (storage_t *self);
+/* Lets one lookup interrupt work that reads the records of many chunks. It does nothing
+ * unless TABLES->pausing is set. */
+void tables_pause (tables_t *tables);
 
 /* storage_commit.c. Commits both databases, if they have changed. */
 void storage_commit (storage_t *self);

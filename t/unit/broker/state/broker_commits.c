@@ -289,6 +289,50 @@ static void a_lookup_overtakes_other_mail (void **state)
     stop (self);
 }
 
+static void push_event (rig_t *self, const event_t *event)
+{
+    storage_push (self->storage, &mail_event_new (event)->head);
+}
+
+/* The Fetch reads the records of three chunks. Without pauses, only the first two
+ * lookups could be answered before the request that follows the Fetch. */
+static void lookups_interrupt_a_step_of_the_core (void **state)
+{
+    enum { LOOKUPS = 4 };
+    rig_t *self = *state;
+    const event_piece_t pieces[LOOKUPS - 1] = {
+        {.test = true}, {.test = true}, {.test = true}};
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Stat body = DFS__STAT__INIT;
+    job_t *jobs[1 + LOOKUPS];
+
+    env.body_case = DFS__ENVELOPE__BODY_STAT;
+    env.stat = &body;
+    start (self);
+    push_event (self, &(event_t){.type = EVENT_SESSION_OPEN, .u.session.id = 1});
+    sem_post (&gate_closed);
+    make_directory (self, "/0");
+    sem_wait (&gate_reached);
+    push_event (
+        self,
+        &(event_t){.type = EVENT_FETCH,
+                   .u.fetch = {.session = 1, .pieces = pieces, .n = LOOKUPS - 1}});
+    for (int i = 0; i <= LOOKUPS; i++) {
+        jobs[i] = job_new ();
+        jobs[i]->env = &env;
+        dfs__envelope__init (&jobs[i]->answer);
+    }
+    storage_push (self->storage, &jobs[LOOKUPS]->head);
+    for (int i = 0; i < LOOKUPS; i++)
+        storage_push_lookup (self->storage, jobs[i]);
+    sem_post (&gate_opened);
+    for (int i = 0; i <= LOOKUPS; i++) {
+        assert_ptr_equal (receive (self, MAIL_JOB), jobs[i]);
+        mail_free (jobs[i]);
+    }
+    stop (self);
+}
+
 static void the_limit_follows_the_disk (void **state)
 {
     (void)state;
@@ -310,6 +354,7 @@ int main (void)
         TEST (a_restart_neither_repeats_a_check_nor_forgets_damage),
         TEST (a_check_continues_after_a_restart),
         TEST (a_lookup_overtakes_other_mail),
+        TEST (lookups_interrupt_a_step_of_the_core),
         cmocka_unit_test (the_limit_follows_the_disk),
     };
 

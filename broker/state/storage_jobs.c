@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Answers the requests of clients on the storage thread, or passes them to the reader
+ * thread or the backup thread. */
+#include "broker/state/storage_private.h"
+
+void storage_do_job (storage_t *self, job_t *job)
+{
+    if (self->broken && !self->reading) { /* an installation has failed */
+        job_refuse (job, DFS_EUNAVAIL,
+                    "the metadata database of this broker has failed");
+        mailbox_push (self->config.out, job);
+        return;
+    }
+    bool list = job->env->body_case == DFS__ENVELOPE__BODY_LIST;
+    bool known = storage_reader_knows (self, job);
+
+    self->n_jobs++;
+    if (job->lost) { /* it is back from the reader */
+        const bool confirmed = lookup_lost_confirm (&self->tables, job);
+        mailbox_push (confirmed ? self->config.out : self->in, job);
+        return;
+    }
+    if (list || job->env->body_case == DFS__ENVELOPE__BODY_HISTORY) {
+        if (!known)
+            storage_commit (self);
+        atomic_fetch_add (&self->listings, 1);
+        if (list && job->env->list->lost)
+            lookup_lost_begin (&self->tables, job);
+        mailbox_push (self->reader_in, job);
+        return;
+    }
+    /* A page of a listing may take long, so lookups do not wait for it. */
+    if (known && atomic_load (&self->listings) == 0) {
+        mailbox_push (self->reader_in, job);
+        return;
+    }
+    if (job->env->body_case == DFS__ENVELOPE__BODY_BACKUP) {
+        job->in_force = lookup_keys_in_force (&self->tables);
+        if (namespace_durable (self->tables.ns) < job->in_force.changed ||
+            backups_will_copy (self->backups, job->env->backup))
+            storage_commit (self); /* a backup copies only what is durable */
+        backups_push (self->backups, job);
+        return;
+    }
+    lookup_job (&self->tables, job);
+    steps_prefetch (self, job);
+    mailbox_push (self->config.out, job);
+}
+
+void storage_answer_lookup (storage_t *self)
+{
+    job_t *job = mailbox_pop (self->lookups);
+
+    if (job)
+        storage_do_job (self, job);
+}
+
+void tables_pause (tables_t *tables)
+{
+    if (tables->pausing)
+        storage_answer_lookup (tables->pausing);
+}
