@@ -34,6 +34,7 @@ include worker/local.mk
 include client/local.mk
 include t/local.mk
 include doc/local.mk
+include doc/generate/local.mk
 include etc/local.mk
 include etc/systemd/local.mk
 

@@ -6,7 +6,7 @@ HEALTH_BROWSER = 1
 health_scripts = $(HEALTH_ROWS:%=t/conditions/%.t)
 EXTRA_DIST += t/health scripts/conditions
 
-.PHONY: check-health clean-health update-conditions
+.PHONY: check-health clean-health
 check-health: all $(health_scripts)
 	$(MAKE) $(AM_MAKEFLAGS) $(check_LTLIBRARIES) $(filter t/lib/%,$(check_PROGRAMS))
 	HEALTH_BROWSER=$(HEALTH_BROWSER) \
@@ -16,6 +16,3 @@ t/conditions/%.t:
 clean-local: clean-health
 clean-health:
 	rm -rf t/conditions
-
-update-conditions:
-	$(top_srcdir)/scripts/conditions >conditions.new && mv conditions.new $(top_srcdir)/doc/reference/conditions.md
