@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""What happens to each setting of a directory or file in each operation. doc/guide/history.md has the same rules.
+"""What happens to each setting of a directory or file in each operation. doc/reference/semantics.md has the same rules.
 
 usage: table.py OPERATION | --list
 A new setting needs a row, and a new operation a column: a missing cell fails the test."""
