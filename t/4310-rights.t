@@ -23,6 +23,7 @@ test_expect_success 'without a right a name is not told from none' '
 
 test_expect_success 'what is shared can be read, and found from the root' '
     dfs-client admin group add family anna && dfs-client share /home/photos family &&
+    test "$(dfs-client admin group list)" = "family: anna" &&
     as anna cat /home/photos/2024/photo | cmp - photo && as anna ls / >out && echo home/ >want && test_cmp want out &&
     as anna ls /home >out && echo photos/ >want && test_cmp want out && as anna ls -R / >out && test_must_fail grep pay out &&
     test_expect_code 5 as anna put note /home/photos/ && test_expect_code 5 as ben ls /home/photos &&

@@ -20,6 +20,13 @@ test_expect_success 'a cluster, a key, and a tree with a file of several parts' 
     : >tree/empty && echo x >"tree/a b/ü/+&%.txt"
 '
 
+test_expect_success 'restore brings back the objects of a prefix that was deleted one by one' '
+    dfs-client mkdir /album && s3_curl -T tree/empty "$s3/album/2026/a" && s3_curl -T tree/empty "$s3/album/2026/b" &&
+    s3_curl -X DELETE "$s3/album/2026/a" && s3_curl -X DELETE "$s3/album/2026/b" &&
+    test_expect_code 3 dfs-client stat /album/2026 && dfs-client restore /album/2026 &&
+    test "$(dfs-client ls /album/2026 | xargs)" = "a b"
+'
+
 # compare DIR: what the command line gives, and DIR, are the tree.
 compare () {
     rm -rf got && mkdir got && dfs-client get -r "$1" got/ && diff -r tree "got/$(basename "$1")" && diff -r tree "$2"

@@ -73,6 +73,12 @@ test_expect_success 'history tells who did what, also under other names' '
     test_expect_code 3 dfs-client history /never
 '
 
+test_expect_success 'diff shows a renamed file with both paths' '
+    dfs-client mkdir /renames && dfs-client put -q large /renames/a && at=$(version /renames/a) &&
+    dfs-client mv /renames/a /renames/b && dfs-client diff $at /renames >out &&
+    test "$(cat out)" = "moved    /renames/a -> /renames/b"
+'
+
 test_expect_success 'the leader is killed while trees come back: each is there, whole, once' '
     dfs-client rm -r /tree/d5 && dfs-client restore --at $then --to /whole /tree &&
     for i in 1 2 3; do
