@@ -343,11 +343,15 @@ static enum started run_job (core_t *core, repair_job_t *job)
     const chunk_health_t *health = &job->health;
     core_chunk_t found;
 
+    /* Most jobs of a large repair wait here, and a lookup may read from the disk. */
+    if (job->queue != QUEUE_RECHECK && repair_sources_busy (core, job))
+        return BUSY;
     if (chunks_lookup (core, &job->chunk->key, &found) != DFS_OK) {
         repair_delay (core, job, QUEUE_FAILED);
         return SETTLED;
     }
     repair_classify (core, job, &found);
+    repair_note_sources (core, job, &found);
     if (health->deferred && job->n_orders == 0) {
         repair_delay (core, job, QUEUE_LATER);
         return SETTLED;

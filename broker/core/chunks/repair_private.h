@@ -15,6 +15,7 @@
 /* The number of failed workers that a job remembers. After so many failures, the choice
  * of a target ignores failure domains. */
 #define BAD_WORKERS  4
+#define SOURCES      4   /* holders that a waiting job remembers */
 #define BATCH        128 /* chunks per trim batch */
 #define ORDER_CREDIT (4 * MIB)
 #define STUCK_DELAY  (10 * SEC)
@@ -63,6 +64,8 @@ typedef struct repair_job {
     uint64_t round;              /* the round of its queue when it entered */
     uint32_t bad[BAD_WORKERS];   /* workers that failed recently */
     uint32_t next_bad;           /* the next slot of BAD to overwrite */
+    uint32_t sources[SOURCES];   /* the holders at the last lookup */
+    uint32_t n_sources;          /* 0: they are unknown, or too many */
     struct candidate *candidate; /* set while in QUEUE_BATCH */
     /* Conversions. A new leader does not know these, which only costs time. */
     enum conversion converting; /* counted in coding_running or bucket_running */
@@ -195,6 +198,10 @@ uint32_t repair_order_limit (const core_t *core, const repair_job_t *job);
 worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
                               const core_chunk_t *found, const worker_t *target,
                               uint32_t limit, bool *busy);
+/* Remembers the holders of FOUND for repair_sources_busy. */
+void repair_note_sources (core_t *core, repair_job_t *job, const core_chunk_t *found);
+/* Returns whether JOB cannot start, because all its sources have too many orders. */
+bool repair_sources_busy (core_t *core, const repair_job_t *job);
 /* Returns the repair bytes that may be in flight to TARGET, given the client
  * traffic. */
 uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,

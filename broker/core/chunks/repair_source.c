@@ -45,6 +45,29 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
     return best;
 }
 
+void repair_note_sources (core_t *core, repair_job_t *job, const core_chunk_t *found)
+{
+    worker_t *holders[CORE_REPLICAS];
+    const uint32_t n = health_copies (core, found, FOR_READ, holders);
+
+    job->n_sources = job->health.next == NEXT_REPLICATE && n <= SOURCES ? n : 0;
+    for (uint32_t i = 0; i < job->n_sources; i++)
+        job->sources[i] = holders[i]->member.id;
+}
+
+bool repair_sources_busy (core_t *core, const repair_job_t *job)
+{
+    const uint32_t limit = repair_order_limit (core, job);
+
+    for (uint32_t i = 0; i < job->n_sources; i++) {
+        const worker_t *source = members_find (core, job->sources[i]);
+
+        if (!source || source->copying_from < limit)
+            return false;
+    }
+    return job->n_sources > 0;
+}
+
 /* Returns the repair bytes that may be in flight from or to WORKER, given the reads of
  * clients. Readers often pause and resume, so the window opens gradually. */
 static uint64_t worker_window (const core_t *core, worker_t *worker)

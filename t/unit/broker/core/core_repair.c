@@ -100,6 +100,34 @@ static void test_order (void **state)
     cluster_free (&c);
 }
 
+/* Jobs that wait for a busy source do not read their chunks again. */
+static void test_waiting_jobs_read_nothing (void **state)
+{
+    cluster_core_t c;
+    const core_config_t config = {.seed = 1, .repair_per_worker = 1};
+    const uint64_t alive = ALL & ~2ULL;
+
+    (void)state;
+    cluster_make (&c, &config, 3, 2, 2, NULL);
+    die (&c, 1, alive);
+    cluster_know_many (&c, 1, 60, 1000, 2, 1 << 1 | 1 << 2);
+    cluster_look (&c);
+    uint64_t number = ordered (&c, 0);
+
+    cluster_pass (&c, 100 * MS, alive);
+    c.looked = 0;
+    cluster_pass (&c, SEC, alive);
+    assert_int_equal (c.looked, 0);
+    for (int i = 0; i < 30; i++) {
+        assert_int_not_equal (number, 0);
+        cluster_change (&c, 3, CHANGE_STORED, number, 1000);
+        number = ordered (&c, 0);
+    }
+    assert_int_equal (status_of (&c).repair_done, 30);
+    assert_in_range (c.looked, 30, 3 * 30);
+    cluster_free (&c);
+}
+
 static void test_tried_elsewhere (void **state)
 {
     cluster_core_t c;
@@ -522,6 +550,7 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_dead_worker),     cmocka_unit_test (test_order),
+        cmocka_unit_test (test_waiting_jobs_read_nothing),
         cmocka_unit_test (test_tried_elsewhere), cmocka_unit_test (test_source),
         cmocka_unit_test (test_readers),         cmocka_unit_test (test_hold),
         cmocka_unit_test (test_pages),           cmocka_unit_test (test_bandwidth),
