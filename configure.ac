@@ -42,7 +42,7 @@ DFS_LIBRARY([EXPAT], [expat >= 2.4], [libexpat1-dev])
 DFS_LIBRARY([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 
-# Without it, chunks are written by threads (doc/design/0020-ways-to-the-disk.md).
+# Without it, chunks are written by threads (doc/design/workers.md).
 AC_ARG_WITH([uring], [AS_HELP_STRING([--without-uring], [do not write chunks with io_uring])])
 AS_IF([test "x$with_uring" != xno],
   [PKG_CHECK_MODULES([URING], [liburing >= 2.0],

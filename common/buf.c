@@ -11,7 +11,7 @@
 #include "common/buf.h"
 
 /* Buffers are cut from regions of huge pages: such a buffer is one piece of memory for
- * the kernel, which otherwise gives a disk each of its pages (doc/design/0020). */
+ * the kernel, which otherwise gives a disk each of its pages (doc/design/workers.md). */
 #define REGION ((size_t)2 * 1024 * 1024)
 
 struct buf_pool {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Survives a fault in a mapped file. Reading such a file raises SIGBUS if its disk has
- * gone or the file was truncated (doc/design/0026-disks-that-go.md). A fault between
+ * gone or the file was truncated (doc/design/workers.md). A fault between
  * guard_begin and guard_end continues at sigsetjmp, and the interrupted code releases
  * nothing. Each thread has its own guards, and guards nest. */
 #ifndef COMMON_GUARD_H

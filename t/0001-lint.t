@@ -211,7 +211,7 @@ test_expect_success 'nothing is left undone in the words of the tree' '
 
 test_expect_success 'the page on sockets calls no option unused that is set' '
     grep -ohE "ZMQ_[A-Z_]+" msgs/transport/sock.c | sort -u | while read -r option; do
-        ! grep -q "\`$option\` is not used" doc/design/0002-sockets.md || echo "$option is used"
+        ! grep -q "\`$option\` is not used" doc/design/network.md || echo "$option is used"
     done | none
 '
 

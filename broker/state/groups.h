@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Keeps the groups of the location table in step with the namespace and the workers'
- * reports (doc/design/0078-the-location-table.md). Every broker does this, on its
+ * reports (doc/design/repair.md). Every broker does this, on its
  * storage thread. A failure never stops the broker: it leads to a recount, or to the
  * replacement of the table. */
 #ifndef BROKER_STATE_GROUPS_H

@@ -2,7 +2,7 @@
 /* Decides when the storage thread commits its two databases, and commits them. The
  * metadata log and the workers' numbered changes are already durable, so a commit only
  * shortens the replay after a crash. Rare commits write each page once for many changes
- * (doc/design/0082-fewer-writes.md).
+ * (doc/design/metadata.md).
  *
  * The order is the log, the location table, and then the namespace. Neither database is
  * thus ahead of the log, and the location table is behind the namespace only if its

@@ -2,7 +2,7 @@
 /* Handles a full metadata disk. The storage thread allocates space for the namespace in
  * advance. The broker can thus refuse changes that need space while every accepted
  * change can still be written, and reads and removals continue
- * (doc/design/0034-full-disks.md). If a commit fails nevertheless, the namespace
+ * (doc/design/metadata.md). If a commit fails nevertheless, the namespace
  * reverts to the previous commit, and the entries are applied again once there is
  * space. */
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 /* Checks at compile time that the public structs keep their sizes, because programs
  * that were built with an earlier release allocate them. A new field needs a new
  * struct, or space from the `reserved` member of a newer one
- * (doc/design/0040-the-library.md). */
+ * (doc/design/clients.md). */
 #include "client/lib/dfs.h"
 
 #ifdef __x86_64__

@@ -2,7 +2,7 @@
 /* The state of dfs-mount, which presents a cluster as a local directory. main creates
  * one mount_t, and all FUSE threads and background tasks share it. Its members are set
  * before the first request is served, and each of them does its own locking.
- * doc/design/0041-the-mount.md explains the design. */
+ * doc/design/clients.md explains the design. */
 #ifndef CLIENT_MOUNT_MOUNT_H
 #define CLIENT_MOUNT_MOUNT_H
 

@@ -2,7 +2,7 @@
 /* Authenticated encryption of chunk frames, with a key that was exchanged over CURVE.
  * An aead_t is one end of one connection, on which frames travel in one direction. To
  * seal a frame is to encrypt its body and to compute one tag for the body and one for
- * the header, which stays readable. See doc/design/0017-sealed-frames.md for the
+ * the header, which stays readable. See doc/design/encryption.md for the
  * reasons.
  *
  * An aead_t belongs to one thread, but any thread may decrypt a body. */

@@ -19,7 +19,7 @@
 #endif
 
 /* One row per kind. -1 leaves ZeroMQ's default. Why the values are what they are:
- * doc/design/0002-sockets.md. */
+ * doc/design/network.md. */
 typedef struct sock_row {
     int type;
     bool server; /* binds: CURVE server with a ZAP domain */

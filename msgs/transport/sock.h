@@ -63,7 +63,7 @@ int sock_connect_sealed (void *sock, const char *host, uint16_t port,
 void sock_close (void **sock_p);
 /* Undoes the last sock_bind or sock_connect. Call this before closing a socket that
  * both sends messages and receives multipart ones: see "Closing" in
- * doc/design/0002-sockets.md. A server passes a MONITOR that reports ZMQ_EVENT_CLOSED,
+ * doc/design/network.md. A server passes a MONITOR that reports ZMQ_EVENT_CLOSED,
  * and the call then waits at most a second until the port is closed; pending events are
  * discarded. A client passes NULL. SOCK may be NULL. */
 void sock_detach (void *sock, void *monitor);

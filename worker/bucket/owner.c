@@ -5,7 +5,7 @@
  * token. A claim is valid only in the directory and the cluster incarnation for which
  * it was made. The owner replaces the token from time to time, so two exact clones
  * cannot both remain owners. It saves a new token before it sends it, so a crash does
- * not end its ownership. doc/design/0027-buckets.md gives the reasons. */
+ * not end its ownership. doc/design/reclaim.md gives the reasons. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>

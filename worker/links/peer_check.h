@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Probes the paths from this worker to the other nodes, on its own thread. The
  * results travel in heartbeats, and the leader decides which host is at fault. Only the
- * link thread calls these functions. See doc/design/0076-network-probes.md. */
+ * link thread calls these functions. See doc/design/network.md. */
 #ifndef WORKER_LINKS_PEER_CHECK_H
 #define WORKER_LINKS_PEER_CHECK_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides how much of the log to keep, on the engine thread. The log reaches back to
  * the position of the slowest broker or backup, as far as its size limits allow
- * (doc/design/0079-log-retention.md). Followers apply the same rule as the leader. */
+ * (doc/design/consensus.md). Followers apply the same rule as the leader. */
 #include <sys/param.h>
 
 #include "broker/journal/engine/journal_private.h"

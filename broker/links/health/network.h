@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Keeps the results of the workers' network probes, and derives the speed of each host
  * from them. Every broker does so, and a new leader therefore has the results already.
- * Only the reactor thread uses this module. See doc/design/0076-network-probes.md. */
+ * Only the reactor thread uses this module. See doc/design/network.md. */
 #ifndef BROKER_LINKS_HEALTH_NETWORK_H
 #define BROKER_LINKS_HEALTH_NETWORK_H
 

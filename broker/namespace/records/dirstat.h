@@ -2,7 +2,7 @@
 /* Maintains the totals of the tree below each directory, and stores the directory's
  * quota. Each change adds its difference to all ancestors in the same log entry. An
  * empty directory without a quota has no row. Changes run on the storage thread, and
- * lookups on the thread that owns the view. doc/design/0035-sizes-of-directories.md has
+ * lookups on the thread that owns the view. doc/design/metadata.md has
  * the accounting rules. */
 #ifndef BROKER_NAMESPACE_RECORDS_DIRSTAT_H
 #define BROKER_NAMESPACE_RECORDS_DIRSTAT_H

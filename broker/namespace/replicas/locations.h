@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The location table: the replicas and shards of each chunk as the workers report them,
- * and the groups in which the chunks are filed (doc/design/0078-the-location-table.md).
+ * and the groups in which the chunks are filed (doc/design/repair.md).
  * The table is local to a broker and can be rebuilt. One thread owns it.
  *
  * The table does not interpret groups. Its owner calls locations_file after every

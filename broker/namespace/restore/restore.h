@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements OpRestore, which rolls a file or a tree back to a point in time. The
- * functions run on the storage thread. doc/design/0046-restore.md explains the passes.
+ * functions run on the storage thread. doc/design/history.md explains the passes.
  *
  * From format level 3 on, a restore changes the tree in place. It finds every reason
  * for a refusal before its first change to the tree, and all of its changes carry one

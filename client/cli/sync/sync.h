@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The state and the steps of "dfs-client sync". The command lists both trees, compares
  * the lists to make a plan, and applies the plan. It changes nothing before the plan is
- * complete. The main thread calls all functions. See doc/design/0048-sync.md. */
+ * complete. The main thread calls all functions. See doc/design/clients.md. */
 #ifndef CLIENT_CLI_SYNC_SYNC_H
 #define CLIENT_CLI_SYNC_SYNC_H
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides whether a host runs its nodes under systemd, and from which directory. The
  * decision is shell code, because the host may not have dfs yet, and because it
- * determines whether commands run through sudo. doc/design/0069-services.md gives the
+ * determines whether commands run through sudo. doc/design/operations.md gives the
  * reasons. The functions run on the main thread. */
 #ifndef CLIENT_CLUSTER_SERVICE_HOST_MODE_H
 #define CLIENT_CLUSTER_SERVICE_HOST_MODE_H

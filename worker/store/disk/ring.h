@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Writes that the kernel makes by itself (io_uring): any thread gives them, one thread
  * waits for their ends. Where library or kernel do not have it, there is no ring
- * (doc/design/0020-ways-to-the-disk.md). */
+ * (doc/design/workers.md). */
 #ifndef WORKER_STORE_DISK_RING_H
 #define WORKER_STORE_DISK_RING_H
 
