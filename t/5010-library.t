@@ -28,6 +28,24 @@ test_expect_success 'each function has its manual page' '
     done
 '
 
+# pages_compile PAGE…: succeeds if the man pages agree with the headers.
+pages_compile () {
+    (cd "$srcdir/client/lib" && printf "#include <%s>\n" dfs*.h) >pages.c &&
+        ${CC:-gcc} -E -P -I"$srcdir/client/lib" -I"$srcdir/common" pages.c >headers.i &&
+        python3 "$srcdir/t/manual/api.py" headers.i "$@" >>pages.c &&
+        ${CC:-gcc} -std=c11 -fsyntax-only -Werror -I"$srcdir/client/lib" -I"$srcdir/common" pages.c
+}
+test_expect_success 'the prototypes, constants and fields in the man pages compile, and no field is missing' '
+    pages_compile "$srcdir"/doc/man/*.3
+'
+
+test_expect_success 'that check finds a wrong type, a wrong constant, a wrong field and a missing field' '
+    cat "$srcdir"/doc/man/*.3 |
+        sed "s/bool drain/int drain/; s/DFS_LOCK_NONE/DFS_LOCK_NEVER/; s/^.It Fa flock/.It Fa whole_file/" >wrong.3 &&
+    test_must_fail pages_compile wrong.3 2>err && grep "conflicting types.*dfs_worker_drain" err &&
+    grep DFS_LOCK_NEVER err && grep "no member.*whole_file" err && grep "no page describes dfs_lock_t.flock" err
+'
+
 test_expect_success 'each error has its line in the manual, with the errno that it stands for' '
     printf "%s\n" "#define _GNU_SOURCE" "#include <dfs.h>" "#include <stdio.h>" "#include <string.h>" \
         "#define SAY(name, number, text, status) printf (\"%s %s\\n\", #name, strerrorname_np (dfs_error_errno (number)));" \
