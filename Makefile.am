@@ -35,6 +35,7 @@ include client/local.mk
 include t/local.mk
 include doc/local.mk
 include doc/generate/local.mk
+include doc/html/local.mk
 include etc/local.mk
 include etc/systemd/local.mk
 

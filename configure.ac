@@ -58,7 +58,19 @@ AM_CONDITIONAL([FUSE], [test "x$have_fuse" = xyes])
 AC_PATH_PROG([PROTOC_C], [protoc-c])
 AS_IF([test -z "$PROTOC_C"],
   [AC_MSG_ERROR([protoc-c was not found: install the package protobuf-c-compiler (Debian: apt-get install protobuf-c-compiler, or ./quickstart deps)])])
+
 AC_PATH_PROG([MANDOC], [mandoc])
+AC_PATH_PROG([MKDOCS], [mkdocs])
+AC_MSG_CHECKING([whether the HTML manual can be built])
+html_manual=no
+# The first line of mkdocs names the Python that must have the modules.
+AS_IF([test -x "$MANDOC" && test -x "$MKDOCS" &&
+       $(sed -n '1s/^@%:@!//p' "$MKDOCS") -c 'import pymdownx; from mkdocs.config.config_options import Hooks' 2>&AS_MESSAGE_LOG_FD],
+  [html_manual=yes])
+AC_MSG_RESULT([$html_manual])
+AS_IF([test $html_manual = no],
+  [AC_MSG_WARN([the HTML manual will not be built: it needs mkdocs >= 1.4, python3-pymdownx and mandoc])])
+AM_CONDITIONAL([HTML_MANUAL], [test $html_manual = yes])
 
 # Older versions of cowsql raft lose committed entries; another library of that name
 # (canonical's) has no raft_step.

@@ -8,7 +8,7 @@ dest=$SHARNESS_TEST_DIRECTORY/root
 ln -s "$dest" root
 
 test_expect_success 'make install DESTDIR' '
-    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$builddir" install DESTDIR="$dest"
+    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$builddir" install DESTDIR="$dest" >log
 '
 
 prefix=$(sed -n 's/^prefix = //p' "$builddir/Makefile")
@@ -23,6 +23,14 @@ test_expect_success 'programs, library, headers, man pages, examples are there' 
     find root/ -name "dfs-client.1*" | grep -q . && find root/ -name "cluster.cfg.5*" | grep -q . &&
     find root/ -path "*/examples/three-hosts.cfg" | grep -q . && find root/ -path "*/doc/dfs/README.md" | grep -q . &&
     find root/ -path "*/doc/dfs/admin/nodes.md" | grep -q .
+'
+
+test_expect_success 'the HTML manual is installed, or make says that it is omitted' '
+    if grep -q "^html-manual: manual/" "$builddir/Makefile"; then
+        diff -r "$builddir/manual" "root$prefix/share/doc/dfs/html"
+    else
+        grep "The HTML manual is omitted" log
+    fi
 '
 
 test_expect_success 'the installed programs find each other and run a cluster' '

@@ -32,7 +32,9 @@ SHELL_TESTS += \
 	t/0005-bench.t \
 	t/0006-readme.t \
 	t/0010-harness.t \
-	t/0011-platform.t t/0012-generated-docs.t \
+	t/0011-platform.t \
+	t/0012-generated-docs.t \
+	t/0013-html-manual.t \
 	t/1000-files.t \
 	t/1010-trees.t \
 	t/1020-reads.t \
