@@ -301,7 +301,7 @@ static int check_empty (const char *dir, const char *part, dfs_error_t *err)
         (namespace_file_index (path, &index, NULL, err) < 0 || index > 0))
         return fail (err, DFS_EEXIST,
                      "%s: the directory already contains metadata: restore into an "
-                     "empty directory, labeled with 'dfs-cluster mark --new'",
+                     "empty directory, labeled with 'dfs-cluster label --new'",
                      dir);
     snprintf (path, sizeof path, "%s/journal", dir);
     if (access (path, F_OK) == 0 && access (part, F_OK) < 0)

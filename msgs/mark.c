@@ -16,7 +16,7 @@
 #define MARK_FILE "dfs-mark"
 /* To who starts a node; only a person knows whether a disk is new. */
 #define HINT                                                                           \
-    "is the disk mounted? Label a new, empty disk with 'dfs-cluster mark --new'"
+    "is the disk mounted? Label a new, empty disk with 'dfs-cluster label --new'"
 
 static int mark_path (char *out, size_t cap, const char *dir, dfs_error_t *err)
 {

@@ -357,7 +357,7 @@
        "no room for keys") \
     X (148, USER_KEY_LIMIT, (TEXT, NUMBER), \
        "user {1} has reached the limit of {2} keys: remove the keys of a machine " \
-       "with 'dfs-client admin user forget'", \
+       "with 'dfs-client admin user revoke'", \
        "{1} has {2} keys, and no more are kept: 'dfs-client admin user forget' " \
        "takes those of a machine away") \
     X (149, LAST_ADMIN, (TEXT), \
@@ -742,7 +742,7 @@
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \
-    X (20001, PAUSE_UNDO, (), "an administrator ran 'dfs-client admin reclaim undo'", \
+    X (20001, PAUSE_UNDO, (), "an administrator ran 'dfs-client admin reclaim pause'", \
        "undone by an operator") \
     X (20002, PAUSE_RESTORED, (), \
        "the metadata was restored from a backup, so no file refers to chunks " \

@@ -130,14 +130,14 @@ test_expect_success 'every man page that the help refers to exists' '
 # Each line has the words before the cursor, the word at the cursor, and its completions.
 cat >completions <<'EOF'
 |mk|mkdir
-admin|re|rebalance reclaim remove repair
+admin|re|rebalance reclaim repair
 admin user|d|disable
-admin --user anna reclaim||explain resume status undo
-admin brokers||replace transfer
+admin --user anna reclaim||explain pause resume status
+admin broker||list replace transfer
 admin policy set gold|--h|--help --history --history-max
 admin user invite|--h|--help --here
-admin tree take|--l|--lost
-admin drain|--f|
+mirror promote|--l|--lost
+admin worker drain|--f|
 snapshot||create list remove show
 key add|--s|--s3
 put|--no-|--no-clobber

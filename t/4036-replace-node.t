@@ -17,7 +17,7 @@ test_expect_success 'a healthy node is not replaced' '
 test_expect_success 'a directory with other files is not labeled, and the plan changes nothing' '
     dfs-cluster kill c w1 && mv c/data/w1 old-w1 && mkdir c/data/w1 && touch c/data/w1/precious &&
     test_must_fail dfs-cluster replace --go c w1 2>err && grep "not empty" err && rm c/data/w1/precious &&
-    dfs-cluster replace c w1 >out && grep "data/w1: is empty" out && grep -e --go out && rmdir c/data/w1
+    dfs-cluster replace c w1 >out && grep "data/w1: is empty" out && grep -e --apply out && rmdir c/data/w1
 '
 
 test_expect_success 'a disk that may hold the last replicas is not given up' '

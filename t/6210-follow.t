@@ -124,7 +124,7 @@ test_expect_success 'the home may be away for a while: that is said, and it goes
 
 test_expect_success 'an empty home is no order, until somebody says so' '
     mkdir many && (cd many && seq 1500 | xargs touch) && away dfs-client put -r many /docs && wait_until 60 same_names /docs &&
-    away dfs-client rm -r /docs/many && wait_until 60 tree_is stuck && dfs-client trees >out && cat out && grep -q "1501 of .* admin tree go /docs" out &&
+    away dfs-client rm -r /docs/many && wait_until 60 tree_is stuck && dfs-client trees >out && cat out && grep -q "1501 of .* mirror confirm-deletes /docs" out &&
     dfs-client stat /docs/many/1500 && dfs-client admin tree go /docs && wait_until 60 same_names /docs && wait_until 30 tree_is follower
 '
 
@@ -138,7 +138,7 @@ test_expect_success 'bounds and hours are taken as people write them, and what m
     says () { text=$1 && shift && test_expect_code 2 "$@" 2>err && cat err && grep -q -e "$text" err; } &&
     follow --bandwidth 0 && says "set one with --bandwidth" follow --hours 22-6 && says "at least 64KiB" follow --bandwidth 1KiB &&
     says "is not a size" follow --bandwidth 5Mbit && says "such as 08:00-18:00" follow --bandwidth 5MiB --hours 8-25 &&
-    says "applies only to .admin tree follow" dfs-client admin tree go /docs --hours 8-18 && says "applies only to .admin tree take" follow --lost &&
+    says "applies only to .mirror create" dfs-client admin tree go /docs --hours 8-18 && says "applies only to .mirror promote" follow --lost &&
     follow --bandwidth 64KiB --hours 22-6 && dfs-client trees >out && cat out && grep -q "^/docs: bandwidth is limited to 64.0 KiB/s during 22-6$" out &&
     follow --hours 0-24
 '

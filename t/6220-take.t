@@ -64,7 +64,7 @@ test_expect_success 'when the home is lost, the copy takes over as it is' '
 # Its own dfs-link must not take it for a copy: what changed there would be gone.
 test_expect_success 'the old home hears that it is none any more, takes no changes, and says what to do' '
     back_up && link_up && wait_until 60 away_is late && test_expect_code 1 away dfs-client put late /docs/refused 2>err && cat err && grep -q "read-only mirror of home:/docs: make the change on the primary" err &&
-    away dfs-client trees >out && cat out && grep -q "^/docs: cluster home became the primary.*: dfs-client admin tree follow home:/docs /docs$" out &&
+    away dfs-client trees >out && cat out && grep -q "^/docs: cluster home became the primary.*: dfs-client mirror create home:/docs /docs$" out &&
     wait_until 30 away_health degraded && grep "^warning MIRROR_OLD_PRIMARY .*home:/docs became the primary" out &&
     wait_until 30 trees_say "/docs: cluster away is not mirroring this directory, and accepts no changes" && test_expect_code 4 away dfs-client admin tree take /docs --lost 2>err && cat err &&
     away dfs-client cat /docs/a/mine.txt | grep -x "mine 2"

@@ -29,8 +29,11 @@ test_expect_success 'policy create obeys the options for the history' '
 # t/unit/client/cli/cli_help tries every option on every subcommand.
 test_expect_success 'admin refuses the options that an action would ignore' '
     test_expect_code 2 dfs-client admin user add box --add /backup 2>err && grep "share DIR USER --add" err && dfs-client admin user list >out && ! grep box out &&
-    for action in "drain w1" "group list" "policy list" "user disable x" "cluster list" "tree go /x" "brokers" "backup check x"; do
-        test_expect_code 2 dfs-client admin $action --force 2>err && grep -q -- "--force applies only to .admin remove" err || return 1
+    for action in "drain w1" "group list" "policy list" "user disable x" "brokers" "backup check x"; do
+        test_expect_code 2 dfs-client admin $action --force 2>err && grep -q -- "--force applies only to .admin worker remove" err || return 1
+    done &&
+    for action in "cluster list" "tree go /x"; do
+        test_expect_code 2 dfs-client admin $action --force 2>err && grep -q "unknown option .--force" err || return 1
     done
 '
 

@@ -114,7 +114,7 @@ SHELL_TESTS += \
 	t/4320-keys.t t/4340-owners.t t/4350-overviews.t t/5405-alarm.t \
 	t/5407-mute.t t/5408-doctor.t \
 	t/4330-shut-out.t \
-	t/5000-json.t \
+	t/5000-json.t t/5005-grammar.t \
 	t/5010-library.t \
 	t/5030-files.t \
 	t/5100-mount.t \

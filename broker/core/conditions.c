@@ -48,7 +48,7 @@ static void check_availability (const core_status_t *s, condition_list_t *list)
         condition_add (list, COND_CHUNKS_UNAVAILABLE, NULL,
                        "cannot read " CHUNKS
                        ": a bucket has returned wrong bytes or lacks the objects "
-                       "(check them again with 'dfs-client admin scrub')",
+                       "(check them again with 'dfs-client admin worker scrub')",
                        chunks (s->bucket_damaged));
     if (s->rebuilding)
         condition_add (list, COND_LOCATIONS_REBUILDING, NULL,

@@ -27,7 +27,6 @@ static const tool_option_t find_options[] = {
 
 const tool_verb_t file_verbs[] = {
     {.name = "put",
-     .alias = "upload",
      .args = "SRC… [DEST]",
      .help = "upload local files to the cluster",
      .options = put_options,
@@ -70,7 +69,6 @@ const tool_verb_t file_verbs[] = {
          "succeed. Use '-' as SRC to read standard input.",
      .examples = "dfs-client append today.log /logs/all.log\n"},
     {.name = "get",
-     .alias = "download",
      .args = "SRC… [DEST]",
      .help = "download files from the cluster",
      .options = get_options,
@@ -113,7 +111,6 @@ const tool_verb_t file_verbs[] = {
          "Write the content of each file to standard output, in the order given.",
      .examples = "dfs-client cat /docs/notes.txt\n"},
     {.name = "ls",
-     .alias = "list",
      .args = "[PATH…]",
      .help = "list directories",
      .options = ls_options,
@@ -135,7 +132,6 @@ const tool_verb_t file_verbs[] = {
                     "and the SHA-256 digest of its list of extents.",
      .examples = "dfs-client stat /docs/report.pdf\n"},
     {.name = "find",
-     .alias = "search",
      .args = "PATTERN [DIR…]",
      .help = "search for files by name",
      .options = find_options,
@@ -169,8 +165,8 @@ const tool_verb_t file_verbs[] = {
          "encryption keys, the data passes through this machine. The copy of a "
          "directory with its own key gets a new key of the same kind, and cp prints "
          "the token of a new vault.\n\n"
-         "Write a path in another cluster as CLUSTER:/PATH; see 'dfs-client admin "
-         "cluster add'. Between clusters, cp compares both sides and transfers only "
+         "Write a path in another cluster as CLUSTER:/PATH; see 'dfs-client remote "
+         "add'. Between clusters, cp compares both sides and transfers only "
          "the missing chunks. DEST then becomes the copy of a source directory unless "
          "it ends with a slash, so the same command resumes or refreshes the copy.",
      .examples = "dfs-client cp /docs/report.pdf /archive/\n"
@@ -190,7 +186,6 @@ const tool_verb_t file_verbs[] = {
                     "command to finish such a move after an interruption.",
      .examples = "dfs-client mv /docs/draft.pdf /docs/report.pdf\n"},
     {.name = "rm",
-     .alias = "delete",
      .args = "PATH…",
      .help = "delete files and directories",
      .options = rm_options,
@@ -199,7 +194,7 @@ const tool_verb_t file_verbs[] = {
      .description = "Delete each PATH. A deleted file stays in history for the "
                     "retention time of its policy, and 'dfs-client restore' can "
                     "recover it until then. Its space is reclaimed afterwards.\n\n"
-                    "With --now, the command waits until the history is erased. If a "
+                    "With --purge, the command waits until the history is erased. If a "
                     "lock keeps a part of it, the command says so and exits with "
                     "status 5.",
      .examples = "dfs-client rm /docs/draft.pdf\n"

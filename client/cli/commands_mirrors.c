@@ -1,10 +1,202 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* This constant table defines the dfs-client commands for mirrors and other clusters,
  * with their help text. */
+#include "client/cli/access/users.h"
+#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/verbs.h"
 
-static const tool_verb_t conflicts_commands[] = {
-    {.name = "keep",
+static const tool_option_t dry_run_options[] = {
+    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t invite_options[] = {
+    {USERS_READ, "read", "DIR", "grant the other cluster read permission on DIR"},
+    {USERS_WRITE, "write", "DIR", "grant the other cluster write permission on DIR"},
+    {USERS_ADMIN, "admin", NULL,
+     "make the other cluster an administrator, which a takeover requires"},
+    {USERS_FOR, "for", "TIME", "let the invitation expire after TIME (default: 3d)"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t add_options[] = {
+    {USERS_REMOTE, "users", NULL,
+     "let the users of that cluster authenticate here as USER@NAME; for a cluster that "
+     "is already known, give its name as INVITATION"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t create_options[] = {
+    {MIRROR_ADMIN_BANDWIDTH, "bandwidth", "SIZE",
+     "transfer at most SIZE per second (at least 64KiB, or 0 for no limit)"},
+    {MIRROR_ADMIN_HOURS, "hours", "HOURS",
+     "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
+     "of the dfs-link host"},
+    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_option_t promote_options[] = {
+    {MIRROR_ADMIN_LOST, "lost", NULL,
+     "take over without contacting the primary; changes that were not yet mirrored are "
+     "missing until it returns"},
+    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
+static const tool_verb_t remote_commands[] = {
+    {.name = "invite",
+     .args = "[NAME]",
+     .help = "print an invitation for another cluster",
+     .options = invite_options,
+     .description =
+         "Print a cluster invitation, with which one other cluster can "
+         "connect to this one. The invitation is a secret and works once.\n\n"
+         "The other cluster authenticates as the user NAME (default: clusters), which "
+         "is created if necessary. A new user gets read permission on the root "
+         "directory unless you give --read, --write or --admin.",
+     .examples = "dfs-client remote invite --read /docs >office.txt\n"},
+    {.name = "add",
+     .args = "INVITATION [NAME]",
+     .help = "add another cluster from its invitation",
+     .options = add_options,
+     .description =
+         "Add the cluster that issued the INVITATION, so that its paths are "
+         "available as NAME:/PATH. NAME defaults to the name of that cluster. "
+         "INVITATION is "
+         "a file, '-' for standard input, or the invitation itself. The key and "
+         "configuration are stored next to the cluster.cfg of this machine.",
+     .examples = "dfs-client remote add office.txt office\n"
+                 "dfs-client remote add --users office\n"},
+    {.name = "list",
+     .args = "",
+     .help = "list the known clusters",
+     .description =
+         "List the names of the known clusters. 'dfs-client remote status' shows "
+         "their health.",
+     .examples = "dfs-client remote list\n"},
+    {.name = "status",
+     .args = "",
+     .help = "show the health of this and other known clusters",
+     .description = "Show the health, leader, load, available space and request "
+                    "latency of this cluster, and of each cluster that was added with "
+                    "'dfs-client remote add'.",
+     .examples = "dfs-client remote status\n"},
+    {.name = "remove",
+     .args = "NAME",
+     .help = "remove a known cluster",
+     .options = dry_run_options,
+     .description =
+         "Delete the key and configuration of the cluster NAME from this machine. The "
+         "users of that cluster can no longer authenticate here.",
+     .examples = "dfs-client remote remove office\n"},
+    {.name = "link",
+     .args = "CLUSTER:PATH [PATH]",
+     .help = "create a remote link to a directory of another cluster",
+     .description =
+         "Create the remote link PATH, which leads to the directory CLUSTER:PATH. The "
+         "local path defaults to the remote path. Reads and writes below the link go "
+         "directly to the other cluster. 'dfs-client rm PATH' deletes only the link.",
+     .examples = "dfs-client remote link office:/plant /plant\n"},
+    {.name = "spread",
+     .args = "PATH CLUSTER…",
+     .help = "distribute new subdirectories over several clusters",
+     .description =
+         "Make dfs-client create each new subdirectory of PATH in one of the given "
+         "clusters, which can include this one. It prefers a healthy cluster with the "
+         "most free space, and creates a remote link here. Run the command again to "
+         "change the clusters, or 'dfs-client remote unspread' to stop.",
+     .examples = "dfs-client remote spread /projects office plant\n"},
+    {.name = "unspread",
+     .args = "PATH",
+     .help = "stop distributing new subdirectories",
+     .description = "Create new subdirectories of PATH in this cluster again. The "
+                    "existing remote links stay.",
+     .examples = "dfs-client remote unspread /projects\n"},
+    {0},
+};
+
+static const tool_topic_t remote_topics[] = {
+    {"Subcommands", "dfs-client-mirrors(1)", remote_commands},
+    {0},
+};
+
+static const tool_verb_t mirror_commands[] = {
+    {.name = "create",
+     .args = "CLUSTER:PATH [PATH]",
+     .help = "mirror a directory of another cluster",
+     .options = create_options,
+     .description = "Make the local directory PATH a mirror of the primary "
+                    "CLUSTER:PATH. The local path defaults to the path of the primary. "
+                    "The mirroring daemon dfs-link(8) must be running to copy the "
+                    "changes. Run the command again to change its options.\n\n"
+                    "On an old primary after 'mirror promote --lost', the command "
+                    "first sends the local changes to the new primary.",
+     .examples = "dfs-client mirror create office:/docs /docs\n"
+                 "dfs-client mirror create --bandwidth 5MiB --hours 08:00-18:00 "
+                 "office:/docs\n"},
+    {.name = "list",
+     .args = "",
+     .help = "show the state and lag of mirrors",
+     .description =
+         "Show each directory that is a mirror of another cluster, or that became the "
+         "primary through a takeover. Each row shows the point in time that the mirror "
+         "has reached, its lag, the data that remains and the transfer rate. Problems "
+         "are explained below the table.",
+     .examples = "dfs-client mirror list\n"},
+    {.name = "check",
+     .args = "PATH",
+     .help = "compare a mirror with its primary",
+     .description = "Compare the names, attributes and content digests in the mirror "
+                    "PATH with its primary, at the last point in time that was "
+                    "mirrored completely. If there are differences, the command lists "
+                    "them, makes dfs-link repair them, and exits with status 7.",
+     .examples = "dfs-client mirror check /docs\n"},
+    {.name = "promote",
+     .args = "PATH",
+     .help = "make a mirror the primary (failover)",
+     .options = promote_options,
+     .description =
+         "Make the mirror PATH the primary. The old primary stops accepting changes, "
+         "the remaining changes are copied, and the old primary becomes a mirror. Each "
+         "cluster must know the other through an invitation that was created with "
+         "--admin, and must run dfs-link.\n\n"
+         "If the primary is unreachable, use --lost. When the old primary returns, run "
+         "'dfs-client mirror create' there to merge its changes.",
+     .examples = "dfs-client mirror promote /docs\n"
+                 "dfs-client mirror promote --lost /docs\n"},
+    {.name = "confirm-deletes",
+     .args = "PATH",
+     .help = "allow a mirror to apply a mass deletion",
+     .options = dry_run_options,
+     .description = "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
+                    "for this confirmation when more than 1000 entries, and more than "
+                    "a third of all entries, were deleted on the primary.",
+     .examples = "dfs-client mirror confirm-deletes /docs\n"},
+    {.name = "remove",
+     .args = "PATH",
+     .help = "turn a mirror into an ordinary directory",
+     .description = "Stop mirroring the directory PATH. It keeps its "
+                    "contents and becomes an ordinary directory. On an old primary, "
+                    "the command also cancels an interrupted takeover.",
+     .examples = "dfs-client mirror remove /docs\n"},
+    {0},
+};
+
+static const tool_topic_t mirror_topics[] = {
+    {"Subcommands", "dfs-client-mirrors(1)", mirror_commands},
+    {0},
+};
+
+static const tool_verb_t conflict_commands[] = {
+    {.name = "list",
+     .args = "[PATH]",
+     .help = "list the conflicts below a directory",
+     .description = "List the files below PATH (default: /) that two clusters changed "
+                    "in different ways while they were disconnected. Both versions are "
+                    "kept, and one has '(from CLUSTER, DATE)' in its name.",
+     .examples = "dfs-client conflict list /docs\n"},
+    {.name = "resolve",
      .args = "PATH this|that|both",
      .help = "resolve one conflict",
      .description =
@@ -14,36 +206,49 @@ static const tool_verb_t conflicts_commands[] = {
          "'that' deletes PATH, and keeps the file with the original name. 'both' keeps "
          "both files, and replaces the marker in PATH with a number.",
      .examples =
-         "dfs-client conflicts keep '/docs/a (from b, 2026-12-24 14.05).txt' both\n"},
+         "dfs-client conflict resolve '/docs/a (from b, 2026-12-24 14.05).txt' both\n"},
     {0},
 };
 
-static const tool_topic_t conflicts_topics[] = {
-    {"Subcommands", "dfs-client-mirrors(1)", conflicts_commands},
+static const tool_topic_t conflict_topics[] = {
+    {"Subcommands", "dfs-client-mirrors(1)", conflict_commands},
     {0},
 };
 
 const tool_verb_t mirror_verbs[] = {
-    {.name = "clusters",
-     .args = "",
-     .help = "show the health of this and other known clusters",
+    {.name = "remote",
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "connect to other clusters, and link to their directories",
      .json = true,
-     .run = verb_clusters,
-     .description = "Show the health, leader, load, available space and request "
-                    "latency of this cluster, and of each cluster that was added with "
-                    "'dfs-client admin cluster add'.",
-     .examples = "dfs-client clusters\n"},
-    {.name = "trees",
-     .args = "",
-     .help = "show the state and lag of mirrors",
+     .run = verb_remote,
+     .description = "Manage the other clusters that this cluster can connect to. Paths "
+                    "in a known cluster are written as NAME:/PATH. Without a "
+                    "subcommand, list the known clusters.",
+     .examples = "# On the other cluster:\n"
+                 "dfs-client remote invite >office.txt\n"
+                 "# On this cluster:\n"
+                 "dfs-client remote add office.txt office\n",
+     .subcommands = remote_topics},
+    {.name = "mirror",
+     .args = TOOL_SUBCOMMAND,
+     .help = "manage the mirrors of directories in other clusters",
      .json = true,
-     .run = verb_trees,
+     .run = verb_mirror,
      .description =
-         "Show each directory that is a mirror of another cluster, or that became the "
-         "primary through a takeover. Each row shows the point in time that the mirror "
-         "has reached, its lag, the data that remains and the transfer rate. Problems "
-         "are explained below the table.",
-     .examples = "dfs-client trees\n"},
+         "Manage mirrors. A mirror is a local copy of a primary directory in "
+         "another cluster.",
+     .examples = "dfs-client mirror create office:/docs /docs\n"
+                 "dfs-client mirror list\n",
+     .subcommands = mirror_topics},
+    {.name = "conflict",
+     .args = TOOL_SUBCOMMAND,
+     .help = "list or resolve conflicts after a takeover",
+     .json = true,
+     .run = verb_conflict,
+     .description = "List or resolve the conflicts that arise when two clusters change "
+                    "the same file while they are disconnected.",
+     .examples = "dfs-client conflict list /docs\n",
+     .subcommands = conflict_topics},
     {.name = "where",
      .args = "PATH…",
      .help = "show which cluster stores a file",
@@ -53,15 +258,5 @@ const tool_verb_t mirror_verbs[] = {
                     "cluster through a remote link. For a path in a mirror, also show "
                     "the primary and the point in time that the mirror has reached.",
      .examples = "dfs-client where /plant/hall1/plan.pdf\n"},
-    {.name = "conflicts",
-     .args = "[PATH]",
-     .help = "list or resolve conflicts after a takeover",
-     .json = true,
-     .run = verb_conflicts,
-     .description = "List the files below PATH (default: /) that two clusters changed "
-                    "in different ways while they were disconnected. Both versions are "
-                    "kept, and one has '(from CLUSTER, DATE)' in its name.",
-     .examples = "dfs-client conflicts /docs\n",
-     .subcommands = conflicts_topics},
     {0},
 };

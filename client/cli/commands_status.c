@@ -89,7 +89,7 @@ const tool_verb_t status_verbs[] = {
          "Press q or Ctrl-C to quit, j and k to scroll, and space and b to page. If "
          "the output is not a terminal, the command prints plain text.",
      .examples = "dfs-client monitor\n"
-                 "dfs-client monitor --interval 2000 --count 10\n"},
+                 "dfs-client monitor --interval 2s --count 10\n"},
     {.name = "analyze",
      .args = "[PATH]",
      .help = "show replication and deduplication statistics",

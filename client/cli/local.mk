@@ -35,6 +35,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/clusters_health.c \
 	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
 	client/cli/remote/conflicts.c \
+	client/cli/remote/dispatch.c \
 	client/cli/remote/copy_remote.c client/cli/remote/copy_remote.h \
 	client/cli/remote/mirror_admin.c client/cli/remote/mirror_admin.h \
 	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
@@ -104,7 +105,6 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_brokers.c \
 	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
 	client/cli/admin/admin_commands_access.c \
-	client/cli/admin/admin_commands_mirrors.c \
 	client/cli/admin/admin_encryption.c \
 	client/cli/admin/admin_health.c client/cli/admin/admin_health.h \
 	client/cli/admin/admin_maintenance.c client/cli/admin/admin_maintenance.h \
@@ -143,6 +143,11 @@ t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_fake) \
 	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
 	t/unit/client/cli_run.h
 t_unit_client_cli_cli_help_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_grammar
+t_unit_client_cli_cli_grammar_SOURCES = t/unit/client/cli/cli_grammar.c $(cli_fake) \
+	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
+	t/unit/client/cli_run.h
+t_unit_client_cli_cli_grammar_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 UNIT_TESTS += t/unit/client/cli/cli_monitor
 t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)
 t_unit_client_cli_cli_monitor_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)

@@ -9,14 +9,14 @@
 static const tool_verb_t admin_verbs[] = {
     {.name = "admin",
      .args = TOOL_SUBCOMMAND,
-     .help = "manage workers, brokers, policies, users and mirrors",
+     .help = "manage workers, brokers, policies and users",
      .json = true,
      .run = verb_admin,
      .description = "Administer a running cluster. Most subcommands require an "
                     "administrator. To create, start or stop nodes, use dfs-cluster.",
      .examples = "dfs-client admin user add --write /projects anna\n"
                  "dfs-client admin policy set default --keep daily=14\n"
-                 "dfs-client admin drain w3\n",
+                 "dfs-client admin worker drain w3\n",
      .subcommands = admin_topics},
     {0},
 };

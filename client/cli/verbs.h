@@ -42,10 +42,10 @@ int verb_mkdir (int argc, char **argv);
 int verb_rmdir (int argc, char **argv);
 int verb_status (int argc, char **argv);
 int verb_doctor (int argc, char **argv);
-int verb_trees (int argc, char **argv);
-int verb_clusters (int argc, char **argv);
+int verb_mirror (int argc, char **argv);
+int verb_remote (int argc, char **argv);
 int verb_where (int argc, char **argv);
-int verb_conflicts (int argc, char **argv);
+int verb_conflict (int argc, char **argv);
 int verb_analyze (int argc, char **argv);
 int verb_verify (int argc, char **argv);
 int verb_explain (int argc, char **argv);
@@ -61,7 +61,7 @@ int verb_key (int argc, char **argv);
 int verb_rekey (int argc, char **argv);
 int verb_vault (int argc, char **argv);
 int verb_admin (int argc, char **argv);
-/* admin brokers: list, transfer [NAME], replace NAME. */
+/* admin broker: list, transfer [NAME], replace NAME. */
 int admin_brokers (char **operands, int n);
 /* Runs "admin encryption" with the N OPERANDS that follow these words. */
 int admin_encryption (char **operands, int n, bool force, bool recovery,

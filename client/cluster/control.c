@@ -18,8 +18,8 @@
 enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING, KEY_DRY_RUN };
 
 #define WAIT_OPTIONS                                                                   \
-    {KEY_WAIT, "wait", "SECONDS",                                                      \
-     "wait at most this long (default: 120 to start, 60 to stop)"},                    \
+    {KEY_WAIT, "wait", "TIME",                                                         \
+     "wait at most this long (default: 2m to start, 1m to stop)"},                     \
         {NODE_HERE, "here", NULL, NODE_HERE_HELP},                                     \
     {                                                                                  \
         KEY_NAMED, "named", NULL,                                                      \
@@ -59,7 +59,7 @@ static call_t read_call (int argc, char **argv)
     int key;
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_WAIT)
-            call.wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
+            call.wait_ms = tool_timeout ("--wait", value, 100000);
         else if (key == NODE_HERE)
             here = true;
         else if (key == KEY_NAMED)

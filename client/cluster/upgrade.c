@@ -26,8 +26,8 @@
 enum { KEY_WAIT = 256, KEY_DRY_RUN };
 
 const tool_option_t upgrade_options[] = {
-    {KEY_WAIT, "wait", "SECONDS",
-     "wait at most this long for a healthy cluster after each node (default: 600)"},
+    {KEY_WAIT, "wait", "TIME",
+     "wait at most this long for a healthy cluster after each node (default: 10m)"},
     {KEY_DRY_RUN, "dry-run", NULL, "only check the hosts, and list the nodes in order"},
     {0, NULL, NULL, NULL},
 };
@@ -233,7 +233,7 @@ int verb_upgrade (int argc, char **argv)
         if (key == KEY_DRY_RUN)
             dry_run = true;
         else
-            wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
+            wait_ms = tool_timeout ("--wait", value, 100000);
     tool_operands (argc, 1, 1);
     nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
     int status = preflight_hosts (nodes, PREFLIGHT_SERVING);

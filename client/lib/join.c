@@ -391,7 +391,7 @@ int dfs_join (const char *text, const char *config, char **path, char **user,
         : invitation->guests
             ? fail (err, DFS_EINVAL,
                     "this is a cluster invitation for the users of cluster %s, not an "
-                    "invitation token: use it with 'dfs-client admin cluster add CARD'",
+                    "invitation token: use it with 'dfs-client remote add INVITATION'",
                     invitation->guests)
             : join (invitation, at, err);
     if (rc == 0 && user)

@@ -217,7 +217,7 @@ static int check_key (const cluster_t *cluster, dfs_error_t *err)
     return rc == DFS_ENOENT
                ? fail (err, DFS_ECONFIG,
                        "cannot find the secret key of user " CLUSTER_LINK_USER
-                       " in %s: 'dfs-client admin tree follow' creates the key",
+                       " in %s: 'dfs-client mirror create' creates the key",
                        cluster->keys_dir)
                : rc;
 }

@@ -45,8 +45,8 @@ typedef struct mirror_record {
     uint64_t files_left, bytes_left, rate;
     uint64_t omitted; /* directories of the primary that dfs-link may not read */
     char *error;      /* the reason why the mirror makes no progress, or NULL */
-    uint64_t
-        deletions; /* with ERROR: the deletions that wait for "admin tree go", or 0 */
+    uint64_t deletions;      /* with ERROR: the deletions that wait for "mirror
+                                confirm-deletes", or 0 */
     uint64_t record_version; /* the version of the JSON file; 0 if it does not exist */
 } mirror_record_t;
 

@@ -82,7 +82,7 @@ static int check_directory (const mirror_sync_t *self, uint64_t inode, dfs_error
         return rc;
     return fail (err, DFS_ENOTEMPTY,
                  "the directory has entries that were not mirrored from the primary; "
-                 "move it away, or run 'dfs-client admin tree forget'");
+                 "move it away, or run 'dfs-client mirror remove'");
 }
 
 static int record_inode (mirror_record_t *record, void *inode, dfs_error_t *err)

@@ -135,11 +135,12 @@ static int check_removal (mirror_sync_t *self, const link_plan_t *plan,
         return 0;
     self->deletions = plan->removed;
     /* The dfs-client of release 3 reads the number from the start of this text. */
-    return fail (err, DFS_ECONFLICT,
-                 "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary; "
-                 "to delete them from the mirror too, run: dfs-client admin tree go "
-                 "%.200s",
-                 plan->removed, plan->dest_names, self->path);
+    return fail (
+        err, DFS_ECONFLICT,
+        "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary; "
+        "to delete them from the mirror too, run: dfs-client mirror confirm-deletes "
+        "%.200s",
+        plan->removed, plan->dest_names, self->path);
 }
 
 int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,

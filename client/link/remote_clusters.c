@@ -85,7 +85,7 @@ int remote_clusters_check (const char *config, const char *name, dfs_error_t *er
     return fail (err, DFS_ENOENT,
                  *list ? "unknown cluster '%.100s'; the known clusters are: %s"
                        : "unknown cluster '%.100s'; no remote clusters are configured: "
-                         "add one with 'dfs-client admin cluster add CARD'%s",
+                         "add one with 'dfs-client remote add INVITATION'%s",
                  name, list);
 }
 

@@ -3,6 +3,12 @@
 noinst_LIBRARIES += client/tool/libdfstool.a
 client_tool_libdfstool_a_SOURCES = \
 	client/tool/access_keys.c client/tool/access_keys.h \
+	client/tool/command/aliases.c \
+	client/tool/command/command.h \
+	client/tool/command/help.c \
+	client/tool/command/lookup.c \
+	client/tool/command/options.c \
+	client/tool/command/suggest.c \
 	client/tool/folders.c client/tool/folders.h \
 	client/tool/look.c client/tool/look.h \
 	client/tool/node_versions.c client/tool/node_versions.h \
@@ -19,9 +25,5 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/table.c client/tool/table.h \
 	client/tool/token_input.c client/tool/token_input.h \
 	client/tool/tool.c client/tool/tool.h \
-	client/tool/token_input.c client/tool/token_input.h \
-	client/tool/tool_commands.c \
-	client/tool/tool_help.c \
 	client/tool/tool_open.c \
-	client/tool/tool_private.h \
 	client/tool/trace_print.c client/tool/trace_print.h

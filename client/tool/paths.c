@@ -20,9 +20,34 @@
 
 #define LINKS_MAX 40 /* as the kernel follows */
 
+static bool has_colon_directory (void)
+{
+    static bool asked, exists;
+    dfs_error_t err = {0};
+    dfs_stat_t st = {0};
+
+    if (asked)
+        return exists;
+    asked = true; /* the fallback to a mirror resolves the operands again */
+    dfs_t *dfs = tool_open_now ();
+    int rc = dfs_stat (dfs, "/:", true, &st, &err);
+    if (rc == DFS_EUNAVAIL || rc == DFS_ETIMEOUT)
+        exit (tool_fail (NULL, &err));
+    exists = rc == 0 && st.type == DFS_DIRECTORY;
+    dfs_stat_clear (&st);
+    dfs_close (&dfs);
+    return exists;
+}
+
+const char *path_without_colon (const char *operand)
+{
+    return operand + (strncmp (operand, ":/", 2) == 0 && !has_colon_directory ());
+}
+
 char *path_remote (const char *operand)
 {
     dfs_error_t err = {0};
+    operand = path_without_colon (operand);
     char *given = path_join (*operand == '/' ? "" : "/", operand);
     char *out = malloc (PATH_MAX_LEN + 1);
     assert (out);

@@ -10,6 +10,10 @@
 #include "client/lib/dfs.h"
 #include "msgs/path.h"
 
+/* Returns OPERAND without the colon of ":/PATH". If the cluster has a directory "/:",
+ * the operand is a relative path below it, and is returned unchanged. Connects to the
+ * cluster to find that out, and exits if it cannot. Call it on the main thread. */
+const char *path_without_colon (const char *operand);
 /* Path in the cluster from an operand: one that does not begin with '/' starts at the
  * root, repeated and trailing slashes go. Ends the program with a message when it is no
  * path (exit 2). */

@@ -10,78 +10,25 @@
 
 #include "client/tool/output.h"
 #include "client/tool/progress.h"
-#include "client/tool/tool_private.h"
+#include "client/tool/command/command.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
-#define OPTIONS_MAX 64
-#define STARTED     256 /* calls under way or waiting */
-
-enum {
-    KEY_CONFIG = 1000,
-    KEY_USER,
-    KEY_TIMEOUT,
-    KEY_TRACE,
-    KEY_JSON,
-    KEY_HELP,
-    KEY_VERSION
-};
+#define STARTED 256 /* calls under way or waiting */
 
 tool_common_t tool_common;
 static tool_choice_t choice;
 static int verb_argc; /* the arguments of the command, starting with its name */
 static char **verb_argv;
-/* The options of subcommands that the command line has, each once. */
-static const tool_option_t *given[OPTIONS_MAX];
-static size_t n_given;
-
-static const tool_option_t client_options[] = {
-    {KEY_CONFIG, "config", "FILE",
-     "use this cluster.cfg (default: $DFS_CONFIG, then ~/.config/dfs/cluster.cfg, then "
-     "the system's)"},
-    {KEY_USER, "user", "NAME",
-     "authenticate as this user (default: $DFS_USER, then the user in cluster.cfg, "
-     "then admin)"},
-    {KEY_TIMEOUT, "timeout", "SECONDS",
-     "fail after this many seconds without progress"},
-    {KEY_TRACE, "trace", NULL, "print the latency of each step to stderr"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t every_option[] = {
-    {'q', "quiet", NULL, "suppress progress and informational messages"},
-    {'v', "verbose", NULL, "print more detail, and the libdfs log to stderr"},
-    {KEY_HELP, "help", NULL, "show this help (also -h, unless it has another use)"},
-    {'h', "", NULL, NULL},
-    {KEY_VERSION, "version", NULL, "show the version of this program"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t json_option[] = {
-    {KEY_JSON, "json", NULL, "print any data as JSON, and messages to stderr"},
-    {0, NULL, NULL, NULL},
-};
+static tool_scan_t scan; /* of a command with subcommands */
 
 /* --- usage --- */
 
-static void print_help (void)
-{
-    const tool_option_t *common[4] = {NULL};
-    size_t n = 0;
-
-    if (choice.verb && choice.verb->json)
-        common[n++] = json_option;
-    if (choice.info->client)
-        common[n++] = client_options;
-    common[n] = every_option;
-    tool_print_help (&choice, common);
-}
-
 void tool_help (void)
 {
-    print_help ();
+    tool_print_help (&choice);
     exit (0);
 }
 
@@ -104,37 +51,6 @@ void tool_usage (const char *fmt, ...)
 
 /* --- options --- */
 
-typedef struct getopt_tables {
-    struct option longs[OPTIONS_MAX + 1];
-    char shorts[3 * OPTIONS_MAX + 3];
-    size_t n, s;
-} getopt_tables_t;
-
-static bool has_long (const getopt_tables_t *t, const tool_option_t *option)
-{
-    for (size_t i = 0; i < t->n; i++)
-        if (t->longs[i].val == option->key &&
-            strcmp (t->longs[i].name, option->name) == 0)
-            return true;
-    return false;
-}
-
-static void add_options (getopt_tables_t *t, const tool_option_t *options)
-{
-    for (; options && options->name; options++) {
-        assert (t->n < OPTIONS_MAX);
-        if (*options->name && !has_long (t, options))
-            t->longs[t->n++] = (struct option){
-                options->name, options->value ? required_argument : no_argument, NULL,
-                options->key};
-        if (options->key < 128 && !strchr (t->shorts, options->key)) {
-            t->shorts[t->s++] = (char)options->key;
-            if (options->value)
-                t->shorts[t->s++] = ':';
-        }
-    }
-}
-
 /* Handles what every verb takes; false for the verb's own. */
 static bool common_option (int key)
 {
@@ -146,27 +62,26 @@ static bool common_option (int key)
         tool_common.verbose = true;
         return true;
     case 'h':
-    case KEY_HELP:
+    case TOOL_HELP:
         tool_help ();
-    case KEY_VERSION:
+    case TOOL_VERSION:
         printf ("%s %s\n", choice.info->name, dfs_version ());
         exit (0);
-    case KEY_CONFIG:
+    case TOOL_CONFIG:
         tool_common.config = optarg;
         return true;
-    case KEY_USER:
+    case TOOL_USER:
         if (!*optarg)
             tool_usage ("--user: the user name is empty");
         tool_common.user = optarg;
         return true;
-    case KEY_TIMEOUT:
-        tool_common.timeout_ms =
-            (uint32_t)tool_number ("--timeout", optarg, 1000000) * 1000;
+    case TOOL_TIMEOUT:
+        tool_common.timeout_ms = tool_timeout ("--timeout", optarg, 1000000);
         return true;
-    case KEY_TRACE:
+    case TOOL_TRACE:
         tool_common.trace = true;
         return true;
-    case KEY_JSON:
+    case TOOL_JSON:
         tool_common.json = true;
         return true;
     default:
@@ -174,86 +89,35 @@ static bool common_option (int key)
     }
 }
 
-/* Returns the option with KEY of any subcommand of the running command, or NULL. */
-static const tool_option_t *sub_option (int key)
-{
-    const tool_topic_t *topics = choice.verb ? choice.verb->subcommands : NULL;
-    const tool_option_t *option = NULL;
-    const tool_verb_t *sub;
-
-    for (size_t i = 0; !option && (sub = tool_entry (topics, i)); i++)
-        option = tool_option (sub, key);
-    return option;
-}
-
-/* The running verb has a meaning of its own for KEY. */
-static bool is_own (int key)
-{
-    return tool_option (choice.verb, key) || sub_option (key);
-}
-
-/* Options may come before the subcommand, so those of all subcommands are parsed. */
-static void make_tables (getopt_tables_t *t)
-{
-    const tool_verb_t *sub;
-
-    /* '+': the program's own options end at the verb. ':' tells a missing argument. */
-    if (!choice.verb)
-        t->shorts[t->s++] = '+';
-    t->shorts[t->s++] = ':';
-    if (choice.verb) {
-        add_options (t, choice.verb->options);
-        for (size_t i = 0; (sub = tool_entry (choice.verb->subcommands, i)); i++)
-            add_options (t, sub->options);
-        if (choice.verb->json)
-            add_options (t, json_option);
-    }
-    if (choice.info->client)
-        add_options (t, client_options);
-    add_options (t, every_option);
-}
-
-static void note_given (const tool_option_t *option)
-{
-    for (size_t i = 0; i < n_given; i++)
-        if (given[i] == option)
-            return;
-    if (option)
-        given[n_given++] = option;
-}
-
 /* Finds the subcommand before the options are handled, so that --help and usage errors
- * refer to it. Works on a copy, because getopt_long reorders the arguments. */
+ * refer to it. */
 static void choose_subcommand (void)
 {
-    char **argv = memory_zalloc (((size_t)verb_argc + 1) * sizeof *argv);
-    getopt_tables_t t = {0};
-    int key;
-
-    memcpy (argv, verb_argv, (size_t)verb_argc * sizeof *argv);
-    make_tables (&t);
-    optind = opterr = 0;
-    while ((key = getopt_long (verb_argc, argv, t.shorts, t.longs, NULL)) != -1)
-        note_given (sub_option (key));
-    choice.sub = tool_find_sub (choice.verb, argv + optind, verb_argc - optind);
-    free (argv);
+    scan = tool_scan (&choice, verb_argc, verb_argv);
+    choice.sub =
+        tool_find_sub (choice.verb, scan.argv + scan.first, verb_argc - scan.first);
 }
 
 static int next_option (int argc, char **argv, const char **value)
 {
-    getopt_tables_t t = {0};
-    make_tables (&t);
+    tool_getopt_t t;
+    tool_getopt_init (&t, &choice);
     opterr = 0;
     for (;;) {
-        int at = optind ? optind : 1;
-        int key = getopt_long (argc, argv, t.shorts, t.longs, NULL);
+        int at = optind ? optind : 1, index = -1;
+        int key = getopt_long (argc, argv, t.shorts, t.longs, &index);
         if (key == '?' && optopt && optopt < 128 && argv[at][1] != '-')
             tool_usage ("unknown option '-%c'", optopt);
-        if (key == '?')
-            tool_usage ("unknown option '%s'", argv[optind > at ? optind - 1 : at]);
+        if (key == '?') {
+            const char *word = argv[optind > at ? optind - 1 : at];
+            tool_usage ("unknown option '%s'%s", word,
+                        tool_suggest_option (&choice, word));
+        }
         if (key == ':')
             tool_usage ("option '%s' needs an argument", argv[optind - 1]);
-        if (key >= 0 && !is_own (key) && common_option (key))
+        if (index >= 0)
+            optarg = tool_alias_value (&choice, t.longs[index].name, optarg);
+        if (key >= 0 && !tool_is_own (choice.verb, key) && common_option (key))
             continue;
         if (value)
             *value = optarg;
@@ -277,8 +141,8 @@ int tool_next (int argc, char **argv, const char **value)
 void tool_check (int argc, char **argv)
 {
     tool_check_words (&choice, argv + optind, argc - optind);
-    for (size_t i = 0; i < n_given; i++)
-        tool_check_option (&choice, given[i]);
+    for (size_t i = 0; i < scan.n_given; i++)
+        tool_check_option (&choice, scan.given[i]);
 }
 
 void tool_operands (int argc, int min, int max)
@@ -311,14 +175,26 @@ uint64_t tool_number (const char *option, const char *text, uint64_t max)
     return number;
 }
 
-static const tool_verb_t *find_verb (const char *name)
+uint64_t tool_duration (const char *option, const char *text, uint64_t unit,
+                        uint64_t max)
 {
-    const tool_verb_t *v;
+    dfs_error_t err;
+    uint64_t ns = 0;
+    char limit[32];
 
-    for (size_t i = 0; (v = tool_entry (choice.info->topics, i)); i++)
-        if (strcmp (v->name, name) == 0 || (v->alias && strcmp (v->alias, name) == 0))
-            return v;
-    return NULL;
+    if (*text && !text[strspn (text, "0123456789")])
+        return tool_number (option, text, max) * unit;
+    if (units_parse_duration (text, &ns, &err) < 0)
+        tool_usage ("%s: %s", option, err.text);
+    if (ns > max * unit)
+        tool_usage ("%s: '%s' exceeds the maximum of %s", option, text,
+                    units_format_duration (limit, sizeof limit, max * unit));
+    return ns;
+}
+
+uint32_t tool_timeout (const char *option, const char *text, uint32_t max_seconds)
+{
+    return (uint32_t)((tool_duration (option, text, SEC, max_seconds) + MS - 1) / MS);
 }
 
 static int run_verb (void)
@@ -340,23 +216,23 @@ int tool_main (const tool_info_t *own, int argc, char **argv)
         tool_usage ("invalid option");
     if (optind >= argc)
         tool_usage ("missing command");
-    const char *name = argv[optind];
-    if (strcmp (name, "help") == 0) {
-        if (optind + 1 < argc)
-            choice.verb = find_verb (argv[optind + 1]);
-        if (choice.verb)
-            choice.sub =
-                tool_find_sub (choice.verb, argv + optind + 2, argc - optind - 2);
-        print_help ();
+    const bool help = strcmp (argv[optind], "help") == 0;
+    verb_argc = argc - optind - help;
+    verb_argv = argv + optind + help;
+    if (verb_argc > 0) {
+        tool_resolve_alias (own, help, &verb_argc, &verb_argv);
+        if (!strchr (*verb_argv, ' '))
+            choice.verb = tool_find_verb (own, *verb_argv);
+    }
+    if (choice.verb && choice.verb->subcommands)
+        choose_subcommand ();
+    if (help) {
+        tool_print_help (&choice);
         return 0;
     }
-    choice.verb = find_verb (name);
     if (!choice.verb)
-        tool_usage ("unknown command '%s'", name);
-    verb_argc = argc - optind;
-    verb_argv = argv + optind;
-    if (choice.verb->subcommands)
-        choose_subcommand ();
+        tool_usage ("unknown command '%s'%s", *verb_argv,
+                    tool_suggest_command (&choice, *verb_argv));
     return run_verb ();
 }
 

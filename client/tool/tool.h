@@ -31,7 +31,6 @@ typedef struct tool_option {
  * no RUN and no JSON, because its command runs it. */
 typedef struct tool_verb {
     const char *name;
-    const char *alias;            /* or NULL */
     const char *args;             /* of the usage: "SRC… [DEST]" */
     const char *help;             /* one line */
     const tool_option_t *options; /* ended by name NULL; NULL: none */
@@ -109,6 +108,11 @@ void tool_operands (int argc, int min, int max);
 /* Argument of an option: ends with 2 when it is none. */
 uint64_t tool_size (const char *option, const char *text);
 uint64_t tool_number (const char *option, const char *text, uint64_t max);
+/* Returns nanoseconds. A plain number counts in UNIT, and may be at most MAX. */
+uint64_t tool_duration (const char *option, const char *text, uint64_t unit,
+                        uint64_t max);
+/* Returns a timeout in milliseconds, rounded up. A plain number means seconds. */
+uint32_t tool_timeout (const char *option, const char *text, uint32_t max_seconds);
 
 /* `PROGRAM: VERB: PATH: text` on stderr; PATH may be NULL, is escaped. */
 void tool_error (const char *path, const char *fmt, ...)

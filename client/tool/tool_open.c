@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "client/tool/output.h"
@@ -63,8 +64,9 @@ static uint64_t resolve_at (dfs_t *dfs)
 
     if (moment.version)
         return moment.version;
-    int rc = *tool_common.at == '/' && info && info->moment
-                 ? info->moment (dfs, tool_common.at, &moment, &err)
+    const char *path = tool_common.at + (strncmp (tool_common.at, ":/", 2) == 0);
+    int rc = *path == '/' && info && info->moment
+                 ? info->moment (dfs, path, &moment, &err)
                  : dfs_moment (dfs, tool_common.at, &moment, &err);
     if (rc < 0)
         exit (tool_fail ("--at", &err));

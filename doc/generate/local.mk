@@ -8,6 +8,19 @@ generated_docs += doc/reference/conditions.md
 generated/doc/reference/conditions.md:
 	$(generate_doc) $(srcdir)/scripts/conditions >$@
 
+command_dumps = doc/generate/dump_client doc/generate/dump_cluster
+check_PROGRAMS += doc/generate/dump_client doc/generate/dump_cluster
+doc_generate_dump_client_SOURCES = doc/generate/dump_commands.c
+doc_generate_dump_client_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
+doc_generate_dump_client_LDADD = $(client_dfs_client_LDADD)
+doc_generate_dump_cluster_SOURCES = doc/generate/dump_commands.c
+doc_generate_dump_cluster_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info
+doc_generate_dump_cluster_LDADD = $(client_dfs_cluster_LDADD)
+EXTRA_DIST += doc/generate/commands.py
+generated_docs += doc/reference/aliases.md
+generated/doc/reference/aliases.md: $(command_dumps)
+	$(generate_doc) python3 $(srcdir)/doc/generate/commands.py $(command_dumps) >$@
+
 fresh_docs = $(generated_docs:%=generated/%)
 .PHONY: update-docs check-docs clean-generated-docs $(fresh_docs)
 update-docs: $(fresh_docs)

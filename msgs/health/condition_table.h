@@ -25,7 +25,7 @@ X (BROKER_DOWN, WARNING, BLOCKS, 0, "A broker does not respond to the other brok
    "Start the broker with 'dfs-cluster start DIR NAME', or replace its host.")
 X (BROKER_NOT_VOTER, WARNING, BLOCKS, 0,
    "A broker has no vote, because it is new or has lost its data.",
-   "Add it with 'dfs-client admin brokers replace NAME'.")
+   "Add it with 'dfs-client admin broker replace NAME'.")
 X (BROKER_STALLED, WARNING, BLOCKS, 0,
    "A broker is reachable, but does not keep up with the metadata log.",
    "Check the log file, the disk and the network of broker NAME.")
@@ -36,7 +36,8 @@ X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
 X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
    "The metadata of a broker is corrupt, or differs from that of the other brokers.",
    "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
-   "move the data directory away, and run 'dfs-cluster replace --go DIR NAME'. If it "
+   "move the data directory away, and run 'dfs-cluster replace --apply DIR NAME'. If "
+   "it "
    "is the only broker, restore a metadata backup.")
 X (METADATA_EXCEEDS_CACHE, WARNING, NONE, 0,
    "The metadata of a broker is on a rotating disk and does not fit into the page "
@@ -155,11 +156,12 @@ X (INDEX_DIRECTORY_FAULT, WARNING, NONE, 0,
    "it. Then run 'dfs-cluster restart DIR NAME'.")
 X (DAMAGE_FOUND, WARNING, NONE, 0,
    "A scrub or a read has found damaged replicas on a disk in the last 7 days.",
-   "Check the kernel log, and run 'dfs-client admin scrub NAME'. A scrub that finds no "
+   "Check the kernel log, and run 'dfs-client admin worker scrub NAME'. A scrub that "
+   "finds no "
    "more damage ends this warning. Replace the disk if the damage recurs.")
 X (SCRUB_OVERDUE, WARNING, NONE, 10,
    "No scrub of a disk or bucket has been completed for 60 days.",
-   "Run 'dfs-client admin scrub NAME', and raise scrub/rate in cluster.cfg.")
+   "Run 'dfs-client admin worker scrub NAME', and raise scrub/rate in cluster.cfg.")
 X (BUCKET_UNREADABLE, CRITICAL, DEGRADES, 3,
    "A bucket does not serve chunks that have no replica on a disk.",
    "Fix the reported cause at the provider, or in the bucket settings of worker NAME. "
@@ -248,12 +250,13 @@ X (MIRROR_UNATTENDED, WARNING, DEGRADES, 15,
    "List a daemon in the links section of cluster.cfg, and run 'dfs-cluster start "
    "DIR'.")
 X (MIRROR_STUCK, WARNING, DEGRADES, 15, "A mirror or a takeover makes no progress.",
-   "Resolve the error that 'dfs-client trees' or the log of dfs-link shows. The daemon "
+   "Resolve the error that 'dfs-client mirror list' or the log of dfs-link shows. The "
+   "daemon "
    "then continues.")
 X (MIRROR_OLD_PRIMARY, WARNING, DEGRADES, 0,
    "Another cluster has taken over a directory, and the changes here are not merged "
    "yet.",
-   "Merge the changes and mirror the new primary with 'dfs-client admin tree follow "
+   "Merge the changes and mirror the new primary with 'dfs-client mirror create "
    "CLUSTER:PATH NAME'.")
 X (MIRROR_UNCHECKED, UNKNOWN, NONE, 15,
    "The brokers cannot check a mirror, because an earlier release has written its "

@@ -161,7 +161,7 @@ row CERTIFICATE_INVALID 'tls_gateway' \
 row MIRROR_DAEMON_DOWN 'mirror' 'dfs-cluster kill c l1' 'printed start' object=l1
 row MIRROR_UNATTENDED 'mirror' 'dfs-cluster stop c l1' 'path_is_restricted && printed start' object=/secret
 row MIRROR_STUCK 'mirror' 'away dfs-client mv /secret /moved' \
-    'path_is_restricted && ! grep "no progress" c/logs/l1.log && printed trees && away dfs-client mv /moved /secret' object=/secret
-row MIRROR_STUCK.outage 'mirror' 'dfs-cluster kill away b1 STOP' 'printed trees && dfs-cluster kill away b1 CONT' object=/secret
-row MIRROR_OLD_PRIMARY 'primary' 'take_over' 'path_is_restricted && printed follow CLUSTER=away PATH=/secret' object=/secret
+    'path_is_restricted && ! grep "no progress" c/logs/l1.log && printed list && away dfs-client mv /moved /secret' object=/secret
+row MIRROR_STUCK.outage 'mirror' 'dfs-cluster kill away b1 STOP' 'printed list && dfs-cluster kill away b1 CONT' object=/secret
+row MIRROR_OLD_PRIMARY 'primary' 'take_over' 'path_is_restricted && printed create CLUSTER=away PATH=/secret' object=/secret
 row MIRROR_UNCHECKED 'mirror' 'restart_old l1' 'dfs-cluster stop c l1 && printed upgrade' needs=OLD unhealthy

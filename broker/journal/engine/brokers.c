@@ -113,8 +113,8 @@ static void lost_data (journal_t *self, const char *name)
     dfs_error_t err;
     fail (&err, DFS_EDAMAGED,
           "%s: this broker has lost its data, but broker %s still counts it as a "
-          "voter: remove the data directory, label a new one with 'dfs-cluster mark "
-          "--new', start the broker and run 'dfs-client admin brokers replace'",
+          "voter: remove the data directory, label a new one with 'dfs-cluster label "
+          "--new', start the broker and run 'dfs-client admin broker replace'",
           self->dir, name);
     engine_fail (self, &err);
 }

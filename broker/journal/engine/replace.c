@@ -154,7 +154,7 @@ void brokers_ask_replace (journal_t *self, const note_t *note, uint64_t now)
     } else if (note->name[0] && strcmp (note->name, self->name) == 0) {
         code = DFS_EINVAL;
         why = "that broker is the leader: first move the leadership with 'dfs-client "
-              "admin brokers transfer'";
+              "admin broker transfer'";
     }
     if (code != DFS_OK) {
         brokers_answer (self, note->cookie, code, why);
@@ -215,7 +215,7 @@ static bool know_fresh (journal_t *self, uint64_t now)
         finish (self, DFS_ECLUSTER,
                 "the metadata log of the new broker was created by a different set of "
                 "brokers: remove its data directory and label a new one with "
-                "'dfs-cluster mark --new'");
+                "'dfs-cluster label --new'");
     else if (c->fresh_id || self_fresh || known->hello > c->since + STALE_MS)
         c->fresh_id = id;
     else if (now > c->since + HEAR_MS)

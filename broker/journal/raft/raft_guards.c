@@ -196,7 +196,7 @@ int guard_members (const struct raft *r, const struct raft_configuration *next,
     if (role_of (next, r->id) != RAFT_VOTER)
         return fail (err, DFS_EINVAL,
                      "that broker is the leader: first move the leadership with "
-                     "'dfs-client admin brokers transfer'");
+                     "'dfs-client admin broker transfer'");
     for (unsigned i = 0; i < now->n; i++)
         changed += role_of (next, now->servers[i].id) != now->servers[i].role;
     for (unsigned i = 0; i < next->n; i++) {

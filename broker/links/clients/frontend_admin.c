@@ -29,7 +29,8 @@ static const char *in_use_reason (int state)
     case WORKER_DRAINING:
         return "data still depends on this worker: wait for the drain to finish";
     default:
-        return "the worker is in use: drain it first with 'dfs-client admin drain'";
+        return "the worker is in use: drain it first with 'dfs-client admin worker "
+               "drain'";
     }
 }
 

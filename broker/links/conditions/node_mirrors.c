@@ -61,7 +61,7 @@ static void judge (links_t *links, const Dfs__Attr *file, condition_list_t *list
                                 file->xattrs[0]->value.len)) {
         condition_add (list, COND_MIRROR_UNCHECKED, NULL,
                        "an earlier release has written the record of a mirror or "
-                       "primary, so only 'dfs-client trees' shows its state");
+                       "primary, so only 'dfs-client mirror list' shows its state");
         return;
     }
     const bool is_mirror = strcmp (m.role, MIRROR_ROLE_MIRROR) == 0;

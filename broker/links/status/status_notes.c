@@ -108,7 +108,7 @@ static void note_metadata (links_t *self, Dfs__ClusterStatusReply *out)
     else if (self->voters == 2)
         status_note (self, out,
                      "the cluster stops if either of its two voting brokers fails (add "
-                     "a third with 'dfs-cluster add-broker')");
+                     "a third with 'dfs-cluster broker add')");
     if (self->config.cluster->memory_durability)
         status_note (
             self, out,

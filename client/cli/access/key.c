@@ -13,6 +13,7 @@
 #include "client/cli/verbs.h"
 #include "client/tool/access_keys.h"
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -201,9 +202,9 @@ static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *op
 int verb_key (int argc, char **argv)
 {
     dfs_program_options_t options = {.most = DFS_RIGHT_WRITE};
-    char dir[PATH_MAX_LEN + 1] = "/";
+    char dir[PATH_MAX_LEN + 1];
     dfs_error_t err = {0};
-    const char *value;
+    const char *value, *given = "/";
     bool invites = false, dry_run = false;
     uint64_t new_expiry = UINT64_MAX;
     int key;
@@ -224,9 +225,12 @@ int verb_key (int argc, char **argv)
             options.most = key == KEY_READ ? DFS_RIGHT_READ : DFS_RIGHT_ADD;
         } else if (key == KEY_OWNER)
             options.owner = value;
-        else if (path_normalise (value, strlen (value), dir, &err) < 0)
-            tool_usage ("--dir: %s", err.text);
+        else
+            given = value;
     }
+    given = path_without_colon (given);
+    if (path_normalise (given, strlen (given), dir, &err) < 0)
+        tool_usage ("--dir: %s", err.text);
     options.dir = dir;
     tool_check (argc, argv);
     const char *subcommand = argv[optind], *name = argv[optind + 1];

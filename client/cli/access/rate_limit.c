@@ -155,17 +155,10 @@ int rate_limit_run (const rate_limit_options_t *options, char **operands, int n)
     const bool any =
         options->read || options->write || options->ops || options->priority;
 
-    if (!any && (n == 0 || strcmp (operands[0], "list") == 0))
+    if (n == 0 || strcmp (operands[0], "list") == 0)
         return list ();
-    const bool removes = n > 0 && strcmp (operands[0], "remove") == 0;
-    if (removes || (n > 0 && strcmp (operands[0], "set") == 0)) {
-        operands++;
-        n--;
-    }
-    if (n == 0)
-        tool_usage ("missing operand NAME");
-    if (removes)
-        return set (operands, n, NULL);
+    if (strcmp (operands[0], "remove") == 0)
+        return set (operands + 1, n - 1, NULL);
     if (!any)
         tool_usage ("nothing to set: use --read, --write, --ops or --priority");
     const dfs_rate_limit_t limit = {.read_bytes = parse_bytes ("--read", options->read),
@@ -173,5 +166,5 @@ int rate_limit_run (const rate_limit_options_t *options, char **operands, int n)
                                         parse_bytes ("--write", options->write),
                                     .ops = parse_ops (options->ops),
                                     .priority = parse_priority (options->priority)};
-    return set (operands, n, &limit);
+    return set (operands + 1, n - 1, &limit);
 }

@@ -11,6 +11,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 #include "client/tool/output.h"
+#include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 #include "msgs/auth/names.h"
@@ -41,6 +42,9 @@ void users_parse_option (users_options_t *args, int key, const char *value)
     case USERS_HERE:
         args->here = true;
         break;
+    case USERS_KEY_FILES:
+        args->key_files = true;
+        break;
     case USERS_REMOTE:
         args->users = true;
         break;
@@ -50,6 +54,12 @@ void users_parse_option (users_options_t *args, int key, const char *value)
         if (args->for_ns == 0)
             tool_usage ("--for: the duration must be greater than zero");
     }
+}
+
+void users_resolve_paths (users_options_t *args)
+{
+    args->read = args->read ? path_without_colon (args->read) : NULL;
+    args->write = args->write ? path_without_colon (args->write) : NULL;
 }
 
 /* --- listing users --- */
@@ -263,6 +273,8 @@ static int revoke_machines (dfs_t *dfs, const users_options_t *args, const char 
     for (int i = 0; i < n; i++)
         if (forget (dfs, args, user, machines[i], &err) < 0)
             tool_worst (&status, tool_fail (machines[i], &err));
+    if (args->key_files && forget (dfs, args, user, "", &err) < 0)
+        tool_worst (&status, tool_fail (user, &err));
     return status;
 }
 
@@ -282,13 +294,13 @@ static int run (dfs_t *dfs, const users_options_t *args, const char *subcommand,
     return dfs_user_disable (dfs, name, *subcommand == 'd', err);
 }
 
-int users_run (const users_options_t *args, char **operands, int n)
+int users_run (users_options_t *args, char **operands, int n)
 {
     const char *subcommand = n ? operands[0] : "list";
     dfs_error_t err = {0};
     int status = 0;
     bool lists = strcmp (subcommand, "list") == 0,
-         forgets = strcmp (subcommand, "forget") == 0;
+         revokes = strcmp (subcommand, "revoke") == 0;
 
     if (args->gateway && (args->admin || args->write || args->read))
         tool_usage ("--gateway cannot be used with --admin, --read or --write: a "
@@ -298,6 +310,9 @@ int users_run (const users_options_t *args, char **operands, int n)
             "--for cannot be used with --key or --here, which create no invitation");
     if ((args->key || args->here) && n != 2)
         tool_usage ("--key and --here accept only one NAME");
+    if (revokes && n == 2 && !args->key_files)
+        tool_usage ("missing operand MACHINE…");
+    users_resolve_paths (args);
     dfs_t *dfs = tool_open ();
     if (lists && list (dfs, &err) < 0)
         status = tool_fail (NULL, &err);
@@ -305,9 +320,9 @@ int users_run (const users_options_t *args, char **operands, int n)
         status = check_directory (dfs, args->write);
     if (!status)
         status = check_directory (dfs, args->read);
-    if (forgets)
+    if (revokes)
         status = revoke_machines (dfs, args, operands[1], operands + 2, n - 2);
-    for (int k = status || forgets ? n : 1; k < n; k++)
+    for (int k = status || revokes ? n : 1; k < n; k++)
         if (run (dfs, args, subcommand, operands[k], &err) < 0)
             tool_worst (&status, tool_fail (operands[k], &err));
     if (args->dry_run)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "admin user" and "admin group", which manage the users and groups of the
- * cluster. "admin audit" and "admin cluster" share the options. The commands run on the
+ * cluster. "admin audit" and "remote" share the options. The commands run on the
  * main thread. */
 #ifndef CLIENT_CLI_ACCESS_USERS_H
 #define CLIENT_CLI_ACCESS_USERS_H
@@ -12,7 +12,7 @@
 typedef struct users_parse_option {
     const char *write, *read, *key, *since;
     uint64_t for_ns;
-    bool admin, gateway, here, users, dry_run;
+    bool admin, gateway, here, users, key_files, dry_run;
 } users_options_t;
 
 /* These are the option keys. users_parse_option records one option, and exits with a
@@ -26,13 +26,16 @@ enum {
     USERS_KEY,
     USERS_SINCE,
     USERS_HERE,
+    USERS_KEY_FILES,
     USERS_REMOTE
 };
 void users_parse_option (users_options_t *args, int key, const char *value);
+/* Converts the values of --read and --write to paths. Call it after the last option. */
+void users_resolve_paths (users_options_t *args);
 /* Prints the command with which NAME joins, unless TOKEN is NULL. */
 void users_show_invitation (const char *name, const char *token, uint64_t for_ns);
 /* Runs "admin user" with the N OPERANDS that follow "user". Returns the exit status. */
-int users_run (const users_options_t *args, char **operands, int n);
+int users_run (users_options_t *args, char **operands, int n);
 /* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit
  * status. */
 int users_run_group (const users_options_t *args, char **operands, int n);

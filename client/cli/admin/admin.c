@@ -19,8 +19,6 @@
 #include "client/cli/admin/policy_storage.h"
 #include "client/cli/admin/preview.h"
 #include "client/cli/history/retention.h"
-#include "client/cli/remote/clusters.h"
-#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/util/code_tolerance.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
@@ -42,7 +40,6 @@ typedef struct wish {
     storage_options_t storage;
     users_options_t people;
     rate_limit_options_t limit;
-    mirror_admin_options_t trees;
 } wish_t;
 
 typedef struct action {
@@ -87,7 +84,7 @@ static int do_remove (dfs_t *dfs, const wish_t *wish, char **operands, int n)
     if ((wish->force ? dfs_worker_abandon (dfs, operands[0], &err)
                      : dfs_worker_remove (dfs, operands[0], &err)) < 0)
         return tool_fail (operands[0], &err);
-    tool_say ("removed worker %s from the cluster; run 'dfs-cluster remove-worker' to "
+    tool_say ("removed worker %s from the cluster; run 'dfs-cluster worker remove' to "
               "remove it from cluster.cfg too\n",
               operands[0]);
     return 0;
@@ -333,15 +330,15 @@ static int do_upgrade (dfs_t *dfs, const wish_t *wish, char **operands, int n)
 }
 
 static const action_t actions[] = {
-    {{"drain", NULL}, do_drain},
-    {{"undrain", NULL}, do_undrain},
-    {{"remove", NULL}, do_remove},
+    {{"worker", "drain"}, do_drain},
+    {{"worker", "undrain"}, do_undrain},
+    {{"worker", "remove"}, do_remove},
     {{"rebalance", NULL}, do_rebalance},
     {{"reclaim", "status"}, do_reclaim_status},
     {{"reclaim", "explain"}, do_reclaim_explain},
     {{"reclaim", "resume"}, do_reclaim_resume},
-    {{"reclaim", "undo"}, do_reclaim_undo},
-    {{"scrub", NULL}, do_scrub},
+    {{"reclaim", "pause"}, do_reclaim_undo},
+    {{"worker", "scrub"}, do_scrub},
     {{"upgrade", NULL}, do_upgrade},
     {{"repair", "resume"}, do_resume},
     {{"policy", "list"}, do_list},
@@ -403,8 +400,6 @@ int verb_admin (int argc, char **argv)
             retention_parse_option (&wish.past, key, value);
         else if (key >= USERS_WRITE && key <= USERS_REMOTE)
             users_parse_option (&wish.people, key, value);
-        else if (key >= MIRROR_ADMIN_BANDWIDTH && key <= MIRROR_ADMIN_LOST)
-            mirror_admin_parse_option (&wish.trees, key, value);
         else if (key == RATE_LIMIT_OPS)
             wish.limit.ops = value;
         else if (key == RATE_LIMIT_PRIORITY)
@@ -412,8 +407,8 @@ int verb_admin (int argc, char **argv)
         else if (key == ADMIN_FORCE)
             wish.force = true;
         else if (key == ADMIN_DRY_RUN)
-            wish.dry_run = wish.people.dry_run = wish.trees.dry_run = true;
-        else if (key == ADMIN_ADD)
+            wish.dry_run = wish.people.dry_run = true;
+        else if (key == ADMIN_APPEND)
             wish.add = true;
         else if (key == ADMIN_FOLLOW)
             wish.follow = true;
@@ -425,17 +420,17 @@ int verb_admin (int argc, char **argv)
             wish.recursive = true;
     }
     if (wish.add && optind < argc && strcmp (argv[optind], "backup") != 0)
-        tool_usage ("--add applies only to 'admin backup'; to let a user add files, "
-                    "run 'dfs-client share DIR USER --add'");
+        tool_usage ("--append applies only to 'admin backup create'; to let a user add "
+                    "files, run 'dfs-client share DIR USER --add'");
     tool_check (argc, argv);
     /* They may be asked for when nobody leads. */
-    if (strcmp (argv[optind], "brokers") == 0)
+    if (strcmp (argv[optind], "broker") == 0)
         return admin_brokers (argv + optind + 1, argc - optind - 1);
     if (strcmp (argv[optind], "history") == 0)
         return retention_prune (argv[optind + 2], &wish.past, wish.dry_run);
     if (strcmp (argv[optind], "backup") == 0)
-        return admin_backup (argv + optind + 1, argc - optind - 1, wish.add,
-                             wish.follow, wish.recovery_key);
+        return admin_backup (argv + optind + 1, wish.add, wish.follow,
+                             wish.recovery_key);
     if (strcmp (argv[optind], "encryption") == 0)
         return admin_encryption (argv + optind + 1, argc - optind - 1, wish.force,
                                  wish.recovery, wish.recovery_key, wish.dry_run);
@@ -458,10 +453,6 @@ int verb_admin (int argc, char **argv)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)
         return users_run_group (&wish.people, argv + optind + 1, argc - optind - 1);
-    if (strcmp (argv[optind], "tree") == 0)
-        return mirror_admin_run (&wish.trees, argv + optind + 1, argc - optind - 1);
-    if (strcmp (argv[optind], "cluster") == 0)
-        return clusters_run (&wish.people, argv + optind + 1, argc - optind - 1);
     const action_t *action = find_action (argv + optind, argc - optind, &used);
     assert (action);
     optind += used;

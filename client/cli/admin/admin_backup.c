@@ -289,24 +289,23 @@ static int check (const char *file, const char *recovery_key)
                 out_time_zone (ns, when, sizeof when), version, files);
     if (cut && !tool_common.json)
         printf ("the last %" PRIu64 " bytes are incomplete and were ignored; 'admin "
-                "backup --add' overwrites them\n",
+                "backup create --append' overwrites them\n",
                 cut);
     return 0;
 }
 
 /* --- the command --- */
 
-int admin_backup (char **operands, int n, bool add, bool follow,
-                  const char *recovery_key)
+int admin_backup (char **operands, bool add, bool follow, const char *recovery_key)
 {
     /* The check does not open the cluster, because only the backup may be left. */
-    if (n == 2 && strcmp (operands[0], "check") == 0)
+    if (strcmp (operands[0], "check") == 0)
         return check (operands[1], recovery_key);
-    writer_t self = {.file = operands[0], .follow = follow};
+    writer_t self = {.file = operands[1], .follow = follow};
     bool pipe = strcmp (self.file, "-") == 0;
     if (pipe && (add || tool_common.json))
         tool_usage ("%s cannot be used when the backup goes to standard output",
-                    add ? "--add" : "--json");
+                    add ? "--append" : "--json");
     struct stat st;
     if (!pipe && stat (self.file, &st) == 0 && !S_ISREG (st.st_mode) &&
         !S_ISDIR (st.st_mode))

@@ -9,7 +9,6 @@
 
 /* Runs the command with the N OPERANDS that follow "backup". Returns the exit
  * status. */
-int admin_backup (char **operands, int n, bool add, bool follow,
-                  const char *recovery_key);
+int admin_backup (char **operands, bool add, bool follow, const char *recovery_key);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* admin brokers: who they are, another one leads, one that lost its disk comes back. */
+/* admin broker: who they are, another one leads, one that lost its disk comes back. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,7 +105,7 @@ static int replace (char *name)
 
 int admin_brokers (char **operands, int n)
 {
-    if (n == 0)
+    if (n == 0 || strcmp (operands[0], "list") == 0)
         return list ();
     if (strcmp (operands[0], "transfer") == 0)
         return transfer (n == 2 ? operands[1] : NULL);

@@ -30,36 +30,41 @@ static const tool_option_t upgrade_options[] = {
 };
 
 static const tool_verb_t node_commands[] = {
-    {.name = "drain",
+    {.name = "worker",
+     .args = TOOL_SUBCOMMAND,
+     .help = "drain, remove or scrub workers",
+     .description = "Manage the workers. 'dfs-client status' lists them.",
+     .examples = "dfs-client admin worker drain w3\n"},
+    {.name = "worker drain",
      .args = "WORKER",
      .help = "move all replicas off a worker",
      .description =
          "Move all replicas from WORKER to other workers. WORKER keeps serving reads "
          "in the meantime. The command returns immediately; 'dfs-client status' shows "
          "the progress, and reports when the worker can be removed.",
-     .examples = "dfs-client admin drain w3\n"},
-    {.name = "undrain",
+     .examples = "dfs-client admin worker drain w3\n"},
+    {.name = "worker undrain",
      .args = "WORKER",
      .help = "return a draining worker to service",
      .description = "Stop draining WORKER, so that it receives new replicas again.",
-     .examples = "dfs-client admin undrain w3\n"},
-    {.name = "remove",
+     .examples = "dfs-client admin worker undrain w3\n"},
+    {.name = "worker remove",
      .args = "WORKER",
      .help = "remove a drained or dead worker from the cluster",
      .options = remove_options,
      .description =
          "Remove WORKER from the membership of the cluster. The worker must be "
          "drained, or be dead with all of its chunks replicated elsewhere. Afterwards, "
-         "'dfs-cluster remove-worker' removes it from cluster.cfg.",
-     .examples = "dfs-client admin remove w3\n"},
-    {.name = "scrub",
+         "'dfs-cluster worker remove' removes it from cluster.cfg.",
+     .examples = "dfs-client admin worker remove w3\n"},
+    {.name = "worker scrub",
      .args = "[WORKER]",
      .help = "verify the checksums of all replicas on workers",
      .description = "Make WORKER (default: every worker) read and hash all of its "
                     "replicas now. The command returns immediately; 'dfs-client "
                     "status' shows a note while the scrub is running.",
-     .examples = "dfs-client admin scrub\n"
-                 "dfs-client admin scrub w1\n"},
+     .examples = "dfs-client admin worker scrub\n"
+                 "dfs-client admin worker scrub w1\n"},
     {.name = "repair",
      .args = TOOL_SUBCOMMAND,
      .help = "control repair",
@@ -74,27 +79,32 @@ static const tool_verb_t node_commands[] = {
                     "were stopped cleanly. Run this command if they will not return "
                     "soon. It does not end maintenance.",
      .examples = "dfs-client admin repair resume\n"},
-    {.name = "brokers",
+    {.name = "broker",
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "list or readmit brokers, or change the leader",
+     .description = "Manage the brokers. Without a subcommand, list them.",
+     .examples = "dfs-client admin broker list\n"},
+    {.name = "broker list",
      .args = "",
      .help = "list the brokers with their roles and log positions",
      .description = "List the brokers with their role, voting status, position in the "
                     "metadata log and last contact. If there is no leader, any "
                     "reachable broker reports its own view.",
-     .examples = "dfs-client admin brokers\n"},
-    {.name = "brokers transfer",
+     .examples = "dfs-client admin broker list\n"},
+    {.name = "broker transfer",
      .args = "[BROKER]",
      .help = "make another broker the leader",
      .description = "Transfer leadership to BROKER without interrupting clients. The "
                     "default is the follower with the most complete log.",
-     .examples = "dfs-client admin brokers transfer b2\n"},
-    {.name = "brokers replace",
+     .examples = "dfs-client admin broker transfer b2\n"},
+    {.name = "broker replace",
      .args = "BROKER",
      .help = "readmit a broker that has lost its data",
      .description = "Readmit BROKER after it has lost its data. First label an empty "
-                    "data directory with 'dfs-cluster mark --new', and start the "
+                    "data directory with 'dfs-cluster label --new', and start the "
                     "broker. It receives the metadata while the cluster keeps serving, "
                     "and then becomes a voter again.",
-     .examples = "dfs-client admin brokers replace b3\n"},
+     .examples = "dfs-client admin broker replace b3\n"},
     {.name = "upgrade",
      .args = "",
      .help = "raise the format level after all nodes are upgraded",
@@ -278,13 +288,13 @@ static const tool_verb_t space_commands[] = {
                     "CHUNK is a chunk ID, or a unique prefix of at least 8 digits.",
      .examples = "dfs-client admin reclaim explain /docs/report.pdf\n"
                  "dfs-client admin reclaim explain 9f86d081\n"},
-    {.name = "reclaim undo",
+    {.name = "reclaim pause",
      .args = "",
      .help = "cancel pending deletions and pause reclaim",
      .description = "Unmark all chunks that are marked for deletion, and pause reclaim "
                     "until 'dfs-client admin reclaim resume'. Deletions that were "
                     "already sent to workers are not canceled.",
-     .examples = "dfs-client admin reclaim undo\n"},
+     .examples = "dfs-client admin reclaim pause\n"},
     {.name = "reclaim resume",
      .args = "",
      .help = "resume reclaim after it was paused",
@@ -399,15 +409,20 @@ static const tool_verb_t encryption_commands[] = {
 /* --- metadata backups --- */
 
 static const tool_option_t backup_options[] = {
-    {ADMIN_ADD, "add", NULL, "append the changes since FILE was last written"},
+    {ADMIN_APPEND, "append", NULL, "append the changes since FILE was last written"},
     {ADMIN_FOLLOW, "follow", NULL,
-     "append as --add does, and then keep appending new changes every second until "
+     "append as --append does, and then keep appending new changes every second until "
      "interrupted"},
     {0, NULL, NULL, NULL},
 };
 
 static const tool_verb_t backup_commands[] = {
     {.name = "backup",
+     .args = TOOL_SUBCOMMAND,
+     .help = "create or verify a metadata backup",
+     .description = "Create or verify a backup of the metadata in a local file.",
+     .examples = "dfs-client admin backup create metadata.bak\n"},
+    {.name = "backup create",
      .args = "FILE",
      .help = "write the metadata of the cluster to a local file",
      .options = backup_options,
@@ -417,8 +432,8 @@ static const tool_verb_t backup_commands[] = {
          "lists, but not the chunks, which stay on the workers. An existing FILE is "
          "replaced only when the new backup is complete.\n\n"
          "To rebuild a broker from a backup, use 'dfs-broker --restore'.",
-     .examples = "dfs-client admin backup metadata.bak\n"
-                 "dfs-client admin backup --add metadata.bak\n"},
+     .examples = "dfs-client admin backup create metadata.bak\n"
+                 "dfs-client admin backup create --append metadata.bak\n"},
     {.name = "backup check",
      .args = "FILE",
      .help = "verify a metadata backup",
@@ -443,6 +458,5 @@ const tool_topic_t admin_topics[] = {
     {"Encryption", "dfs-client-admin(1)", encryption_commands},
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},
     {"Users and groups", "dfs-client-access(1)", admin_access_commands},
-    {"Mirrors and other clusters", "dfs-client-mirrors(1)", admin_mirror_commands},
     {0},
 };

@@ -8,21 +8,21 @@
 
 #include "client/tool/tool.h"
 
-/* These are option keys. retention.h, mirror_admin.h and users.h define the others. */
+/* These are option keys. retention.h and users.h define the others. */
 enum {
     ADMIN_REPLICAS = 256,
     ADMIN_MIN_REPLICAS,
     ADMIN_CHUNK_SIZE,
     ADMIN_FORCE,
     ADMIN_DRY_RUN,
-    ADMIN_ADD,
+    ADMIN_APPEND,
     ADMIN_FOLLOW,
     ADMIN_RECOVERY,
     ADMIN_RECOVERY_KEY
 };
 
 extern const tool_topic_t admin_topics[];
-/* These topics have files of their own. */
-extern const tool_verb_t admin_access_commands[], admin_mirror_commands[];
+/* This topic has a file of its own. */
+extern const tool_verb_t admin_access_commands[];
 
 #endif

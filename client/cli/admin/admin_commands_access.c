@@ -36,6 +36,13 @@ static const tool_option_t preview_options[] = {
     {0, NULL, NULL, NULL},
 };
 
+static const tool_option_t revoke_options[] = {
+    {USERS_KEY_FILES, "key-files", NULL,
+     "revoke the keys without a machine name, which the list shows as 'a key file'"},
+    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
+    {0, NULL, NULL, NULL},
+};
+
 static const tool_option_t limit_options[] = {
     {USERS_READ, "read", "SIZE", "limit reads to SIZE per second, or 'none'"},
     {USERS_WRITE, "write", "SIZE", "limit writes to SIZE per second, or 'none'"},
@@ -90,16 +97,15 @@ const tool_verb_t admin_access_commands[] = {
      .description = "Revoke all unused invitation tokens of each user NAME. Machines "
                     "that have already joined keep their access.",
      .examples = "dfs-client admin user uninvite anna\n"},
-    {.name = "user forget",
-     .args = "NAME MACHINE…",
+    {.name = "user revoke",
+     .args = "NAME [MACHINE…]",
      .help = "revoke the keys of a user's lost machines",
-     .options = preview_options,
+     .options = revoke_options,
      .description = "Permanently revoke the keys that the user NAME has on each "
                     "MACHINE, and end the web sessions that were started there. "
                     "The other machines of the user keep their access. "
-                    "'dfs-client admin user list' shows the machine names. Use '' for "
-                    "the entries that it shows as 'a key file'.",
-     .examples = "dfs-client admin user forget anna laptop-7\n"},
+                    "'dfs-client admin user list' shows the machine names.",
+     .examples = "dfs-client admin user revoke anna laptop-7\n"},
     {.name = "user disable",
      .args = "NAME…",
      .help = "suspend the access of users",
@@ -157,15 +163,12 @@ const tool_verb_t admin_access_commands[] = {
      .description = "Remove each USER from GROUP. Without USER, delete the group.",
      .examples = "dfs-client admin group remove design ben\n"},
     {.name = "limit",
-     .args = "[NAME]",
-     .help = "set the rate limit and priority of a user, group or key",
-     .options = limit_options,
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "manage rate limits and priorities",
      .description =
-         "Limit the rates of the user, group or program key NAME in the whole cluster, "
-         "or set its priority. Values that you do not give stay unchanged. A limited "
-         "program slows down and gets no errors. Without NAME, list the limits.",
-     .examples = "dfs-client admin limit acme --read 200MiB --write 100MiB --ops 2000\n"
-                 "dfs-client admin limit backup --priority low\n"},
+         "Manage the rate limits and priorities of users, groups and program "
+         "keys. Without a subcommand, list them.",
+     .examples = "dfs-client admin limit set backup --priority low\n"},
     {.name = "limit list",
      .args = "",
      .help = "list the rate limits and priorities",
@@ -175,12 +178,15 @@ const tool_verb_t admin_access_commands[] = {
      .examples = "dfs-client admin limit list\n"},
     {.name = "limit set",
      .args = "NAME…",
-     .help = "set the same rate limit for several names",
+     .help = "set the rate limit and priority of users, groups or keys",
      .options = limit_options,
      .description =
-         "Give each user, group or program key NAME its own limit with these "
-         "values. NAME may also be 'list', 'remove' or 'set'.",
-     .examples = "dfs-client admin limit set anna ben --write 50MiB\n"},
+         "Limit the rates of each user, group or program key NAME in the whole "
+         "cluster, "
+         "or set its priority. Values that you do not give stay unchanged. A limited "
+         "program slows down and gets no errors.",
+     .examples = "dfs-client admin limit set acme --read 200MiB --ops 2000\n"
+                 "dfs-client admin limit set anna ben --write 50MiB\n"},
     {.name = "limit remove",
      .args = "NAME…",
      .help = "remove rate limits and priorities",

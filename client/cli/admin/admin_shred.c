@@ -119,10 +119,10 @@ int admin_shred (dfs_t *dfs, const char *path, bool force)
     int rc = shred_examine (dfs, path, &plan, note_directory, &found, &err);
 
     if (found.shared)
-        rc = fail (
-            &err, DFS_ECONFLICT,
-            "nothing was destroyed, because the key is shared: delete the other "
-            "directories first, or erase only this one with 'dfs-client rm -r --now'");
+        rc = fail (&err, DFS_ECONFLICT,
+                   "nothing was destroyed, because the key is shared: delete the other "
+                   "directories first, or erase only this one with 'dfs-client rm -r "
+                   "--purge'");
     if (rc == 0 && clusters_id (NULL, id, NULL) == 0)
         mirror_fallback_each (id, path, add_path, found.mirrors);
     if (rc == 0)

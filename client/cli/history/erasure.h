@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Erases history for "rm --now", and shows the outcome of an erasure for every command
- * that starts one. The functions run on the main thread. */
+/* Erases history for "rm --purge", and shows the outcome of an erasure for every
+ * command that starts one. The functions run on the main thread. */
 #ifndef CLIENT_CLI_HISTORY_ERASURE_H
 #define CLIENT_CLI_HISTORY_ERASURE_H
 

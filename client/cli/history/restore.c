@@ -411,18 +411,18 @@ static int restore_one (const restorer_t *self, const char *path)
 int verb_restore (int argc, char **argv)
 {
     restorer_t self = {0};
-    char *to = NULL;
-    const char *value;
+    const char *value, *dest = NULL;
     int key, status = 0;
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_TO)
-            to = path_remote (value);
+            dest = value;
         else if (key == KEY_MISSING)
             self.missing = true;
         else if (key == KEY_PARTIAL)
             self.partial = true;
         else
             self.dry = true;
+    char *to = dest ? path_remote (dest) : NULL;
     tool_operands (argc, 1, to ? 1 : INT32_MAX);
     if (to && (self.missing || self.dry))
         tool_usage ("--to cannot be used with --missing or --dry-run");

@@ -214,7 +214,7 @@ int verb_ls (int argc, char **argv)
 static int take_pattern (char **operands, int n, const char **pattern)
 {
     int at = 0;
-    while (at < n && operands[at][0] == '/')
+    while (at < n && *path_without_colon (operands[at]) == '/')
         at++;
     if (at == n) /* everything in these */
         return n;

@@ -239,7 +239,7 @@ static int delete_entry (const char *rel, const dfs_stat_t *st,
         dfs_error_t err;
         fail (&err, DFS_ECONFLICT,
               "was not deleted, because it is a remote link: create it at the "
-              "destination with 'dfs-client admin tree mount'");
+              "destination with 'dfs-client remote link'");
         report (from, &err, self);
     } else if (self->keeps_roots && extra->key_id != self->key_id) {
         free (self->root);

@@ -24,12 +24,12 @@
 
 #define RM_BATCH 512
 
-enum { KEY_NOW = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
+enum { KEY_PURGE = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
 
 const tool_option_t rm_options[] = {
     {'r', "recursive", NULL, "delete directories and their contents atomically"},
     {'f', "force", NULL, "ignore paths that do not exist"},
-    {KEY_NOW, "now", NULL,
+    {KEY_PURGE, "purge", NULL,
      "also erase PATH from history and snapshots, permanently (administrators only)"},
     PREVIEW_OPTION,
     {'R', "", NULL, NULL},
@@ -171,7 +171,7 @@ int verb_rm (int argc, char **argv)
     while ((key = tool_next (argc, argv, NULL)) != -1)
         if (key == 'r' || key == 'R')
             recursive = true;
-        else if (key == KEY_NOW)
+        else if (key == KEY_PURGE)
             now = true;
         else if (key == PREVIEW_KEY)
             rm->dry_run = true;
@@ -180,7 +180,7 @@ int verb_rm (int argc, char **argv)
     tool_operands (argc, 1, INT32_MAX);
     const bool erases = now && !rm->dry_run;
     if (tool_common.json && !erases)
-        tool_usage ("--json applies only with --now, and not with --dry-run");
+        tool_usage ("--json applies only with --purge, and not with --dry-run");
     rm->dfs = rm->erasures.dfs = tool_open ();
     rm->erasures.status = &rm->status;
     if (erases)

@@ -128,7 +128,7 @@ static int check_admin (dfs_t *dfs, const char *name, dfs_error_t *err)
                ? rc
                : fail (err, DFS_EEXIST,
                        "this user exists and is not an administrator; choose a new "
-                       "name with 'admin cluster card --admin NAME'");
+                       "name with 'remote invite --admin NAME'");
 }
 
 /* Fails if the existing user NAME has more access than --read or --write suggests. */
@@ -200,7 +200,7 @@ static int card (const users_options_t *args, const char *name)
         if (!tool_common.quiet)
             fprintf (stderr,
                      "This cluster invitation (card) is a secret and works once. On "
-                     "the other cluster, run: dfs-client admin cluster add CARD\nThat "
+                     "the other cluster, run: dfs-client remote add INVITATION\nThat "
                      "cluster will authenticate as %s, %s.\n",
                      name,
                      rights.admin ? "an administrator of this cluster"
@@ -298,7 +298,7 @@ static int check_name (const char *config, const char *name,
     if (rc == 0 && cluster_check_name (name, NULL) < 0)
         rc = fail (err, DFS_EINVAL,
                    "'%s' is not a valid cluster name for CLUSTER:PATH; choose another "
-                   "name, as in 'admin cluster add CARD office'",
+                   "name, as in 'remote add INVITATION office'",
                    name);
     if (rc == 0 && memcmp (own->id, invitation->cluster_id.data, 16) == 0)
         rc = fail (err, DFS_EINVAL,
@@ -307,7 +307,7 @@ static int check_name (const char *config, const char *name,
         memcmp (existing->id, invitation->cluster_id.data, 16) != 0)
         rc = fail (err, DFS_EEXIST,
                    "a different cluster is already named '%s' here; choose another "
-                   "name, as in 'admin cluster add CARD %s2'",
+                   "name, as in 'remote add INVITATION %s2'",
                    name, name);
     if (rc == 0 && !existing)
         rc = check_former_links (config, name, invitation->cluster_id.data, err);
@@ -441,7 +441,7 @@ static int remove_cluster (const char *name, bool dry_run)
     else if (status == 0) {
         tool_say (
             "removed cluster %s; to revoke the key that was used there, run "
-            "'dfs-client admin user remove' or 'admin user forget' on that cluster\n",
+            "'dfs-client admin user remove' or 'admin user revoke' on that cluster\n",
             name);
     }
     free (path);
@@ -455,7 +455,7 @@ int clusters_run (const users_options_t *args, char **operands, int n)
 
     if (strcmp (subcommand, "list") == 0)
         return list ();
-    if (strcmp (subcommand, "card") == 0)
+    if (strcmp (subcommand, "invite") == 0)
         return card (args, n > 1 ? operands[1] : CARD_USER);
     if (strcmp (subcommand, "add") == 0)
         return add (args, operands[1], n > 2 ? operands[2] : NULL);

@@ -262,13 +262,10 @@ char *clusters_choose (const char *names)
     return name;
 }
 
-int verb_clusters (int argc, char **argv)
+int clusters_show_status (void)
 {
     size_t n;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 0, 0);
     row_t *rows = find_all (&n);
     query_all (rows, n, tool_common.timeout_ms);
     if (tool_common.json)

@@ -82,7 +82,7 @@ int clusters_users_admit (const char *name)
             "permissions granted to that name or to everyone. dfs-link keeps the list "
             "of users up to date. Each user must run this command once:\n",
             n, n == 1 ? "" : "s", name, name);
-        printf ("dfs-client admin cluster add %s\n", token);
+        printf ("dfs-client remote add %s\n", token);
     }
     int status = rc < 0 ? tool_fail (name, &err) : 0;
     dfs_close (&dfs);

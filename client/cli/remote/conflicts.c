@@ -134,7 +134,7 @@ static int keep (dfs_t *dfs, const char *path, const char *which, dfs_error_t *e
     dfs_stat_clear (&st);
     if (rc == 0 && !original)
         rc = fail (err, DFS_EINVAL,
-                   "not a conflict file; 'dfs-client conflicts' lists those");
+                   "not a conflict file; 'dfs-client conflict list' lists those");
     else if (rc == 0 && strcmp (which, "both") == 0)
         rc = keep_both (dfs, path, err);
     else if (rc == 0)
@@ -144,7 +144,7 @@ static int keep (dfs_t *dfs, const char *path, const char *which, dfs_error_t *e
     return rc;
 }
 
-int verb_conflicts (int argc, char **argv)
+int verb_conflict (int argc, char **argv)
 {
     dfs_error_t err = {0};
 
@@ -152,13 +152,13 @@ int verb_conflicts (int argc, char **argv)
         ;
     tool_check (argc, argv);
     int n = argc - optind;
-    bool keeps = n > 0 && strcmp (argv[optind], "keep") == 0;
+    bool keeps = strcmp (argv[optind], "resolve") == 0;
     if (keeps && strcmp (argv[optind + 2], "this") != 0 &&
         strcmp (argv[optind + 2], "that") != 0 &&
         strcmp (argv[optind + 2], "both") != 0)
         tool_usage ("the last operand must be 'this' (keep PATH), 'that' (keep the "
                     "other file) or 'both'");
-    char *path = path_remote (keeps ? argv[optind + 1] : n ? argv[optind] : "/");
+    char *path = path_remote (n > 1 ? argv[optind + 1] : "/");
     dfs_t *dfs = tool_open ();
     int status =
         keeps ? (keep (dfs, path, argv[optind + 2], &err) < 0 ? tool_fail (path, &err)

@@ -32,8 +32,8 @@ void mirror_admin_parse_option (mirror_admin_options_t *args, int key,
     dfs_error_t err;
     int from, to;
 
-    if (key == MIRROR_ADMIN_LOST) {
-        args->lost = true;
+    if (key == MIRROR_ADMIN_LOST || key == MIRROR_ADMIN_DRY_RUN) {
+        *(key == MIRROR_ADMIN_LOST ? &args->lost : &args->dry_run) = true;
         return;
     }
     if (key == MIRROR_ADMIN_BANDWIDTH) {
@@ -147,7 +147,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = takeover_rejoin (dfs, name, source, path, late, args->dry_run, err);
         if (rc == 0 && tree.is_primary)
             rc = fail (err, DFS_EEXIST,
-                       "%s is the primary; run 'admin tree follow' on the other "
+                       "%s is the primary; run 'mirror create' on the other "
                        "cluster instead",
                        path);
         else if (rc == 0)
@@ -156,11 +156,10 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         tree.is_primary = tree.must_fence = tree.fenced = false;
         tree.version = tree.time_ns = tree.omitted = 0;
     } else if (other)
-        rc = fail (err, DFS_EEXIST,
-                   "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
-                   tree.is_primary ? "is already the primary of"
-                                   : "is already a mirror of",
-                   tree.cluster, tree.source);
+        rc = fail (
+            err, DFS_EEXIST, "%s %s %s:%s; run 'dfs-client mirror remove' first", path,
+            tree.is_primary ? "is already the primary of" : "is already a mirror of",
+            tree.cluster, tree.source);
     if (rc >= 0 && !args->dry_run)
         rc = mirror_admin_ensure_user (dfs, err);
     if (rc == 0)
@@ -177,7 +176,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
         rc = mirror_record_save (dfs, &tree, err);
         if (rc == 0 && fresh)
             tool_say ("%s is now a mirror of %s:%s; copying starts when dfs-link is "
-                      "running, and 'dfs-client trees' shows the progress\n",
+                      "running, and 'dfs-client mirror list' shows the progress\n",
                       path, name, source);
     }
     mirror_record_clear (&tree);
@@ -235,7 +234,7 @@ static int run_pair (dfs_t *dfs, const mirror_admin_options_t *args,
     const char *remote = remote_clusters_split_path (operands[0], &name);
 
     if (!remote)
-        tool_usage ("tree %s: '%s' is not of the form CLUSTER:PATH", subcommand,
+        tool_usage ("%s: '%s' is not of the form CLUSTER:PATH", subcommand,
                     operands[0]);
     source = path_remote (remote);
     path = path_remote (n > 1 ? operands[1] : remote);
@@ -274,6 +273,21 @@ static int forget (dfs_t *dfs, const mirror_admin_options_t *args, const char *p
     if (rc == 0)
         rc = remote_path_set_primary (dfs, path, "", err);
     return rc == DFS_ENOENT ? 0 : rc;
+}
+
+static int unspread (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
+                     dfs_error_t *err)
+{
+    mirror_record_t tree = {0};
+    const int rc = mirror_record_load (dfs, path, &tree, err);
+    const bool is_spread = rc == 0 && tree.spread;
+
+    if (rc == 0)
+        mirror_record_clear (&tree);
+    else if (rc != DFS_ENOENT)
+        return rc;
+    return is_spread ? forget (dfs, args, path, err)
+                     : fail (err, DFS_ENOENT, "not a spread directory");
 }
 
 static int allow_removal (mirror_record_t *tree, void *arg, dfs_error_t *err)
@@ -365,14 +379,15 @@ int mirror_admin_run (const mirror_admin_options_t *args, char **operands, int n
         const char *name;
         int (*run) (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
                     dfs_error_t *err);
-    } actions[] = {{"take", take_over},
+    } actions[] = {{"promote", take_over},
                    {"check", check},
-                   {"forget", forget},
-                   {"go", confirm_deletion}};
+                   {"unspread", unspread},
+                   {"remove", forget},
+                   {"confirm-deletes", confirm_deletion}};
     const char *subcommand = operands[0];
-    pair_f *pair = strcmp (subcommand, "follow") == 0  ? follow
-                   : strcmp (subcommand, "mount") == 0 ? mount
-                                                       : NULL;
+    pair_f *pair = strcmp (subcommand, "create") == 0 ? follow
+                   : strcmp (subcommand, "link") == 0 ? mount
+                                                      : NULL;
     bool spreads = strcmp (subcommand, "spread") == 0;
     dfs_error_t err = {0};
     int status = -1;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements "admin tree check", which compares a mirror with its primary. The command
+/* Implements "mirror check", which compares a mirror with its primary. The command
  * runs on the main thread, and changes no files itself. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_CHECK_H
 #define CLIENT_CLI_REMOTE_MIRROR_CHECK_H

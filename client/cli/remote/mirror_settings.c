@@ -169,5 +169,5 @@ int mirror_settings_send_omitted (const link_tree_t *mine, const link_tree_t *th
     return fail (
         err, DFS_EPERM,
         "the new primary lacks private directories of this tree; sending them requires "
-        "an invitation that was created there with 'admin cluster card --admin'");
+        "an invitation that was created there with 'remote invite --admin'");
 }

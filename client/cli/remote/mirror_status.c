@@ -207,7 +207,7 @@ static void print_follow_hint (const char *shown, const char *text, const char *
 {
     char *from = tool_quoted (primary), *to = tool_quoted (source);
 
-    printf ("%s: %s: dfs-client admin tree follow %s %s\n", shown, text, from, to);
+    printf ("%s: %s: dfs-client mirror create %s %s\n", shown, text, from, to);
     free (from);
     free (to);
 }
@@ -340,14 +340,11 @@ json_t *mirror_status_stuck_records (dfs_t *dfs)
 
 /* --- the command --- */
 
-int verb_trees (int argc, char **argv)
+int mirror_status_list (void)
 {
     dfs_error_t err = {0};
     mirror_records_t trees;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        ;
-    tool_operands (argc, 0, 0);
     dfs_t *dfs = tool_open ();
     int status =
         mirror_records_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reports the state of mirrors, for the commands "trees" and "status". The functions
- * run on the main thread and only read. */
+/* Reports the state of mirrors, for the commands "mirror list" and "status". The
+ * functions run on the main thread and only read. */
 #ifndef CLIENT_CLI_REMOTE_MIRROR_STATUS_H
 #define CLIENT_CLI_REMOTE_MIRROR_STATUS_H
 
@@ -19,5 +19,8 @@ json_t *mirror_status_stuck (const dfs_status_t *status);
 /* Builds the same array from the records, for a leader before release 4, which does not
  * check mirrors. */
 json_t *mirror_status_stuck_records (dfs_t *dfs);
+
+/* Runs "mirror list", and returns the exit status. */
+int mirror_status_list (void);
 
 #endif

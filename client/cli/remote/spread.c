@@ -50,11 +50,10 @@ int spread_configure (dfs_t *dfs, const char *path, char *const *names, int n,
     if (rc == DFS_ENOENT)
         rc = 0;
     else if (rc == 0 && !tree.spread)
-        rc = fail (err, DFS_EEXIST,
-                   "%s %s %s:%s; run 'dfs-client admin tree forget' first", path,
-                   tree.is_primary ? "is already the primary of"
-                                   : "is already a mirror of",
-                   tree.cluster, tree.source);
+        rc = fail (
+            err, DFS_EEXIST, "%s %s %s:%s; run 'dfs-client mirror remove' first", path,
+            tree.is_primary ? "is already the primary of" : "is already a mirror of",
+            tree.cluster, tree.source);
     if (rc == 0) {
         mirror_record_set_text (&tree.path, path);
         mirror_record_set_text (&tree.cluster, joined);

@@ -159,8 +159,8 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
         if (rc == 0 && !runs)
             rc = fail (
                 err, DFS_EUNAVAIL,
-                "dfs-link is not running in cluster %.64s; in that cluster, 'admin "
-                "tree follow' creates its key and 'dfs-cluster start' starts it",
+                "dfs-link is not running in cluster %.64s; in that cluster, 'mirror "
+                "create' creates its key and 'dfs-cluster start' starts it",
                 name);
         else if (rc == 0 && now.error)
             rc = fail (err, DFS_EUNAVAIL, "dfs-link in cluster %.64s is stuck: %.380s",
@@ -217,11 +217,12 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     if (rc == 0)
         rc = remote_path_set_primary (remote, tree->source, primary, err);
     if (rc == DFS_EPERM)
-        rc = fail (err, rc,
-                   "a takeover requires administrator access to cluster %s; run 'admin "
-                   "cluster card --admin NAME' there, and then 'admin cluster remove' "
-                   "and 'admin cluster add' here",
-                   tree->cluster);
+        rc =
+            fail (err, rc,
+                  "a takeover requires administrator access to cluster %s; run 'remote "
+                  "invite --admin NAME' there, and then 'remote remove' "
+                  "and 'remote add' here",
+                  tree->cluster);
     else if (rc == 0) {
         rc = catch_up (dfs, remote, tree, err);
         if (rc == 0)
@@ -270,8 +271,8 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
     } else if (tree.fenced)
         rc = fail (
             err, DFS_ECONFLICT,
-            "%s:%s became the primary while this cluster was unreachable; run 'admin "
-            "tree follow' to merge the local changes before you take over again",
+            "%s:%s became the primary while this cluster was unreachable; run 'mirror "
+            "create' to merge the local changes before you take over again",
             tree.cluster, tree.source);
     else if (tree.version == 0)
         rc = fail (err, DFS_EUNAVAIL,
@@ -292,7 +293,7 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
     if (rc == 0 && lost)
         tool_say (
             "%s is now the primary, with the data as of %s. When cluster %s returns, "
-            "run 'dfs-client admin tree follow' there to merge its later changes.\n",
+            "run 'dfs-client mirror create' there to merge its later changes.\n",
             path, out_time (tree.time_ns, when, sizeof when), tree.cluster);
     else if (rc == 0)
         report_old_primary (&tree);

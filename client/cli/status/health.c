@@ -40,7 +40,8 @@ static json_t *check_old_mirrors (dfs_t *dfs, dfs_status_t *status)
     if (json_array_size (stuck) > 0 && strcmp (status->health, "ok") == 0) {
         snprintf (status->health, sizeof status->health, "degraded");
         health->state = DFS_SEVERITY_WARNING;
-        health->summary = "DFS WARNING - a mirror is stuck (see 'dfs-client trees')";
+        health->summary =
+            "DFS WARNING - a mirror is stuck (see 'dfs-client mirror list')";
     }
     return stuck;
 }
@@ -73,7 +74,7 @@ int verb_status (int argc, char **argv)
         out_status (&status);
         node_versions_print (&programs);
         if (old && json_array_size (stuck) > 0)
-            puts ("note: a mirror is stuck (see 'dfs-client trees')");
+            puts ("note: a mirror is stuck (see 'dfs-client mirror list')");
     }
     json_decref (stuck);
     node_versions_clear (&programs);

@@ -19,7 +19,8 @@
 enum { KEY_INTERVAL = 256, KEY_COUNT };
 
 const tool_option_t monitor_options[] = {
-    {KEY_INTERVAL, "interval", "MS", "refresh every MS milliseconds (default: 500)"},
+    {KEY_INTERVAL, "interval", "TIME",
+     "refresh every TIME (default: 500ms); a plain number means milliseconds"},
     {KEY_COUNT, "count", "N", "exit after N refreshes"},
     {0, NULL, NULL, NULL},
 };
@@ -118,7 +119,7 @@ int verb_monitor (int argc, char **argv)
 
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_INTERVAL)
-            interval = tool_number ("--interval", value, 3600000);
+            interval = tool_duration ("--interval", value, MS, 3600000) / MS;
         else
             count = tool_number ("--count", value, UINT32_MAX);
     if (interval < 50)

@@ -21,7 +21,7 @@ enum {
     KEY_EXCLUDE,
     KEY_EXCLUDE_FROM,
     KEY_INCLUDE,
-    KEY_BWLIMIT,
+    KEY_BANDWIDTH,
     KEY_MODIFY_WINDOW,
     KEY_FSYNC,
     KEY_PROGRESS
@@ -38,11 +38,11 @@ const tool_option_t sync_options[] = {
      "read exclude patterns from FILE, or from standard input if FILE is '-'"},
     {KEY_INCLUDE, "include", "PATTERN",
      "exempt the entries that match PATTERN from later excludes"},
-    {KEY_BWLIMIT, "bwlimit", "RATE",
-     "transfer at most RATE per second on average, such as 5M; a plain number means "
-     "KiB"},
-    {KEY_MODIFY_WINDOW, "modify-window", "N",
-     "treat times as equal if they differ by at most N seconds"},
+    {KEY_BANDWIDTH, "bandwidth", "SIZE",
+     "transfer at most SIZE per second (at least 64KiB, or 0 for no limit)"},
+    {KEY_MODIFY_WINDOW, "modify-window", "TIME",
+     "treat times as equal if they differ by at most TIME; a plain number means "
+     "seconds"},
     {KEY_FSYNC, "fsync", NULL,
      "fsync each downloaded file before renaming it into place"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
@@ -56,13 +56,10 @@ const tool_option_t sync_options[] = {
 
 static uint64_t parse_bandwidth (const char *text)
 {
-    bool is_plain = *text && !text[strspn (text, "0123456789.")];
-    char *size = memory_printf ("%s%s", text, is_plain ? "KiB" : "");
-    uint64_t rate = tool_size ("--bwlimit", size);
+    uint64_t rate = tool_size ("--bandwidth", text);
 
-    free (size);
     if (rate > 0 && rate < BANDWIDTH_MIN)
-        tool_usage ("--bwlimit must be at least 64KiB, or 0 for no limit");
+        tool_usage ("--bandwidth must be at least 64KiB, or 0 for no limit");
     return rate;
 }
 
@@ -100,12 +97,12 @@ static void set_option (sync_t *self, int key, const char *value)
         if (filter_load (&self->filter, value, &err) < 0)
             tool_usage ("--exclude-from: %s", err.text);
         break;
-    case KEY_BWLIMIT:
+    case KEY_BANDWIDTH:
         self->bandwidth = parse_bandwidth (value);
         break;
     case KEY_MODIFY_WINDOW:
         self->modify_window_ns =
-            tool_number ("--modify-window", value, UINT32_MAX) * SEC;
+            tool_duration ("--modify-window", value, SEC, UINT32_MAX);
         break;
     case KEY_FSYNC:
         self->fsync = true;

@@ -22,7 +22,7 @@ const tool_option_t get_options[] = {
     {KEY_RANGE, "range", "A-B",
      "download only bytes A to B inclusive, counted from 0; A- reads to the end, and "
      "-N reads the last N bytes"},
-    {KEY_SYNC, "sync", NULL, "fsync each file before renaming it into place"},
+    {KEY_SYNC, "fsync", NULL, "fsync each file before renaming it into place"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
     PREVIEW_OPTION,
@@ -40,6 +40,17 @@ typedef struct order {
     range_t range;
 } order_t;
 
+static uint64_t parse_offset (const char *text, uint64_t max)
+{
+    const bool is_plain = !text[strspn (text, "0123456789")];
+    const uint64_t offset =
+        is_plain ? tool_number ("--range", text, max) : tool_size ("--range", text);
+
+    if (offset > max)
+        tool_usage ("--range: '%s' is too large", text);
+    return offset;
+}
+
 static range_t parse_range (const char *text)
 {
     range_t range = {.given = true, .last = UINT64_MAX};
@@ -50,11 +61,11 @@ static range_t parse_range (const char *text)
     snprintf (first, sizeof first, "%.*s", (int)(dash - text), text);
     range.suffix = !*first;
     if (range.suffix)
-        range.first = tool_number ("--range", dash + 1, UINT64_MAX);
+        range.first = parse_offset (dash + 1, UINT64_MAX);
     else {
-        range.first = tool_number ("--range", first, UINT64_MAX);
+        range.first = parse_offset (first, UINT64_MAX);
         if (dash[1])
-            range.last = tool_number ("--range", dash + 1, UINT64_MAX - 1);
+            range.last = parse_offset (dash + 1, UINT64_MAX - 1);
     }
     if (range.first > range.last)
         tool_usage ("--range: '%s' ends before it starts", text);

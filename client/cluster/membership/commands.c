@@ -40,6 +40,61 @@ static const tool_topic_t host_topics[] = {
     {0},
 };
 
+static const tool_verb_t worker_commands[] = {
+    {.name = "add",
+     .args = "DIR NAME",
+     .help = "add a worker to a running or stopped cluster",
+     .options = add_options,
+     .description =
+         "Add the worker NAME to cluster.cfg, and create its key and data directory. "
+         "The command deploys the new configuration to all hosts. If a broker is "
+         "running, the command also starts the worker.",
+     .examples = "dfs-cluster worker add /srv/dfs w4\n"
+                 "dfs-cluster worker add --host s4 --location rack2/s4 /srv/dfs w5\n"},
+    {.name = "remove",
+     .args = "DIR NAME",
+     .help = "remove a drained worker from the cluster",
+     .options = remove_options,
+     .description = "Remove the worker NAME from the cluster, stop its process, and "
+                    "delete its key and its entry in cluster.cfg. Its data directories "
+                    "are not deleted. Drain the worker first with 'dfs-client admin "
+                    "worker drain', and wait until the drain has finished.",
+     .examples = "dfs-cluster worker remove /srv/dfs w2\n"},
+    {0},
+};
+
+static const tool_topic_t worker_topics[] = {
+    {"Subcommands", NULL, worker_commands},
+    {0},
+};
+
+static const tool_verb_t broker_commands[] = {
+    {.name = "add",
+     .args = "DIR NAME",
+     .help = "add a broker to a running cluster",
+     .options = add_broker_options,
+     .description = "Add the broker NAME to cluster.cfg, deploy the file, start the "
+                    "broker, and give it a vote when it has all metadata. No other "
+                    "node is restarted. Add brokers until there are three or five. "
+                    "Repeat the command to continue after an interruption.",
+     .examples = "dfs-cluster broker add --host s2 /srv/dfs b2\n"},
+    {.name = "remove",
+     .args = "DIR NAME",
+     .help = "remove a broker from a running cluster",
+     .options = remove_broker_options,
+     .description =
+         "Take the vote of the broker NAME away, stop it, and delete its key and its "
+         "entry in cluster.cfg. The broker may be dead. Its data directory is not "
+         "deleted. Repeat the command to continue after an interruption.",
+     .examples = "dfs-cluster broker remove /srv/dfs b1\n"},
+    {0},
+};
+
+static const tool_topic_t broker_topics[] = {
+    {"Subcommands", NULL, broker_commands},
+    {0},
+};
+
 const tool_verb_t maintenance_verbs[] = {
     {.name = "host",
      .args = TOOL_SUBCOMMAND,
@@ -50,59 +105,33 @@ const tool_verb_t maintenance_verbs[] = {
                     "continue after an interruption.",
      .examples = "dfs-cluster host add ~/office store4\n",
      .subcommands = host_topics},
-    {.name = "add-worker",
-     .args = "DIR NAME",
-     .help = "add a worker to a running or stopped cluster",
-     .options = add_options,
-     .run = verb_add_worker,
-     .description =
-         "Add the worker NAME to cluster.cfg, and create its key and data directory. "
-         "The command deploys the new configuration to all hosts. If a broker is "
-         "running, the command also starts the worker.",
-     .examples = "dfs-cluster add-worker /srv/dfs w4\n"
-                 "dfs-cluster add-worker --host s4 --location rack2/s4 /srv/dfs w5\n"},
-    {.name = "remove-worker",
-     .args = "DIR NAME",
-     .help = "remove a drained worker from the cluster",
-     .options = remove_options,
-     .run = verb_remove_worker,
-     .description = "Remove the worker NAME from the cluster, stop its process, and "
-                    "delete its key and its entry in cluster.cfg. Its data directories "
-                    "are not deleted. Drain the worker first with 'dfs-client admin "
-                    "drain', and wait until the drain has finished.",
-     .examples = "dfs-cluster remove-worker /srv/dfs w2\n"},
-    {.name = "add-broker",
-     .args = "DIR NAME",
-     .help = "add a broker to a running cluster",
-     .options = add_broker_options,
-     .run = verb_add_broker,
-     .description = "Add the broker NAME to cluster.cfg, deploy the file, start the "
-                    "broker, and give it a vote when it has all metadata. No other "
-                    "node is restarted. Add brokers until there are three or five. "
-                    "Repeat the command to continue after an interruption.",
-     .examples = "dfs-cluster add-broker --host s2 /srv/dfs b2\n"},
-    {.name = "remove-broker",
-     .args = "DIR NAME",
-     .help = "remove a broker from a running cluster",
-     .options = remove_broker_options,
-     .run = verb_remove_broker,
-     .description =
-         "Take the vote of the broker NAME away, stop it, and delete its key and its "
-         "entry in cluster.cfg. The broker may be dead. Its data directory is not "
-         "deleted. Repeat the command to continue after an interruption.",
-     .examples = "dfs-cluster remove-broker /srv/dfs b1\n"},
+    {.name = "worker",
+     .args = TOOL_SUBCOMMAND,
+     .help = "add or remove a worker",
+     .run = verb_worker,
+     .description = "Add or remove a single worker.",
+     .examples = "dfs-cluster worker add /srv/dfs w4\n",
+     .subcommands = worker_topics},
+    {.name = "broker",
+     .args = TOOL_SUBCOMMAND,
+     .help = "add or remove a broker",
+     .run = verb_broker,
+     .description = "Add or remove a single broker.",
+     .examples = "dfs-cluster broker add --host s2 /srv/dfs b2\n",
+     .subcommands = broker_topics},
     {.name = "replace",
      .args = "DIR NODE",
      .help = "put a node back into service with new disks or a new host",
      .options = replace_options,
      .run = verb_replace,
-     .description = "Run this command after you have mounted an empty file system in "
-                    "place of a failed disk of the worker or broker NODE. It shows the "
-                    "state of each data directory and a plan. With --go, it labels the "
-                    "new disks and starts the node.",
+     .description =
+         "Run this command after you have mounted an empty file system in "
+         "place of a failed disk of the worker or broker NODE. It shows the "
+         "state of each data directory and a plan. With --apply, it labels the "
+         "new disks and starts the node.",
      .examples = "dfs-cluster replace /srv/dfs w2\n"
-                 "dfs-cluster replace --go --host s4 /srv/dfs w3\n"},
-    {.name = "mark",
+                 "dfs-cluster replace --apply --host s4 /srv/dfs w3\n"},
+    {.name = "label",
      .args = "DIR [NODE…]",
      .help = "create data directories and write their disk labels",
      .options = mark_options,
@@ -113,8 +142,8 @@ const tool_verb_t maintenance_verbs[] = {
          "without a label, so an unmounted disk is never mistaken for an empty one.\n\n"
          "The command refuses a directory that has lost its label. Mount the disk, or "
          "use --new if you replaced it. A broker with a new disk does not vote until "
-         "you run 'dfs-client admin brokers replace'.",
+         "you run 'dfs-client admin broker replace'.",
      .examples = "# Label the empty disk that replaced a failed disk of w2.\n"
-                 "dfs-cluster mark --new /srv/dfs w2\n"},
+                 "dfs-cluster label --new /srv/dfs w2\n"},
     {0},
 };

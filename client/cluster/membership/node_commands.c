@@ -159,7 +159,7 @@ static int add_broker (request_t *self)
         tool_say ("broker %s is already a voter\n", self->name);
     else if (status == 0 && (status = join (self)) != 0)
         tool_error (self->name, "the broker has not joined: run the command again, or "
-                                "undo it with 'dfs-cluster remove-broker'");
+                                "undo it with 'dfs-cluster broker remove'");
     return status;
 }
 
@@ -251,8 +251,8 @@ static int remove_broker (request_t *self)
 
 /* --- all commands --- */
 
-static int run (int argc, char **argv, const char *role,
-                int (*command) (request_t *self))
+static int run (int argc, char **argv, const char *role, int (*add) (request_t *self),
+                int (*remove) (request_t *self))
 {
     request_t self = {.node = {.role = role, .port = -1}};
     const bool broker = strcmp (role, "broker") == 0;
@@ -274,38 +274,28 @@ static int run (int argc, char **argv, const char *role,
             self.change.force = true;
         else
             self.bucket[key - KEY_BUCKET] = value;
-    tool_operands (argc, 2, 2);
-    self.change.dir = argv[optind];
-    self.node.name = self.name = argv[optind + 1];
+    tool_check (argc, argv);
+    self.change.dir = argv[optind + 1];
+    self.node.name = self.name = argv[optind + 2];
     if (cluster_check_name (self.name, &err) < 0)
         return tool_fail (NULL, &err);
     int status = change_begin (&self.change);
     if (status == 0 && broker && (status = change_refresh (&self.change)) == 0)
         status = brokers_check_versions (self.change.dfs);
     if (status == 0)
-        status = command (&self);
+        status = strcmp (argv[optind], "add") == 0 ? add (&self) : remove (&self);
     if (status == 0 && broker)
         brokers_print_voters (self.change.dfs);
     change_end (&self.change);
     return status;
 }
 
-int verb_add_worker (int argc, char **argv)
+int verb_worker (int argc, char **argv)
 {
-    return run (argc, argv, "worker", add_worker);
+    return run (argc, argv, "worker", add_worker, remove_worker);
 }
 
-int verb_add_broker (int argc, char **argv)
+int verb_broker (int argc, char **argv)
 {
-    return run (argc, argv, "broker", add_broker);
-}
-
-int verb_remove_worker (int argc, char **argv)
-{
-    return run (argc, argv, "worker", remove_worker);
-}
-
-int verb_remove_broker (int argc, char **argv)
-{
-    return run (argc, argv, "broker", remove_broker);
+    return run (argc, argv, "broker", add_broker, remove_broker);
 }

@@ -50,7 +50,7 @@ static int await_removal (change_t *self, const char *name)
                 tool_error (NULL, "note: %s", status->notes[i]);
             rc = fail (&err, status->chunks_lost ? DFS_ELOST : DFS_ETIMEOUT,
                        "the drain cannot finish: fix the cause and run the command "
-                       "again, or cancel it with 'dfs-client admin undrain %s'",
+                       "again, or cancel it with 'dfs-client admin worker undrain %s'",
                        name);
             break;
         }

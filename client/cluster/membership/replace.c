@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "replace", which puts a node back into service with new disks or on a new
- * host. The command runs on the main thread. It prints its plan, acts only with --go,
- * and never deletes data. */
+ * host. The command runs on the main thread. It prints its plan, acts only with
+ * --apply, and never deletes data. */
 #include <getopt.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,10 +14,10 @@
 #include "client/cluster/verbs.h"
 
 enum { INSPECT_MS = 30000 };
-enum { KEY_GO = 256, KEY_HOST, KEY_LOCATION, KEY_FORCE };
+enum { KEY_APPLY = 256, KEY_HOST, KEY_LOCATION, KEY_FORCE };
 
 const tool_option_t replace_options[] = {
-    {KEY_GO, "go", NULL, "carry out the plan instead of only printing it"},
+    {KEY_APPLY, "apply", NULL, "carry out the plan instead of only printing it"},
     {KEY_HOST, "host", "HOST", "move a dead worker, a gateway or a link to HOST"},
     {KEY_LOCATION, "location", "PLACE",
      "with --host: set the failure domains (default: the old ones, with HOST in place "
@@ -71,7 +71,7 @@ static int move (replacement_t *self)
     if (change_in_service (change, self->name)) {
         tool_error (self->name,
                     "the worker is up; to retire it, use 'host replace', or "
-                    "'add-worker' and 'dfs-client admin drain'");
+                    "'worker add' and 'dfs-client admin worker drain'");
         return dfs_error_status (DFS_EINUSE);
     }
     draft_t draft = draft_open (change->dir);
@@ -132,7 +132,7 @@ int verb_replace (int argc, char **argv)
             self.host = value;
         else if (key == KEY_LOCATION)
             self.location = value;
-        else if (key == KEY_GO)
+        else if (key == KEY_APPLY)
             self.change.dry_run = false;
         else
             self.change.force = true;
@@ -146,14 +146,14 @@ int verb_replace (int argc, char **argv)
     if (!self.host && self.node->config->n_data == 0)
         tool_usage ("%s has no disks; to move it, give --host", self.name);
     if (self.host && change_is (self.node, "broker"))
-        tool_usage ("to move a broker, use 'host replace', or 'add-broker' and then "
-                    "'remove-broker'");
+        tool_usage ("to move a broker, use 'host replace', or 'broker add' and then "
+                    "'broker remove'");
     int status = change_begin (&self.change);
     if (status == 0 && (status = change_refresh (&self.change)) == 0)
         status = self.host ? move (&self) : replace_disks (&self);
     if (status == 0 && self.change.dry_run)
         tool_say ("nothing was changed; check that all disks are mounted, and run the "
-                  "command again with --go\n");
+                  "command again with --apply\n");
     else if (status == 0)
         tool_say ("%s is running; wait until 'dfs-client status' reports ok before you "
                   "work on another node\n",

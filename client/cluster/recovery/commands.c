@@ -6,7 +6,6 @@
 
 const tool_verb_t recovery_verbs[] = {
     {.name = "recover",
-     .alias = "resurrect",
      .args = "DIR",
      .help = "continue after most or all brokers are lost",
      .options = recover_options,
@@ -32,9 +31,9 @@ const tool_verb_t recovery_verbs[] = {
          "known clusters from all reachable hosts. Existing files are kept. If the "
          "nodes do not run under systemd, DIR must be the path that the hosts use.\n\n"
          "If DIR has no key of the user admin, create one and revoke the previous keys "
-         "of that user, as 'rescue' does.",
+         "of that user, as 'reset-admin-key' does.",
      .examples = "dfs-cluster fetch ~/office store1\n"},
-    {.name = "rescue",
+    {.name = "reset-admin-key",
      .args = "DIR",
      .help = "replace the lost key of the user admin",
      .options = rescue_options,
@@ -43,6 +42,6 @@ const tool_verb_t recovery_verbs[] = {
          "Create a new key for the user admin, and revoke the previous keys of that "
          "user. Use this command if the keys of all administrators are lost. It needs "
          "ssh access to the host of the leader, or must run there.",
-     .examples = "dfs-cluster rescue /srv/dfs\n"},
+     .examples = "dfs-cluster reset-admin-key /srv/dfs\n"},
     {0},
 };

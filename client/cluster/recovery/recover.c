@@ -24,7 +24,6 @@
 
 enum {
     KEY_APPLY = 256,
-    KEY_GO,
     KEY_DRY_RUN,
     KEY_FROM,
     KEY_RECOVERY,
@@ -40,7 +39,6 @@ enum {
 
 const tool_option_t recover_options[] = {
     {KEY_APPLY, "apply", NULL, "carry out the plan instead of only printing it"},
-    {KEY_GO, "go", NULL, NULL},
     {KEY_DRY_RUN, "dry-run", NULL, "only print the plan (default)"},
     {KEY_FROM, "from", "NODE",
      "use the metadata of this broker or worker, and skip brokers that cannot be "
@@ -299,7 +297,7 @@ static int carry_out (recovery_t *self)
         return status;
     if (!rescue_await_key (cluster)) /* a fetch without a quorum leaves it pending */
         tool_error (NULL, "warning: if the recovered metadata lacks your "
-                          "administrator key, run 'dfs-cluster rescue'");
+                          "administrator key, run 'dfs-cluster reset-admin-key'");
     dfs_t *dfs = dfs_open (&options, &err);
     status = dfs ? 0 : tool_fail (NULL, &err);
     for (size_t i = 0; dfs && i < cluster->n_brokers; i++) {
@@ -387,7 +385,7 @@ int verb_recover (int argc, char **argv)
     for (int key; (key = tool_next (argc, argv, &value)) != -1;)
         if (key == NODE_HERE)
             here = true;
-        else if (key == KEY_APPLY || key == KEY_GO)
+        else if (key == KEY_APPLY)
             self.apply = true;
         else if (key == KEY_DRY_RUN)
             dry_run = true;

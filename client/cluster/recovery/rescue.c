@@ -157,7 +157,7 @@ int rescue_confirm (nodes_t *nodes)
     if (rescue_await_key (nodes->cluster))
         return send_key (nodes, "user-admin");
     tool_error (NULL, "no leader has accepted the existing key of the user admin: if "
-                      "the cluster is running, use 'dfs-cluster rescue'");
+                      "the cluster is running, use 'dfs-cluster reset-admin-key'");
     return dfs_error_status (DFS_EUNAVAIL);
 }
 

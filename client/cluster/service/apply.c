@@ -455,7 +455,7 @@ int verb_apply (int argc, char **argv)
         plan.now |= key == OPTION_NOW;
         plan.unchecked |= key == OPTION_SKIP_CHECKS;
         if (key == OPTION_WAIT)
-            plan.wait_ms = (unsigned)tool_number ("--wait", value, 100000) * 1000;
+            plan.wait_ms = tool_timeout ("--wait", value, 100000);
     }
     tool_operands (argc, 1, 1);
     cluster_t *cluster = node_cluster (argv[optind]);

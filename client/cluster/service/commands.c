@@ -14,9 +14,9 @@ static const tool_option_t apply_options[] = {
      "skip the checks of the hosts, and leave out hosts that are unreachable"},
     {OPTION_FORCE, "force", NULL,
      "replace newer files too, except for a master key that is not retired"},
-    {OPTION_WAIT, "wait", "SECONDS",
+    {OPTION_WAIT, "wait", "TIME",
      "wait at most this long for each restart and for a healthy cluster (default: "
-     "600)"},
+     "10m)"},
     {0, NULL, NULL, NULL},
 };
 

@@ -135,7 +135,7 @@ int difference_check (const cluster_t *previous, const nodes_t *nodes,
             !has_key (cluster, "broker", node->name))
             tool_error (node->name,
                         "cannot add a broker by editing cluster.cfg: delete its "
-                        "section, and run 'dfs-cluster add-broker'");
+                        "section, and run 'dfs-cluster broker add'");
         else if (old && nodes->all[i].chosen && !views[i].labeled &&
                  strcasecmp (old->host, node->host) != 0)
             tool_error (node->name,

@@ -17,8 +17,8 @@ enum { KEY_DRY_RUN = 256, KEY_POWEROFF, KEY_WAIT, KEY_FLUSH_ONLY };
 const tool_option_t shutdown_options[] = {
     {KEY_DRY_RUN, "dry-run", NULL, "only show the mounts, services and nodes"},
     {KEY_POWEROFF, "poweroff", NULL, "also power off the hosts of the nodes"},
-    {KEY_WAIT, "wait", "SECONDS",
-     "wait this long for the services, and again for the mounts (default: 90)"},
+    {KEY_WAIT, "wait", "TIME",
+     "wait this long for the services, and again for the mounts (default: 90s)"},
     {KEY_FLUSH_ONLY, "flush-only", NULL,
      "stop nothing, and only flush the mounts if a node runs on this host"},
     {0, NULL, NULL, NULL},
@@ -128,7 +128,7 @@ int verb_shutdown (int argc, char **argv)
         poweroff |= key == KEY_POWEROFF;
         flush |= key == KEY_FLUSH_ONLY;
         if (key == KEY_WAIT)
-            wait_s = (unsigned)tool_number ("--wait", value, 86400);
+            wait_s = (tool_timeout ("--wait", value, 86400) + 999) / 1000;
     }
     tool_operands (argc, 1, 1);
     if (wait_s == 0)

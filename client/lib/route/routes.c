@@ -158,7 +158,7 @@ static dfs_t *connect_to (dfs_t *dfs, const char *name, dfs_error_t *err)
     else if (cluster_check_name (name, NULL) < 0 || access (config, F_OK) != 0)
         fail (err, DFS_EELSEWHERE,
               "the path is in cluster %.100s, which is not configured on this machine: "
-              "add it with 'dfs-client admin cluster add CARD'",
+              "add it with 'dfs-client remote add INVITATION'",
               name);
     else
         there = dfs->routes->open (&options, err);

@@ -12,12 +12,12 @@
 #include <wordexp.h>
 
 #include "client/cli/verbs.h"
-#include "client/tool/tool_private.h"
+#include "client/tool/command/command.h"
 #include "t/unit/client/cli/cli_client.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
 
-#define PAGES_MAX 128
+#define PAGES_MAX 160
 
 /* A command, or one of its subcommands. */
 typedef struct page {
@@ -93,8 +93,7 @@ static void the_overview_lists_commands_by_topic (void **state)
     assert_null (strstr (out, " verb"));
     for (size_t i = 0; i < n_pages; i++)
         if (pages[i].entry == pages[i].verb)
-            expect (out,
-                    text ("\n  %s%c", pages[i].name, pages[i].verb->alias ? ',' : ' '));
+            expect (out, text ("\n  %s ", pages[i].name));
 }
 
 static void every_command_has_help_with_an_example (void **state)
@@ -245,18 +244,19 @@ static void a_usage_error_shows_the_usage_of_the_subcommand (void **state)
         {"admin", "missing subcommand", "admin"},
         {"admin dance", "unknown subcommand 'dance'", "admin"},
         {"admin user dance", "unknown subcommand 'user dance'", "admin user"},
-        {"admin brokers dance", "unknown subcommand 'brokers dance'", "admin brokers"},
-        {"admin user --admin", "applies only to 'admin user add' or ", "admin user"},
+        {"admin brokers dance", "unknown subcommand 'broker dance'", "admin broker"},
+        {"admin user --admin", "applies only to 'admin user add'\n", "admin user"},
         {"admin user add a --add /b", "share DIR USER --add", "admin user add"},
-        {"admin tree", "missing subcommand", "admin tree"},
-        {"admin brokers replace", "missing operand BROKER", "admin brokers replace"},
+        {"admin tree", "missing subcommand", "mirror"},
+        {"admin brokers replace", "missing operand BROKER", "admin broker replace"},
         {"admin audit x", "too many operands", "admin audit"},
-        {"admin --nosuch tree go /x", "unknown option '--nosuch'", "admin tree go"},
+        {"admin --nosuch tree go /x", "unknown option '--nosuch'",
+         "mirror confirm-deletes"},
         {"admin --replicas 0 policy set p", "between 1 and 8", "admin policy set"},
         {"key add", "missing operand NAME", "key add"},
         {"snapshot list x", "too many operands", "snapshot list"},
-        {"conflicts /a /b", "too many operands", "conflicts"},
-        {"conflicts keep", "missing operand PATH", "conflicts keep"}};
+        {"conflicts /a /b", "too many operands", "conflict list"},
+        {"conflicts keep", "missing operand PATH", "conflict resolve"}};
     (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
         assert_int_equal (client (wrong[i][0]), 2);

@@ -606,7 +606,7 @@ static void wrong_usage_exits_2_with_the_usage (void **state)
     assert_non_null (strstr (err, "\nUsage: dfs-client mv [OPTION…] SRC… DEST\n"
                                   "Try 'dfs-client mv --help'.\n"));
     assert_int_equal (client ("--help"), 0);
-    assert_non_null (strstr (out, "put, upload"));
+    assert_non_null (strstr (out, "\n  put  "));
     assert_int_equal (client ("put --help"), 0);
     assert_non_null (strstr (out, "--no-clobber"));
     assert_int_equal (client ("--version"), 0);

@@ -313,7 +313,7 @@ static void add_worker_keeps_the_text (void **state)
     assert_int_equal (cluster ("add-worker c -- -w"), 2);
     assert_int_equal (cluster ("add-worker c w/3"), 2);
     assert_non_null (
-        strstr (err, "add-worker: invalid node name 'w/3': use at most 63 letters"));
+        strstr (err, "worker: invalid node name 'w/3': use at most 63 letters"));
     shell ("test ! -e c/keys/worker-w3 && test ! -e c/data/w3");
 }
 

@@ -5,7 +5,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "client/tool/tool_private.h"
+#include "client/tool/command/command.h"
 
 #define WIDTH         80
 #define NAME_COLUMN   20 /* where the summary of a command starts */
@@ -90,8 +90,7 @@ static bool print_entries (const tool_topic_t *topics, const tool_verb_t *parent
                 printf ("\n%s:\n", parent ? "Subcommands" : topic->title);
             first = false;
             any = true;
-            snprintf (left, sizeof left, "  %s%s%s", v->name, v->alias ? ", " : "",
-                      v->alias ? v->alias : "");
+            snprintf (left, sizeof left, "  %s", v->name);
             print_item (left, v->help, NAME_COLUMN);
         }
     }
@@ -105,8 +104,6 @@ static void print_description (const tool_verb_t *entry)
     snprintf (text, sizeof text, "%c%s.", toupper ((unsigned char)*entry->help),
               entry->help + 1);
     print_wrapped (entry->description ? entry->description : text, 0);
-    if (entry->alias)
-        printf ("\nAlias: %s\n", entry->alias);
 }
 
 static void print_examples (const char *examples)
@@ -119,34 +116,25 @@ static void print_examples (const char *examples)
     }
 }
 
-static bool has_entry (const tool_topic_t *topic, const tool_verb_t *entry)
+/* Adds the manual page of TOPIC to LIST. */
+static void add_manual (char list[MANUALS_MAX], const tool_topic_t *topic)
 {
-    for (const tool_verb_t *v = topic->verbs; v->name; v++)
-        if (v == entry)
-            return true;
-    return false;
-}
+    const size_t len = strlen (list);
 
-/* Adds to LIST the manual page of the topic that has ENTRY. NULL selects all topics. */
-static void add_manuals (char list[MANUALS_MAX], const tool_topic_t *topics,
-                         const tool_verb_t *entry)
-{
-    for (const tool_topic_t *topic = topics; topic && topic->title; topic++) {
-        const size_t len = strlen (list);
-        if (topic->manual && (!entry || has_entry (topic, entry)) &&
-            !strstr (list, topic->manual))
-            snprintf (list + len, MANUALS_MAX - len, " %s,", topic->manual);
-    }
+    if (topic->manual && !strstr (list, topic->manual))
+        snprintf (list + len, MANUALS_MAX - len, " %s,", topic->manual);
 }
 
 static void print_manuals (const tool_choice_t *choice)
 {
+    const tool_topic_t *below =
+        choice->verb ? choice->verb->subcommands : choice->info->topics;
     char list[MANUALS_MAX] = "Manual pages:";
 
+    for (; !choice->sub && below && below->title; below++)
+        add_manual (list, below);
     if (choice->verb)
-        add_manuals (list, choice->verb->subcommands, choice->sub);
-    if (!choice->sub)
-        add_manuals (list, choice->info->topics, choice->verb);
+        add_manual (list, tool_topic (choice));
     const size_t len = strlen (list);
     snprintf (list + len, sizeof list - len, " %s(1)", choice->info->name);
     print_wrapped (list, 0);
@@ -173,10 +161,11 @@ void tool_print_usage (FILE *file, const tool_choice_t *choice)
         fprintf (file, " [OPTION…]%s%s\n", *entry->args ? " " : "", entry->args);
 }
 
-void tool_print_help (const tool_choice_t *choice, const tool_option_t *const *common)
+void tool_print_help (const tool_choice_t *choice)
 {
     const tool_verb_t *verb = choice->verb, *entry = choice->sub ? choice->sub : verb;
     const char *heading = "Options";
+    const tool_option_t *common[4];
 
     tool_print_usage (stdout, choice);
     putchar ('\n');
@@ -187,8 +176,10 @@ void tool_print_help (const tool_choice_t *choice, const tool_option_t *const *c
     const bool listed =
         print_entries (verb ? verb->subcommands : choice->info->topics, choice->sub);
     print_options (&heading, entry ? entry->options : NULL);
-    for (heading = "Common options"; *common; common++)
-        print_options (&heading, *common);
+    heading = "Common options";
+    tool_common_options (choice, common);
+    for (size_t i = 0; common[i]; i++)
+        print_options (&heading, common[i]);
     if (entry && entry->examples)
         print_examples (entry->examples);
     putchar ('\n');

@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <string.h>
 
-#include "client/tool/tool_private.h"
+#include "client/tool/command/command.h"
 
 const tool_verb_t *tool_entry (const tool_topic_t *topics, size_t i)
 {
@@ -12,6 +12,44 @@ const tool_verb_t *tool_entry (const tool_topic_t *topics, size_t i)
         for (const tool_verb_t *entry = topics->verbs; entry->name; entry++)
             if (i-- == 0)
                 return entry;
+    return NULL;
+}
+
+bool tool_next_choice (tool_choice_t *choice)
+{
+    const tool_verb_t *verb = choice->verb, *sub = choice->sub;
+    size_t i = 0;
+
+    if (verb) {
+        while (sub && tool_entry (verb->subcommands, i++) != sub)
+            continue;
+        if ((choice->sub = tool_entry (verb->subcommands, i)))
+            return true;
+    }
+    i = 0;
+    while (verb && tool_entry (choice->info->topics, i++) != verb)
+        continue;
+    choice->verb = tool_entry (choice->info->topics, i);
+    return choice->verb != NULL;
+}
+
+const char *tool_name (const tool_choice_t *choice, char name[TOOL_NAME_MAX])
+{
+    snprintf (name, TOOL_NAME_MAX, "%s%s%s", choice->verb ? choice->verb->name : "",
+              choice->sub ? " " : "", choice->sub ? choice->sub->name : "");
+    return name;
+}
+
+const tool_topic_t *tool_topic (const tool_choice_t *choice)
+{
+    const tool_verb_t *entry = choice->sub ? choice->sub : choice->verb;
+
+    for (const tool_topic_t *topic = choice->sub ? choice->verb->subcommands
+                                                 : choice->info->topics;
+         topic->title; topic++)
+        for (const tool_verb_t *v = topic->verbs; v->name; v++)
+            if (v == entry)
+                return topic;
     return NULL;
 }
 
@@ -23,23 +61,44 @@ const tool_option_t *tool_option (const tool_verb_t *entry, int key)
     return NULL;
 }
 
-static const char *next_word (const char *text)
+const tool_option_t *tool_sub_option (const tool_verb_t *verb, int key)
+{
+    const tool_topic_t *topics = verb ? verb->subcommands : NULL;
+    const tool_option_t *option = NULL;
+    const tool_verb_t *sub;
+
+    for (size_t i = 0; !option && (sub = tool_entry (topics, i)); i++)
+        option = tool_option (sub, key);
+    return option;
+}
+
+const char *tool_next_word (const char *text)
 {
     text += strcspn (text, " ");
     return text + (*text == ' ');
 }
 
-/* Returns the number of words in NAME if the N WORDS begin with them, and else 0. */
-static int match (const char *name, char *const *words, int n)
+int tool_match (const char *name, char *const *words, int n)
 {
     int i = 0;
 
-    for (; *name; name = next_word (name), i++) {
+    for (; *name; name = tool_next_word (name), i++) {
         const size_t len = strcspn (name, " ");
         if (i == n || strlen (words[i]) != len || memcmp (words[i], name, len) != 0)
-            return 0;
+            return -1;
     }
     return i;
+}
+
+const tool_verb_t *tool_find_verb (const tool_info_t *info, const char *text)
+{
+    const size_t len = strcspn (text, " ");
+    const tool_verb_t *verb;
+
+    for (size_t i = 0; (verb = tool_entry (info->topics, i)); i++)
+        if (strlen (verb->name) == len && strncmp (verb->name, text, len) == 0)
+            break;
+    return verb;
 }
 
 const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, int n)
@@ -48,7 +107,7 @@ const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, i
     int most = 0;
 
     for (size_t i = 0; (sub = tool_entry (verb->subcommands, i)); i++) {
-        const int used = match (sub->name, words, n);
+        const int used = tool_match (sub->name, words, n);
         if (used > most) {
             most = used;
             best = sub;
@@ -92,7 +151,7 @@ void tool_check_option (const tool_choice_t *choice, const tool_option_t *option
 static const char *missing_operand (const char *args, int n)
 {
     for (; *args && n > 0; n--)
-        args = next_word (args);
+        args = tool_next_word (args);
     return *args && *args != '[' ? args : NULL;
 }
 
@@ -102,15 +161,9 @@ static int max_operands (const char *args)
 
     if (strstr (args, "…"))
         return INT_MAX;
-    for (; *args; args = next_word (args))
+    for (; *args; args = tool_next_word (args))
         n++;
     return n;
-}
-
-static bool accepts (const tool_verb_t *entry, int n)
-{
-    return !tool_is_group (entry) && !missing_operand (entry->args, n) &&
-           n <= max_operands (entry->args);
 }
 
 static bool has_subcommands (const tool_choice_t *choice)
@@ -126,18 +179,14 @@ static bool has_subcommands (const tool_choice_t *choice)
 void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
 {
     const tool_verb_t *sub = choice->sub, *entry = sub ? sub : choice->verb;
-    const int used = sub ? match (sub->name, words, n) : 0, rest = n - used;
+    const int used = sub ? tool_match (sub->name, words, n) : 0, rest = n - used;
     const int most = tool_is_group (entry) ? 0 : max_operands (entry->args);
     const char *missing = missing_operand (entry->args, rest);
 
-    /* The last word can also be an operand: "admin backup check" writes to "check". */
-    const tool_verb_t *parent =
-        tool_find_sub (choice->verb, words, used ? used - 1 : 0);
-    if (parent && accepts (parent, rest + 1))
-        return;
     if (rest > 0 && most == 0 && has_subcommands (choice))
-        tool_usage ("unknown subcommand '%s%s%s'", sub ? sub->name : "", sub ? " " : "",
-                    words[used]);
+        tool_usage ("unknown subcommand '%s%s%s'%s", sub ? sub->name : "",
+                    sub ? " " : "", words[used],
+                    tool_suggest_command (choice, words[used]));
     if (missing && tool_is_group (entry))
         tool_usage ("missing subcommand");
     if (missing) {

@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Declares the parts of the command-line framework that tool.c uses. All of them work
+ * from the constant command tables, and only the main thread calls them. */
+#ifndef CLIENT_TOOL_COMMAND_COMMAND_H
+#define CLIENT_TOOL_COMMAND_COMMAND_H
+
+#include <getopt.h>
+#include <stdio.h>
+
+#include "client/tool/tool.h"
+
+#define TOOL_OPTIONS_MAX 64
+#define TOOL_NAME_MAX    64 /* holds a name such as "admin user add" */
+
+/* The program, command and subcommand that a command line selects. */
+typedef struct tool_choice {
+    const tool_info_t *info;
+    const tool_verb_t *verb; /* NULL until the command is known */
+    const tool_verb_t *sub;  /* NULL if there is no subcommand */
+} tool_choice_t;
+
+/* --- lookup.c --- */
+
+/* Returns entry I of TOPICS, counted across all topics, or NULL past the end. */
+const tool_verb_t *tool_entry (const tool_topic_t *topics, size_t i);
+/* Moves CHOICE to the next command or subcommand of its program, or to the first one if
+ * it has no command. Returns false after the last one. */
+bool tool_next_choice (tool_choice_t *choice);
+/* Writes the name of CHOICE without the program, such as "admin user add". */
+const char *tool_name (const tool_choice_t *choice, char name[TOOL_NAME_MAX]);
+/* Returns the topic that lists the subcommand of CHOICE, or else its command. */
+const tool_topic_t *tool_topic (const tool_choice_t *choice);
+/* Returns the option of ENTRY that has KEY, or NULL. */
+const tool_option_t *tool_option (const tool_verb_t *entry, int key);
+/* Returns the option with KEY of any subcommand of VERB, or NULL. */
+const tool_option_t *tool_sub_option (const tool_verb_t *verb, int key);
+/* Returns TEXT after its first word and the following space. */
+const char *tool_next_word (const char *text);
+/* Returns the number of words in NAME if the N WORDS begin with them, and else -1. */
+int tool_match (const char *name, char *const *words, int n);
+/* Returns the command of INFO whose name is the first word of TEXT, or NULL. */
+const tool_verb_t *tool_find_verb (const tool_info_t *info, const char *text);
+/* Returns the subcommand of VERB that matches the most of the N WORDS, or NULL. */
+const tool_verb_t *tool_find_sub (const tool_verb_t *verb, char *const *words, int n);
+/* Returns whether ENTRY only groups subcommands, as "admin" and "admin user" do. */
+bool tool_is_group (const tool_verb_t *entry);
+/* Returns whether SUB is a subcommand below PARENT. A NULL PARENT is above all
+ * subcommands. */
+bool tool_is_below (const tool_verb_t *sub, const tool_verb_t *parent);
+/* Exits with a usage error unless CHOICE accepts OPTION, or the N WORDS that follow the
+ * name of the command. */
+void tool_check_option (const tool_choice_t *choice, const tool_option_t *option);
+void tool_check_words (const tool_choice_t *choice, char *const *words, int n);
+
+/* --- options.c --- */
+
+/* These are the keys of the common options. */
+enum {
+    TOOL_CONFIG = 1000,
+    TOOL_USER,
+    TOOL_TIMEOUT,
+    TOOL_TRACE,
+    TOOL_JSON,
+    TOOL_HELP,
+    TOOL_VERSION
+};
+
+/* Fills TABLES with the tables of the common options of CHOICE, followed by NULL. */
+void tool_common_options (const tool_choice_t *choice, const tool_option_t *tables[4]);
+/* Returns whether VERB or one of its subcommands has its own meaning for KEY. */
+bool tool_is_own (const tool_verb_t *verb, int key);
+
+/* The arguments of getopt_long for a command and all of its subcommands. */
+typedef struct tool_getopt {
+    struct option longs[TOOL_OPTIONS_MAX + 1];
+    char shorts[3 * TOOL_OPTIONS_MAX + 3];
+    size_t n, s;
+} tool_getopt_t;
+void tool_getopt_init (tool_getopt_t *self, const tool_choice_t *choice);
+
+/* The arguments of a command, sorted without acting on any option. */
+typedef struct tool_scan {
+    char *
+        *argv; /* the command, its options and then its operands; the caller frees it */
+    int first; /* the index of the first operand */
+    bool help; /* --help was given */
+    const char
+        *incomplete; /* the last argument, if it is an option without its value */
+    /* The options of subcommands that were given, each once. */
+    const tool_option_t *given[TOOL_OPTIONS_MAX];
+    size_t n_given;
+} tool_scan_t;
+tool_scan_t tool_scan (const tool_choice_t *choice, int argc, char *const *argv);
+
+/* --- aliases.c --- */
+
+/* An old spelling of a command, or of an option of a command. */
+typedef struct tool_alias {
+    const char *program;
+    const char *old; /* "mirror promote" or "--now" */
+    const char *new; /* "mirror promote" or "--purge" */
+    /* For an option: */
+    const char *command; /* the current name of the command that has the option */
+    const char *unit;    /* the unit of a plain number, if the new option has another */
+    /* For a command that took an operand where the new one has a subcommand: */
+    const char *operand; /* its name; the alias applies to exactly one such word */
+    bool any_word;       /* the operand may even be the name of a subcommand */
+} tool_alias_t;
+
+/* Returns alias I of the program INFO, or NULL past the end. */
+const tool_alias_t *tool_alias (const tool_info_t *info, size_t i);
+/* If the arguments begin with an old name of a command, replaces them with arguments
+ * that have its current name. These are never freed. HELP means that the arguments only
+ * name a command. */
+void tool_resolve_alias (const tool_info_t *info, bool help, int *argc, char ***argv);
+/* Returns the VALUE of the option --NAME of CHOICE as its current spelling needs it. */
+char *tool_alias_value (const tool_choice_t *choice, const char *name, char *value);
+
+/* --- suggest.c --- */
+
+/* These functions return "; did you mean 'NAME'?" for a WORD that CHOICE does not have,
+ * or "" if no name is similar. The next call overwrites the text. */
+const char *tool_suggest_command (const tool_choice_t *choice, const char *word);
+const char *tool_suggest_option (const tool_choice_t *choice, const char *word);
+
+/* --- help.c --- */
+
+/* Prints the name of CHOICE, such as "dfs-client admin user add". */
+void tool_print_name (FILE *file, const tool_choice_t *choice);
+void tool_print_usage (FILE *file, const tool_choice_t *choice);
+/* Prints the help on stdout. */
+void tool_print_help (const tool_choice_t *choice);
+
+#endif
