@@ -233,12 +233,8 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
 }
 
 static const metrics_server_family_t families[] = {
-    {"dfs_journal_sync_duration_seconds",
-     "Time to write a batch of metadata log entries to disk.", &histogram_journal_sync},
-    {"dfs_commit_duration_seconds",
-     "Time from the proposal of a metadata log entry until a quorum of brokers has "
-     "stored it.",
-     &histogram_commit},
+    {&metric_dfs_journal_sync_duration_seconds, &histogram_journal_sync},
+    {&metric_dfs_commit_duration_seconds, &histogram_commit},
     {0},
 };
 

@@ -44,7 +44,7 @@ common_libcommon_la_SOURCES = \
 	common/config/text.c common/config/text.h \
 	common/config/zpl.c common/config/zpl.h \
 	common/metrics/histogram.c common/metrics/histogram.h \
-	common/metrics/metrics.c common/metrics/metrics.h \
+	common/metrics/metrics.c common/metrics/metrics.h common/metrics/metric_table.h \
 	common/daemon/daemon.c common/daemon/daemon.h \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/daemon/fatal.c common/daemon/fatal.h \

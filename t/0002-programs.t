@@ -115,10 +115,6 @@ test_expect_success 'the man pages have every command, subcommand and option tha
             $p $v --help >help && undocumented "$v" "$srcdir/doc/man/$p"*.1 <help || echo $p $v
         done <commands
     done >missing 2>&1 &&
-    for p in dfs-broker dfs-worker; do
-        $p --help | sed -E "s/^ +--/      --/;s/^ +(-., )/  \1/" >help &&
-        undocumented "" "$srcdir/doc/man/$p.8" <help || echo $p
-    done >>missing 2>&1 &&
     cat missing && test ! -s missing
 '
 

@@ -7,4 +7,19 @@ test_expect_success 'every generated file is up to date (make update-docs rewrit
     env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -C "$builddir" check-docs
 '
 
+regenerate () { # FILE
+    python3 "$srcdir/doc/generate/reference.py" "$builddir/generated/tables.json" "$1"
+}
+
+test_expect_success 'a generated part is renewed, and the text around it is kept' '
+    sed "s/^# Metrics/# Edited/" "$srcdir/doc/reference/metrics.md" >expected &&
+    sed "/^| .dfs_files. /d" expected >stale.md && test_must_fail test_cmp expected stale.md &&
+    regenerate stale.md >actual && test_cmp expected actual
+'
+
+test_expect_success 'a page must have a place for every row of its table' '
+    sed "/generated: metrics mount/,/end generated/d" "$srcdir/doc/reference/metrics.md" >partial.md &&
+    test_must_fail regenerate partial.md 2>err && grep "no part for the metrics of the group mount" err
+'
+
 test_done

@@ -4,7 +4,7 @@ test_description="Every health condition is tested; make check-health runs all r
 . "${srcdir:-.}/t/lib/cluster.sh"
 
 test_expect_success 'each declared condition has a row, and each row has a unique name' '
-    "$srcdir/scripts/conditions" --list >list && cut -d " " -f 1 list | sort >declared &&
+    sed -n "s/^## //p" "$srcdir/doc/reference/conditions.md" | sort >declared &&
     sed -n "s/^row \([^ ]*\) .*/\1/p" "$srcdir/t/health/table.sh" | sort >rows && sort -cu rows &&
     cut -d . -f 1 rows | sort -u >tested && test_cmp declared tested
 '

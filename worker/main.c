@@ -131,9 +131,7 @@ static int failure (const dfs_error_t *err)
 }
 
 static const metrics_server_family_t families[] = {
-    {"dfs_store_sync_duration_seconds",
-     "Time taken to sync a volume's chunks to disk, in seconds.",
-     &histogram_store_sync},
+    {&metric_dfs_store_sync_duration_seconds, &histogram_store_sync},
     {0},
 };
 

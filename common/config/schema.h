@@ -5,6 +5,7 @@
 #ifndef COMMON_CONFIG_SCHEMA_H
 #define COMMON_CONFIG_SCHEMA_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -29,7 +30,24 @@ typedef struct schema_key {
     const char *standard; /* the default as text; NULL: the reader sets it */
     uint64_t min, max;    /* of numbers; max 0: no upper bound */
     const char *choices;
+    /* The remaining fields are for the manual, which adds the default and the bounds. */
+    const char *syntax;  /* of a text, such as "path" */
+    const char *example; /* the value in the sample file, if it is not the default */
+    bool required;       /* the reader of the section checks this */
+    /* Literals are in single quotes, and a newline separates paragraphs. The sample
+     * file has only the first paragraph. */
+    const char *help;
 } schema_key_t;
+
+typedef struct schema_section {
+    const char *name;
+    const schema_key_t *keys;
+    size_t n;
+    const char *help;
+} schema_section_t;
+
+/* Initializes the fields keys and n of a section. */
+#define SCHEMA_KEYS(array) (array), sizeof (array) / sizeof (array)[0]
 
 /* Sets every field of OBJECT that has a default. */
 void schema_defaults (const schema_key_t *keys, size_t n, void *object);

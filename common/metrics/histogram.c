@@ -3,10 +3,7 @@
  * Prometheus requires. */
 #include "common/metrics/histogram.h"
 
-#include "common/metrics/metrics.h"
 #include "common/units.h"
-
-#define LABELS_MAX 16
 
 histogram_t histogram_journal_sync, histogram_commit, histogram_store_sync;
 
@@ -24,29 +21,19 @@ void histogram_add (histogram_t *self, uint64_t ns)
     atomic_fetch_add_explicit (&self->ns, ns, memory_order_relaxed);
 }
 
-void histogram_write (histogram_t *self, FILE *file, const char *name,
+void histogram_write (histogram_t *self, FILE *file, const metric_t *metric,
                       const char *const *labels)
 {
-    const char *bucket_labels[LABELS_MAX] = {0};
-    char sample_name[128], le[16] = "+Inf";
     uint64_t n = 0;
-    size_t k = 0;
-    for (; labels[k] && k < LABELS_MAX - 3; k++)
-        bucket_labels[k] = labels[k];
-    bucket_labels[k] = "le";
-    bucket_labels[k + 1] = le;
-    snprintf (sample_name, sizeof sample_name, "%s_bucket", name);
     for (int i = 0; i <= HISTOGRAM_BOUNDS; i++) {
+        char le[16] = "+Inf";
+
         n += atomic_load_explicit (&self->buckets[i], memory_order_relaxed);
         if (i < HISTOGRAM_BOUNDS)
             snprintf (le, sizeof le, "%g", bounds[i]);
-        else
-            snprintf (le, sizeof le, "+Inf");
-        metrics_labeled (file, sample_name, (double)n, bucket_labels);
+        metrics_sample (file, metric, "_bucket", labels, le, (double)n);
     }
-    snprintf (sample_name, sizeof sample_name, "%s_sum", name);
-    metrics_labeled (file, sample_name, (double)atomic_load (&self->ns) / (double)SEC,
-                     labels);
-    snprintf (sample_name, sizeof sample_name, "%s_count", name);
-    metrics_labeled (file, sample_name, (double)n, labels);
+    metrics_sample (file, metric, "_sum", labels, NULL,
+                    (double)atomic_load (&self->ns) / (double)SEC);
+    metrics_sample (file, metric, "_count", labels, NULL, (double)n);
 }

@@ -8,6 +8,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "common/metrics/metrics.h"
+
 #define HISTOGRAM_BOUNDS 15
 
 typedef struct histogram {
@@ -16,9 +18,9 @@ typedef struct histogram {
 } histogram_t;
 
 void histogram_add (histogram_t *self, uint64_t ns);
-/* Writes the samples of the metric family NAME. LABELS holds pairs of name and value,
- * and ends with NULL. */
-void histogram_write (histogram_t *self, FILE *file, const char *name,
+/* Writes the samples of METRIC. LABELS holds the values of its labels, and ends with
+ * NULL. */
+void histogram_write (histogram_t *self, FILE *file, const metric_t *metric,
                       const char *const *labels);
 
 /* The histograms of the daemons are global, because each daemon is its own process. */

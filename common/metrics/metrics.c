@@ -2,6 +2,7 @@
 /* The process metrics come from getrusage and from /proc/self. */
 #include "common/metrics/metrics.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <stdarg.h>
 #include <stdint.h>
@@ -13,11 +14,15 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define LABELS_MAX 16 /* counts both names and values */
+#define X(group, name, type, help, ...)                                                \
+    const metric_t metric_##name = {#name, #type, help, {__VA_ARGS__}};
+#include "common/metrics/metric_table.h"
+#undef X
 
-void metrics_family (FILE *file, const char *name, const char *type, const char *help)
+void metrics_family (FILE *file, const metric_t *metric)
 {
-    fprintf (file, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+    fprintf (file, "# HELP %s %s\n# TYPE %s %s\n", metric->name, metric->help,
+             metric->name, metric->type);
 }
 
 static void write_label (FILE *file, const char *value)
@@ -32,37 +37,39 @@ static void write_label (FILE *file, const char *value)
         }
 }
 
-void metrics_labeled (FILE *file, const char *name, double value,
-                      const char *const *labels)
+void metrics_sample (FILE *file, const metric_t *metric, const char *suffix,
+                     const char *const *labels, const char *le, double value)
 {
-    const char *separator = "{";
-    fputs (name, file);
-    for (; *labels; labels += 2) {
-        fprintf (file, "%s%s=\"", separator, labels[0]);
-        write_label (file, labels[1]);
+    size_t n = 0;
+    fprintf (file, "%s%s", metric->name, suffix);
+    for (; metric->labels[n] && labels[n]; n++) {
+        fprintf (file, "%c%s=\"", n ? ',' : '{', metric->labels[n]);
+        write_label (file, labels[n]);
         fputc ('"', file);
-        separator = ",";
     }
+    assert (!metric->labels[n] && !labels[n]);
+    if (le)
+        fprintf (file, "%cle=\"%s\"", n ? ',' : '{', le);
     /* With 17 digits, every double is parsed back exactly. */
-    fprintf (file, "%s %.17g\n", *separator == ',' ? "}" : "", value);
+    fprintf (file, "%s %.17g\n", n || le ? "}" : "", value);
 }
 
-void metrics_value (FILE *file, const char *name, double value, ...)
+void metrics_value (FILE *file, const metric_t *metric, double value, ...)
 {
-    const char *labels[LABELS_MAX + 1] = {0};
+    const char *labels[METRIC_LABELS_MAX + 1] = {0};
     va_list list;
     va_start (list, value);
-    for (size_t i = 0; i < LABELS_MAX && (labels[i] = va_arg (list, const char *)); i++)
+    for (size_t i = 0;
+         i <= METRIC_LABELS_MAX && (labels[i] = va_arg (list, const char *)); i++)
         ;
     va_end (list);
-    metrics_labeled (file, name, value, labels);
+    metrics_sample (file, metric, "", labels, NULL, value);
 }
 
-void metrics_single (FILE *file, const char *name, const char *type, const char *help,
-                     double value)
+void metrics_single (FILE *file, const metric_t *metric, double value)
 {
-    metrics_family (file, name, type, help);
-    metrics_value (file, name, value, NULL);
+    metrics_family (file, metric);
+    metrics_value (file, metric, value, NULL);
 }
 
 static unsigned open_descriptors (void)
@@ -101,15 +108,11 @@ void metrics_process (FILE *file)
 {
     struct rusage used;
     getrusage (RUSAGE_SELF, &used);
-    metrics_single (file, "process_cpu_seconds_total", "counter",
-                    "Total user and system CPU time in seconds.",
+    metrics_single (file, &metric_process_cpu_seconds_total,
                     (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
                         (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
-    metrics_single (file, "process_resident_memory_bytes", "gauge",
-                    "Resident memory size in bytes.", (double)memory_resident ());
-    metrics_single (file, "process_open_fds", "gauge",
-                    "Number of open file descriptors.", open_descriptors ());
-    metrics_single (file, "process_start_time_seconds", "gauge",
-                    "Start time of the process in seconds since the Unix epoch.",
-                    start_time ());
+    metrics_single (file, &metric_process_resident_memory_bytes,
+                    (double)memory_resident ());
+    metrics_single (file, &metric_process_open_fds, open_descriptors ());
+    metrics_single (file, &metric_process_start_time_seconds, start_time ());
 }

@@ -28,11 +28,11 @@ static char *format_metrics (const metrics_server_t *self, size_t *len)
     char *text = NULL;
     FILE *file = open_memstream (&text, len);
     assert (file);
-    metrics_family (file, "dfs_build_info", "gauge", "The version of this program.");
-    metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
-    for (const metrics_server_family_t *f = self->families; f->name; f++) {
-        metrics_family (file, f->name, "histogram", f->help);
-        histogram_write (f->histogram, file, f->name, none);
+    metrics_family (file, &metric_dfs_build_info);
+    metrics_value (file, &metric_dfs_build_info, 1, PACKAGE_VERSION, NULL);
+    for (const metrics_server_family_t *f = self->families; f->metric; f++) {
+        metrics_family (file, f->metric);
+        histogram_write (f->histogram, file, f->metric, none);
     }
     metrics_process (file);
     fclose (file);

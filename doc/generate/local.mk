@@ -4,9 +4,24 @@
 generated_docs =
 generate_doc = $(AM_V_GEN)$(MKDIR_P) $(@D) &&
 
-generated_docs += doc/reference/conditions.md
-generated/doc/reference/conditions.md:
-	$(generate_doc) $(srcdir)/scripts/conditions >$@
+check_PROGRAMS += doc/generate/tables
+doc_generate_tables_SOURCES = doc/generate/tables.c
+doc_generate_tables_LDADD = msgs/libmsgs.la $(JANSSON_LIBS)
+EXTRA_DIST += doc/generate/reference.py
+generated/tables.json: doc/generate/tables$(EXEEXT)
+	$(generate_doc) doc/generate/tables >$@.new && mv $@.new $@
+
+# These files are edited in place, except for the parts that are marked as generated.
+reference_docs = doc/man/cluster.cfg.5 etc/cluster.cfg \
+	doc/reference/conditions.md doc/reference/exit-codes.md doc/reference/metrics.md \
+	doc/man/dfs-broker.8 doc/man/dfs-gateway.8 doc/man/dfs-link.8 doc/man/dfs-worker.8
+generated/doc/man/dfs-broker.8: broker/dfs-broker$(EXEEXT)
+generated/doc/man/dfs-gateway.8: client/dfs-gateway$(EXEEXT)
+generated/doc/man/dfs-link.8: client/dfs-link$(EXEEXT)
+generated/doc/man/dfs-worker.8: worker/dfs-worker$(EXEEXT)
+generated_docs += $(reference_docs)
+$(reference_docs:%=generated/%): generated/tables.json
+	$(generate_doc) python3 $(srcdir)/doc/generate/reference.py $< $(@:generated/%=$(srcdir)/%) >$@
 
 command_dumps = doc/generate/dump_client doc/generate/dump_cluster
 check_PROGRAMS += doc/generate/dump_client doc/generate/dump_cluster

@@ -5,154 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/config/schema.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
 #include "msgs/config/cluster_read.h"
-#include "msgs/copykey.h"
+#include "msgs/config/cluster_schema.h"
 #include "msgs/usage.h"
-
-#define COUNT(a) (sizeof (a) / sizeof (a)[0])
-
-/* Keys as they stand in the file, before they are worked out. */
-typedef struct draft {
-    cluster_t c;
-    char *id;
-} draft_t;
-
-typedef struct node_draft {
-    cluster_node_t node;
-    uint16_t streams[2];
-    char *data;
-    char *capacity;
-    char *classes;
-} node_draft_t;
-
-static const schema_key_t cluster_keys[] = {
-    {"name", SCHEMA_TEXT, offsetof (draft_t, c.name), "dfs", 0, 0, NULL},
-    {"id", SCHEMA_TEXT, offsetof (draft_t, id), NULL, 0, 0, NULL},
-    {"security", SCHEMA_BOOL, offsetof (draft_t, c.secure), "curve", 0, 0,
-     "none|curve"},
-    {"keys", SCHEMA_TEXT, offsetof (draft_t, c.keys_dir), "keys", 0, 0, NULL},
-    {"user", SCHEMA_TEXT, offsetof (draft_t, c.user), "admin", 0, 0, NULL},
-    {"service-directory", SCHEMA_TEXT, offsetof (draft_t, c.service_dir), NULL, 0, 0,
-     NULL},
-    {"master-key-file", SCHEMA_TEXT, offsetof (draft_t, c.master_key_file), NULL, 0, 0,
-     NULL},
-    {"master-key-command", SCHEMA_TEXT, offsetof (draft_t, c.master_key_command), NULL,
-     0, 0, NULL},
-    /* cluster_dump omits the last two keys at their defaults, for older releases. */
-    {"master-key-recheck", SCHEMA_DURATION, offsetof (draft_t, c.master_key_recheck_ns),
-     "15s", 0, 0, NULL},
-    {"master-key-timeout", SCHEMA_DURATION, offsetof (draft_t, c.master_key_timeout_ns),
-     NULL, 100 * MS, 600 * SEC, NULL},
-};
-
-static const schema_key_t policy_keys[] = {
-    {"replicas", SCHEMA_COUNT, offsetof (cluster_t, replicas), NULL, 1, REPLICAS_MAX,
-     NULL},
-    {"min-replicas", SCHEMA_COUNT, offsetof (cluster_t, min_replicas), NULL, 1,
-     REPLICAS_MAX, NULL},
-    {"chunk-size", SCHEMA_SIZE, offsetof (cluster_t, chunk_size), "4MiB", 64 * KIB,
-     64 * MIB, NULL},
-    {"history", SCHEMA_DURATION, offsetof (cluster_t, history_ns), "24h", 0, 0, NULL},
-    {"compress", SCHEMA_BOOL, offsetof (cluster_t, compress), "on", 0, 0, "off|on"},
-    {"inline-max", SCHEMA_SIZE, offsetof (cluster_t, inline_max), "4KiB", 0,
-     CLUSTER_INLINE_MAX, NULL},
-    {"inline-budget", SCHEMA_SIZE, offsetof (cluster_t, inline_budget), "1GiB", 0, 0,
-     NULL},
-    {"upload-timeout", SCHEMA_DURATION, offsetof (cluster_t, upload_timeout_ns), "1h",
-     SEC, 0, NULL},
-    {"reclaim-grace", SCHEMA_DURATION, offsetof (cluster_t, reclaim_grace_ns), NULL,
-     SEC, 0, NULL},
-    {"durability", SCHEMA_BOOL, offsetof (cluster_t, memory_durability), "disk", 0, 0,
-     "disk|memory"},
-};
-
-static const schema_key_t heartbeat_keys[] = {
-    {"interval", SCHEMA_DURATION, offsetof (cluster_t, heartbeat_ns), "500ms", 10 * MS,
-     60 * SEC, NULL},
-    {"timeout", SCHEMA_DURATION, offsetof (cluster_t, heartbeat_timeout_ns), "2500ms",
-     20 * MS, 600 * SEC, NULL},
-};
-
-static const schema_key_t repair_keys[] = {
-    {"hold", SCHEMA_DURATION, offsetof (cluster_t, repair_hold_ns), "10m", 0, 0, NULL},
-    {"shard-delay", SCHEMA_DURATION, offsetof (cluster_t, shard_delay_ns), "10m", 0, 0,
-     NULL},
-    {"bandwidth", SCHEMA_SIZE, offsetof (cluster_t, repair_bandwidth), "0", 0, 0, NULL},
-    {"restart-wait", SCHEMA_DURATION, offsetof (cluster_t, restart_wait_ns), "15m", 0,
-     7 * 24 * 3600 * SEC, NULL},
-    {"max-fill-percent", SCHEMA_COUNT, offsetof (cluster_t, max_fill_percent), "90", 10,
-     100, NULL},
-};
-
-static const schema_key_t scrub_keys[] = {
-    {"rate", SCHEMA_SIZE, offsetof (cluster_t, scrub_rate), "16MiB", 0, 0, NULL},
-};
-
-static const schema_key_t cache_keys[] = {
-    {"size", SCHEMA_SIZE, offsetof (cluster_t, cache_size), "32MiB", 0, 0, NULL},
-};
-
-/* In the order of enum log_level. */
-static const schema_key_t log_keys[] = {
-    {"level", SCHEMA_CHOICE, offsetof (cluster_t, log_level), "info", 0, 0,
-     "error|warn|info|debug"},
-    {"slow", SCHEMA_DURATION, offsetof (cluster_t, slow_ns), "1s", 0, 0, NULL},
-};
-
-static const schema_key_t alarm_keys[] = {
-    {"command", SCHEMA_TEXT, offsetof (cluster_t, alarm_command), NULL, 0, 0, NULL},
-    {"delay", SCHEMA_DURATION, offsetof (cluster_t, alarm_delay_ns), "30s", SEC,
-     3600 * SEC, NULL},
-};
-
-static const schema_key_t broker_keys[] = {
-    {"host", SCHEMA_TEXT, offsetof (node_draft_t, node.host), "127.0.0.1", 0, 0, NULL},
-    {"bind", SCHEMA_TEXT, offsetof (node_draft_t, node.bind), "*", 0, 0, NULL},
-    {"port", SCHEMA_PORT, offsetof (node_draft_t, node.port), "0", 0, 0, NULL},
-    {"data", SCHEMA_TEXT, offsetof (node_draft_t, data), NULL, 0, 0, NULL},
-    {"metrics", SCHEMA_TEXT, offsetof (node_draft_t, node.metrics), NULL, 0, 0, NULL},
-};
-
-static const schema_key_t worker_keys[] = {
-    {"host", SCHEMA_TEXT, offsetof (node_draft_t, node.host), "127.0.0.1", 0, 0, NULL},
-    {"bind", SCHEMA_TEXT, offsetof (node_draft_t, node.bind), "*", 0, 0, NULL},
-    {"port", SCHEMA_PORT, offsetof (node_draft_t, node.port), "0", 0, 0, NULL},
-    {"data", SCHEMA_TEXT, offsetof (node_draft_t, data), NULL, 0, 0, NULL},
-    {"capacity", SCHEMA_TEXT, offsetof (node_draft_t, capacity), NULL, 0, 0, NULL},
-    {"class", SCHEMA_TEXT, offsetof (node_draft_t, classes), NULL, 0, 0, NULL},
-    {"index", SCHEMA_TEXT, offsetof (node_draft_t, node.index), NULL, 0, 0, NULL},
-    {"location", SCHEMA_TEXT, offsetof (node_draft_t, node.location), NULL, 0, 0, NULL},
-    {"stream-ports", SCHEMA_PORTS, offsetof (node_draft_t, streams), "0", 0, 0, NULL},
-    {"metrics", SCHEMA_TEXT, offsetof (node_draft_t, node.metrics), NULL, 0, 0, NULL},
-    {"bucket", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.url), NULL, 0, 0, NULL},
-    {"bucket-credentials", SCHEMA_TEXT,
-     offsetof (node_draft_t, node.bucket.credentials), NULL, 0, 0, NULL},
-    {"bucket-region", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.region), NULL, 0,
-     0, NULL},
-    {"bucket-ca", SCHEMA_TEXT, offsetof (node_draft_t, node.bucket.ca), NULL, 0, 0,
-     NULL},
-    /* dump_node relies on this key being the last. */
-    {"bucket-timeout", SCHEMA_DURATION, offsetof (node_draft_t, node.bucket.timeout_ns),
-     NULL, SEC, 600 * SEC, NULL},
-};
-
-/* Sections whose fields are cluster_t's own. */
-static const struct section {
-    const char *name;
-    const schema_key_t *keys;
-    size_t n;
-} sections[] = {
-    {"policy", policy_keys, COUNT (policy_keys)},
-    {"heartbeat", heartbeat_keys, COUNT (heartbeat_keys)},
-    {"repair", repair_keys, COUNT (repair_keys)},
-    {"scrub", scrub_keys, COUNT (scrub_keys)},
-    {"cache", cache_keys, COUNT (cache_keys)},
-    {"log", log_keys, COUNT (log_keys)},
-    {"alarm", alarm_keys, COUNT (alarm_keys)},
-};
 
 static void node_clear (cluster_node_t *node)
 {
@@ -210,12 +67,12 @@ void cluster_destroy (cluster_t **self_p)
 static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool client,
                       const char *dir, cluster_node_t *node, dfs_error_t *err)
 {
-    const schema_key_t *keys = worker ? worker_keys : broker_keys;
-    size_t n = worker ? COUNT (worker_keys) : COUNT (broker_keys);
+    const schema_section_t *section =
+        worker ? &cluster_worker_section : &cluster_broker_section;
     node_draft_t draft = {0};
     dfs_error_t why;
     int rc = -1;
-    schema_defaults (keys, n, &draft);
+    schema_defaults (section->keys, section->n, &draft);
     draft.node.line = at->line;
     draft.node.name = strdup (at->name);
     assert (draft.node.name);
@@ -226,7 +83,7 @@ static int read_node (const zpl_t *zpl, const zpl_node_t *at, bool worker, bool 
                   at->name);
         goto out;
     }
-    if (schema_read (keys, n, zpl, at, &draft, err) < 0)
+    if (schema_read (section->keys, section->n, zpl, at, &draft, err) < 0)
         goto out;
     if (!draft.data && !client) {
         zpl_fail (zpl, at->line, err,
@@ -321,10 +178,10 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
     int rc;
     client = client && !zpl_child (root, "workers");
     for (const zpl_node_t *at = root->child; at; at = at->next) {
-        size_t i = 0;
-        while (i < COUNT (sections) && strcmp (sections[i].name, at->name))
-            i++;
-        if (i == COUNT (sections) && strcmp (at->name, "cluster") &&
+        const schema_section_t *s = cluster_setting_sections;
+        while (s->name && strcmp (s->name, at->name))
+            s++;
+        if (!s->name && strcmp (at->name, "cluster") &&
             strcmp (at->name, "brokers") && strcmp (at->name, "workers") &&
             strcmp (at->name, "gateways") && strcmp (at->name, "links"))
             return zpl_fail (zpl, at->line, err, "unknown section '%s'", at->name);
@@ -334,8 +191,8 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
                              "on indented lines below it",
                              at->name);
     }
-    schema_defaults (cluster_keys, COUNT (cluster_keys), draft);
-    if ((rc = schema_read (cluster_keys, COUNT (cluster_keys), zpl,
+    schema_defaults (cluster_section.keys, cluster_section.n, draft);
+    if ((rc = schema_read (cluster_section.keys, cluster_section.n, zpl,
                            zpl_child (root, "cluster"), draft, err)) < 0)
         return rc;
     if (c->service_dir && (*c->service_dir != '/' || !c->service_dir[1]))
@@ -346,10 +203,10 @@ static int read_all (const zpl_t *zpl, bool client, draft_t *draft, dfs_error_t 
         return zpl_fail (zpl, zpl_child (root, "cluster")->line, err,
                          "set either 'master-key-file' or 'master-key-command', but "
                          "not both");
-    for (size_t i = 0; i < COUNT (sections); i++) {
-        schema_defaults (sections[i].keys, sections[i].n, c);
-        if ((rc = schema_read (sections[i].keys, sections[i].n, zpl,
-                               zpl_child (root, sections[i].name), c, err)) < 0)
+    for (const schema_section_t *s = cluster_setting_sections; s->name; s++) {
+        schema_defaults (s->keys, s->n, c);
+        if ((rc = schema_read (s->keys, s->n, zpl,
+                               zpl_child (root, s->name), c, err)) < 0)
             return rc;
     }
     if ((rc = read_id (zpl, draft->id, c->id, err)) < 0 ||
@@ -421,9 +278,10 @@ static void dump_node (const cluster_node_t *node, bool worker, FILE *file)
     draft.data = data;
     draft.capacity = capacity;
     fprintf (file, "    %s\n", node->name);
-    size_t n_worker_keys = COUNT (worker_keys) - (node->bucket.url ? 0 : 1);
-    schema_print (worker ? worker_keys : broker_keys,
-                  worker ? n_worker_keys : COUNT (broker_keys), &draft, 8, file);
+    const schema_section_t *section =
+        worker ? &cluster_worker_section : &cluster_broker_section;
+    schema_print (section->keys, section->n - (worker && !node->bucket.url ? 1 : 0),
+                  &draft, 8, file);
     free (data);
     free (capacity);
 }
@@ -435,17 +293,17 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     digest_hex (self->id, sizeof self->id, id);
     draft_t draft = {.c = *self, .id = id};
     fprintf (file, "cluster\n");
-    const size_t always = COUNT (cluster_keys) - 2;
-    schema_print (cluster_keys, always, &draft, 4, file);
+    const size_t always = cluster_section.n - 2;
+    schema_print (cluster_section.keys, always, &draft, 4, file);
     if (self->master_key_recheck_ns != 15 * SEC)
-        schema_print (cluster_keys + always, 1, &draft, 4, file);
+        schema_print (cluster_section.keys + always, 1, &draft, 4, file);
     if (self->master_key_timeout_ns)
-        schema_print (cluster_keys + always + 1, 1, &draft, 4, file);
-    for (size_t i = 0; i < COUNT (sections); i++) {
-        if (sections[i].keys == alarm_keys && !self->alarm_command)
+        schema_print (cluster_section.keys + always + 1, 1, &draft, 4, file);
+    for (const schema_section_t *s = cluster_setting_sections; s->name; s++) {
+        if (strcmp (s->name, "alarm") == 0 && !self->alarm_command)
             continue; /* older releases refuse this section */
-        fprintf (file, "%s\n", sections[i].name);
-        schema_print (sections[i].keys, sections[i].n, self, 4, file);
+        fprintf (file, "%s\n", s->name);
+        schema_print (s->keys, s->n, self, 4, file);
     }
     fprintf (file, "brokers\n");
     for (size_t i = 0; i < self->n_brokers; i++)

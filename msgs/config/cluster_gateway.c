@@ -7,36 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/config/schema.h"
 #include "msgs/config/cluster_read.h"
-
-#define COUNT(a) (sizeof (a) / sizeof (a)[0])
-
-static const schema_key_t gateway_keys[] = {
-    {"host", SCHEMA_TEXT, offsetof (cluster_node_t, host), "127.0.0.1", 0, 0, NULL},
-    {"bind", SCHEMA_TEXT, offsetof (cluster_node_t, bind), NULL, 0, 0, NULL},
-    {"port", SCHEMA_PORT, offsetof (cluster_node_t, port), "0", 0, 0, NULL},
-    {"certificate", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.certificate), NULL,
-     0, 0, NULL},
-    {"certificate-key", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.certificate_key),
-     NULL, 0, 0, NULL},
-    {"plain", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.plain), "no", 0, 0,
-     "no|yes"},
-    {"metrics-open", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.metrics_open), "no",
-     0, 0, "no|yes"},
-    {"user", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.user), "admin", 0, 0, NULL},
-    {"s3-root", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.s3_root), "/", 0, 0,
-     NULL},
-    {"s3-domain", SCHEMA_TEXT, offsetof (cluster_node_t, gateway.s3_domain), NULL, 0, 0,
-     NULL},
-    {"s3-public", SCHEMA_BOOL, offsetof (cluster_node_t, gateway.s3_public), "no", 0, 0,
-     "no|yes"},
-};
-
-/* A mirroring daemon has no listening port. */
-static const schema_key_t link_keys[] = {
-    {"host", SCHEMA_TEXT, offsetof (cluster_node_t, host), "127.0.0.1", 0, 0, NULL},
-};
+#include "msgs/config/cluster_schema.h"
 
 /* Replaces *TEXT, a file name from the configuration, with its absolute path. */
 static void make_absolute (const char *dir, char **text)
@@ -48,10 +20,10 @@ static void make_absolute (const char *dir, char **text)
     *text = path;
 }
 
-static int read_keys (const schema_key_t *keys, size_t n, const zpl_t *zpl,
+static int read_keys (const schema_section_t *section, const zpl_t *zpl,
                       const zpl_node_t *at, cluster_node_t *node, dfs_error_t *err)
 {
-    schema_defaults (keys, n, node);
+    schema_defaults (section->keys, section->n, node);
     node->line = at->line;
     node->name = strdup (at->name);
     assert (node->name);
@@ -60,21 +32,21 @@ static int read_keys (const schema_key_t *keys, size_t n, const zpl_t *zpl,
                          "'%s' is a section and cannot have a value: put its keys on "
                          "indented lines below it",
                          at->name);
-    return schema_read (keys, n, zpl, at, node, err);
+    return schema_read (section->keys, section->n, zpl, at, node, err);
 }
 
 static int read_link (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
                       cluster_node_t *node, dfs_error_t *err)
 {
     (void)dir;
-    return read_keys (link_keys, COUNT (link_keys), zpl, at, node, err);
+    return read_keys (&cluster_link_section, zpl, at, node, err);
 }
 
 static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir,
                          cluster_node_t *node, dfs_error_t *err)
 {
     cluster_gateway_t *g = &node->gateway;
-    int rc = read_keys (gateway_keys, COUNT (gateway_keys), zpl, at, node, err);
+    int rc = read_keys (&cluster_gateway_section, zpl, at, node, err);
     if (rc < 0)
         return rc;
     if (!g->certificate != !g->certificate_key)
@@ -143,27 +115,25 @@ int cluster_read_links (const zpl_t *zpl, cluster_t *c, dfs_error_t *err)
     return read_section (zpl, "links", c->dir, read_link, &c->links, &c->n_links, err);
 }
 
-static void dump_section (const char *section, const schema_key_t *keys, size_t n_keys,
-                          const cluster_node_t *all, size_t n, FILE *file)
+static void dump_section (const schema_section_t *section, const cluster_node_t *all,
+                          size_t n, FILE *file)
 {
     if (n)
-        fprintf (file, "%s\n", section);
+        fprintf (file, "%s\n", section->name);
     for (size_t i = 0; i < n; i++) {
         fprintf (file, "    %s\n", all[i].name);
-        schema_print (keys, n_keys, &all[i], 8, file);
+        schema_print (section->keys, section->n, &all[i], 8, file);
     }
 }
 
 void cluster_dump_gateways (const cluster_t *c, void *stdio_file)
 {
-    dump_section ("gateways", gateway_keys, COUNT (gateway_keys), c->gateways,
-                  c->n_gateways, stdio_file);
+    dump_section (&cluster_gateway_section, c->gateways, c->n_gateways, stdio_file);
 }
 
 void cluster_dump_links (const cluster_t *c, void *stdio_file)
 {
-    dump_section ("links", link_keys, COUNT (link_keys), c->links, c->n_links,
-                  stdio_file);
+    dump_section (&cluster_link_section, c->links, c->n_links, stdio_file);
 }
 
 void cluster_clear_gateway (cluster_gateway_t *gateway)

@@ -14,12 +14,9 @@
 #include "common/io.h"
 #include "common/memory.h"
 
-/* The first matching rule applies. Roles are given by their first letters. The settings
- * in a node's own section always need its restart. */
-static const struct rule {
-    const char *pattern, *reload, *restart;
-    bool initial;
-} rules[] = {
+/* The first matching rule applies. The settings in a node's own section always need its
+ * restart. */
+static const settings_rule_t rules[] = {
     {"cluster/@(service-directory|user) *", "", "", false},
     {"cluster/master-key-*", "b", "", false},
     {"policy/@(replicas|min-replicas|chunk-size|history|compress|inline-budget) *", "",
@@ -37,9 +34,9 @@ static const struct rule {
     {"*", "", "bwgl", false},
 };
 
-static const struct rule *rule_for (const char *line)
+const settings_rule_t *settings_rule (const char *line)
 {
-    const struct rule *rule = rules;
+    const settings_rule_t *rule = rules;
 
     while (*rule->pattern != '*' && fnmatch (rule->pattern, line, FNM_EXTMATCH) != 0)
         rule++;
@@ -48,7 +45,7 @@ static const struct rule *rule_for (const char *line)
 
 bool settings_is_initial (const char *line)
 {
-    return rule_for (line)->initial;
+    return settings_rule (line)->initial;
 }
 
 char *settings_dump (const cluster_t *cluster)
@@ -181,7 +178,7 @@ static void add_settings (digest_t *const digests[], const cluster_t *cluster,
     char *own = memory_printf ("%ss/%s/", role, name);
 
     for (const char *line; (line = strsep (&rest, "\n"));) {
-        const struct rule *rule = rule_for (line);
+        const settings_rule_t *rule = settings_rule (line);
         /* Clients learn a broker's new address from the other brokers, if there are
          * any. */
         const bool only_broker = cluster->n_brokers == 1 && strchr ("gl", *role) &&

@@ -15,6 +15,12 @@ enum setting_effect {
     SETTING_NONE,
 };
 
+typedef struct settings_rule {
+    const char *pattern;
+    const char *reload, *restart; /* the first letters of the affected roles */
+    bool initial;
+} settings_rule_t;
+
 typedef struct settings_digests {
     char of[SETTING_NONE][17];
 } settings_digests_t;
@@ -25,6 +31,8 @@ typedef struct settings_digests {
 char *settings_list (const cluster_t *cluster);
 /* Returns the output of cluster_dump, which the caller frees. */
 char *settings_dump (const cluster_t *cluster);
+/* Returns the rule for a LINE of settings_list. */
+const settings_rule_t *settings_rule (const char *line);
 /* Returns true if LINE is a setting that is copied to the metadata at the first start.
  */
 bool settings_is_initial (const char *line);

@@ -4,7 +4,7 @@ HEALTH_ROWS = $(shell awk '$$1 == "row" { print $$2 }' $(top_srcdir)/t/health/ta
 HEALTH_JOBS = $$((6 * $$(nproc)))
 HEALTH_BROWSER = 1
 health_scripts = $(HEALTH_ROWS:%=t/conditions/%.t)
-EXTRA_DIST += t/health scripts/conditions
+EXTRA_DIST += t/health
 
 .PHONY: check-health clean-health
 check-health: all $(health_scripts)

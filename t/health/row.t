@@ -32,7 +32,7 @@ row () {
 unset code object needs except unhealthy manual
 . "$srcdir/t/health/table.sh"
 test -n "$code" || error "HEALTH_ROW names no row of t/health/table.sh"
-"$srcdir/scripts/conditions" --list >declared
+sed -n "s/^X (\([A-Z0-9_]*\), *\([A-Z]*\),.*/\1 \L\2/p" "$srcdir/msgs/health/condition_table.h" >declared
 severity=$(sed -n "s/^$code //p" declared)
 test -n "$severity" || error "the condition $code is not declared"
 row_limit=30

@@ -25,34 +25,22 @@ static bool accepts_replicas (const dfs_worker_info_t *worker)
 static void write_totals (const dfs_status_t *s, FILE *file)
 {
     const struct {
-        const char *name, *help;
+        const metric_t *metric;
         uint64_t value;
     } totals[] = {
-        {"dfs_files", "Number of files in the namespace.", s->files},
-        {"dfs_chunks", "Number of unique chunks.", s->chunks},
-        {"dfs_logical_bytes",
-         "Total size of all files, before deduplication and replication.",
-         s->bytes_logical},
-        {"dfs_unique_bytes",
-         "Size of the data after deduplication and before replication.",
-         s->bytes_unique},
-        {"dfs_stored_bytes", "Space that replicas use on all workers.",
-         s->bytes_stored},
-        {"dfs_chunks_lost", "Number of chunks that have no replica on a live worker.",
-         s->chunks_lost},
-        {"dfs_files_lost",
-         "Number of files with a chunk that has no replica on a live worker.",
-         s->files_lost},
-        {"dfs_chunks_short_of_copies", "Number of under-replicated chunks.",
-         s->chunks_under_replicated},
-        {"dfs_repair_queued_chunks", "Number of chunks that are queued for repair.",
-         s->repair_queued},
-        {"dfs_repair_bytes_per_second",
-         "Current repair throughput in bytes per second.", s->repair_bytes_per_second},
+        {&metric_dfs_files, s->files},
+        {&metric_dfs_chunks, s->chunks},
+        {&metric_dfs_logical_bytes, s->bytes_logical},
+        {&metric_dfs_unique_bytes, s->bytes_unique},
+        {&metric_dfs_stored_bytes, s->bytes_stored},
+        {&metric_dfs_chunks_lost, s->chunks_lost},
+        {&metric_dfs_files_lost, s->files_lost},
+        {&metric_dfs_chunks_short_of_copies, s->chunks_under_replicated},
+        {&metric_dfs_repair_queued_chunks, s->repair_queued},
+        {&metric_dfs_repair_bytes_per_second, s->repair_bytes_per_second},
     };
     for (size_t i = 0; i < COUNT (totals); i++)
-        metrics_single (file, totals[i].name, "gauge", totals[i].help,
-                        (double)totals[i].value);
+        metrics_single (file, totals[i].metric, (double)totals[i].value);
 }
 
 typedef struct metrics_page {
@@ -69,56 +57,43 @@ static void write_brokers (const dfs_status_t *s, bool fresh,
     FILE *file = page->file;
 
     for (int leads = 0; leads < 2; leads++) {
-        const char *family = leads ? "dfs_broker_leads" : "dfs_broker_up";
-        metrics_family (
-            file, family, "gauge",
-            leads ? "1 if the broker is the leader, otherwise 0."
-                  : "1 if the broker is in contact with the cluster, otherwise 0.");
+        const metric_t *family =
+            leads ? &metric_dfs_broker_leads : &metric_dfs_broker_up;
+        metrics_family (file, family);
         for (size_t i = 0; i < n; i++) {
             const char *role = fresh && s->n_brokers ? s->brokers[i].role : "down";
             metrics_value (
                 file, family,
                 leads ? strcmp (role, "leader") == 0 : strcmp (role, "down") != 0,
-                "broker",
                 s->n_brokers ? s->brokers[i].name : page->cluster->brokers[i].name,
                 NULL);
         }
     }
-    metrics_family (file, "dfs_broker_lag_entries", "gauge",
-                    "Number of metadata log entries that the broker has not "
-                    "acknowledged to the leader.");
+    metrics_family (file, &metric_dfs_broker_lag_entries);
     for (size_t i = 0; i < s->n_brokers && fresh; i++)
-        metrics_value (file, "dfs_broker_lag_entries", (double)s->brokers[i].lag,
-                       "broker", s->brokers[i].name, NULL);
+        metrics_value (file, &metric_dfs_broker_lag_entries, (double)s->brokers[i].lag,
+                       s->brokers[i].name, NULL);
 }
 
 static void write_workers (const dfs_status_t *s, FILE *file)
 {
-    metrics_family (file, "dfs_worker_state", "gauge",
-                    "1 for the current state of the worker, 0 for the other states.");
+    metrics_family (file, &metric_dfs_worker_state);
     for (size_t i = 0; i < s->n_workers; i++)
         for (size_t k = 0; k < COUNT (states); k++)
-            metrics_value (file, "dfs_worker_state",
-                           strcmp (s->workers[i].state, states[k]) == 0, "worker",
-                           s->workers[i].name, "state", states[k], NULL);
+            metrics_value (file, &metric_dfs_worker_state,
+                           strcmp (s->workers[i].state, states[k]) == 0,
+                           s->workers[i].name, states[k], NULL);
     enum { USED, FREE, BUSY, SENT, RECEIVED, DAMAGED, METRICS };
-    static const char *const families[METRICS][3] = {
-        {"dfs_worker_used_bytes", "gauge",
-         "Space that replicas use on the worker, including quarantined replicas."},
-        {"dfs_worker_free_bytes", "gauge",
-         "Space available for new replicas on the worker; 0 while the worker accepts "
-         "none."},
-        {"dfs_worker_disk_busy_ratio", "gauge",
-         "Fraction of time that the worker's disks are busy, from 0 to 1."},
-        {"dfs_worker_sent_bytes_total", "counter",
-         "Bytes that the worker has sent since it started."},
-        {"dfs_worker_received_bytes_total", "counter",
-         "Bytes that the worker has received since it started."},
-        {"dfs_scrub_damaged_chunks_total", "counter",
-         "Corrupt replicas that scrubbing has found since the worker started."},
+    static const metric_t *const families[METRICS] = {
+        [USED] = &metric_dfs_worker_used_bytes,
+        [FREE] = &metric_dfs_worker_free_bytes,
+        [BUSY] = &metric_dfs_worker_disk_busy_ratio,
+        [SENT] = &metric_dfs_worker_sent_bytes_total,
+        [RECEIVED] = &metric_dfs_worker_received_bytes_total,
+        [DAMAGED] = &metric_dfs_scrub_damaged_chunks_total,
     };
     for (int f = 0; f < METRICS; f++) {
-        metrics_family (file, families[f][0], families[f][1], families[f][2]);
+        metrics_family (file, families[f]);
         for (size_t i = 0; i < s->n_workers; i++) {
             const dfs_worker_info_t *w = &s->workers[i];
             const double values[METRICS] = {
@@ -129,7 +104,7 @@ static void write_workers (const dfs_status_t *s, FILE *file)
                 [RECEIVED] = (double)w->bytes_in,
                 [DAMAGED] = (double)w->scrub_damaged,
             };
-            metrics_value (file, families[f][0], values[f], "worker", w->name, NULL);
+            metrics_value (file, families[f], values[f], w->name, NULL);
         }
     }
 }
@@ -163,19 +138,15 @@ static bool is_repeated (const dfs_health_t *health, const dfs_condition_t *c)
 
 static void write_conditions (const dfs_health_t *health, FILE *file)
 {
-    metrics_single (file, "dfs_cluster_state", "gauge",
-                    "The most severe condition that is not muted: 0 none, 1 warning, 2 "
-                    "critical, 3 unknown.",
-                    health->state);
-    metrics_family (file, "dfs_condition", "gauge",
-                    "1 for each current health condition.");
+    metrics_single (file, &metric_dfs_cluster_state, health->state);
+    metrics_family (file, &metric_dfs_condition);
     for (size_t i = 0; i < health->n_conditions; i++) {
         const dfs_condition_t *c = &health->conditions[i];
         char *code = tool_shown (c->code), *objects = objects_label (c);
 
         if (!is_repeated (health, c))
-            metrics_value (file, "dfs_condition", 1, "code", code, "severity",
-                           dfs_severity_name (c->severity), "objects", objects, "muted",
+            metrics_value (file, &metric_dfs_condition, 1, code,
+                           dfs_severity_name (c->severity), objects,
                            c->muted_until_ns ? "true" : "false", NULL);
         free (code);
         free (objects);
@@ -187,12 +158,10 @@ static void write_cluster (const dfs_status_t *s, bool fresh, void *arg)
 {
     const metrics_page_t *page = arg;
     FILE *file = page->file;
-    metrics_family (
-        file, "dfs_cluster_health", "gauge",
-        "1 for the current health state of the cluster, 0 for the other states.");
+    metrics_family (file, &metric_dfs_cluster_health);
     for (size_t i = 0; i < COUNT (healths); i++)
-        metrics_value (file, "dfs_cluster_health", strcmp (s->health, healths[i]) == 0,
-                       "state", healths[i], NULL);
+        metrics_value (file, &metric_dfs_cluster_health,
+                       strcmp (s->health, healths[i]) == 0, healths[i], NULL);
     write_conditions (dfs_status_health (s), file);
     write_brokers (s, fresh, page);
     if (!fresh)
@@ -205,10 +174,8 @@ static void write_cluster (const dfs_status_t *s, bool fresh, void *arg)
 void exporter_write (const cluster_t *cluster, status_cache_t *status_cache,
                      request_stats_t *stats, FILE *file)
 {
-    metrics_family (
-        file, "dfs_build_info", "gauge",
-        "Always 1. The version label holds the dfs version of this gateway.");
-    metrics_value (file, "dfs_build_info", 1, "version", PACKAGE_VERSION, NULL);
+    metrics_family (file, &metric_dfs_build_info);
+    metrics_value (file, &metric_dfs_build_info, 1, PACKAGE_VERSION, NULL);
     status_cache_read (status_cache, write_cluster, &(metrics_page_t){cluster, file});
     request_stats_write (stats, file);
     metrics_process (file);

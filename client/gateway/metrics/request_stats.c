@@ -74,23 +74,18 @@ void request_stats_write (request_stats_t *self, FILE *file)
 {
     char code[16];
     pthread_mutex_lock (&self->lock);
-    metrics_family (file, "dfs_http_requests_total", "counter",
-                    "HTTP requests that the gateway completed, by interface (door), "
-                    "operation and status code.");
+    metrics_family (file, &metric_dfs_http_requests_total);
     for (const row_t *row = self->rows; row < self->rows + self->n; row++) {
         snprintf (code, sizeof code, "%u", row->status);
-        metrics_value (file, "dfs_http_requests_total", (double)row->count, "door",
-                       row->interface, "operation", row->operation, "code", code, NULL);
+        metrics_value (file, &metric_dfs_http_requests_total, (double)row->count,
+                       row->interface, row->operation, code, NULL);
     }
-    static const char name[] = "dfs_http_request_duration_seconds";
-    metrics_family (
-        file, name, "histogram",
-        "HTTP request latency, from the request line to the end of processing.");
+    const metric_t *duration = &metric_dfs_http_request_duration_seconds;
+    metrics_family (file, duration);
     for (row_t *row = self->rows; row < self->rows + self->n; row++) {
         snprintf (code, sizeof code, "%u", row->status);
-        const char *const labels[] = {
-            "door", row->interface, "operation", row->operation, "code", code, NULL};
-        histogram_write (&row->duration, file, name, labels);
+        const char *const labels[] = {row->interface, row->operation, code, NULL};
+        histogram_write (&row->duration, file, duration, labels);
     }
     pthread_mutex_unlock (&self->lock);
 }

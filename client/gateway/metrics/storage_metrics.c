@@ -9,17 +9,15 @@
 static void write_usage (const dfs_status_t *status, FILE *file)
 {
     enum { PIECES, DATA, STORED, SAVED, METRICS };
-    static const char *const families[METRICS][2] = {
-        {"dfs_storage_objects", "Number of live replicas and shards."},
-        {"dfs_storage_data_bytes",
-         "Size of the live replicas and shards, without compression and parity."},
-        {"dfs_storage_stored_bytes", "Stored size of the live replicas and shards."},
-        {"dfs_storage_saved_bytes",
-         "Space saved, compared with uncompressed replicas of the same data."},
+    static const metric_t *const families[METRICS] = {
+        [PIECES] = &metric_dfs_storage_objects,
+        [DATA] = &metric_dfs_storage_data_bytes,
+        [STORED] = &metric_dfs_storage_stored_bytes,
+        [SAVED] = &metric_dfs_storage_saved_bytes,
     };
 
     for (int f = 0; f < METRICS; f++) {
-        metrics_family (file, families[f][0], "gauge", families[f][1]);
+        metrics_family (file, families[f]);
         for (int tier = 0; tier < OUT_TIERS; tier++)
             for (int form = 0; form < OUT_FORMS; form++) {
                 out_usage_t usage = out_usage (status, tier, form);
@@ -28,9 +26,8 @@ static void write_usage (const dfs_status_t *status, FILE *file)
                                                 [STORED] = (double)usage.stored,
                                                 [SAVED] = (double)out_saved (&usage)};
 
-                metrics_value (file, families[f][0], values[f], "tier",
-                               out_tier_names[tier], "form", out_form_names[form],
-                               NULL);
+                metrics_value (file, families[f], values[f], out_tier_names[tier],
+                               out_form_names[form], NULL);
             }
     }
 }
@@ -38,54 +35,40 @@ static void write_usage (const dfs_status_t *status, FILE *file)
 static void write_conversions (const dfs_storage_t *s, FILE *file)
 {
     const struct {
-        const char *name, *type, *help;
+        const metric_t *metric;
         uint64_t coded, bucket;
     } rows[] = {
-        {"dfs_conversion_queued_chunks", "gauge",
-         "Number of chunks that are old enough to be converted.", s->coding.queued,
-         s->bucket.queued},
-        {"dfs_conversion_active_chunks", "gauge",
-         "Number of chunks that are being converted.", s->coding.running,
-         s->bucket.running},
-        {"dfs_converted_chunks_total", "counter",
-         "Chunks converted under the current leader.", s->coding.done, s->bucket.done},
-        {"dfs_converted_bytes_total", "counter",
-         "Uncompressed size of the chunks converted under the current leader.",
-         s->coding.bytes, s->bucket.bytes},
+        {&metric_dfs_conversion_queued_chunks, s->coding.queued, s->bucket.queued},
+        {&metric_dfs_conversion_active_chunks, s->coding.running, s->bucket.running},
+        {&metric_dfs_converted_chunks_total, s->coding.done, s->bucket.done},
+        {&metric_dfs_converted_bytes_total, s->coding.bytes, s->bucket.bytes},
     };
-    const char *blocked = "dfs_conversion_blocked_chunks";
+    const metric_t *blocked = &metric_dfs_conversion_blocked_chunks;
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        metrics_family (file, rows[i].name, rows[i].type, rows[i].help);
-        metrics_value (file, rows[i].name, (double)rows[i].coded, "to", "coded", NULL);
-        metrics_value (file, rows[i].name, (double)rows[i].bucket, "to", "bucket",
-                       NULL);
+        metrics_family (file, rows[i].metric);
+        metrics_value (file, rows[i].metric, (double)rows[i].coded, "coded", NULL);
+        metrics_value (file, rows[i].metric, (double)rows[i].bucket, "bucket", NULL);
     }
-    metrics_family (file, blocked, "gauge",
-                    "Number of chunks that stay replicated although their policy asks "
-                    "for a conversion.");
-    metrics_value (file, blocked, (double)s->coding_no_domains, "to", "coded", "reason",
-                   "no_domains", NULL);
-    metrics_value (file, blocked, (double)s->coding_no_space, "to", "coded", "reason",
-                   "no_space", NULL);
-    metrics_value (file, blocked, (double)s->bucket_blocked, "to", "bucket", "reason",
-                   "no_bucket", NULL);
+    metrics_family (file, blocked);
+    metrics_value (file, blocked, (double)s->coding_no_domains, "coded", "no_domains",
+                   NULL);
+    metrics_value (file, blocked, (double)s->coding_no_space, "coded", "no_space",
+                   NULL);
+    metrics_value (file, blocked, (double)s->bucket_blocked, "bucket", "no_bucket",
+                   NULL);
 }
 
 void storage_metrics_write (const dfs_status_t *status, FILE *file)
 {
     const dfs_storage_t *storage = dfs_status_storage (status);
-    const char *moved = "dfs_tier_moved_bytes";
+    const metric_t *moved = &metric_dfs_tier_moved_bytes;
 
     write_usage (status, file);
     write_conversions (storage, file);
-    metrics_single (file, "dfs_stripes_degraded", "gauge",
-                    "Number of erasure-coded chunks that lack a shard.",
+    metrics_single (file, &metric_dfs_stripes_degraded,
                     (double)storage->stripes_degraded);
-    /* The sum falls when one worker restarts, so it is not a counter. */
-    metrics_family (file, moved, "gauge",
-                    "Bytes that the live workers have moved to a tier since they "
-                    "started.");
-    metrics_value (file, moved, (double)storage->bytes_moved_up, "to", "ssd", NULL);
-    metrics_value (file, moved, (double)storage->bytes_moved_down, "to", "hdd", NULL);
+    metrics_family (file, moved);
+    metrics_value (file, moved, (double)storage->bytes_moved_up, "ssd", NULL);
+    metrics_value (file, moved, (double)storage->bytes_moved_down, "hdd", NULL);
 }

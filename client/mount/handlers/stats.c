@@ -31,25 +31,15 @@ static void write_text (const mount_t *mount, text_t *text)
     FILE *file = open_memstream (&text->data, &text->len);
 
     assert (file);
-    metrics_single (file, "dfs_mount_requests_total", "counter",
-                    "Number of FUSE requests received from the kernel.",
-                    (double)counters->requests);
-    metrics_single (file, "dfs_mount_request_seconds_total", "counter",
-                    "Total time spent serving FUSE requests, in seconds.",
+    metrics_single (file, &metric_dfs_mount_requests_total, (double)counters->requests);
+    metrics_single (file, &metric_dfs_mount_request_seconds_total,
                     (double)counters->ns / (double)SEC);
-    metrics_single (
-        file, "dfs_mount_failures_total", "counter",
-        "Number of FUSE requests that failed with an input/output error (EIO).",
-        (double)counters->failures);
-    metrics_single (file, "dfs_mount_read_bytes_total", "counter",
-                    "Bytes read by applications.", (double)counters->read);
-    metrics_single (file, "dfs_mount_written_bytes_total", "counter",
-                    "Bytes written by applications.", (double)counters->written);
-    metrics_single (
-        file, "dfs_mount_names_known_total", "counter",
-        "Number of lookups served from the mount's cache without a request to "
-        "a broker.",
-        (double)counters->name_cache_hits);
+    metrics_single (file, &metric_dfs_mount_failures_total, (double)counters->failures);
+    metrics_single (file, &metric_dfs_mount_read_bytes_total, (double)counters->read);
+    metrics_single (file, &metric_dfs_mount_written_bytes_total,
+                    (double)counters->written);
+    metrics_single (file, &metric_dfs_mount_names_known_total,
+                    (double)counters->name_cache_hits);
     metrics_process (file);
     fclose (file);
 }

@@ -532,7 +532,7 @@ static void shipped_file_shows_the_defaults (void **state)
     cluster_t *c = cluster_load (path, &err);
     if (!c)
         fail_msg ("%s", err.text);
-    cluster_t *d = load_good (HEAD B1 W1 W2);
+    cluster_t *d = load_good (HEAD B1 W1);
     assert_int_equal (c->secure, d->secure);
     assert_int_equal (c->memory_durability, d->memory_durability);
     assert_int_equal (c->replicas, d->replicas);

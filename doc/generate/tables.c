@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Prints the tables of settings, errors, metrics and health conditions as JSON, for
+ * reference.py. The compiler has evaluated them, so no script has to parse C. */
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+
+#include "common/metrics/metrics.h"
+#include "msgs/config/cluster_schema.h"
+#include "msgs/config/cluster_settings.h"
+
+static json_t *bound (const schema_key_t *key, uint64_t value)
+{
+    char text[32];
+
+    if (value == 0)
+        return json_null ();
+    if (key->type == SCHEMA_SIZE)
+        return json_string (schema_size_text (text, sizeof text, value));
+    if (key->type == SCHEMA_DURATION)
+        return json_string (schema_duration_text (text, sizeof text, value));
+    return json_sprintf ("%" PRIu64, value);
+}
+
+static json_t *setting (const char *section, const schema_key_t *key)
+{
+    static const char *const syntaxes[SCHEMA_CHOICE + 1] = {[SCHEMA_SIZE] = "size",
+                                                            [SCHEMA_DURATION] = "time",
+                                                            [SCHEMA_COUNT] = "number",
+                                                            [SCHEMA_PORT] = "port",
+                                                            [SCHEMA_PORTS] =
+                                                                "low-high"};
+    char line[128];
+
+    snprintf (line, sizeof line, "%s/%s = ", section, key->name);
+    const settings_rule_t *rule = settings_rule (line);
+    return json_pack (
+        "{ss ss? ss? ss? ss? ss? sb so so ss ss sb}", "name", key->name, "help",
+        key->help, "syntax", key->syntax ? key->syntax : syntaxes[key->type], "choices",
+        key->choices, "default", key->standard, "example", key->example, "required",
+        key->required, "min", bound (key, key->min), "max", bound (key, key->max),
+        "reload", rule->reload, "restart", rule->restart, "initial", rule->initial);
+}
+
+static void add_section (json_t *list, const schema_section_t *section, bool has_nodes)
+{
+    json_t *keys = json_array ();
+
+    for (size_t i = 0; i < section->n; i++)
+        json_array_append_new (keys, setting (section->name, &section->keys[i]));
+    json_array_append_new (list,
+                           json_pack ("{ss ss sb so}", "name", section->name, "help",
+                                      section->help, "nodes", has_nodes, "keys", keys));
+}
+
+static json_t *sections (void)
+{
+    json_t *list = json_array ();
+
+    add_section (list, &cluster_section, false);
+    for (const schema_section_t *s = cluster_setting_sections; s->name; s++)
+        add_section (list, s, false);
+    add_section (list, &cluster_broker_section, true);
+    add_section (list, &cluster_worker_section, true);
+    add_section (list, &cluster_gateway_section, true);
+    add_section (list, &cluster_link_section, true);
+    return list;
+}
+
+static json_t *errors (void)
+{
+    json_t *list = json_array ();
+
+#define X(name, number, text, status)                                                  \
+    json_array_append_new (list, json_pack ("{ss ss ss}", "group", #status, "name",    \
+                                            #name, "text", text));
+    DFS_ERROR_TABLE (X)
+#undef X
+    return list;
+}
+
+static void add_metric (json_t *list, const char *group, const metric_t *metric)
+{
+    json_t *labels = json_array ();
+
+    for (const char *const *label = metric->labels; *label; label++)
+        json_array_append_new (labels, json_string (*label));
+    json_array_append_new (list, json_pack ("{ss ss ss ss so}", "group", group, "name",
+                                            metric->name, "type", metric->type, "help",
+                                            metric->help, "labels", labels));
+}
+
+static json_t *metrics (void)
+{
+    json_t *list = json_array ();
+
+#define X(group, name, ...) add_metric (list, #group, &metric_##name);
+#include "common/metrics/metric_table.h"
+#undef X
+    return list;
+}
+
+static json_t *conditions (void)
+{
+    json_t *list = json_array ();
+
+#define X(code, severity, effect, delay, meaning, remedy)                              \
+    json_array_append_new (list, json_pack ("{ss ss ss si ss ss}", "code", #code,      \
+                                            "severity", #severity, "effect", #effect,  \
+                                            "delay", delay, "meaning", meaning,        \
+                                            "remedy", remedy));
+#include "msgs/health/condition_table.h"
+#undef X
+    return list;
+}
+
+int main (void)
+{
+    json_t *tables =
+        json_pack ("{so so so so}", "sections", sections (), "errors", errors (),
+                   "metrics", metrics (), "conditions", conditions ());
+    int rc = json_dumpf (tables, stdout, JSON_INDENT (1));
+
+    json_decref (tables);
+    return rc < 0 || fflush (stdout) != 0;
+}
