@@ -109,8 +109,8 @@ static const schema_key_t worker_keys[] = {
          "The worker receives no uploads, takes no part in repair placement or "
          "rebalancing, and does not count toward the capacity of the cluster. The "
          "brokers need this key in their configuration when they add the worker, and "
-         "an existing worker cannot gain or lose it. Add such a worker with the option "
-         "'--bucket' of dfs-cluster(1)."},
+         "an existing worker cannot gain or lose it. Add such a worker with "
+         "'dfs-cluster worker add --bucket'."},
     {"bucket-credentials", SCHEMA_TEXT, DRAFT (node.bucket.credentials),
      .syntax = "path", .example = "keys/bucket",
      .help = "A file with the two lines 'access-key = ID' and 'secret-key = SECRET'. "
