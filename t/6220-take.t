@@ -58,7 +58,7 @@ test_expect_success 'when the home is lost, the copy takes over as it is' '
     dfs-cluster start "$PWD/away" &&
     put () { printf "%s\n" "$2" >x && away dfs-client put x "/docs/a/$1.txt"; } &&
     put mine "mine 2" && put both "both here" && put back "back 2" && away dfs-client rm /docs/a/gone1.txt /docs/a/stays.txt && put new "new" &&
-    wait_until 30 trees_say "/docs: cluster away is not mirroring this directory, and accepts changes of its own.* dfs-client admin tree follow home:/docs /docs$"
+    wait_until 30 trees_say "/docs: cluster away is not mirroring this directory, and accepts changes of its own.* dfs-client mirror create home:/docs /docs$"
 '
 
 # Its own dfs-link must not take it for a copy: what changed there would be gone.
