@@ -73,51 +73,6 @@ test_expect_success 'a node that the configuration does not have' '
     test_must_fail dfs-worker --config c/cluster.cfg --node w9 --check 2>err && grep -q w9 err
 '
 
-# Prints the commands or subcommands that the help on stdin lists.
-listed () {
-    sed -nE '/^(Common options|Options):/q;s/^  ([a-z][a-z-]*( [a-z][a-z-]*)*)(,.*|  .*)?$/\1/p'
-}
-
-# Prints what the PAGES lack of the help on stdin: the list item of COMMAND, and each option
-# that is neither in that item nor in the section on common options. Without COMMAND, an option may be
-# anywhere. "every" checks the common options.
-undocumented () { # COMMAND PAGE…
-    command=$1 && shift &&
-        sed -nE 's/^  (-(.), |    )--([a-z0-9-]+).*/\2 \3/p' | sed 's/^ /- /' >options &&
-        test -s options &&
-        awk -v command="$command" '
-            /^\.S[sh] / { item = command == "" || tolower ($0) ~ /^... (common |global )?options/ }
-            command != "" && /^\.It Ic / {
-                item = ($0 " ") ~ (" Ic " command " ")
-                found += item
-            }
-            item { told = told $0 "\n" }
-            END {
-                if (command != "" && command != "every" && !found) print "no item for " command >"/dev/stderr"
-                while ((getline <"options") > 0) {
-                    if (told !~ ("Fl (Fl |-)" $2 "[^a-z-]")) print ARGV[1], command, "--" $2
-                    if ($1 != "-" && !index (told, "Fl \\&" $1) && told !~ ("Fl [A-Za-z0-9]*[" $1 "]"))
-                        print ARGV[1], command, "-" $1
-                }
-            }
-        ' "$@"
-}
-
-test_expect_success 'the man pages have every command, subcommand and option that --help has' '
-    for p in dfs-client dfs-cluster; do
-        $p --help >help && undocumented every "$srcdir/doc/man/$p"*.1 <help &&
-        listed <help >names && test $(wc -l <names) -ge 12 || echo $p
-        while read -r v; do
-            $p $v --help >help && listed <help | sed "s/^/$v /" && echo $v || echo "$p $v" >&2
-        done <names >commands
-        test $p != dfs-client || test $(grep -c "^admin " commands) -ge 40 || echo $p admin
-        while read -r v; do
-            $p $v --help >help && undocumented "$v" "$srcdir/doc/man/$p"*.1 <help || echo $p $v
-        done <commands
-    done >missing 2>&1 &&
-    cat missing && test ! -s missing
-'
-
 test_expect_success 'every man page that the help refers to exists' '
     dfs-client --help | grep -o "dfs-client[a-z-]*(1)" | sed "s/(1)/.1/" >pages && test $(wc -l <pages) -eq 8 &&
     (cd "$srcdir/doc/man" && xargs ls) <pages
@@ -137,6 +92,11 @@ admin worker drain|--f|
 snapshot||create list remove show
 key add|--s|--s3
 put|--no-|--no-clobber
+admin tree take|--l|--lost
+admin|t|
+rm|--|--config --dry-run --force --help --json --purge --quiet --recursive --timeout --trace --user --verbose --version
+admin --timeout 1m policy|s|set
+mkdir --encrypt||end-to-end managed
 EOF
 
 test_expect_success 'bash completes commands, subcommands and their options' '
@@ -164,6 +124,18 @@ test_expect_success ZSH 'zsh completes the same' '
 	done
 	EOF
     LC_ALL=C zsh -f complete.zsh <completions >out && test_cmp completions out
+'
+
+test_expect_success 'bash completes the subcommands and the nodes of dfs-cluster' '
+    cat >cluster.sh <<-\EOF &&
+	. "$srcdir/etc/completion/dfs-client"
+	for before in "worker" "stop --wait 5 c" "remove-worker c"; do
+	    COMP_WORDS=(dfs-cluster $before "") && COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+	    _dfs_complete dfs-cluster ""
+	    echo "${COMPREPLY[*]}"
+	done
+	EOF
+    printf "%s\n" "add remove" "b1 w1 w2" "b1 w1 w2" >expected && bash cluster.sh >out && test_cmp expected out
 '
 
 test_expect_success 'names that somebody gave his files are offered so that the shell reads them: nothing in them runs' '

@@ -14,6 +14,16 @@ static const tool_verb_t key_commands[] = {
          "By default, the key is a file that is stored next to your own key, and "
          "'--user NAME' selects it. With --s3, the command prints an access key ID and "
          "a secret instead. The secret is shown only once.",
+     .details =
+         "Unless the options restrict it, the key has the write permission on the "
+         "root directory. The command fails if the owner does not have that "
+         "permission on that directory, or if the directory does not exist.\n\n"
+         "An S3 access key has at most the permission that its owner has throughout "
+         "DIR, and the files that it stores belong to its owner. The token of "
+         "--invite works once, and expires after three days.\n\n"
+         "With a key from --mount, dfs-mount(8) records which local user owns each "
+         "file. With any other key, a mount serves one person, who appears as the "
+         "owner of all files. --mount cannot be used with --s3.",
      .examples = "# Create a key for a machine that sends backups.\n"
                  "dfs-client key add --dir /backup --add --invite nightly\n"
                  "dfs-client key add --s3 --dir /photos rclone\n"},
@@ -58,6 +68,11 @@ const tool_verb_t access_verbs[] = {
          "default), add, write and manage; each includes the ones before it.\n\n"
          "Without WHO, list the permissions that apply at PATH, including inherited "
          "ones.",
+     .details =
+         "The list shows the directory on which each permission was granted, and who "
+         "granted it when. --why shows only the rows that contribute to the "
+         "permission of WHO. --reach lists each directory at which the effective "
+         "permission of WHO changes, and --all includes the private directories.",
      .examples = "dfs-client share /docs everyone\n"
                  "dfs-client share --write /projects anna\n"
                  "dfs-client share --why anna /projects/bridge\n"
@@ -71,6 +86,9 @@ const tool_verb_t access_verbs[] = {
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "
                     "a group or a parent directory. With --private, WHO is optional.",
+     .details =
+         "--dry-run lists the permissions and the download links that would end. Only "
+         "an administrator sees the links of other users.",
      .examples = "dfs-client unshare /projects anna\n"
                  "dfs-client unshare --private /projects/bridge\n"},
     {.name = "chmod",
@@ -81,6 +99,7 @@ const tool_verb_t access_verbs[] = {
      .description = "Set the mode of each PATH to MODE, which is octal or symbolic as "
                     "for chmod(1). Modes apply in mounts and downloads. To control the "
                     "access of dfs users, use 'dfs-client share'.",
+     .details = "--recursive does not follow the symbolic links in a tree.",
      .examples = "dfs-client chmod -R u=rwX,go=rX /docs\n"},
     {.name = "chown",
      .args = "OWNER PATH…",
@@ -91,6 +110,7 @@ const tool_verb_t access_verbs[] = {
                     "toward that user's quota. If OWNER has the form UID:GID, UID: or "
                     ":GID, set the numeric IDs that mounts show instead. The command "
                     "requires an administrator, and grants no permissions.",
+     .details = "Setting the numeric IDs clears the set-ID bits of files.",
      .examples = "dfs-client chown -R ben /projects/bridge\n"
                  "dfs-client chown -R 1000:1000 /home/ben\n"},
     {.name = "whoami",
@@ -113,6 +133,13 @@ const tool_verb_t access_verbs[] = {
                     "quota fails with exit status 5.\n\n"
                     "Without a limit to set, show the quotas that apply at PATH "
                     "(default: /). With --owner, omit PATH.",
+     .details =
+         "A user who has the manage permission on a directory can set quotas on the "
+         "directories in it. Only administrators can set the quota of a user.\n\n"
+         "A quota counts file sizes as 'ls -l' shows them. put fails before it sends "
+         "any data. put and status warn when 90% of a quota is used.\n\n"
+         "The list includes the quotas of the directories above PATH. Your own user "
+         "quota appears as '(your files)', and a dash means that there is no limit.",
      .examples = "dfs-client quota /projects 2TiB\n"
                  "dfs-client quota /projects\n"
                  "dfs-client quota --owner anna 500GiB\n"},
@@ -126,6 +153,10 @@ const tool_verb_t access_verbs[] = {
          "add' or 'admin user invite'. The command creates a key for this machine, and "
          "writes ~/.config/dfs/cluster.cfg or the file that --config names. "
          "With -, the token is read from standard input.",
+     .details =
+         "The token of 'key add --invite' works too. If an email program has split "
+         "the token, pass its parts as separate operands. Text around the token is "
+         "ignored. A key that was revoked is replaced by a new one.",
      .examples = "dfs-client join dfs1_…\n"},
     {.name = "key",
      .args = TOOL_SUBCOMMAND,
@@ -146,6 +177,9 @@ const tool_verb_t access_verbs[] = {
      .description = "Print a link that logs you in to the web interface of GATEWAY. "
                     "The default is the first gateway of the cluster. The link works "
                     "once, and expires after five minutes.",
+     .details =
+         "If cluster.cfg has no gateway, the default is the first gateway that the "
+         "brokers know. All actions in the web session are performed as your user.",
      .examples = "dfs-client login\n"
                  "dfs-client login --metrics g1\n"},
     {0},

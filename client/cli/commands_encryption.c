@@ -19,11 +19,19 @@ static const tool_verb_t vault_commands[] = {
                     "read tokens from standard input, which keeps them out of the "
                     "process list and the shell's history. Name PATH if the vault has "
                     "moved, or to read a mirror of it.",
+     .details =
+         "The command imports every token that it finds, and ignores other text. From "
+         "then on, this machine refuses data below the path of the vault unless it is "
+         "encrypted with this key. The command warns if the token is not the current "
+         "one of the vault, or if the path has no vault.",
      .examples = "dfs-client vault import - <token.txt\n"},
     {.name = "list",
      .args = "",
      .help = "list the vault keys on this machine",
      .description = "List the vault keys that you have on this machine.",
+     .details =
+         "A vault in another cluster appears as CLUSTER:/PATH, which 'vault export' "
+         "and 'vault forget' accept.",
      .examples = "dfs-client vault list\n"},
     {.name = "move",
      .args = "OLD NEW",
@@ -33,6 +41,7 @@ static const tool_verb_t vault_commands[] = {
          "refuses unencrypted data below the path of each of its keys, so the keys "
          "must "
          "follow a rename. 'dfs-client mv' does this on the machine where it runs.",
+     .details = "The command fails if the vault is still at OLD.",
      .examples = "dfs-client vault move /vault /archive/vault\n"},
     {.name = "forget",
      .args = "PATH",
@@ -42,6 +51,10 @@ static const tool_verb_t vault_commands[] = {
          "Allow other data at PATH after its vault was moved or deleted. The keys stay "
          "on this machine, unless you add --force. Without another copy of the token, "
          "the vault and its history are then lost.",
+     .details =
+         "Without --force, the command fails if the vault is still there, or if it "
+         "cannot check that. If a vault exists at PATH, --force deletes its keys, and "
+         "only releases the keys of earlier vaults at that path.",
      .examples = "dfs-client vault forget /vault\n"},
     {0},
 };
@@ -77,6 +90,12 @@ const tool_verb_t encryption_verbs[] = {
          "new token, which every other machine must import.\n\n"
          "The old key still decrypts existing data, until --rewrite has encrypted the "
          "files again and their history has expired.",
+     .details =
+         "The command needs the manage permission. A machine cannot write to a vault "
+         "until it has imported the new token. If the cluster has lost generations in "
+         "a restore from a backup, the new one is numbered above them.\n\n"
+         "--rewrite changes neither the versions nor the times of the files. For a "
+         "vault, --resume prints the current token again.",
      .examples = "dfs-client rekey --rewrite /vault\n"},
     {0},
 };

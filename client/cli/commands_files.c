@@ -40,6 +40,24 @@ const tool_verb_t file_verbs[] = {
                     "the same name. Chunks that the cluster already has are not sent "
                     "again. To upload the contents of a directory, or to resume an "
                     "interrupted upload of one, write SRC as DIR/. instead of DIR.",
+     .details =
+         "Standard input must be the only source, and requires DEST. A file keeps its "
+         "mode bits, and a new file from a pipe gets those that the umask allows. "
+         "Each hard link becomes a separate file, but the content is stored only "
+         "once.\n\n"
+         "If a file grows during the upload, as a log file does, put stores the "
+         "content that the file had when it was opened, and names the file in a "
+         "message. If a file is rewritten during the upload, put reads it again until "
+         "it no longer changes, up to ten times.\n\n"
+         "With --recursive, put also uploads empty directories and symbolic links, "
+         "and preserves modification times. It names and skips sockets, FIFOs, "
+         "devices and unreadable files, uploads the remaining files, and then exits "
+         "with status 1.\n\n"
+         "With --replicas, the file is assigned a variant of its policy, with a name "
+         "such as 'copies-3'. A variant shares the history retention, the snapshots "
+         "and the history lock of its base policy. It is created when an "
+         "administrator first uses this replica count.\n\n"
+         "--if-version requires a single source, and cannot be used with --recursive.",
      .examples = "dfs-client put report.pdf /docs/\n"
                  "dfs-client put -r photos /photos\n"
                  "# Resume that upload after an interruption.\n"
@@ -81,6 +99,14 @@ const tool_verb_t file_verbs[] = {
          "A file gets its final name only after it is complete and verified. To "
          "download the contents of a directory, or to resume an interrupted download "
          "of one, write SRC as DIR/. instead of DIR.",
+     .details =
+         "Only its owner can read a file under its temporary name. The file gets the "
+         "mode bits and modification time of the stored file, but other users gain no "
+         "permission to read or write a replaced file. Hard links become separate "
+         "files. If DEST is a symbolic link, the link stays and its target is "
+         "replaced.\n\n"
+         "--recursive cannot be used with --range or with standard output. --fsync "
+         "also flushes the directory after the rename.",
      .examples = "dfs-client get /docs/report.pdf\n"
                  "dfs-client get -r /photos photos\n"
                  "# Download the file as it was two hours ago.\n"
@@ -99,6 +125,11 @@ const tool_verb_t file_verbs[] = {
          "contents of the directory, and without one the directory itself. If an entry "
          "cannot be read or copied, the extra entries are not deleted. Repeat the "
          "command to continue after an interruption.",
+     .details =
+         "The command creates the directory DEST, but not its parents. With --verbose, "
+         "it lists each change. --bandwidth counts bytes before compression, and "
+         "pauses between chunks. The option -a of rsync changes nothing, and prints a "
+         "warning.",
      .examples = "dfs-client sync photos/ :/photos\n"
                  "# Preview a download that also deletes local files.\n"
                  "dfs-client sync -n --delete --exclude '*.tmp' :/photos/ photos\n"},
@@ -118,6 +149,14 @@ const tool_verb_t file_verbs[] = {
      .run = verb_ls,
      .description = "List the entries of each directory, sorted by name. The default "
                     "PATH is the root directory. Directory names end with a slash.",
+     .details =
+         "Names that begin with a dot are not hidden. The columns of --long have no "
+         "heading. The replica count is the one that the policy requires, or a dash "
+         "if the entry is not a file.\n\n"
+         "--deleted omits an entry whose name is in use again, and shows a tree that "
+         "was deleted in one operation as one row. With --recursive, it also searches "
+         "the subdirectories that still exist. It cannot be used with --at, "
+         "--directory or the options for sorting.",
      .examples = "dfs-client ls -lh /docs\n"
                  "# Show the deleted files that history still has.\n"
                  "dfs-client ls --deleted /docs\n"},
@@ -130,6 +169,14 @@ const tool_verb_t file_verbs[] = {
      .description = "Show the type, mode, owner, modification time and version of each "
                     "PATH. For a file, also show its size, chunks and replica count, "
                     "and the SHA-256 digest of its list of extents.",
+     .details =
+         "The line 'version' also has the inode number and the number of hard links. "
+         "Further lines name the policy and, for an encrypted entry, the kind of "
+         "key.\n\n"
+         "The digest on the line 'tree' differs from that of sha256sum(1). Extents are "
+         "the ranges of chunks that "
+         "make up a file, so two files have the same digest only if they have the "
+         "same content and are split in the same way.",
      .examples = "dfs-client stat /docs/report.pdf\n"},
     {.name = "find",
      .args = "PATTERN [DIR…]",
@@ -141,6 +188,9 @@ const tool_verb_t file_verbs[] = {
                     "shell pattern PATTERN. The default DIR is the root directory. An "
                     "operand that starts with a slash is always a directory, so you "
                     "can omit PATTERN to print every path.",
+     .details =
+         "PATTERN has the syntax of fnmatch(3). --null cannot be used with --long or "
+         "--json.",
      .examples = "dfs-client find '*.txt' /docs\n"
                  "dfs-client find -l --owner anna /projects\n"},
     {.name = "du",
@@ -153,6 +203,11 @@ const tool_verb_t file_verbs[] = {
          "Show the total size and the number of files and directories at and below "
          "each PATH. The default PATH is the root directory. The size is the sum of "
          "the file sizes: it does not include replicas or history.",
+     .details =
+         "The brokers maintain these totals, so the command needs only one lookup for "
+         "a tree of any size. With --at, it must list the whole tree instead. A file "
+         "with several hard links counts once, and the number of directories includes "
+         "PATH itself.",
      .examples = "dfs-client du /docs /photos\n"},
     {.name = "cp",
      .args = "SRC… DEST",
@@ -169,6 +224,31 @@ const tool_verb_t file_verbs[] = {
          "add'. Between clusters, cp compares both sides and transfers only "
          "the missing chunks. DEST then becomes the copy of a source directory unless "
          "it ends with a slash, so the same command resumes or refreshes the copy.",
+     .details =
+         "Modes and modification times are preserved. A copy gets the encryption key "
+         "of its destination. The copy of a directory with its own key gets no new "
+         "key if the destination is in a vault.\n\n"
+         "Without --inherit-policy, a copy that shares the chunks of its source keeps "
+         "the policy of the source, and cp prints a note if the directory has another "
+         "one. New directories, and copies from another cluster or under another key, "
+         "always inherit. The policy is assigned after the copy. If a history lock of "
+         "the old policy forbids the change, the copy keeps that policy, and the exit "
+         "status is 5.\n\n"
+         "A copy between clusters follows these further rules:\n\n"
+         "- All sources must be in the same cluster. A destination in another cluster "
+         "requires write permission there.\n"
+         "- The source is read as of one point in time, which by default is the start "
+         "of the command.\n"
+         "- Entries that differ are changed to match the source. With --delete, this "
+         "includes entries of a different type.\n"
+         "- With several sources, each one is placed below DEST under its own name.\n"
+         "- A directory that the user of the invitation cannot read arrives empty, "
+         "and the exit status is 5.\n"
+         "- If --delete-max stops the copy, the exit status is 4.\n"
+         "- An encrypted file is never stored in an unencrypted directory.\n"
+         "- The copy of a vault has the same key, so the same token opens it. Copying "
+         "a vault needs no key, but requires an administrator of the destination "
+         "cluster.",
      .examples = "dfs-client cp /docs/report.pdf /archive/\n"
                  "dfs-client cp -r /docs /docs-draft\n"
                  "# Make /docs identical to /docs in the cluster 'office'.\n"
@@ -184,6 +264,20 @@ const tool_verb_t file_verbs[] = {
                     "Between directories with different encryption keys, mv copies the "
                     "data, and then deletes the unchanged files of SRC. Repeat the "
                     "command to finish such a move after an interruption.",
+     .details =
+         "A move between keys copies SRC to the temporary name '.dfs-mv-INODE' next "
+         "to the destination, and renames the complete copy. If a file has changed in "
+         "the meantime, it is not deleted, and the exit status is 4. The copy has the "
+         "modes, times and extended attributes of the source, but not its "
+         "permissions, quotas, policies, hard links and history. A directory that has "
+         "its own key keeps it and is renamed, unless the destination is in a "
+         "vault.\n\n"
+         "Without --allow-plaintext, a move from an encrypted directory to an "
+         "unencrypted one, or from a vault to a managed directory, fails with exit "
+         "status 5.\n\n"
+         "--inherit-policy applies to SRC and everything below it, as it does for cp. "
+         "Without it, mv prints a note if the new directory has another policy than "
+         "SRC itself.",
      .examples = "dfs-client mv /docs/draft.pdf /docs/report.pdf\n"},
     {.name = "rm",
      .args = "PATH…",
@@ -197,6 +291,10 @@ const tool_verb_t file_verbs[] = {
                     "With --purge, the command waits until the history is erased. If a "
                     "lock keeps a part of it, the command says so and exits with "
                     "status 5.",
+     .details =
+         "With --purge, PATH can be a file that was deleted earlier. An interrupt "
+         "does not stop the erasure. --json requires --purge, and prints the outcome "
+         "for each path. --purge is refused in a mirror and behind a remote link.",
      .examples = "dfs-client rm /docs/draft.pdf\n"
                  "dfs-client rm -r /tmp/build\n"},
     {.name = "mkdir",

@@ -15,6 +15,7 @@ static const tool_verb_t snapshot_commands[] = {
          "administrators can create snapshots.\n\n"
          "The durations of --for and --lock count only the time in which the cluster "
          "is running.",
+     .details = "The cost of a snapshot does not depend on the number of files.",
      .examples = "dfs-client snapshot create before-upgrade\n"
                  "dfs-client snapshot create --at 2h --for 30d before-cleanup\n"},
     {.name = "list",
@@ -23,6 +24,9 @@ static const tool_verb_t snapshot_commands[] = {
      .description = "List the snapshots, oldest first. Each row shows the point in "
                     "time that the snapshot preserves, the user who created it, and "
                     "the time until it expires and until its lock ends.",
+     .details =
+         "A dash means that no user created the snapshot, that it does not expire, or "
+         "that it is not locked.",
      .examples = "dfs-client snapshot list\n"},
     {.name = "show",
      .args = "NAME",
@@ -60,6 +64,14 @@ const tool_verb_t history_verbs[] = {
          "each. The command follows a file through renames, and also accepts the path "
          "of a deleted file. To read the state just before a change, pass its version "
          "minus one to --at of another command.",
+     .details =
+         "After the first version of a file, the list continues with the earlier "
+         "files that had the same name. The path of a deleted file also works if its "
+         "directory was replaced later, for example by a restore. The maximum of "
+         "--lines is 10000.\n\n"
+         "The column SIZE has the size after the change. A change is one of: written, "
+         "attributes changed, moved from or to another path, replaced, removed, "
+         "restored, and re-encrypted.",
      .examples = "dfs-client history /docs/report.pdf\n"},
     {.name = "diff",
      .args = "WHEN [WHEN] PATH",
@@ -71,6 +83,9 @@ const tool_verb_t history_verbs[] = {
                     "point with the current state.\n\n"
                     "WHEN is a time ago (10m, 3d), a time (14:00, yesterday, "
                     "'2026-12-24 18:00'), a version or a snapshot name.",
+     .details =
+         "Each line begins with 'new', 'gone', 'changed' or 'moved'. The exit status "
+         "is 0 whether or not there are differences.",
      .examples = "dfs-client diff 1d /docs\n"
                  "dfs-client diff before-upgrade 2h /docs\n"},
     {.name = "restore",
@@ -84,6 +99,15 @@ const tool_verb_t history_verbs[] = {
                     "of the files in it. No data is transferred.\n\nThe replaced state "
                     "stays in history, and restore prints the command that undoes it. "
                     "Permissions, quotas and policies keep their current settings.",
+     .details =
+         "Without --at, the command restores the state from just before the last run "
+         "of deletions at or below PATH. A write in the tree, or a pause of more than "
+         "a minute, separates two runs. Hard links within the tree remain hard links, "
+         "and access keys and mounts keep working.\n\n"
+         "Without --partial, one file that cannot be restored stops the whole "
+         "restore, and nothing changes. --missing restores the entries one by one, so "
+         "it is not atomic. --to requires a single PATH, and cannot be used with "
+         "--missing or --dry-run.",
      .examples = "# Undo 'dfs-client rm -r /docs'.\n"
                  "dfs-client restore /docs\n"
                  "dfs-client restore --at 2h --dry-run /docs\n"

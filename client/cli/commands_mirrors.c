@@ -55,6 +55,10 @@ static const tool_verb_t remote_commands[] = {
          "The other cluster authenticates as the user NAME (default: clusters), which "
          "is created if necessary. A new user gets read permission on the root "
          "directory unless you give --read, --write or --admin.",
+     .details =
+         "--read and --write are refused for an existing user who has more access to "
+         "the root directory. --admin is refused for an existing user who is not an "
+         "administrator.",
      .examples = "dfs-client remote invite --read /docs >office.txt\n"},
     {.name = "add",
      .args = "INVITATION [NAME]",
@@ -66,6 +70,14 @@ static const tool_verb_t remote_commands[] = {
          "INVITATION is "
          "a file, '-' for standard input, or the invitation itself. The key and "
          "configuration are stored next to the cluster.cfg of this machine.",
+     .details =
+         "Every local user who can read these files can reach the other cluster.\n\n"
+         "With --users, remote users authenticate with the keys that they already "
+         "have. Such a user has the permissions that are granted to USER@NAME, to its "
+         "groups, or to everyone. The command prints another command, which each "
+         "remote user runs once to add this cluster on that user's machine. "
+         "dfs-link(8) admits new users, and revokes removed or disabled users, within "
+         "seconds.",
      .examples = "dfs-client remote add office.txt office\n"
                  "dfs-client remote add --users office\n"},
     {.name = "list",
@@ -81,6 +93,12 @@ static const tool_verb_t remote_commands[] = {
      .description = "Show the health, leader, load, available space and request "
                     "latency of this cluster, and of each cluster that was added with "
                     "'dfs-client remote add'.",
+     .details =
+         "The command queries all clusters in parallel, and prints the error for each "
+         "unreachable one below the table. CPU and DISK BUSY are means over the "
+         "workers that are up, of which the busiest disk counts. AVAILABLE estimates "
+         "how much more file data fits, as df does. LATENCY is the round-trip time of "
+         "a status request.",
      .examples = "dfs-client remote status\n"},
     {.name = "remove",
      .args = "NAME",
@@ -89,6 +107,8 @@ static const tool_verb_t remote_commands[] = {
      .description =
          "Delete the key and configuration of the cluster NAME from this machine. The "
          "users of that cluster can no longer authenticate here.",
+     .details =
+         "--dry-run lists those files and users, and the mirrors that would stop.",
      .examples = "dfs-client remote remove office\n"},
     {.name = "link",
      .args = "CLUSTER:PATH [PATH]",
@@ -132,6 +152,14 @@ static const tool_verb_t mirror_commands[] = {
                     "changes. Run the command again to change its options.\n\n"
                     "On an old primary after 'mirror promote --lost', the command "
                     "first sends the local changes to the new primary.",
+     .details =
+         "The local directory is created if necessary. The command fails if mirroring "
+         "would delete or overwrite existing files. --dry-run lists the changes to "
+         "existing files, or those that an old primary would send.\n\n"
+         "Clients read the mirror locally. If dfs-client changes a file in the "
+         "mirror, it makes the change on the primary.\n\n"
+         "A new bandwidth limit also applies to transfers in progress. HOURS can span "
+         "midnight, as in '22-6'.",
      .examples = "dfs-client mirror create office:/docs /docs\n"
                  "dfs-client mirror create --bandwidth 5MiB --hours 08:00-18:00 "
                  "office:/docs\n"},
@@ -143,6 +171,24 @@ static const tool_verb_t mirror_commands[] = {
          "primary through a takeover. Each row shows the point in time that the mirror "
          "has reached, its lag, the data that remains and the transfer rate. Problems "
          "are explained below the table.",
+     .details =
+         "AS OF is the last point in time of the primary that was mirrored "
+         "completely. For a primary, the command asks the other cluster for the "
+         "progress of its mirror. A row has one of these states:\n\n"
+         "initial sync\tThe first copy is not yet complete.\n"
+         "mirror\tThe mirror is following its primary.\n"
+         "stuck\tThe mirror cannot make progress.\n"
+         "no dfs-link\tNo mirroring daemon has reported for a minute.\n"
+         "primary\tThe directory became the primary through a takeover.\n"
+         "old primary\tAnother cluster took over while this cluster was unreachable. "
+         "The directory accepts no changes until you run 'mirror create' or 'mirror "
+         "remove'.\n"
+         "spread\tNew subdirectories are distributed over the clusters in the column "
+         "REMOTE.\n"
+         "users\tThe row is not a directory. It tracks the users of another cluster "
+         "who can authenticate here.\n\n"
+         "The lines below the table also show bandwidth limits, and count the "
+         "directories that a mirror omits because it has no permission to read them.",
      .examples = "dfs-client mirror list\n"},
     {.name = "check",
      .args = "PATH",
@@ -151,6 +197,9 @@ static const tool_verb_t mirror_commands[] = {
                     "PATH with its primary, at the last point in time that was "
                     "mirrored completely. If there are differences, the command lists "
                     "them, makes dfs-link repair them, and exits with status 7.",
+     .details =
+         "If the mirror only omits directories that it has no permission to read, the "
+         "command lists those, and exits with status 5.",
      .examples = "dfs-client mirror check /docs\n"},
     {.name = "promote",
      .args = "PATH",
@@ -163,6 +212,10 @@ static const tool_verb_t mirror_commands[] = {
          "--admin, and must run dfs-link.\n\n"
          "If the primary is unreachable, use --lost. When the old primary returns, run "
          "'dfs-client mirror create' there to merge its changes.",
+     .details =
+         "After --lost, an old primary that returns stops accepting changes as soon "
+         "as dfs-link(8) has notified it. --dry-run shows the time at which the "
+         "mirror last matched its primary.",
      .examples = "dfs-client mirror promote /docs\n"
                  "dfs-client mirror promote --lost /docs\n"},
     {.name = "confirm-deletes",
@@ -172,6 +225,8 @@ static const tool_verb_t mirror_commands[] = {
      .description = "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
                     "for this confirmation when more than 1000 entries, and more than "
                     "a third of all entries, were deleted on the primary.",
+     .details = "The confirmation covers only the number of entries that 'mirror list' "
+                "reports. --dry-run lists the files and trees that would be deleted.",
      .examples = "dfs-client mirror confirm-deletes /docs\n"},
     {.name = "remove",
      .args = "PATH",

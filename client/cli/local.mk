@@ -105,6 +105,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/admin/admin_brokers.c \
 	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
 	client/cli/admin/admin_commands_access.c \
+	client/cli/admin/admin_commands_policy.c \
 	client/cli/admin/admin_encryption.c \
 	client/cli/admin/admin_health.c client/cli/admin/admin_health.h \
 	client/cli/admin/admin_maintenance.c client/cli/admin/admin_maintenance.h \

@@ -15,11 +15,28 @@ static const tool_verb_t setup_verbs[] = {
          "for the user admin, and create and label the data directories of the nodes "
          "on this host. The command fails if DIR already has a cluster.cfg.\n\n"
          "Run 'dfs-cluster apply' next, which deploys and starts the nodes.",
-     .examples =
-         "# One broker, three workers and a gateway on this machine.\n"
-         "dfs-cluster init /srv/dfs --gateways 1\n"
-         "# A broker and a worker on each of three hosts.\n"
-         "dfs-cluster init ~/office --hosts s1,s2,s3\n"},
+     .details =
+         "For nodes on a network, the command prints the firewall rule. Every host "
+         "uses the same ports, and each broker takes five. The workers follow at the "
+         "next multiple of ten, normally 9010. On a network, each worker also gets "
+         "1,000 stream ports, normally from 20000. A gateway takes two ports, "
+         "normally 9080 for S3 and 9081 for the web interface. With '--base-port 0', "
+         "each node writes its ports to its ready file. That value cannot be combined "
+         "with --brokers-on or --workers-on.\n\n"
+         "Three brokers tolerate the failure of one, and five tolerate two. With "
+         "fewer than three hosts, --hosts puts a broker only on the first. Each "
+         "worker on a network gets the location HOST/NAME, so that the replicas of a "
+         "chunk go to different hosts where possible. The replica count cannot exceed "
+         "the number of workers.\n\n"
+         "--master-key keeps a master key that its source already has. The recovery "
+         "key is stored nowhere, and is printed even with --quiet. --encrypt does the "
+         "same, and also gives the root directory a managed key.\n\n"
+         "A cluster on this machine alone has no service directory by default, unless "
+         "--hosts names the machine or DIR is /var/lib/dfs.",
+     .examples = "# One broker, three workers and a gateway on this machine.\n"
+                 "dfs-cluster init /srv/dfs --gateways 1\n"
+                 "# A broker and a worker on each of three hosts.\n"
+                 "dfs-cluster init ~/office --hosts s1,s2,s3\n"},
     {.name = "deploy",
      .args = "DIR [HOST…]",
      .help = "copy the configuration and keys to the hosts over ssh",
@@ -32,6 +49,17 @@ static const tool_verb_t setup_verbs[] = {
                     "nothing if a host has newer keys or nodes.\n\n"
                     "Each host needs ssh access without a password prompt. It also "
                     "needs the dfs programs, unless you copy them with --prefix.",
+     .details =
+         "The host of a broker also receives the key that signs grants and the master "
+         "key file. The host of a mirroring daemon receives the directory 'clusters'. "
+         "Certificates and bucket credentials in the keys directory go to the hosts "
+         "that use them. The keys of vaults are never copied. The keys directory must "
+         "be inside DIR.\n\n"
+         "The exit status is 4 if a host has a newer key, or a node or a known "
+         "cluster that DIR lacks. The command also refuses a host that has another "
+         "cluster in DIR. It removes a master key from a host only if the running "
+         "cluster has retired that key. Each host keeps the replaced configuration as "
+         "'cluster.cfg.previous'.",
      .examples = "dfs-cluster deploy /srv/dfs\n"
                  "dfs-cluster deploy --prefix /opt/dfs /srv/dfs s2 s3\n"},
     {.name = "export",
@@ -42,6 +70,9 @@ static const tool_verb_t setup_verbs[] = {
                     "each NODE needs to the local directory DEST. Use DEST as the "
                     "configuration of a container or a sandbox. The command fails if "
                     "DEST contains other secret keys.",
+     .details =
+         "It also fails if DEST contains another cluster, or a master key that would "
+         "be lost and is not retired.",
      .examples = "dfs-cluster export /srv/dfs /srv/dfs-workers w1 w2 w3\n"},
     {.name = "env",
      .args = "DIR",
@@ -64,6 +95,10 @@ static const tool_verb_t process_verbs[] = {
          "Under systemd, also enable its unit, so that it starts at boot. "
          "Wait until the nodes are serving and the brokers report the workers as up. "
          "The command fails if a named node is already running, or if all nodes are.",
+     .details =
+         "After the time of --wait, the command fails and prints the last log message "
+         "of each node that is not ready. It exits with status 5 if the secret key of "
+         "a worker does not match its public key, or if the brokers reject the key.",
      .examples = "dfs-cluster start /srv/dfs\n"
                  "dfs-cluster start /srv/dfs w2\n"},
     {.name = "stop",
@@ -74,6 +109,8 @@ static const tool_verb_t process_verbs[] = {
      .description = "Send SIGTERM to each NODE (default: all nodes) and wait until it "
                     "exits. If a node does not exit in time, the command sends SIGKILL "
                     "and exits with status 1.",
+     .details =
+         "A node that was suspended with SIGSTOP is resumed so that it can exit.",
      .examples = "dfs-cluster stop /srv/dfs\n"
                  "dfs-cluster stop /srv/dfs w2\n"},
     {.name = "shutdown",
@@ -89,6 +126,10 @@ static const tool_verb_t process_verbs[] = {
          "command "
          "names it, continues, and exits with status 1.\n\n"
          "Everything returns at the next boot, or with 'dfs-cluster start'.",
+     .details =
+         "--poweroff applies only to hosts whose nodes run under systemd. "
+         "'dfs-shutdown.service' runs --flush-only before a host stops its nodes at a "
+         "reboot or power-off.",
      .examples = "dfs-cluster shutdown --dry-run ~/office\n"
                  "dfs-cluster shutdown --poweroff ~/office\n"},
     {.name = "restart",
@@ -99,6 +140,11 @@ static const tool_verb_t process_verbs[] = {
      .description = "Stop each NODE (default: all nodes) and start it again. With "
                     "--rolling, restart one node at a time, beginning with the "
                     "workers, and continue only when the cluster is healthy.",
+     .details =
+         "--wait applies to stopping and to starting. --rolling restarts the workers, "
+         "and then the brokers, the gateways and the mirroring daemons. It first "
+         "checks the hosts, and starts a node that an interrupted run has left "
+         "stopped.",
      .examples = "dfs-cluster restart /srv/dfs g1\n"
                  "dfs-cluster restart --rolling /srv/dfs\n"},
     {.name = "upgrade",
@@ -112,6 +158,12 @@ static const tool_verb_t process_verbs[] = {
          "the outdated brokers with the leader last, then all gateways and links. "
          "After each node, it waits until the cluster is healthy.\n\n"
          "The command stops at the first failure. Run it again to resume.",
+     .details =
+         "The command first checks that every host has this version, and it checks "
+         "the version of each node after its restart. After a failure, it reports how "
+         "many nodes remain. The cluster keeps working with mixed versions, and all "
+         "nodes must run again before you resume. The format level does not change "
+         "until you run 'dfs-client admin upgrade'.",
      .examples = "dfs-cluster upgrade /srv/dfs\n"},
     {.name = "kill",
      .args = "DIR NODE [SIGNAL]",
@@ -121,6 +173,9 @@ static const tool_verb_t process_verbs[] = {
      .description =
          "Send SIGNAL, given by name or number, to the process of NODE. The default is "
          "KILL, which simulates a crash. To reload a node, use 'dfs-cluster reload'.",
+     .details =
+         "dfs-cluster signals a process only after checking in /proc that it is the "
+         "intended node, so a reused process ID does no harm.",
      .examples = "dfs-cluster kill /srv/dfs w2\n"},
     {0},
 };
@@ -137,6 +192,9 @@ static const tool_verb_t monitor_verbs[] = {
          "status'. The command exits with status 6 if no broker responds.\n\n"
          "The state of a node is running, starting, stopped, refused (the brokers "
          "reject its key) or silent (its host is unreachable).",
+     .details =
+         "The command also reports each host whose copy of the configuration differs, "
+         "and each node that needs a reload or a restart.",
      .examples = "dfs-cluster status /srv/dfs\n"},
     {.name = "logs",
      .args = "DIR [NODE…]",

@@ -28,7 +28,8 @@ typedef struct tool_option {
 
 /* A command or a subcommand. The name of a subcommand can have two words ("user add").
  * Its OPTIONS and ARGS are both its help and the rule that tool_check enforces. It has
- * no RUN and no JSON, because its command runs it. */
+ * no RUN and no JSON, because its command runs it. After a change, "make update-docs"
+ * rewrites the man pages and the completions. */
 typedef struct tool_verb {
     const char *name;
     const char *args;             /* of the usage: "SRC… [DEST]" */
@@ -38,6 +39,9 @@ typedef struct tool_verb {
     int (*run) (int argc, char **argv);
     /* Optional: */
     const char *description;              /* full sentences; wrapped when printed */
+    /* Further paragraphs, which only the man page shows. The lines of a paragraph can
+     * form a list, if each has the form "- TEXT" or "TERM\tTEXT". */
+    const char *details;
     const char *examples;                 /* lines of commands and # comments */
     const struct tool_topic *subcommands; /* ended by title NULL */
 } tool_verb_t;

@@ -32,9 +32,14 @@ doc_generate_dump_cluster_SOURCES = doc/generate/dump_commands.c
 doc_generate_dump_cluster_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info
 doc_generate_dump_cluster_LDADD = $(client_dfs_cluster_LDADD)
 EXTRA_DIST += doc/generate/commands.py
-generated_docs += doc/reference/aliases.md
-generated/doc/reference/aliases.md: $(command_dumps)
-	$(generate_doc) python3 $(srcdir)/doc/generate/commands.py $(command_dumps) >$@
+# commands.py replaces only the marked regions of these files, and keeps the text around them.
+command_docs = doc/reference/aliases.md doc/reference/commands.md etc/completion/dfs-client etc/completion/_dfs \
+	doc/man/dfs-client.1 doc/man/dfs-client-access.1 doc/man/dfs-client-admin.1 doc/man/dfs-client-encryption.1 \
+	doc/man/dfs-client-files.1 doc/man/dfs-client-history.1 doc/man/dfs-client-mirrors.1 \
+	doc/man/dfs-client-status.1 doc/man/dfs-cluster.1
+generated_docs += $(command_docs)
+$(command_docs:%=generated/%): $(command_dumps)
+	$(generate_doc) python3 $(srcdir)/doc/generate/commands.py $(@:generated/%=$(srcdir)/%) $(command_dumps) >$@
 
 fresh_docs = $(generated_docs:%=generated/%)
 .PHONY: update-docs check-docs clean-generated-docs $(fresh_docs)

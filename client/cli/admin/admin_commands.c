@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Defines the admin subcommands for nodes, policies, space and metadata, with their
+/* Defines the admin subcommands for nodes, space, encryption and metadata, with their
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
 #include "client/cli/admin/admin_health.h"
 #include "client/cli/admin/admin_maintenance.h"
-#include "client/cli/admin/policy_storage.h"
 #include "client/cli/history/retention.h"
 
 /* --- workers and brokers --- */
@@ -56,6 +55,7 @@ static const tool_verb_t node_commands[] = {
          "Remove WORKER from the membership of the cluster. The worker must be "
          "drained, or be dead with all of its chunks replicated elsewhere. Afterwards, "
          "'dfs-cluster worker remove' removes it from cluster.cfg.",
+     .details = "--dry-run shows the unavailable chunks and files that are at stake.",
      .examples = "dfs-client admin worker remove w3\n"},
     {.name = "worker scrub",
      .args = "[WORKER]",
@@ -90,6 +90,7 @@ static const tool_verb_t node_commands[] = {
      .description = "List the brokers with their role, voting status, position in the "
                     "metadata log and last contact. If there is no leader, any "
                     "reachable broker reports its own view.",
+     .details = "dfs-client-status(1) describes the columns.",
      .examples = "dfs-client admin broker list\n"},
     {.name = "broker transfer",
      .args = "[BROKER]",
@@ -104,6 +105,7 @@ static const tool_verb_t node_commands[] = {
                     "data directory with 'dfs-cluster label --new', and start the "
                     "broker. It receives the metadata while the cluster keeps serving, "
                     "and then becomes a voter again.",
+     .details = "The command waits until the broker is a voter.",
      .examples = "dfs-client admin broker replace b3\n"},
     {.name = "upgrade",
      .args = "",
@@ -114,135 +116,14 @@ static const tool_verb_t node_commands[] = {
                     "and worker must be running and must support the new level.\n\n"
                     "This cannot be undone: older versions of dfs cannot open the "
                     "cluster afterwards.",
+     .details =
+         "The new level is the highest one that this dfs-client supports. If the "
+         "nodes have only a lower new level in common, the command raises the cluster "
+         "to that level. Otherwise, it names the nodes that prevent the upgrade, "
+         "changes nothing, and exits with status 1. The version of a node is "
+         "'unknown' until the node has reported it.",
      .examples = "dfs-client admin upgrade --dry-run\n"
                  "dfs-client admin upgrade\n"},
-    {0},
-};
-
-/* --- policies --- */
-
-static const tool_option_t create_options[] = {
-    {ADMIN_REPLICAS, "replicas", "N",
-     "keep N replicas of each chunk (1 to 8; required)"},
-    {ADMIN_MIN_REPLICAS, "min-replicas", "N",
-     "fail a write that cannot store at least N replicas (default: 2, or 1 with "
-     "--replicas 1)"},
-    {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
-     "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
-    {STORAGE_CODE, "code", "K+M|off",
-     "store cold chunks as K data and M parity shards, such as 4+2"},
-    {STORAGE_CODE_AFTER, "code-after", "TIME",
-     "code chunks that were unused for TIME (0: at once)"},
-    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
-     "decide whether the code may replace replicas that would survive more failures "
-     "(default: refuse)"},
-    {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
-     "move chunks that were unused for TIME to an S3 bucket"},
-    {RETENTION_HISTORY, "history", "TIME",
-     "keep old versions for at least TIME, such as 7d"},
-    {RETENTION_HISTORY_MAX, "history-max", "TIME",
-     "keep old versions for up to TIME if space allows"},
-    {RETENTION_KEEP, "keep", "RULES",
-     "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
-    {RETENTION_LOCK, "lock", "TIME",
-     "prevent all users, including administrators, from erasing history that is newer "
-     "than TIME; a shorter lock takes effect after the period of the old one"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t set_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {ADMIN_REPLICAS, "replicas", "N", "keep N replicas of each chunk (1 to 8)"},
-    {ADMIN_MIN_REPLICAS, "min-replicas", "N",
-     "fail a write that cannot store at least N replicas"},
-    {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
-     "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
-    {STORAGE_CODE, "code", "K+M|off",
-     "store cold chunks as K data and M parity shards, such as 4+2"},
-    {STORAGE_CODE_AFTER, "code-after", "TIME",
-     "code chunks that were unused for TIME (0: at once)"},
-    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
-     "decide whether the code may replace replicas that would survive more failures"},
-    {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
-     "move chunks that were unused for TIME to an S3 bucket"},
-    {RETENTION_HISTORY, "history", "TIME",
-     "keep old versions for at least TIME, such as 7d"},
-    {RETENTION_HISTORY_MAX, "history-max", "TIME",
-     "keep old versions for up to TIME if space allows"},
-    {RETENTION_KEEP, "keep", "RULES",
-     "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
-    {RETENTION_LOCK, "lock", "TIME",
-     "prevent all users, including administrators, from erasing history that is newer "
-     "than TIME; the lock can be shortened only when TIME has passed since it was last "
-     "set"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t assign_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {'r', "recursive", NULL,
-     "also assign the policy to the existing contents of directories"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_verb_t policy_commands[] = {
-    {.name = "policy",
-     .args = "[" TOOL_SUBCOMMAND "]",
-     .help = "manage policies",
-     .description = "Manage policies. A policy sets the replica count, chunk size, "
-                    "history retention and snapshot schedule of the files that are "
-                    "assigned to it. Without a subcommand, list the policies.",
-     .examples = "dfs-client admin policy create gold --replicas 3 --history 30d\n"
-                 "dfs-client admin policy assign -r gold /projects\n"},
-    {.name = "policy list",
-     .args = "",
-     .help = "list the policies",
-     .description = "List the policies with their replica counts, chunk size, history "
-                    "retention, history lock and snapshot schedule.",
-     .examples = "dfs-client admin policy list\n"},
-    {.name = "policy create",
-     .args = "NAME",
-     .help = "create a policy",
-     .options = create_options,
-     .description =
-         "Create the policy NAME. It applies to no files until you assign "
-         "it with 'dfs-client admin policy assign'.\n\n"
-         "Unless you give them, --chunk-size, --compress, --code, --code-after, "
-         "--bucket-after and --history are copied from the default policy.",
-     .examples = "dfs-client admin policy create gold --replicas 3 --history 30d\n"},
-    {.name = "policy set",
-     .args = "NAME",
-     .help = "change the replication, retention or snapshots of a policy",
-     .options = set_options,
-     .description =
-         "Change the given settings of the policy NAME. The cluster adds or deletes "
-         "replicas of existing files in the background.\n\n"
-         "The retention of --history is guaranteed: if the disks fill up, writes fail "
-         "before old versions are deleted. A history lock can be extended at once, but "
-         "a shorter lock takes effect only after the period of the old one.",
-     .examples = "dfs-client admin policy set default --replicas 3\n"
-                 "dfs-client admin policy set default --history 7d --keep "
-                 "hourly=24,daily=14\n"},
-    {.name = "policy assign",
-     .args = "NAME PATH…",
-     .help = "assign a policy to files and directories",
-     .options = assign_options,
-     .description = "Assign the policy NAME to each PATH. New files inherit the policy "
-                    "of their directory. Existing files in a directory keep their "
-                    "policy unless you use --recursive.",
-     .examples = "dfs-client admin policy assign -r gold /projects\n"},
-    {.name = "policy remove",
-     .args = "NAME",
-     .help = "delete an unused policy",
-     .options = preview_options,
-     .description =
-         "Delete the policy NAME. The command fails if any file, directory, chunk or "
-         "old version still uses the policy. The default policy cannot be deleted.",
-     .examples = "dfs-client admin policy remove gold\n"},
     {0},
 };
 
@@ -265,6 +146,11 @@ static const tool_verb_t space_commands[] = {
          "also starts automatically, at a lower rate, when a worker is more than 5 "
          "percentage points from the mean usage. The command returns without waiting; "
          "'dfs-client status' shows the progress.",
+     .details =
+         "Automatic rebalancing follows the utilization of the disks. Rebalancing "
+         "ends when all workers are within that range, or as close to it as the "
+         "failure domains allow. The command prints the mean usage, the largest "
+         "deviation, and whether there is anything to do.",
      .examples = "dfs-client admin rebalance\n"},
     {.name = "reclaim",
      .args = TOOL_SUBCOMMAND,
@@ -272,6 +158,10 @@ static const tool_verb_t space_commands[] = {
      .description = "Inspect and control reclaim, which frees the space of chunks that "
                     "no file, old version or snapshot uses. Reclaim marks such chunks "
                     "for deletion, and deletes their replicas after a grace period.",
+     .details =
+         "The grace period is 'reclaim-grace' in cluster.cfg(5). The workers keep the "
+         "deleted replicas in quarantine for the same period again before they "
+         "release the space. The quarantine ends early on a disk that is nearly full.",
      .examples = "dfs-client admin reclaim status\n"},
     {.name = "reclaim status",
      .args = "",
@@ -279,6 +169,10 @@ static const tool_verb_t space_commands[] = {
      .description =
          "Show how many chunks are unused or marked for deletion, how much was deleted "
          "since the broker started, and whether reclaim is paused.",
+     .details =
+         "The first line also counts the replicas whose deletion the workers have not "
+         "yet confirmed, and the surplus replicas that the leader has deleted. If "
+         "reclaim is paused or waiting, a third line gives the reason.",
      .examples = "dfs-client admin reclaim status\n"},
     {.name = "reclaim explain",
      .args = "PATH|CHUNK",
@@ -286,6 +180,11 @@ static const tool_verb_t space_commands[] = {
      .description = "Show whether each chunk of the file PATH, or the single CHUNK, is "
                     "in use, when it will be deleted, and where its replicas are. "
                     "CHUNK is a chunk ID, or a unique prefix of at least 8 digits.",
+     .details =
+         "For a chunk that is in use, the command shows how many metadata pages refer "
+         "to it. The state 'unknown' means that workers have the chunk but the "
+         "metadata does not, and 'absent' means that neither has it. The birth number "
+         "of a replica is the log index under which it was stored or last renewed.",
      .examples = "dfs-client admin reclaim explain /docs/report.pdf\n"
                  "dfs-client admin reclaim explain 9f86d081\n"},
     {.name = "reclaim pause",
@@ -302,6 +201,9 @@ static const tool_verb_t space_commands[] = {
      .description = "Resume reclaim. Chunks that are on the workers but not in the "
                     "metadata will then be deleted. Read the reason for the pause in "
                     "'dfs-client admin reclaim status' first.",
+     .details =
+         "--dry-run shows the reason for the pause, and the number of chunks that "
+         "wait for deletion.",
      .examples = "dfs-client admin reclaim resume\n"},
     {.name = "history",
      .args = TOOL_SUBCOMMAND,
@@ -318,6 +220,13 @@ static const tool_verb_t space_commands[] = {
                     "command waits for the end. If a history lock or a locked snapshot "
                     "keeps a version, it says so and exits with status 5. The "
                     "space is reclaimed later, as for any deleted data.",
+     .details =
+         "Earlier points in time can no longer be read at PATH afterward, except "
+         "through locked snapshots. The history of deleted files that were first "
+         "moved elsewhere is kept. The command fails if the policy of PATH itself has "
+         "a history lock. An interrupt does not stop the erasure.\n\n"
+         "--dry-run shows the number and size of the deleted paths that would be "
+         "erased, and names the locks that apply.",
      .examples = "dfs-client admin history prune --dry-run /scratch\n"
                  "dfs-client admin history prune --older 7d /scratch\n"},
     {0},
@@ -348,6 +257,12 @@ static const tool_verb_t encryption_commands[] = {
      .help = "manage the master key and the recovery key",
      .description = "Manage the master key and the recovery key, which protect the "
                     "managed keys of directories and the metadata backups.",
+     .details =
+         "The subcommands that change the master key maintain its file if this "
+         "machine has the cluster's directory. Otherwise, first add a key from 'admin "
+         "encryption new-key' to the key source of every broker. If a broker lacks "
+         "the new key, the exit status is 5. Run 'dfs-cluster deploy' then, and "
+         "repeat the command.",
      .examples = "dfs-client admin encryption status\n"},
     {.name = "encryption status",
      .args = "",
@@ -375,6 +290,10 @@ static const tool_verb_t encryption_commands[] = {
          "machine has it. With master-key-command, first add a key from 'admin "
          "encryption new-key' to its output. If the command is interrupted, run it "
          "again.",
+     .details =
+         "The command removes the old key only after a worker has stored a metadata "
+         "backup under the new one. Otherwise, the old key stays until the next "
+         "rotation.",
      .examples = "dfs-client admin encryption rotate\n"
                  "dfs-client admin encryption rotate --recovery\n"},
     {.name = "encryption new-key",
@@ -391,6 +310,8 @@ static const tool_verb_t encryption_commands[] = {
          "Open all managed keys with the recovery key, and wrap them with a new master "
          "key, which is provided as for 'admin encryption rotate'. If the command is "
          "interrupted, run it again.",
+     .details =
+         "After an unfinished 'rotate --recovery', FILE may hold both recovery keys.",
      .examples = "dfs-client admin encryption recover --recovery-key recovery.txt\n"},
     {.name = "encryption shred",
      .args = "PATH",
@@ -402,6 +323,14 @@ static const tool_verb_t encryption_commands[] = {
          "fails while another directory has the same key, or while a history lock "
          "or a locked snapshot applies. Without --force, it only shows what it "
          "would destroy. If it is interrupted, run it again.",
+     .details =
+         "Without --force, the exit status is 2. While other existing directories "
+         "have the same key, the command names them and exits with status 4. If only "
+         "a nested directory with its own key is locked, the command keeps the "
+         "history of that directory, says so, and exits with status 5.\n\n"
+         "Directories inside PATH that have their own keys are deleted too, but their "
+         "keys remain, so shred them first. The command names these directories, and "
+         "the mirrors in the clusters that this machine can query.",
      .examples = "dfs-client admin encryption shred --force /acme\n"},
     {0},
 };
@@ -432,6 +361,14 @@ static const tool_verb_t backup_commands[] = {
          "lists, but not the chunks, which stay on the workers. An existing FILE is "
          "replaced only when the new backup is complete.\n\n"
          "To rebuild a broker from a backup, use 'dfs-broker --restore'.",
+     .details =
+         "If the existing FILE is from another cluster, is newer than the metadata or "
+         "predates a recovery, the command keeps it as FILE.VERSION. In a cluster "
+         "with a master key, backups are encrypted.\n\n"
+         "--append writes a full backup if FILE does not exist, and cannot be used "
+         "with standard output. Its exit status is 3 if the brokers no longer have "
+         "all of the changes, or if the master key has changed. If the brokers lack "
+         "changes, --follow starts a new backup instead.",
      .examples = "dfs-client admin backup create metadata.bak\n"
                  "dfs-client admin backup create --append metadata.bak\n"},
     {.name = "backup check",
@@ -453,7 +390,7 @@ const tool_topic_t admin_topics[] = {
     {"Workers and brokers", "dfs-client-admin(1)", node_commands},
     {"Maintenance", "dfs-client-admin(1)", admin_maintenance_commands},
     {"Health", "dfs-client-admin(1)", admin_health_commands},
-    {"Policies", "dfs-client-admin(1)", policy_commands},
+    {"Policies", "dfs-client-admin(1)", admin_policy_commands},
     {"Disk space", "dfs-client-admin(1)", space_commands},
     {"Encryption", "dfs-client-admin(1)", encryption_commands},
     {"Metadata backups", "dfs-client-admin(1)", backup_commands},

@@ -22,7 +22,7 @@ enum {
 };
 
 extern const tool_topic_t admin_topics[];
-/* This topic has a file of its own. */
-extern const tool_verb_t admin_access_commands[];
+/* These topics have files of their own. */
+extern const tool_verb_t admin_access_commands[], admin_policy_commands[];
 
 #endif

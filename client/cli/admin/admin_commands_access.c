@@ -65,6 +65,7 @@ const tool_verb_t admin_access_commands[] = {
      .description =
          "Manage users and the machines from which they connect. Without a subcommand, "
          "list the users. To change permissions, use 'dfs-client share'.",
+     .details = "Only administrators can add or change users.",
      .examples = "dfs-client admin user add --write /projects anna\n"
                  "dfs-client admin user list\n"},
     {.name = "user list",
@@ -72,6 +73,9 @@ const tool_verb_t admin_access_commands[] = {
      .help = "list the users and their machines",
      .description = "List the users with their role, state, registered machines and "
                     "open invitations.",
+     .details =
+         "Only administrators see the machines and invitations. A key that was not "
+         "created by join has no machine name, and appears as 'a key file'.",
      .examples = "dfs-client admin user list\n"},
     {.name = "user add",
      .args = "NAME…",
@@ -81,6 +85,8 @@ const tool_verb_t admin_access_commands[] = {
                     "that user to run. The command contains an invitation token, which "
                     "is a secret and works once. A new user can access only the "
                     "directories that are shared with that user or with everyone.",
+     .details = "--key and --here accept only one NAME, and cannot be used with --for. "
+                "--gateway cannot be used with --read, --write or --admin.",
      .examples = "dfs-client admin user add --write /projects anna\n"
                  "dfs-client admin user add --admin --for 1h ben\n"},
     {.name = "user invite",
@@ -127,6 +133,10 @@ const tool_verb_t admin_access_commands[] = {
          "grant TO each permission that was granted to FROM by name. Groups, quotas "
          "and the keys of vaults are not transferred. Run this command before 'admin "
          "user remove', which revokes the keys.",
+     .details =
+         "FROM may be a removed owner, such as 'anna~2'. "
+         "The download links of a disabled user are not transferred either. Repeat "
+         "the command to continue after an interruption.",
      .examples = "dfs-client admin user transfer anna ben\n"},
     {.name = "user remove",
      .args = "NAME…",
@@ -136,6 +146,8 @@ const tool_verb_t admin_access_commands[] = {
          "Remove each user NAME, and permanently revoke all keys of that user. The "
          "files of the user stay, and files and history still show the name. A later "
          "user with the same name is a different user.",
+     .details = "The last administrator cannot be removed. If the name is used again, "
+                "the earlier owner appears as NAME~NUMBER.",
      .examples = "dfs-client admin user remove anna\n"},
     {.name = "group",
      .args = "[" TOOL_SUBCOMMAND "]",
@@ -143,6 +155,7 @@ const tool_verb_t admin_access_commands[] = {
      .description =
          "Manage groups of users. You can share a directory with a group in the same "
          "way as with a user. Without a subcommand, list the groups.",
+     .details = "Only administrators can change groups.",
      .examples = "dfs-client admin group add design anna ben\n"
                  "dfs-client share --write /projects design\n"},
     {.name = "group list",
@@ -168,6 +181,10 @@ const tool_verb_t admin_access_commands[] = {
      .description =
          "Manage the rate limits and priorities of users, groups and program "
          "keys. Without a subcommand, list them.",
+     .details =
+         "A rate limit applies to every interface. A request counts toward its key, "
+         "the owner of the key, and each limited group of the owner. Only "
+         "administrators can change limits.",
      .examples = "dfs-client admin limit set backup --priority low\n"},
     {.name = "limit list",
      .args = "",
@@ -185,6 +202,12 @@ const tool_verb_t admin_access_commands[] = {
          "cluster, "
          "or set its priority. Values that you do not give stay unchanged. A limited "
          "program slows down and gets no errors.",
+     .details =
+         "A rate of bytes must be at least 1KiB. Each change, path, page of a listing "
+         "and transferred chunk is one operation.\n\n"
+         "The priorities have the weights 1, 4 and 16 while the cluster is busy. "
+         "Without a priority, a key shares that of its owner. A user then has the "
+         "lowest priority of the user's groups, or else 'normal'.",
      .examples = "dfs-client admin limit set acme --read 200MiB --ops 2000\n"
                  "dfs-client admin limit set anna ben --write 50MiB\n"},
     {.name = "limit remove",
@@ -201,6 +224,11 @@ const tool_verb_t admin_access_commands[] = {
          "Show the changes of the last year to users, permissions, quotas, "
          "rate limits, workers and policies, and to the pauses of repair "
          "and reclaim. Each row has the time and the user who made the change.",
+     .details =
+         "The assignments of one policy by one user within a minute share a record, "
+         "which names inodes. 'dfs-client stat' shows the inode of a path.\n\n"
+         "Each change is written like a command that makes it. Only administrators "
+         "can read the log.",
      .examples = "dfs-client admin audit --since 7d\n"},
     {0},
 };

@@ -27,6 +27,7 @@ const tool_verb_t admin_health_commands[] = {
      .help = "list the mutes",
      .description =
          "List the mutes that have not expired, with the time at which each one ends.",
+     .details = "Only users who may read all files see the objects that are paths.",
      .examples = "dfs-client admin health list\n"},
     {.name = "health mute",
      .args = "CODE [OBJECT]",
@@ -36,6 +37,11 @@ const tool_verb_t admin_health_commands[] = {
                     "the alerts. With OBJECT, such as a worker, mute the condition "
                     "only for that object. You can mute a condition before it appears. "
                     "'status' still shows a muted condition.",
+     .details =
+         "A mute lasts at most a year, and does not change the health. CODE may be in "
+         "upper or lower case. A worker includes its disks, such as 'w1:2'. A "
+         "condition between two nodes is muted while both of them are. A cluster "
+         "holds at most 100 mutes.",
      .examples = "dfs-client admin health mute WORKER_DEAD w3 --for 2h\n"},
     {.name = "health unmute",
      .args = "CODE [OBJECT]",

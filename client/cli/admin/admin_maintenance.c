@@ -33,6 +33,9 @@ const tool_verb_t admin_maintenance_commands[] = {
      .description = "Make repair wait for WORKER, or for all workers on HOST, however "
                     "and however often they stop. The workers serve clients while they "
                     "run. While they are down, their chunks have less redundancy.",
+     .details =
+         "Chunks that also lose a replica on another worker are repaired at once. "
+         "'dfs-client status' shows the remaining time.",
      .examples = "dfs-client admin maintenance start store2 --for 4h\n"},
     {.name = "maintenance end",
      .args = "HOST|WORKER",

@@ -54,9 +54,8 @@ const tool_option_t rmdir_options[] = {
 const tool_option_t mkdir_options[] = {
     {'p', "parents", NULL, "create missing parents, and accept existing directories"},
     {'m', "mode", "MODE", "set the mode bits, in octal (default: 777 minus umask)"},
-    {KEY_ENCRYPT, "encrypt", "KIND",
-     "give the directory its own key: 'managed' by the cluster, or 'end-to-end' on "
-     "this "
+    {KEY_ENCRYPT, "encrypt", "managed|end-to-end",
+     "give the directory its own key, which the cluster manages or which stays on this "
      "machine"},
     {KEY_COMPRESS, "compress", NULL,
      "allow compression in an end-to-end directory; it reveals how compressible the "

@@ -43,8 +43,7 @@ const tool_option_t sync_options[] = {
     {KEY_MODIFY_WINDOW, "modify-window", "TIME",
      "treat times as equal if they differ by at most TIME; a plain number means "
      "seconds"},
-    {KEY_FSYNC, "fsync", NULL,
-     "fsync each downloaded file before renaming it into place"},
+    {KEY_FSYNC, "fsync", NULL, "flush each downloaded file to disk before renaming it"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     /* Users of rsync type these out of habit. They change nothing. */
     {'a', "archive", NULL, NULL},

@@ -22,7 +22,7 @@ const tool_option_t get_options[] = {
     {KEY_RANGE, "range", "A-B",
      "download only bytes A to B inclusive, counted from 0; A- reads to the end, and "
      "-N reads the last N bytes"},
-    {KEY_SYNC, "fsync", NULL, "fsync each file before renaming it into place"},
+    {KEY_SYNC, "fsync", NULL, "flush each file to disk before renaming it"},
     {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
     {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
     PREVIEW_OPTION,

@@ -11,6 +11,7 @@ static const tool_verb_t host_commands[] = {
      .description = "Start a worker on each HOST, and a broker while the cluster has "
                     "fewer than three. A cluster on 127.0.0.1 needs --this-host, which "
                     "restarts its nodes once.",
+     .details = "--this-host restarts the nodes under systemd if the machine has it.",
      .examples = "dfs-cluster host add ~/office store4\n"
                  "dfs-cluster host add --this-host store1 ~/office store2 store3\n"},
     {.name = "replace",
@@ -49,6 +50,15 @@ static const tool_verb_t worker_commands[] = {
          "Add the worker NAME to cluster.cfg, and create its key and data directory. "
          "The command deploys the new configuration to all hosts. If a broker is "
          "running, the command also starts the worker.",
+     .details =
+         "The rest of cluster.cfg, including its comments, is preserved. A cluster "
+         "with several hosts requires --host. In --data, separate the directories of "
+         "several disks with commas. If the locations of the other workers have "
+         "further levels, such as racks, give --location in the same form.\n\n"
+         "--bucket needs --bucket-credentials. The bucket options set the keys with "
+         "the same names in cluster.cfg(5). A relative path starts in the cluster "
+         "directory. The command copies the files to the host of the worker only if "
+         "they are in the keys directory.",
      .examples = "dfs-cluster worker add /srv/dfs w4\n"
                  "dfs-cluster worker add --host s4 --location rack2/s4 /srv/dfs w5\n"},
     {.name = "remove",
@@ -59,6 +69,9 @@ static const tool_verb_t worker_commands[] = {
                     "delete its key and its entry in cluster.cfg. Its data directories "
                     "are not deleted. Drain the worker first with 'dfs-client admin "
                     "worker drain', and wait until the drain has finished.",
+     .details =
+         "If a worker with the same name is added later, the cluster treats it as a "
+         "new worker.",
      .examples = "dfs-cluster worker remove /srv/dfs w2\n"},
     {0},
 };
@@ -77,6 +90,10 @@ static const tool_verb_t broker_commands[] = {
                     "broker, and give it a vote when it has all metadata. No other "
                     "node is restarted. Add brokers until there are three or five. "
                     "Repeat the command to continue after an interruption.",
+     .details =
+         "The cluster must have a quorum, and can have at most 15 brokers. A cluster "
+         "with several hosts requires --host. The default port is that of the first "
+         "broker, raised in steps of 100 while a node of the host uses it.",
      .examples = "dfs-cluster broker add --host s2 /srv/dfs b2\n"},
     {.name = "remove",
      .args = "DIR NAME",
@@ -86,6 +103,7 @@ static const tool_verb_t broker_commands[] = {
          "Take the vote of the broker NAME away, stop it, and delete its key and its "
          "entry in cluster.cfg. The broker may be dead. Its data directory is not "
          "deleted. Repeat the command to continue after an interruption.",
+     .details = "The command refuses if the quorum needs the broker.",
      .examples = "dfs-cluster broker remove /srv/dfs b1\n"},
     {0},
 };
@@ -103,6 +121,7 @@ const tool_verb_t maintenance_verbs[] = {
      .description = "Change the hosts of a running cluster. Each subcommand first "
                     "checks its preconditions and prints its plan. Repeat it to "
                     "continue after an interruption.",
+     .details = "The subcommands need a quorum.",
      .examples = "dfs-cluster host add ~/office store4\n",
      .subcommands = host_topics},
     {.name = "worker",
@@ -129,6 +148,9 @@ const tool_verb_t maintenance_verbs[] = {
          "place of a failed disk of the worker or broker NODE. It shows the "
          "state of each data directory and a plan. With --apply, it labels the "
          "new disks and starts the node.",
+     .details =
+         "The command never deletes data. A broker gets its vote back, and a worker "
+         "that --host moves gets a new key.",
      .examples = "dfs-cluster replace /srv/dfs w2\n"
                  "dfs-cluster replace --apply --host s4 /srv/dfs w3\n"},
     {.name = "label",

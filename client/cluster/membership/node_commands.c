@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Implements "add-worker", "add-broker", "remove-worker" and "remove-broker", on the
+/* Implements the subcommands "add" and "remove" of "worker" and "broker", on the
  * main thread. */
 #include <getopt.h>
 #include <inttypes.h>

@@ -19,6 +19,10 @@ const tool_verb_t recovery_verbs[] = {
          "again after an interruption, or when a lost host returns.\n\n"
          "An encrypted backup needs the master key on the broker's host, or "
          "--recovery-key.",
+     .details =
+         "The command also refuses if another broker has newer metadata than the one "
+         "that --from names. A refusal has exit status 4. If the master key is lost, "
+         "the command creates a new one, and deploys it to the brokers.",
      .examples = "dfs-cluster recover ~/office\n"
                  "dfs-cluster recover --apply ~/office\n"},
     {.name = "fetch",
@@ -42,6 +46,9 @@ const tool_verb_t recovery_verbs[] = {
          "Create a new key for the user admin, and revoke the previous keys of that "
          "user. Use this command if the keys of all administrators are lost. It needs "
          "ssh access to the host of the leader, or must run there.",
+     .details =
+         "If a group or a program key is named admin, a number is appended to its "
+         "name. The exit status is 6 if no leader accepts the key.",
      .examples = "dfs-cluster reset-admin-key /srv/dfs\n"},
     {0},
 };

@@ -75,6 +75,10 @@ const tool_verb_t configure_verbs[] = {
                     "the nodes that the changes affect. Brokers and workers restart "
                     "one at a time, and only while the cluster is healthy. Repeat the "
                     "command to continue after an interruption.",
+     .details =
+         "The nodes restart together if no quorum responds with the new settings. A "
+         "broker with a new address needs only a running majority of other brokers. "
+         "If --skip-checks leaves out a host, the exit status is 1.",
      .examples = "dfs-cluster apply --dry-run ~/office\n"
                  "dfs-cluster apply ~/office\n"},
     {.name = "check",
@@ -84,6 +88,13 @@ const tool_verb_t configure_verbs[] = {
      .run = verb_check,
      .description = "Check that the host of each NODE (default: all nodes) can run it, "
                     "and can reach the other hosts. The command changes nothing.",
+     .details =
+         "A host needs ssh, sudo if it uses systemd, this version of dfs, and a clock "
+         "within 10 seconds of the local one. It must resolve the other hosts and "
+         "reach their ports, and the ports of its stopped nodes must be free.\n\n"
+         "A new data directory must be empty and writable, with 64 MiB of free space. "
+         "Under systemd, a directory below /mnt or /media must not be on the system "
+         "disk.",
      .examples = "dfs-cluster check ~/office\n"},
     {.name = "reload",
      .args = "DIR [NODE…]",
@@ -92,6 +103,8 @@ const tool_verb_t configure_verbs[] = {
      .run = verb_reload,
      .description = "Make each NODE (default: all nodes) read the configuration, keys "
                     "and certificate on its host again. The command copies no files.",
+     .details = "The command waits until each node has accepted the files. A node also "
+                "reopens its log. SIGHUP has the same effect on a node.",
      .examples = "dfs-cluster reload ~/office g1\n"},
     {.name = "gateway",
      .args = TOOL_SUBCOMMAND,

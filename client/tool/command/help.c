@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Prints --help and usage lines from the command tables, on the main thread. Shell
- * completion parses this layout: commands are indented by two spaces, and come before
- * the first option list. */
+/* Prints --help and usage lines from the command tables, on the main thread. */
 #include <ctype.h>
 #include <string.h>
 
