@@ -76,6 +76,7 @@ t_unit_worker_flow_worker_ingest_LDADD = $(worker_rig_libs)
 t_unit_worker_flow_worker_chain_SOURCES = t/unit/worker/flow/worker_chain.c $(worker_rig)
 t_unit_worker_flow_worker_chain_LDADD = $(worker_rig_libs)
 t_unit_worker_flow_worker_streams_SOURCES = t/unit/worker/flow/worker_streams.c $(worker_rig)
+t_unit_worker_flow_worker_streams_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=session_active
 t_unit_worker_flow_worker_streams_LDADD = $(worker_rig_libs)
 t_unit_worker_links_worker_broker_SOURCES = t/unit/worker/links/worker_broker.c $(worker_rig)
 t_unit_worker_links_worker_broker_LDADD = $(worker_rig_libs)

@@ -3,16 +3,20 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
 #include <zmq.h>
 #include <inttypes.h>
 #include <stdatomic.h>
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/map.h"
 #include "common/memory.h"
 #include "common/thread/mailbox.h"
 #include "common/units.h"
 #include "msgs/frames/frame.h"
+#include "msgs/transport/message_limit.h"
 #include "worker/flow/stream_server.h"
 #include "worker/flow/stream_turns.h"
 #include "worker/links/actor.h"
@@ -31,9 +35,13 @@ enum {
 static const window_class_t classes[] = {
     {8 * 1024, 512}, {64 * 1024, 192}, {256 * 1024, 96}, {FRAME_MAX, 56}};
 
-/* A session and its place in the rotation. */
+/* A session and its place in the rotation. An order or an event of its connection wakes
+ * it, and it falls asleep after a tick without work. The turns of the loop visit only
+ * the readers that are awake. */
 typedef struct reader {
     stream_turn_t turn;
+    list_t node;   /* in `awake` */
+    bool had_work; /* since the last tick */
     session_t *session;
     bool full; /* its socket accepted nothing at the last attempt */
 } reader_t;
@@ -46,13 +54,15 @@ struct streams {
     actor_t *actor;
     bool *taken;
 
-    reader_t **readers; /* of SESSIONS_MAX */
-    size_t n;
+    map_t *readers; /* by session */
+    list_t awake;
+    int monitors; /* an epoll set with the monitors of all readers */
     stream_turns_t *turns;
     bool starved; /* somebody waits for a buffer */
     bool waiting; /* a session waits for a download */
     uint64_t now;
-    uint64_t next_watch;
+    uint64_t next_watch; /* of the readers that are awake */
+    uint64_t next_sweep; /* of the others */
     zmq_pollitem_t *items;
 
     atomic_uint_least64_t bytes;
@@ -69,20 +79,27 @@ stream_order_t *stream_order_new (size_t n)
     return order;
 }
 
-static reader_t *find (stream_server_t *self, uint64_t id)
+static void wake (stream_server_t *self, reader_t *reader)
 {
-    for (size_t i = 0; i < self->n; i++)
-        if (session_id (self->readers[i]->session) == id)
-            return self->readers[i];
-    return NULL;
+    reader->had_work = true;
+    if (list_empty (&reader->node))
+        list_push (&self->awake, &reader->node);
 }
 
-static void end_session (stream_server_t *self, size_t i, int code)
+static int monitor_fd (const session_t *session)
 {
-    stream_turns_leave (self->turns, &self->readers[i]->turn);
-    session_close (&self->readers[i]->session, code);
-    free (self->readers[i]);
-    self->readers[i] = self->readers[--self->n];
+    return sock_monitor_item (session_monitor (session)).fd;
+}
+
+static void end_session (stream_server_t *self, reader_t *reader, int code)
+{
+    epoll_ctl (self->monitors, EPOLL_CTL_DEL, monitor_fd (reader->session), NULL);
+    map_remove (self->readers, session_id (reader->session));
+    list_remove (&reader->node);
+    stream_turns_leave (self->turns, &reader->turn);
+    session_close (&reader->session, code);
+    free (reader);
+    atomic_store (&self->sessions_now, (unsigned)map_count (self->readers));
 }
 
 static void refuse (stream_server_t *self, const stream_order_t *order, size_t from,
@@ -103,7 +120,7 @@ static reader_t *open_for (stream_server_t *self, const stream_order_t *order,
                            dfs_error_t *err)
 {
     bool secure = self->config.identity->secure;
-    if (self->n == SESSIONS_MAX) {
+    if (map_count (self->readers) == SESSIONS_MAX) {
         fail (err, DFS_EAGAIN, "too many clients are reading from this worker");
         return NULL;
     }
@@ -118,36 +135,41 @@ static reader_t *open_for (stream_server_t *self, const stream_order_t *order,
         return NULL;
     reader_t *reader = memory_zalloc (sizeof *reader);
     reader->session = session;
-    self->readers[self->n++] = reader;
-    return reader;
+    map_put (self->readers, order->session, reader);
+    atomic_store (&self->sessions_now, (unsigned)map_count (self->readers));
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = reader};
+    if (epoll_ctl (self->monitors, EPOLL_CTL_ADD, monitor_fd (session), &event) == 0)
+        return reader;
+    fail (err, DFS_ESYS, "cannot monitor the stream: %s", strerror (errno));
+    end_session (self, reader, err->code);
+    return NULL;
 }
 
 static void handle_cancel (stream_server_t *self, const stream_order_t *order)
 {
-    for (size_t i = 0; i < self->n; i++) {
-        if (session_id (self->readers[i]->session) != order->session)
-            continue;
-        for (size_t k = 0; k < order->n; k++)
-            session_cancel (self->readers[i]->session, order->pieces[k].piece);
-        if (order->n == 0)
-            end_session (self, i, DFS_ECANCELED);
+    reader_t *reader = map_get (self->readers, order->session);
+    if (!reader)
         return;
-    }
+    for (size_t k = 0; k < order->n; k++)
+        session_cancel (reader->session, order->pieces[k].piece);
+    if (order->n == 0)
+        end_session (self, reader, DFS_ECANCELED);
 }
 
 /* The longest queue first. */
 static void handle_yield (stream_server_t *self, const stream_order_t *order)
 {
     uint64_t left = order->yield;
-    size_t longest = 0;
-    for (size_t i = 1; i < self->n; i++)
-        if (session_queued (self->readers[i]->session) >
-            session_queued (self->readers[longest]->session))
-            longest = i;
-    for (size_t k = 0; k < self->n && left > 0; k++) {
-        session_t *session = self->readers[(longest + k) % self->n]->session;
-        left -= session_yield (session, left, order->orderer);
-    }
+    const reader_t *longest = NULL;
+    LIST_EACH (const reader_t, reader, &self->awake, node)
+        if (!longest ||
+            session_queued (reader->session) > session_queued (longest->session))
+            longest = reader;
+    if (longest)
+        left -= session_yield (longest->session, left, order->orderer);
+    LIST_EACH (const reader_t, reader, &self->awake, node)
+        if (reader != longest && left > 0)
+            left -= session_yield (reader->session, left, order->orderer);
     log_debug ("stream_server_yielded", "bytes=%" PRIu64, order->yield - left);
 }
 
@@ -162,7 +184,7 @@ static void handle_order (stream_server_t *self, const stream_order_t *order)
         return;
     }
     dfs_error_t err = {0};
-    reader_t *reader = find (self, order->session);
+    reader_t *reader = map_get (self->readers, order->session);
     if (!reader)
         reader = open_for (self, order, &err);
     if (!reader) {
@@ -171,6 +193,7 @@ static void handle_order (stream_server_t *self, const stream_order_t *order)
         refuse (self, order, 0, err.code);
         return;
     }
+    wake (self, reader);
     stream_turns_join (self->turns, &reader->turn, order->user, order->weight);
     session_t *session = reader->session;
     size_t i = 0;
@@ -237,29 +260,62 @@ static bool send_frame (stream_turn_t *turn, size_t active, size_t *bytes, void 
  * case. */
 static bool pump (stream_server_t *self)
 {
-    for (size_t i = 0; i < self->n; i++) {
-        self->readers[i]->turn.active = session_active (self->readers[i]->session);
-        self->readers[i]->full = false;
+    LIST_EACH (reader_t, reader, &self->awake, node) {
+        reader->turn.active = session_active (reader->session);
+        reader->full = false;
     }
     return stream_turns_run (self->turns, BURST, send_frame, self);
+}
+
+/* Returns false if the session has ended. */
+static bool check_reader (stream_server_t *self, reader_t *reader)
+{
+    int code = session_watch (reader->session, self->now);
+    if (code == DFS_ETIMEOUT)
+        log_info ("stream_stalled", "session=%016" PRIx64,
+                  session_id (reader->session));
+    if (code < 0)
+        end_session (self, reader, code);
+    return code == 0;
+}
+
+static void take_monitor_events (stream_server_t *self)
+{
+    struct epoll_event events[BURST];
+    int n = epoll_wait (self->monitors, events, BURST, 0);
+    for (int i = 0; i < n; i++)
+        if (check_reader (self, events[i].data.ptr))
+            wake (self, events[i].data.ptr);
+}
+
+/* A sleeping reader may have expired, or its client may send an endless message. */
+static void sweep (stream_server_t *self)
+{
+    size_t n;
+    void **all = map_all (self->readers, &n);
+    for (size_t i = 0; i < n; i++)
+        if (list_empty (&((reader_t *)all[i])->node))
+            check_reader (self, all[i]);
+    free (all);
+    self->next_sweep = self->now + MESSAGE_LIMIT_IDLE_INTERVAL;
 }
 
 static void watch (stream_server_t *self)
 {
     uint64_t queued = 0;
-    for (size_t i = self->n; i > 0; i--) {
-        session_t *session = self->readers[i - 1]->session;
-        int code = session_watch (session, self->now);
-        if (code < 0) {
-            if (code == DFS_ETIMEOUT)
-                log_info ("stream_stalled", "session=%016" PRIx64,
-                          session_id (session));
-            end_session (self, i - 1, code);
-        } else
-            queued += session_queued (session);
+    if (self->now >= self->next_sweep)
+        sweep (self);
+    LIST_EACH (reader_t, reader, &self->awake, node) {
+        if (!check_reader (self, reader))
+            continue;
+        queued += session_queued (reader->session);
+        if (!reader->had_work && !session_active (reader->session)) {
+            list_remove (&reader->node);
+            stream_turns_leave (self->turns, &reader->turn);
+        }
+        reader->had_work = false;
     }
     atomic_store (&self->queued, queued);
-    atomic_store (&self->sessions_now, (unsigned)self->n);
     self->next_watch = self->now + TICK_MS * MS;
 }
 
@@ -275,14 +331,15 @@ static int wait_work (stream_server_t *self, void *pipe, bool busy)
     items[n++] = (zmq_pollitem_t){.fd = window_fd (self->window), .events = ZMQ_POLLIN};
     items[n++] = (zmq_pollitem_t){.fd = chunk_cache_fd (self->config.cache),
                                   .events = ZMQ_POLLIN};
-    for (size_t i = 0; i < self->n; i++) {
-        items[n++] = sock_monitor_item (session_monitor (self->readers[i]->session));
-        if (self->readers[i]->full)
-            items[n++] =
-                (zmq_pollitem_t){.socket = session_socket (self->readers[i]->session),
-                                 .events = ZMQ_POLLOUT};
-    }
-    long ms = busy ? 0 : self->waiting ? DOWNLOAD_MS : self->n ? TICK_MS : -1;
+    items[n++] = (zmq_pollitem_t){.fd = self->monitors, .events = ZMQ_POLLIN};
+    LIST_EACH (const reader_t, reader, &self->awake, node)
+        if (reader->full)
+            items[n++] = (zmq_pollitem_t){.socket = session_socket (reader->session),
+                                          .events = ZMQ_POLLOUT};
+    long ms = busy                        ? 0
+              : self->waiting             ? DOWNLOAD_MS
+              : map_count (self->readers) ? TICK_MS
+                                          : -1;
     int rc = sock_poll (items, (int)n, ms);
     self->now = clock_mono ();
     if (rc < 0 && errno != EINTR)
@@ -293,16 +350,15 @@ static int wait_work (stream_server_t *self, void *pipe, bool busy)
         window_calm (self->window);
     if (rc > 0 && items[3].revents)
         chunk_cache_clear_fd (self->config.cache);
-    for (size_t i = 4; rc > 0 && i < n; i++)
-        if (items[i].revents && items[i].events == ZMQ_POLLIN)
-            self->next_watch = 0;
+    if (rc > 0 && items[4].revents)
+        take_monitor_events (self);
     return 0;
 }
 
 static void run (void *pipe, void *arg)
 {
     stream_server_t *self = arg;
-    self->items = calloc (2 * SESSIONS_MAX + 4, sizeof *self->items);
+    self->items = calloc (SESSIONS_MAX + 5, sizeof *self->items);
     assert (self->items);
     self->now = clock_mono ();
     bool busy = false;
@@ -319,8 +375,11 @@ static void run (void *pipe, void *arg)
             busy = true; /* the checks may have consumed events of the sockets */
         }
     }
-    while (self->n)
-        end_session (self, self->n - 1, DFS_EUNAVAIL);
+    size_t n;
+    void **all = map_all (self->readers, &n);
+    for (size_t i = 0; i < n; i++)
+        end_session (self, all[i], DFS_EUNAVAIL);
+    free (all);
     free (self->items);
 }
 
@@ -333,9 +392,10 @@ stream_server_t *stream_server_new (const stream_server_config_t *config,
     self->orders = mailbox_new ();
     self->bind = strdup (config->bind);
     self->taken = calloc (65536, sizeof *self->taken);
-    self->readers = calloc (SESSIONS_MAX, sizeof *self->readers);
+    self->readers = map_new (0);
+    self->monitors = epoll_create1 (EPOLL_CLOEXEC);
     self->turns = stream_turns_new ();
-    assert (self->bind && self->taken && self->readers);
+    assert (self->bind && self->taken);
     self->config = (session_config_t){.ctx = config->ctx,
                                       .identity = config->identity,
                                       .zap = config->zap,
@@ -348,7 +408,7 @@ stream_server_t *stream_server_new (const stream_server_config_t *config,
                                       .port_hi = config->port_hi,
                                       .plain_reader = plain_reader_new (),
                                       .taken = self->taken};
-    self->actor = actor_new (run, self);
+    self->actor = self->monitors < 0 ? NULL : actor_new (run, self);
     if (!self->actor) {
         fail (err, DFS_ESYS, "cannot start the stream thread");
         stream_server_destroy (&self);
@@ -364,7 +424,9 @@ void stream_server_destroy (stream_server_t **self_p)
     actor_destroy (&self->actor);
     mailbox_destroy (&self->orders, free);
     window_destroy (&self->window);
-    free (self->readers);
+    map_destroy (&self->readers, NULL);
+    if (self->monitors >= 0)
+        close (self->monitors);
     stream_turns_destroy (&self->turns);
     plain_reader_destroy (&self->config.plain_reader);
     free (self->taken);

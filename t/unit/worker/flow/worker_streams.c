@@ -3,6 +3,7 @@
  * that are cancelled or given back. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include <cmocka.h>
@@ -12,6 +13,7 @@
 #include "msgs/check.h"
 #include "t/unit/worker/worker_rig.h"
 #include "worker/context.h"
+#include "worker/flow/session.h"
 
 static void pieces_are_rounded_to_blocks (void **state)
 {
@@ -211,6 +213,46 @@ static void stalled_reader_is_cut_off (void **state)
     rig_close (rig, &reader);
 }
 
+/* Each turn of the streams thread asks every session that it visits whether it is
+ * active. The linker routes these calls through here. */
+static atomic_uint idle_visits;
+bool __real_session_active (const session_t *self);
+bool __wrap_session_active (const session_t *self);
+bool __wrap_session_active (const session_t *self)
+{
+    idle_visits += session_id (self) != CLIENT;
+    return __real_session_active (self);
+}
+
+static void idle_readers_are_not_visited (void **state)
+{
+    enum { IDLE = 8, READS = 20 };
+    rig_t *rig = *state;
+    const uint64_t deadline = clock_mono () + 100 * SEC;
+    copykey_t key = rig_store (rig, 5000, 190, 1);
+    void *pulls[IDLE + 1];
+    uint64_t piece = 1;
+
+    for (uint64_t i = 0; i <= IDLE; i++) {
+        rig_send_order (rig, 0, CLIENT + i, piece, &key, 0, 5000);
+        pulls[i] = rig_stream (rig, 0, CLIENT + i);
+        rig_expect (rig, pulls[i], piece, 5000, 190, 0, 5000);
+    }
+    do {
+        assert_true (clock_mono () < deadline);
+        rig_pump (rig, 50);
+        idle_visits = 0;
+        for (int i = 0; i < READS; i++) {
+            rig_send_order (rig, 0, CLIENT, ++piece, &key, 0, 5000);
+            rig_expect (rig, pulls[0], piece, 5000, 190, 0, 5000);
+        }
+    } while (idle_visits > 0);
+    /* An order wakes a reader. */
+    rig_send_order (rig, 0, CLIENT + 1, 2, &key, 0, 5000);
+    rig_expect (rig, pulls[1], 2, 5000, 190, 0, 5000);
+    assert_true (idle_visits > 0);
+}
+
 int main (int argc, char **argv)
 {
     context_open ();
@@ -223,6 +265,7 @@ int main (int argc, char **argv)
         OPEN (client_that_left_is_told_where_anew),
         SECURE (cancelled_pieces_do_not_come),
         SECURE (what_waits_is_given_back),
+        SECURE (idle_readers_are_not_visited),
         SECURE (stalled_reader_is_cut_off),
     };
     if (argc > 1) /* a pattern of names */
