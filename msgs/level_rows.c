@@ -392,6 +392,9 @@ const level_field_t level_fields[] = {
 
     /* An older client uses only the brokers in its configuration. */
     {&dfs__envelope__descriptor, "broker_list", LEVEL_FIRST},
+
+    /* An older broker sends the whole change feed. */
+    {&dfs__watch__descriptor, "seen", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

@@ -100,6 +100,19 @@ test_expect_success FUSE,FALLOCATE,PYTHON 'fallocate punches holes and sets the 
     python3 -c "import os; os.posix_fallocate (os.open (\"a/room\", os.O_RDWR), 0, 100000)" && head -c 100000 /dev/zero | cmp - b/room
 '
 
+received () {
+    sed -n "s/^dfs_mount_changes_received_total //p" a/.dfs-stats
+}
+received_more () {
+    test "$(received)" -gt "$1"
+}
+test_expect_success FUSE 'a mount receives no changes from directories that it has not looked at' '
+    dfs-client mkdir -p /far/busy /near && ls a/near && before=$(received) &&
+    dfs-client mkdir $(seq -f /far/busy/%g 200) && for i in $(seq 20); do dfs-client mkdir /far/busy/$i/x || return 1; done &&
+    test "$(received)" -lt $((before + 10)) &&
+    before=$(received) && dfs-client mkdir /near/x && wait_until 60 received_more $before
+'
+
 test_expect_success FUSE 'it stops cleanly' 'umount a && umount b && cluster_down c'
 
 test_done

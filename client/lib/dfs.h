@@ -413,6 +413,9 @@ typedef int (dfs_changed_f) (const uint64_t *inodes, size_t n, bool live, void *
 /* Calls CHANGED, first as soon as it is LIVE, until that returns something else, which
  * is returned, or dfs_interrupt ends it. */
 int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err);
+/* Works like dfs_watch, but may omit the inodes that the handle has not looked up,
+ * listed or tried to lock since the last call of CHANGED with N 0. */
+int dfs_watch_seen (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err);
 
 /* --- content --- */
 

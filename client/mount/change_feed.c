@@ -9,8 +9,9 @@
 
 static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
 {
-    const mount_t *mount = arg;
+    mount_t *mount = arg;
 
+    mount->counters.changed_inodes += n;
     name_cache_apply_changes (mount->name_cache, inodes, n, live);
     lock_waiters_set_live (mount->waiters, live);
     lock_waiters_wake (mount->waiters, inodes, n);
@@ -21,7 +22,7 @@ static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
 static uint64_t subscribe (void *arg)
 {
     mount_t *mount = arg;
-    int rc = dfs_watch (mount->dfs, on_changes, mount, NULL);
+    int rc = dfs_watch_seen (mount->dfs, on_changes, mount, NULL);
 
     on_changes (NULL, 0, false, mount);
     return rc == DFS_EVERSION ? PERIODIC_TASK_SLEEP : RETRY_DELAY;

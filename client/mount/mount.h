@@ -32,6 +32,7 @@ typedef struct mount_counters {
     atomic_ullong requests, ns, failures;
     atomic_ullong read, written;   /* in bytes */
     atomic_ullong name_cache_hits; /* lookups that needed no broker */
+    atomic_ullong changed_inodes;  /* that the change feed reported */
 } mount_counters_t;
 
 typedef struct mount {

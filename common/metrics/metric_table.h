@@ -124,6 +124,8 @@ X (mount, dfs_mount_written_bytes_total, counter,
    "The bytes that applications have written.")
 X (mount, dfs_mount_names_known_total, counter,
    "The lookups that the mount served from its cache, without a request to a broker.")
+X (mount, dfs_mount_changes_received_total, counter,
+   "The changed files and directories that the leader has reported to the mount.")
 
 X (process, dfs_build_info, gauge,
    "Always 1. The label holds the dfs version of the program.", "version")

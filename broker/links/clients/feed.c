@@ -7,9 +7,144 @@
 #include <string.h>
 
 #include "broker/links/transport/outbox.h"
+#include "common/memory.h"
+#include "msgs/listing_entry.h"
 
 #define FEED_INTERVAL (10 * MS)
 #define FEED_ROWS     4096 /* more changes are reported as "all inodes" */
+
+#define FILTER_LOG2   18 /* of the number of bits: 32 KiB */
+#define FILTER_PROBES 3
+#define FILTER_INODES 32768      /* at this count, 3 % of all other inodes pass */
+#define FILTER_LIFE   (60 * SEC) /* a full filter is not emptied before this age */
+
+typedef struct feed_filter {
+    uint64_t emptied_at; /* monotonic */
+    size_t n;
+    uint8_t bits[(1 << FILTER_LOG2) / 8];
+} feed_filter_t;
+
+static size_t filter_bit (uint64_t hash, unsigned probe)
+{
+    return (hash >> (probe * FILTER_LOG2)) & ((1 << FILTER_LOG2) - 1);
+}
+
+static bool filter_has (const feed_filter_t *filter, uint64_t inode)
+{
+    const uint64_t hash = map_hash (inode);
+
+    for (unsigned i = 0; i < FILTER_PROBES; i++)
+        if (!(filter->bits[filter_bit (hash, i) / 8] >> filter_bit (hash, i) % 8 & 1))
+            return false;
+    return true;
+}
+
+void feed_add_inode (conn_t *conn, uint64_t inode)
+{
+    feed_filter_t *filter = conn->filter;
+    const uint64_t hash = map_hash (inode);
+
+    if (!filter || inode == 0 || filter_has (filter, inode))
+        return;
+    filter->n++;
+    for (unsigned i = 0; i < FILTER_PROBES; i++)
+        filter->bits[filter_bit (hash, i) / 8] |=
+            (uint8_t)(1 << filter_bit (hash, i) % 8);
+}
+
+/* Empties a full filter. The client must then be told to discard its cache. */
+static bool filter_renew (feed_filter_t *filter, uint64_t now)
+{
+    if (!filter || filter->n < FILTER_INODES || now - filter->emptied_at < FILTER_LIFE)
+        return false;
+    memset (filter, 0, sizeof *filter);
+    filter->emptied_at = now;
+    return true;
+}
+
+void feed_subscribe (links_t *links, conn_t *conn, bool filtered)
+{
+    if (!filtered) {
+        free (conn->filter);
+        conn->filter = NULL;
+    } else if (!conn->watches) {
+        conn->filter = memory_zalloc (sizeof *conn->filter);
+        conn->filter->emptied_at = links->now;
+    }
+    conn->watches = links->feed->watched = true;
+}
+
+static void send_touched (links_t *links, conn_t *conn, Dfs__Touched *touched)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    touched->index = links->log_index;
+    message_tell (touched, all, touched->all || conn->missed);
+    if (touched->all)
+        touched->n_inodes = 0;
+    else if (touched->n_inodes == 0)
+        return;
+    message_set (&env, session, conn->session->id);
+    envelope_put (&env, &touched->base);
+    conn->missed = outbox_send (&links->front, conn, &env) < 0;
+}
+
+/* A listing shows the state at INDEX. If INODE has changed since, the filter may have
+ * suppressed the notification, so INODE is added to LATE. */
+static void add_listed (const feed_t *self, conn_t *conn, uint64_t inode,
+                        uint64_t index, Dfs__Touched *late)
+{
+    feed_add_inode (conn, inode);
+    if (self->changed_at[map_hash (inode) % FEED_SLOTS] <= index)
+        return;
+    if (late->n_inodes == FEED_ROWS)
+        late->all = true;
+    else
+        late->inodes[late->n_inodes++] = inode;
+}
+
+static void add_listing (links_t *links, conn_t *conn, const job_t *job)
+{
+    const Dfs__Listing *listing = job->answer.listing;
+    const uint64_t index = listing->index;
+    uint64_t inodes[FEED_ROWS];
+    Dfs__Touched late = DFS__TOUCHED__INIT;
+    listing_entry_t entry;
+    size_t at = 0;
+
+    late.inodes = inodes;
+    if (job->env->list->path_base)
+        add_listed (links->feed, conn, job->env->list->path_base, index, &late);
+    for (size_t i = 0; i < listing->n_entries; i++)
+        add_listed (links->feed, conn, listing->entries[i]->attr->inode, index, &late);
+    while (at < listing->rows.len && listing_entry_unpack (&listing->rows, &at, &entry))
+        add_listed (links->feed, conn, entry.attr.inode, index, &late);
+    send_touched (links, conn, &late);
+}
+
+/* The storage thread returns a Stat before it reports any later change. */
+static void add_stat (conn_t *conn, const job_t *job)
+{
+    const Dfs__StatReply *reply = job->answer.stat_reply;
+
+    for (size_t i = 0; i < job->env->stat->n_path_bases; i++)
+        feed_add_inode (conn, job->env->stat->path_bases[i]);
+    for (size_t i = 0; i < reply->n_results; i++)
+        if (reply->results[i]->attr)
+            feed_add_inode (conn, reply->results[i]->attr->inode);
+}
+
+void feed_add_reply (links_t *links, const job_t *job)
+{
+    conn_t *conn = link_by_route (job->link, &job->from.route);
+
+    if (!conn || !conn->filter || !conn->session)
+        return;
+    if (job->answer.body_case == DFS__ENVELOPE__BODY_STAT_REPLY && !job->env->stat->at)
+        add_stat (conn, job);
+    if (job->answer.body_case == DFS__ENVELOPE__BODY_LISTING && !job->env->list->at)
+        add_listing (links, conn, job);
+}
 
 void feed_destroy (feed_t **self_p)
 {
@@ -26,6 +161,8 @@ void feed_applied (links_t *links, const mail_applied_t *mail)
 
     if (!self->watched || (mail->n_touched == 0 && !mail->touched_all))
         return;
+    for (size_t i = 0; i < mail->n_touched; i++)
+        self->changed_at[map_hash (mail->touched[i].inode) % FEED_SLOTS] = mail->index;
     if (self->due == 0)
         self->due = links->now + FEED_INTERVAL;
     self->all |= mail->touched_all || n > FEED_ROWS;
@@ -52,23 +189,18 @@ static int by_inode (const void *a, const void *b)
 static void notify_client (links_t *links, conn_t *conn, uint64_t *inodes)
 {
     const feed_t *self = links->feed;
-    Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Touched touched = DFS__TOUCHED__INIT;
 
-    touched.index = links->log_index;
     touched.inodes = inodes;
-    touched.has_all = touched.all = self->all || conn->missed;
+    touched.all = filter_renew (conn->filter, links->now) || self->all;
     for (size_t i = 0; i < self->n && !touched.all; i++) {
         const touched_row_t *row = &self->rows[i];
         bool duplicate = touched.n_inodes && inodes[touched.n_inodes - 1] == row->inode;
-        if (!duplicate && row->session != conn->session->id)
+        if (!duplicate && row->session != conn->session->id &&
+            (!conn->filter || filter_has (conn->filter, row->inode)))
             inodes[touched.n_inodes++] = row->inode;
     }
-    if (!touched.all && touched.n_inodes == 0)
-        return;
-    message_set (&env, session, conn->session->id);
-    envelope_put (&env, &touched.base);
-    conn->missed = outbox_send (&links->front, conn, &env) < 0;
+    send_touched (links, conn, &touched);
 }
 
 void feed_flush (links_t *links)

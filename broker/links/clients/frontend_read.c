@@ -178,7 +178,7 @@ int frontend_watch (links_t *self, conn_t *conn, job_t *job)
 {
     Dfs__Touched begun = DFS__TOUCHED__INIT;
 
-    conn->watches = self->feed->watched = true;
+    feed_subscribe (self, conn, job->env->watch->seen);
     begun.index = self->log_index;
     return reply_with (self, job, &begun.base);
 }
@@ -356,6 +356,7 @@ void frontend_lookup_done (links_t *self, job_t *job)
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);
+        feed_add_reply (self, job);
         if (!throttle_reply (self, job))
             reply_send (self, job);
     }

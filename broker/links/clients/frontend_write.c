@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/registry.h"
@@ -149,6 +150,8 @@ int frontend_change (links_t *self, conn_t *conn, job_t *job)
             links_log_dropped (self, "front", &job->from, err.text);
         else
             rc = admit_op (&(admission_t){self, conn->session, job}, request->op, &err);
+        if (request->op->op_case == DFS__OP__OP_LOCK) /* the client may wait for it */
+            feed_add_inode (conn, request->op->lock->inode);
         if (rc == DFS_OK)
             pending_request (self, conn->session, job, request, done_below);
         else

@@ -31,6 +31,7 @@ void link_clear (link_t *link)
     while ((conn = map_next (link->by_number, &pos))) {
         outbox_clear (conn);
         dfs__mount_state__free_unpacked (conn->mount, NULL);
+        free (conn->filter);
         free (conn);
     }
     map_destroy (&link->by_route, NULL);
@@ -126,6 +127,7 @@ void link_remove_conn (link_t *link, conn_t **conn_p)
     map_remove (link->by_number, conn->number);
     outbox_clear (conn);
     dfs__mount_state__free_unpacked (conn->mount, NULL);
+    free (conn->filter);
     free (conn);
     *conn_p = NULL;
 }

@@ -39,6 +39,7 @@ typedef struct conn {
     session_t *session; /* set only for clients */
     bool watches;       /* subscribes to the change feed */
     bool missed;        /* the last feed message could not be sent */
+    struct feed_filter *filter; /* owned; NULL if the client gets the whole feed */
     /* The state of frontend_flush.c. */
     Dfs__MountState *mount; /* owned; the last report, if the client is a mount */
     uint32_t flush_number;  /* of this client's last Flush */

@@ -15,6 +15,7 @@
 
 typedef struct watch {
     op_t op;
+    bool seen;        /* see dfs_watch_seen */
     bool subscribing; /* the request is in flight, and is resent automatically */
     bool live;        /* the broker is sending events */
     /* The lock of the handle guards the remaining members, which hold the next event
@@ -65,6 +66,7 @@ static void subscribe (op_t *op)
 
     env.body_case = DFS__ENVELOPE__BODY_WATCH;
     env.watch = &body;
+    body.has_seen = body.seen = self->seen;
     self->subscribing = true;
     self->live = false;
     requests_send (op->dfs->requests, op, &env, 0, on_subscribed, self);
@@ -145,7 +147,8 @@ static int deliver_events (watch_t *self, call_t *call, dfs_changed_f *changed,
     return rc;
 }
 
-int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
+static int run_watch (dfs_t *dfs, bool seen, dfs_changed_f *changed, void *arg,
+                      dfs_error_t *err)
 {
     static const op_kind_t kind = {.begin = subscribe,
                                    .turn = watch_turn,
@@ -157,7 +160,7 @@ int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
 
     if (rc < 0)
         return rc;
-    watch_t self = {.op.patience_ns = FOREVER};
+    watch_t self = {.op.patience_ns = FOREVER, .seen = seen};
     uint64_t *inodes = malloc (INODES_MAX * sizeof *inodes);
     self.inodes = malloc (INODES_MAX * sizeof *inodes);
     assert (inodes && self.inodes);
@@ -169,4 +172,14 @@ int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
     free (inodes);
     call_end (&call);
     return rc;
+}
+
+int dfs_watch (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
+{
+    return run_watch (dfs, false, changed, arg, err);
+}
+
+int dfs_watch_seen (dfs_t *dfs, dfs_changed_f *changed, void *arg, dfs_error_t *err)
+{
+    return run_watch (dfs, true, changed, arg, err);
 }

@@ -40,6 +40,8 @@ static void write_text (const mount_t *mount, text_t *text)
                     (double)counters->written);
     metrics_single (file, &metric_dfs_mount_names_known_total,
                     (double)counters->name_cache_hits);
+    metrics_single (file, &metric_dfs_mount_changes_received_total,
+                    (double)counters->changed_inodes);
     metrics_process (file);
     fclose (file);
 }
