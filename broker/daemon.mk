@@ -65,6 +65,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/clients/frontend_admin.c \
 	broker/links/clients/frontend_brokers.c \
 	broker/links/clients/frontend_policy.c \
+	broker/links/clients/frontend_follower.c \
 	broker/links/clients/frontend_read.c \
 	broker/links/clients/verify_rows.c broker/links/clients/verify_rows.h \
 	broker/links/clients/frontend_reclaim.c \

@@ -395,6 +395,10 @@ const level_field_t level_fields[] = {
 
     /* An older broker sends the whole change feed. */
     {&dfs__watch__descriptor, "seen", LEVEL_FIRST},
+
+    /* A leader names only followers that serve reads. An older client ignores that. */
+    {&dfs__envelope__descriptor, "read_from", LEVEL_FIRST},
+    {&dfs__hello__descriptor, "follower_reads", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

@@ -208,6 +208,7 @@ typedef struct event_fetch {
     const event_piece_t *pieces;
     size_t n;
     bool stored; /* the client accepts stored forms, and thus data shards */
+    bool all_or_none; /* if any piece has no worker, refuse with DFS_ENOTLEADER */
     /* Only for a prefetch, which has no reply and reads only replicas. The step stores
      * the worker of each piece here, and leaves 0 if there is none. */
     uint32_t *senders;

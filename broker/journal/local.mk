@@ -25,6 +25,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/raft/raft_members.c \
 	broker/journal/raft/raft_points.c \
 	broker/journal/raft/raft_private.h \
+	broker/journal/raft/raft_follower_reads.c \
 	broker/journal/raft/raft_reads.c \
 	broker/journal/raft/raft_send.c \
 	broker/journal/raft/raft_start.c \

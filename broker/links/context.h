@@ -63,6 +63,7 @@ struct links {
     uint64_t log_time;    /* never decreases */
     uint64_t log_time_at; /* CLOCK_BOOTTIME when log_time was set */
     uint64_t log_index;   /* last applied entry */
+    bool directory_due;   /* the registry lacks changes of applied entries */
     bounds_t bounds;      /* current limits of the namespace */
     _Atomic uint32_t incarnation;
     uint32_t level; /* format level, from the last directory */
@@ -100,6 +101,8 @@ struct links {
     map_t *faults;       /* the state of conditions.c */
     map_t *node_reports; /* the state of node_reports.c */
 
+    /* The last distinct sessions with a lookup, newest first (frontend_follower.c). */
+    uint64_t readers[3];
     uint64_t flush_round; /* the latest round of frontend_flush.c, or 0 */
 
     uint64_t log_tokens; /* remaining log lines about dropped messages */

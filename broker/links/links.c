@@ -88,7 +88,7 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     self->network = network_new ();
     self->faults = map_new (0);
     self->node_reports = map_new (0);
-    self->reads = reads_new ();
+    self->reads = reads_new (frontend_serve_confirmed);
     self->throttle = throttle_new (frontend_serve_held);
     self->registry = registry_new ();
     self->worker_versions = map_new (0);

@@ -50,6 +50,7 @@ static void check_serving (links_t *self)
 static void applied (links_t *self, const mail_applied_t *mail)
 {
     self->log_index = mail->index;
+    self->directory_due = mail->directory_follows;
     links_advance_log_time (self, mail->time_ns);
     const bool keys_changed = self->bounds.keys.serial != mail->bounds.keys.serial;
     self->bounds = mail->bounds;
@@ -197,6 +198,8 @@ static void take_mail (links_t *self, mail_t *mail)
         maintenance_directory_received (self, (mail_directory_t *)mail);
         key_check_update (self);
         check_serving (self);
+        self->directory_due = false;
+        reads_applied (self);
         return;
     case MAIL_ROLE:
         set_role (self, ((mail_journal_t *)mail)->role, ((mail_journal_t *)mail)->index,

@@ -89,6 +89,7 @@ typedef struct mail_applied {
     touched_row_t *touched; /* inodes that the entries changed */
     size_t n_touched;
     bool touched_all;        /* there are more */
+    bool directory_follows;  /* the next mail has their changes of users and members */
     uint8_t hash[16];        /* of the namespace after INDEX */
     namespace_check_t check; /* the last that an entry brought; index 0: none did */
 } mail_applied_t;
@@ -133,6 +134,7 @@ typedef struct job {
     uint64_t expires;  /* clock_mono: from then on nobody wants the answer; 0: never */
     uint64_t index;    /* a listing must see this */
     bool stale;        /* whatever this broker has applied will do */
+    bool on_follower;  /* a linearizable read that a follower serves */
     bool old_client;   /* the client predates encryption */
     Dfs__Envelope answer;
     /* Verify: the chunks of the page asked for, and where the next one starts; 0: there

@@ -170,6 +170,7 @@ static void apply (storage_t *self, mail_entries_t *mail)
     /* Who is told that it is done can rely on it: a new key lets in by then. */
     if (changed & CHANGED_BY_CLIENTS)
         storage_push_directory (self, 0);
+    out->directory_follows = changed == CHANGED_BY_OTHERS;
     mailbox_push (self->config.out, out);
     if (changed == CHANGED_BY_OTHERS)
         storage_push_directory (self, 0);

@@ -116,6 +116,7 @@ libdfs_sources = \
 	client/lib/session/hello.c client/lib/session/hello.h \
 	client/lib/session/history_hold.c client/lib/session/history_hold.h \
 	client/lib/session/leader.c client/lib/session/leader.h \
+	client/lib/session/follower.c client/lib/session/follower.h \
 	client/lib/session/lookup_batch.c client/lib/session/lookup_batch.h \
 	client/lib/session/loop.c client/lib/session/loop.h \
 	client/lib/session/op.c client/lib/session/op.h \

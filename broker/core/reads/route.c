@@ -195,6 +195,12 @@ static void order (core_t *core, core_session_t *session, const event_fetch_t *f
             pieces[n++] = plan.pieces[k];
         }
     }
+    for (size_t i = 0; fetch->all_or_none && i < fetch->n; i++)
+        if (replies[i].worker == 0) {
+            actions_add (core->out, ACTION_FETCHING)->u.fetching = (action_fetching_t){
+                .session = fetch->session, .seq = fetch->seq, .code = DFS_ENOTLEADER};
+            return;
+        }
     route_order (core, session, pieces, to, n);
     action = actions_add (core->out, ACTION_FETCHING);
     action->u.fetching.session = fetch->session;

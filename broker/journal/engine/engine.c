@@ -50,6 +50,8 @@ static void take_packet (journal_t *self, note_t *note, uint64_t now)
     if (brokers_empty (self) && !(known && known->standby))
         return;
     self->founding = false;
+    if (wire_kind (note->bytes, note->len) == WIRE_READ)
+        self->active_at = now;
     int rc =
         brokers_may_speak (self, note->name, from)
             ? raft_driver_receive (self->driver, now, from, note->bytes, note->len,

@@ -46,15 +46,21 @@ void engine_listen (journal_t *self, uint64_t now)
     }
 }
 
-/* Returns true if the packet is a ping or a pong, and a datagram is enough for it. A
- * repeated ping uses the connection, and a pong takes the same path as its ping. */
+/* Returns true if the packet confirms reads, and a datagram is enough for it. A
+ * repeated request uses the connection, and so does a request to a leader that may be
+ * idle. A reply takes the same path as the packet that caused it. */
 static bool send_confirmation (journal_t *self, const char *name, const void *bytes,
                                size_t len)
 {
     const uint32_t kind = wire_kind (bytes, len);
-    const bool suitable = kind == WIRE_PING ? !raft_driver_reads_late (self->driver)
-                                            : kind == WIRE_PONG && self->answers;
+    bool suitable = kind == WIRE_PING || kind == WIRE_READ
+                        ? !raft_driver_reads_late (self->driver)
+                        : kind > WIRE_PING && self->answers;
 
+    if (kind == WIRE_READ) {
+        suitable &= self->clock < self->read_sent_at + IDLE_MS / 2;
+        self->read_sent_at = self->clock;
+    }
     return suitable && self->datagrams &&
            datagrams_accepts_pings (self->datagrams, name) &&
            datagrams_send (self->datagrams, name, PEERS_PACKET, bytes, len, HELLO_NS);

@@ -167,6 +167,7 @@ struct journal {
     uint64_t hello_at;
     uint64_t trim_at;
     datagrams_t *datagrams; /* NULL: all goes by connections */
+    uint64_t read_sent_at;  /* ms: of the last WIRE_READ */
     uint64_t active_at;     /* ms: when there was more to do than to say "I am here" */
     bool datagrams_due;     /* the last poll did not rule out waiting datagrams */
     uint64_t clock;         /* the latest time that the core knows */

@@ -66,6 +66,8 @@ static void report_role (raft_driver_t *self)
     if (role == self->role && self->role_term == self->r.current_term &&
         self->role_leader == id)
         return;
+    if (self->role != JOURNAL_LEADER)
+        driver_reads_drop (self);
     self->role = role;
     self->role_term = self->r.current_term;
     self->role_leader = id;
@@ -290,7 +292,7 @@ static void follow_log (raft_driver_t *self, const wire_packet_t *packet)
 static bool is_in_order (const raft_driver_t *self, uint64_t now, raft_peer_t *peer,
                          const wire_packet_t *packet)
 {
-    if (packet->kind == WIRE_PING || packet->kind == WIRE_PONG)
+    if (packet->kind >= WIRE_PING)
         return true;
     if (now > peer->accepted_at + self->config.election_ms)
         peer->in = (guard_peer_t){0};
@@ -338,6 +340,10 @@ int raft_driver_receive (raft_driver_t *self, uint64_t now, uint64_t from,
                               packet.ping.round);
     } else if (packet.kind == WIRE_PONG) {
         driver_reads_pong (self, now, peer, &packet.ping);
+    } else if (packet.kind == WIRE_READ) {
+        driver_reads_request (self, now, from, &packet.ping);
+    } else if (packet.kind == WIRE_READ_INDEX) {
+        driver_follower_reply (self, now, &packet.ping);
     } else if (m->type == RAFT_APPEND_ENTRIES) {
         follow_log (self, &packet);
         receive_entries (self, now, m);
@@ -371,6 +377,7 @@ void raft_driver_persisted (raft_driver_t *self, uint64_t now)
     struct raft_event event = {.time = now, .type = RAFT_PERSISTED_ENTRIES};
     event.persisted_entries.index = index;
     driver_step (self, &event, NULL);
+    driver_follower_commit (self, now);
 }
 
 int raft_driver_submit (raft_driver_t *self, uint64_t now,

@@ -64,6 +64,8 @@ typedef struct raft_read {
     uint64_t cookie;
     uint64_t index;
     uint64_t round; /* of pings that was sent after it came */
+    uint64_t from;  /* the follower that asked, with COOKIE as its round; or 0 */
+    uint64_t since; /* when it came */
 } raft_read_t;
 
 struct raft_driver {
@@ -108,6 +110,8 @@ struct raft_driver {
     uint64_t round_due;      /* when the last round must be repeated */
     bool round_repeated;     /* the last round repeats a late one */
     uint64_t full_round_due; /* when all voters are next pinged */
+    uint64_t asked;          /* as a follower: the round of the last WIRE_READ */
+    wire_ping_t read_index;  /* the last reply to one */
     raft_handed_t *handed; /* in order, those from first_handed on */
     size_t first_handed;
     size_t n_handed; /* end */
@@ -168,5 +172,21 @@ void driver_reads_pong (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
                         const wire_ping_t *pong);
 void driver_reads_tick (raft_driver_t *self, uint64_t now);
 void driver_reads_drop (raft_driver_t *self);
+void driver_reads_add (raft_driver_t *self, raft_read_t read);
+/* Records that a round was sent at NOW, and plans its repetition. */
+void driver_reads_sent (raft_driver_t *self, uint64_t now, bool repeated);
+/* Handles a follower's WIRE_READ. */
+void driver_reads_request (raft_driver_t *self, uint64_t now, uint64_t from,
+                           const wire_ping_t *request);
+void driver_send_read_index (raft_driver_t *self, uint64_t to, uint64_t round,
+                             uint64_t index);
+
+/* The reads of a follower (raft_follower_reads.c). driver_follower_read returns false
+ * if there is no leader to ask. */
+bool driver_follower_read (raft_driver_t *self, uint64_t now, uint64_t cookie);
+void driver_follower_reply (raft_driver_t *self, uint64_t now, const wire_ping_t *reply);
+void driver_follower_tick (raft_driver_t *self, uint64_t now);
+/* Commits up to the last read index, if the log is durable that far. */
+void driver_follower_commit (raft_driver_t *self, uint64_t now);
 
 #endif

@@ -10,6 +10,7 @@
 #include "broker/journal/raft/raft_private.h"
 
 #define FIRST_REPEAT_MS 10 /* later repeats wait for a heartbeat interval */
+#define QUEUED_MAX      4096 /* further requests of followers are ignored */
 
 static unsigned majority (const raft_driver_t *self)
 {
@@ -32,6 +33,12 @@ static unsigned followers (raft_driver_t *self, uint64_t round)
     return n;
 }
 
+void driver_reads_sent (raft_driver_t *self, uint64_t now, bool repeated)
+{
+    self->round_repeated = repeated;
+    self->round_due = now + (repeated ? self->config.heartbeat_ms : FIRST_REPEAT_MS);
+}
+
 /* A round normally goes only to the voters that completed the last majority. All voters
  * get a REPEATED round, and one round in each heartbeat interval, which finds the
  * fastest ones again. */
@@ -40,8 +47,7 @@ static void send_round (raft_driver_t *self, uint64_t now, bool repeated)
     bool to_all = repeated || now >= self->full_round_due;
 
     self->round++;
-    self->round_repeated = repeated;
-    self->round_due = now + (repeated ? self->config.heartbeat_ms : FIRST_REPEAT_MS);
+    driver_reads_sent (self, now, repeated);
     if (to_all)
         self->full_round_due = now + self->config.heartbeat_ms;
     for (unsigned i = 0; i < self->r.configuration.n; i++) {
@@ -68,35 +74,67 @@ static void answer (raft_driver_t *self)
         if (read->round > self->round || followers (self, read->round) < need ||
             self->r.commit_index < self->lead_index)
             break;
-        self->config.ops.read_point (read->cookie, DFS_OK, read->index,
-                                     self->config.ops.arg);
+        if (read->from)
+            driver_send_read_index (self, read->from, read->cookie, read->index);
+        else
+            self->config.ops.read_point (read->cookie, DFS_OK, read->index,
+                                         self->config.ops.arg);
     }
     self->n_reads -= k;
     if (k)
         memmove (self->reads, self->reads + k, self->n_reads * sizeof *self->reads);
 }
 
-void raft_driver_read (raft_driver_t *self, uint64_t now, uint64_t cookie)
+void driver_reads_add (raft_driver_t *self, raft_read_t read)
 {
-    if (self->failed.code || raft_state (&self->r) != RAFT_LEADER) {
-        self->config.ops.read_point (
-            cookie, self->failed.code ? self->failed.code : DFS_ENOTLEADER, 0,
-            self->config.ops.arg);
-        return;
-    }
     if (self->n_reads == self->reads_cap) {
         self->reads_cap = self->reads_cap ? 2 * self->reads_cap : 64;
         self->reads = reallocarray (self->reads, self->reads_cap, sizeof *self->reads);
         if (!self->reads)
             abort ();
     }
+    self->reads[self->n_reads++] = read;
+}
+
+static void confirm (raft_driver_t *self, uint64_t now, uint64_t from, uint64_t cookie)
+{
     uint64_t index = self->r.commit_index;
     index = index > self->lead_index ? index : self->lead_index;
     bool idle = self->n_reads == 0;
-    self->reads[self->n_reads++] = (raft_read_t){cookie, index, self->round + 1};
+    driver_reads_add (self, (raft_read_t){cookie, index, self->round + 1, from, now});
     if (idle)
         send_round (self, now, false);
     answer (self);
+}
+
+void raft_driver_read (raft_driver_t *self, uint64_t now, uint64_t cookie)
+{
+    if (!self->failed.code && raft_state (&self->r) == RAFT_LEADER)
+        confirm (self, now, 0, cookie);
+    else if (self->failed.code || !driver_follower_read (self, now, cookie))
+        self->config.ops.read_point (
+            cookie, self->failed.code ? self->failed.code : DFS_ENOTLEADER, 0,
+            self->config.ops.arg);
+}
+
+/* The follower sent its term after its reads had arrived, so the request is as good as
+ * a pong. With three voters, it completes the majority. */
+void driver_reads_request (raft_driver_t *self, uint64_t now, uint64_t from,
+                           const wire_ping_t *request)
+{
+    unsigned votes = 0;
+
+    if (raft_state (&self->r) != RAFT_LEADER || request->term != self->r.current_term)
+        return;
+    for (unsigned i = 0; i < self->r.configuration.n; i++) {
+        const struct raft_server *server = &self->r.configuration.servers[i];
+        votes += server->role == RAFT_VOTER &&
+                 (server->id == self->config.id || server->id == from);
+    }
+    if (votes >= majority (self) && self->r.commit_index >= self->lead_index)
+        driver_send_read_index (self, from, request->round, self->r.commit_index);
+    else if (self->n_reads < QUEUED_MAX)
+        confirm (self, now, from, request->round);
 }
 
 void driver_reads_pong (raft_driver_t *self, uint64_t now, raft_peer_t *peer,
@@ -120,6 +158,10 @@ void driver_reads_tick (raft_driver_t *self, uint64_t now)
 {
     if (!self->n_reads || self->failed.code)
         return;
+    if (raft_state (&self->r) != RAFT_LEADER) {
+        driver_follower_tick (self, now);
+        return;
+    }
     answer (self);
     if (self->n_reads && now >= self->round_due)
         send_round (self, now, true); /* a question or an answer was lost */
@@ -128,8 +170,9 @@ void driver_reads_tick (raft_driver_t *self, uint64_t now)
 void driver_reads_drop (raft_driver_t *self)
 {
     for (size_t i = 0; i < self->n_reads; i++)
-        self->config.ops.read_point (self->reads[i].cookie, DFS_ENOTLEADER, 0,
-                                     self->config.ops.arg);
+        if (!self->reads[i].from)
+            self->config.ops.read_point (self->reads[i].cookie, DFS_ENOTLEADER, 0,
+                                         self->config.ops.arg);
     self->n_reads = 0;
     for (size_t i = 0; i < self->n_peers; i++)
         self->peers[i].pong = 0;

@@ -288,6 +288,15 @@ void driver_resend (raft_driver_t *self, uint64_t now, uint64_t from,
 void driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind, uint64_t term,
                        uint64_t round)
 {
-    wire_packet_t packet = {.to = to, .kind = kind, .ping = {term, round}};
+    wire_packet_t packet = {.to = to, .kind = kind, .ping = {term, round, 0}};
+    send_packet (self, &packet);
+}
+
+void driver_send_read_index (raft_driver_t *self, uint64_t to, uint64_t round,
+                             uint64_t index)
+{
+    wire_packet_t packet = {.to = to,
+                            .kind = WIRE_READ_INDEX,
+                            .ping = {self->r.current_term, round, index}};
     send_packet (self, &packet);
 }

@@ -157,9 +157,11 @@ uint8_t *wire_encode (const wire_packet_t *packet, size_t *len)
         put_u64 (&c, m->timeout_now.last_log_term);
         break;
     default:
-        assert (packet->kind == WIRE_PING || packet->kind == WIRE_PONG);
+        assert (packet->kind >= WIRE_PING && packet->kind <= WIRE_READ_INDEX);
         put_u64 (&c, packet->ping.term);
         put_u64 (&c, packet->ping.round);
+        if (packet->kind == WIRE_READ_INDEX)
+            put_u64 (&c, packet->ping.index);
     }
     *len = size - c.left;
     return bytes;
@@ -267,8 +269,12 @@ static void take_body (wire_cursor_t *c, wire_packet_t *packet, void *batch)
         break;
     case WIRE_PING:
     case WIRE_PONG:
+    case WIRE_READ:
+    case WIRE_READ_INDEX:
         packet->ping.term = take_u64 (c);
         packet->ping.round = take_u64 (c);
+        if (packet->kind == WIRE_READ_INDEX)
+            packet->ping.index = take_u64 (c);
         c->bad |= packet->ping.term == 0;
         break;
     default:

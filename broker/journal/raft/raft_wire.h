@@ -17,10 +17,14 @@
 /* Beside the core's own messages: does a majority still follow me? */
 #define WIRE_PING 101
 #define WIRE_PONG 102
+/* A follower requests the index for a linearizable read, and the leader replies. */
+#define WIRE_READ       103
+#define WIRE_READ_INDEX 104
 
 typedef struct wire_ping {
     uint64_t term;
     uint64_t round;
+    uint64_t index; /* only of WIRE_READ_INDEX */
 } wire_ping_t;
 
 typedef struct wire_packet {

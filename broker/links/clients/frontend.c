@@ -7,6 +7,7 @@
 
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/login.h"
+#include "broker/links/clients/reads.h"
 #include "broker/links/conditions/node_services.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
@@ -97,13 +98,15 @@ const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
     return known && handlers[body].handler ? &handlers[body] : NULL;
 }
 
-/* Returns true if this broker may serve the request, either as the leader or as a stale
- * read. */
-static bool can_serve (const links_t *self, const session_t *session,
+/* Returns true if this broker may serve the request, either as the leader or as a read
+ * on a follower. */
+static bool can_serve (links_t *self, const session_t *session,
                        Dfs__Envelope__BodyCase body)
 {
     bool healthy = !self->unfit && !self->stalled;
 
+    if (session->on_follower)
+        return frontend_follower_accepts (self, session, body);
     return links_is_serving (self) ||
            (session->stale && handlers[body].stale &&
             (healthy || body == DFS__ENVELOPE__BODY_CLUSTER_STATUS));
@@ -144,6 +147,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
     if (job->env->has_time_left_ms)
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
+    job->on_follower = session->on_follower;
     job->old_client = session->level < FEATURE_CHANGE_OWNER;
     job->session = session->id;
     job->user = session->acts_for ? session->acts_for : session->user;
@@ -167,7 +171,23 @@ static int admit_request (links_t *self, conn_t *conn, job_t *job,
 
     if (rc < 0 || row->access == LINK_PUBLIC)
         return rc;
+    if (job->on_follower) {
+        reads_submit_linearizable (self, job);
+        return LINK_TAKEN;
+    }
+    frontend_follower_offer (self, conn->session, job);
     return throttle_request (self, conn, job) ? LINK_TAKEN : DFS_OK;
+}
+
+/* The entries that were applied meanwhile may have revoked or limited the user. */
+int frontend_serve_confirmed (links_t *self, conn_t *conn, job_t *job)
+{
+    const link_handler_entry_t *row = &handlers[job->env->body_case];
+    int rc = check_request (self, conn, job, row);
+
+    if (rc < 0)
+        return rc;
+    return throttle_request (self, conn, job) ? DFS_OK : row->handler (self, conn, job);
 }
 
 void frontend_receive (links_t *self)
@@ -211,6 +231,7 @@ static session_t *find_session (links_t *self, conn_t *conn, const Dfs__Hello *h
     session->user = user;
     session->acts_for = acts_for;
     session->stale = hello->stale;
+    session->on_follower = hello->follower_reads;
     session->level = hello->level;
     session->has_key = conn->has_key;
     memcpy (session->key, conn->key, sizeof session->key);
@@ -301,8 +322,10 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     const Dfs__User *user =
         node ? &no_user : registry_user (self->registry, hello->name);
     job->answer.broker_list = self->broker_list;
-    bool stale = hello->stale && self->registry->directory->seeded;
-    if (!links_is_serving (self) && !stale)
+    const bool seeded = self->registry->directory->seeded;
+    /* On the leader, a second connection would take the session from the first. */
+    if (hello->follower_reads ? !seeded || self->role == JOURNAL_LEADER
+                              : !links_is_serving (self) && !(hello->stale && seeded))
         return reply_not_leader (self, job);
     if (!user)
         return fail (&job->err, DFS_EAUTH, "no such user");

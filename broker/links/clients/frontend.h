@@ -22,6 +22,18 @@ link_handler_f frontend_hello, frontend_ping, frontend_query, frontend_lookup,
     frontend_master_key, frontend_mount_state, frontend_flush;
 /* Checks a request again that was held by a rate limit, and calls its handler. */
 link_handler_f frontend_serve_held;
+/* Does the same for a read on a follower, whose read index is now applied. */
+link_handler_f frontend_serve_confirmed;
+
+/* frontend_follower.c: Returns true if this broker may serve the request BODY of a
+ * SESSION with `on_follower`. */
+bool frontend_follower_accepts (links_t *self, const session_t *session,
+                                Dfs__Envelope__BodyCase body);
+/* Returns true if the leader may have a better reply than the one in JOB. */
+bool frontend_follower_lacks_key (const job_t *job);
+/* Names a follower in the reply of JOB, if SESSION competes with other readers. */
+void frontend_follower_offer (links_t *self, session_t *session, job_t *job);
+
 /* These functions continue a request when the storage thread returns a lookup, a
  * listing or the totals. */
 void frontend_lookup_done (links_t *self, job_t *job);

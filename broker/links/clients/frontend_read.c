@@ -32,10 +32,11 @@
 #define VERIFY_MAX  16 /* Verify requests of one session that wait for workers */
 
 /* Submits a read. The read is linearizable unless the client accepts stale data, or AT
- * is a point in time that is already applied and therefore cannot change. */
+ * is a point in time that is already applied and therefore cannot change. A read on a
+ * follower was confirmed before it reached its handler. */
 static void read_at (links_t *self, job_t *job, uint64_t at)
 {
-    if (job->stale || (at && at <= self->log_index))
+    if (job->stale || job->on_follower || (at && at <= self->log_index))
         reads_submit (self, job);
     else
         reads_submit_linearizable (self, job);
@@ -262,7 +263,8 @@ int frontend_fetch (links_t *self, conn_t *conn, job_t *job)
                                  .seq = job->env->seq,
                                  .pieces = pieces,
                                  .n = request->n_pieces,
-                                 .stored = request->stored}};
+                                 .stored = request->stored,
+                                 .all_or_none = job->on_follower}};
     links_step (self, &event);
     return DFS_OK;
 }
@@ -353,6 +355,8 @@ void frontend_lookup_done (links_t *self, job_t *job)
         start_verify (self, job);
     else if (job->answer.body_case == DFS__ENVELOPE__BODY_MASTER_KEY_REPLY)
         frontend_master_key_done (self, job);
+    else if (frontend_follower_lacks_key (job))
+        reply_error (self, job, reply_not_leader (self, job), job->err.text);
     else {
         if (job->answer.body_case == DFS__ENVELOPE__BODY_LOCATED)
             name_replicas (self, job);

@@ -25,11 +25,15 @@ struct reads {
     list_t batches;   /* waiting for a confirmation or for their index */
     list_t collected; /* jobs of this wakeup */
     uint64_t last_cookie;
+    link_handler_f *serve;
 };
 
-reads_t *reads_new (void)
+reads_t *reads_new (link_handler_f *serve)
 {
-    return memory_zalloc (sizeof (reads_t));
+    reads_t *self = memory_zalloc (sizeof *self);
+
+    self->serve = serve;
+    return self;
 }
 
 void reads_destroy (reads_t **self_p)
@@ -132,6 +136,22 @@ static void refuse_unconfirmed (links_t *links, job_t *job)
     reply_send (links, job);
 }
 
+static void finish_on_follower (links_t *links, job_t *job, int code)
+{
+    arena_reset (links->scratch);
+    code = code < 0 ? reply_not_leader (links, job)
+                    : links->reads->serve (
+                          links, link_by_route (job->link, &job->from.route), job);
+    if (code < 0)
+        reply_error (links, job, code, job->err.text);
+}
+
+/* Users and their keys are checked in the registry, so it must be current too. */
+static bool is_applied (const links_t *links, uint64_t index)
+{
+    return links->log_index >= index && !links->directory_due;
+}
+
 /* Frees BATCH. Its reads go to the storage thread if CODE is DFS_OK, and are refused
  * otherwise. */
 static void finish_batch (links_t *links, read_batch_t *batch, int code)
@@ -139,7 +159,9 @@ static void finish_batch (links_t *links, read_batch_t *batch, int code)
     LIST_EACH (job_t, job, &batch->jobs, node) {
         list_remove (&job->node);
         links->n_lookups--;
-        if (code == DFS_OK) {
+        if (job->on_follower)
+            finish_on_follower (links, job, code);
+        else if (code == DFS_OK) {
             if (job->env->body_case == DFS__ENVELOPE__BODY_LIST ||
                 job->env->body_case == DFS__ENVELOPE__BODY_HISTORY)
                 job->index = links->log_index;
@@ -164,7 +186,7 @@ void reads_confirmed (links_t *links, const mail_journal_t *mail)
             continue;
         batch->confirmed = true;
         batch->index = mail->index;
-        if (mail->code < 0 || links->log_index >= mail->index)
+        if (mail->code < 0 || is_applied (links, mail->index))
             finish_batch (links, batch, mail->code);
     }
 }
@@ -172,7 +194,7 @@ void reads_confirmed (links_t *links, const mail_journal_t *mail)
 void reads_applied (links_t *links)
 {
     LIST_EACH (read_batch_t, batch, &links->reads->batches, node)
-        if (batch->confirmed && links->log_index >= batch->index)
+        if (batch->confirmed && is_applied (links, batch->index))
             finish_batch (links, batch, DFS_OK);
 }
 

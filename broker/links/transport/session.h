@@ -36,9 +36,9 @@ typedef struct conn {
     int fd;
     bool has_key;
     uint8_t key[32];
-    session_t *session; /* set only for clients */
-    bool watches;       /* subscribes to the change feed */
-    bool missed;        /* the last feed message could not be sent */
+    session_t *session;         /* set only for clients */
+    bool watches;               /* subscribes to the change feed */
+    bool missed;                /* the last feed message could not be sent */
     struct feed_filter *filter; /* owned; NULL if the client gets the whole feed */
     /* The state of frontend_flush.c. */
     Dfs__MountState *mount; /* owned; the last report, if the client is a mount */
@@ -91,11 +91,14 @@ struct session {
     uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
     uint8_t login_key[32];            /* the machine key that requested the token */
     bool stale;                       /* the client accepts stale reads */
-    bool invited;    /* uses an invitation token, so it may only join */
-    bool node;       /* uses the key of a node, which allows only two requests */
-    bool decompresses; /* the client accepts whole chunks in their stored form */
-    uint32_t cipher; /* best frame cipher of the client; 0: none */
-    uint32_t level;  /* highest format level that the client's program supports */
+    bool on_follower; /* the second connection of a session, for linearizable reads */
+    unsigned contention; /* of its recent lookups (frontend_follower.c) */
+    uint64_t lookup_at;  /* monotonic time of the last one */
+    bool invited;        /* uses an invitation token, so it may only join */
+    bool node;           /* uses the key of a node, which allows only two requests */
+    bool decompresses;   /* the client accepts whole chunks in their stored form */
+    uint32_t cipher;     /* best frame cipher of the client; 0: none */
+    uint32_t level;      /* highest format level that the client's program supports */
     uint64_t hide_workers_until; /* see held_prepare_reply */
     bool has_key;
     uint8_t key[32];

@@ -92,6 +92,7 @@ struct dfs {
 
     /* the I/O thread's */
     conn_t *conn;
+    follower_t *follower;
     uint64_t session; /* last seen */
     uint64_t down_since; /* of CONN; 0 while it is up */
     requests_t *requests;

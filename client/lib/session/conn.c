@@ -204,7 +204,7 @@ static void redirect (conn_t *self, const Dfs__Status *status, uint64_t now)
 
 static int greet (conn_t *self)
 {
-    const hello_t who = {self->cluster, self->id, self->user, self->as, self->stale};
+    const hello_t who = {self->cluster, self->id, self->user, self->as, self->stale, 0};
     self->resumes =
         self->facts.session && !(self->fresh && self->fresh (self->fresh_arg));
     self->drained = false;

@@ -25,6 +25,7 @@ int hello_send (void *sock, const hello_t *hello, uint64_t resume)
         body.key.len = 32;
     }
     body.has_stale = body.stale = hello->stale;
+    body.has_follower_reads = body.follower_reads = hello->follower;
     body.as = (char *)(uintptr_t)hello->as;
     body.has_resume = resume != 0;
     body.resume = resume;

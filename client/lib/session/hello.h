@@ -15,6 +15,7 @@ typedef struct hello { /* all pointers are borrowed */
     const char *user;
     const char *as; /* the credential of dfs_open_as, or NULL */
     bool stale;     /* the client accepts stale reads */
+    bool follower;  /* the connection is the one of follower.h */
 } hello_t;
 
 /* Asks to resume the session RESUME, or to start a new session if RESUME is 0. Returns

@@ -45,6 +45,7 @@ static void on_connect (dfs_t *dfs)
     if (new_session)
         dfs->hooks->session_lost (dfs);
     dfs->session = facts->session;
+    follower_reset (dfs->follower);
     client_set_facts (dfs, facts);
     TAILQ_FOREACH (op, &dfs->loop->ops, link)
     if (op->kind->reconnected && !op->aborting)
@@ -128,6 +129,20 @@ static bool drain_control (dfs_t *dfs, uint64_t now)
     return true;
 }
 
+static void drain_follower (dfs_t *dfs, uint64_t now)
+{
+    for (int i = 0; i < MESSAGES_PER_TURN; i++) {
+        arena_reset (dfs->loop->arena);
+        const Dfs__Envelope *env = follower_recv (dfs->follower, dfs->loop->arena, now);
+        if (!env)
+            return;
+        if (env->status && env->status->code != 0)
+            requests_refused_by_follower (dfs->requests, env->seq, now);
+        else
+            dispatch (dfs, env, now);
+    }
+}
+
 static void watch_workers (dfs_t *dfs)
 {
     char why[200];
@@ -151,7 +166,7 @@ static void watch_workers (dfs_t *dfs)
 
 /* The sockets that need attention. Reading an empty socket costs a system call. */
 typedef struct ready_sockets {
-    bool broker, broker_monitor, frames, worker_monitors;
+    bool broker, broker_monitor, follower, frames, worker_monitors;
 } ready_sockets_t;
 
 static ready_sockets_t sleep_until (dfs_t *dfs, uint64_t deadline)
@@ -161,7 +176,10 @@ static ready_sockets_t sleep_until (dfs_t *dfs, uint64_t deadline)
     const int n_frames = dfs->hooks->wants_frames (dfs)
                              ? streams_poll_frames (dfs->streams, items + n_broker)
                              : 0;
-    int n = n_broker + n_frames, slices = -1;
+    const int follower = n_broker + n_frames;
+    const int n_follower =
+        follower_poll (dfs->follower, items + follower, clock_mono ());
+    int n = follower + n_follower, slices = -1;
 
     items[n++] =
         (zmq_pollitem_t){.fd = mailbox_fd (dfs->loop->mail), .events = ZMQ_POLLIN};
@@ -184,6 +202,7 @@ static ready_sockets_t sleep_until (dfs_t *dfs, uint64_t deadline)
         eventfd_read (slice_pool_fd (dfs->slices), &(eventfd_t){0});
     return (ready_sockets_t){.broker = n_broker && items[0].revents,
                              .broker_monitor = n_broker && items[1].revents,
+                             .follower = n_follower && items[follower].revents,
                              .frames = sock_any_ready (items + n_broker, n_frames),
                              .worker_monitors =
                                  sock_any_ready (items + monitors, n - monitors)};
@@ -233,6 +252,8 @@ static void step (dfs_t *dfs)
         refused ? CONN_FAILED : conn_tick (dfs->conn, ready.broker_monitor, now);
     if (event == CONN_DOWN)
         on_disconnect (dfs);
+    if (ready.follower)
+        drain_follower (dfs, now);
     ready.worker_monitors |= now >= dfs->loop->workers_due;
     if (ready.frames || ready.worker_monitors)
         dfs->hooks->receive_frames (dfs);
@@ -392,6 +413,7 @@ static void *io_thread_main (void *arg)
     /* Close the sockets in the thread that used them. */
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
+    follower_destroy (&dfs->follower);
     conn_destroy (&dfs->conn);
     return NULL;
 }
@@ -428,7 +450,8 @@ int loop_start (dfs_t *dfs, dfs_error_t *err)
     dfs->loop->cpus = cpus < 1 ? 1 : (size_t)cpus;
     dfs->conn = conn_new (dfs->loop->ctx, dfs->cluster, &dfs->id, dfs->user, dfs->as,
                           dfs->stale, *dfs->only_broker ? dfs->only_broker : NULL);
-    dfs->requests = requests_new (dfs->conn);
+    dfs->follower = follower_new (dfs->loop->ctx, dfs);
+    dfs->requests = requests_new (dfs->conn, dfs->follower);
     dfs->changes = changes_new (dfs->conn, dfs->requests);
     dfs->looks = lookup_batch_new ();
     conn_set_fresh (dfs->conn, session_is_idle, has_unconfirmed_changes, dfs);
@@ -455,6 +478,7 @@ void loop_stop (dfs_t *dfs)
     lookup_batch_destroy (&dfs->looks);
     streams_destroy (&dfs->streams);
     uplinks_destroy (&dfs->uplinks);
+    follower_destroy (&dfs->follower);
     conn_destroy (&dfs->conn);
     if (dfs->loop->ctx)
         zmq_ctx_term (dfs->loop->ctx);

@@ -18,6 +18,14 @@
 #define BUSY_MAX      (1 * SEC)
 #define KEEP_AFTER    (1 * SEC)
 
+/* Only the first attempt of a request can go to the follower. */
+enum request_way {
+    REQUEST_LEADER,
+    REQUEST_ANY,      /* it suits a follower, and is not sent yet */
+    REQUEST_FOLLOWER, /* it waits for the follower */
+    REQUEST_COMPARED, /* it suits a follower, and waits for the leader */
+};
+
 typedef struct request {
     struct request *next;
     uint64_t seq;
@@ -28,6 +36,7 @@ typedef struct request {
     uint64_t asked_at;
     uint64_t at;      /* version that it is about; 0: now */
     const char *kind; /* static */
+    enum request_way way;
     op_t *op;
     request_done_f *done;
     void *arg;
@@ -37,17 +46,20 @@ typedef struct request {
 
 struct requests {
     conn_t *conn;
+    follower_t *follower;
+    bool watched; /* the change feed covers only the lookups that the leader sees */
     uint64_t seq;
     request_t *head; /* oldest first */
     request_t **tail;
     history_hold_t hold; /* keeps the version that the handle reads */
 };
 
-requests_t *requests_new (conn_t *conn)
+requests_t *requests_new (conn_t *conn, follower_t *follower)
 {
     requests_t *self = calloc (1, sizeof *self);
     assert (self);
     self->conn = conn;
+    self->follower = follower;
     self->tail = &self->head;
     return self;
 }
@@ -160,8 +172,10 @@ static bool is_known (const requests_t *self, request_t *request)
 static void send_now (requests_t *self, request_t *request, uint64_t now)
 {
     uint64_t session = conn_facts (self->conn)->session;
+    const bool any = request->way == REQUEST_ANY;
     zmq_msg_t copy;
 
+    request->way = REQUEST_LEADER;
     if (!conn_up (self->conn)) {
         request->due = UINT64_MAX; /* requests_resend does it */
         return;
@@ -172,6 +186,12 @@ static void send_now (requests_t *self, request_t *request, uint64_t now)
     }
     if (request->session != session)
         repack (request, session);
+    if (any) {
+        request->due = follower_send (self->follower, &request->msg, now);
+        request->way = request->due ? REQUEST_FOLLOWER : REQUEST_COMPARED;
+        if (request->due)
+            return;
+    }
     zmq_msg_init (&copy);
     zmq_msg_copy (&copy, &request->msg);
     if (conn_send (self->conn, &copy) == 0)
@@ -215,6 +235,10 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
     env->time_left_ms = (uint32_t)(patience / MS);
     request->at = read_version_apply (env, atomic_load (&op->dfs->at));
     keep_moment (op->dfs, clock_mono ());
+    self->watched |= env->body_case == DFS__ENVELOPE__BODY_WATCH;
+    if (follower_suits (env) && !request->at &&
+        !(self->watched && env->body_case == DFS__ENVELOPE__BODY_STAT))
+        request->way = REQUEST_ANY;
     request->op = op;
     request->kind = envelope_kind (env);
     request->asked_at = clock_mono ();
@@ -261,6 +285,10 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
         return true;
     }
     request_t *request = unlink_at (self, at);
+    if (request->way == REQUEST_COMPARED && now > request->asked_at)
+        follower_compare (self->follower, now - request->asked_at);
+    if (env->read_from)
+        follower_offer (self->follower, env->read_from, now);
     trace_since (op_hops (request->op), request->kind, request->asked_at, 0);
     if (code < 0)
         fail (&err, code, "%.400s",
@@ -270,6 +298,13 @@ bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now)
     request->done (request->arg, code, env, &err);
     request_free (request);
     return true;
+}
+
+void requests_refused_by_follower (requests_t *self, uint64_t seq, uint64_t now)
+{
+    for (request_t *request = self->head; request; request = request->next)
+        if (request->seq == seq && request->way == REQUEST_FOLLOWER)
+            send_now (self, request, now);
 }
 
 void requests_resend (requests_t *self)
@@ -306,6 +341,8 @@ uint64_t requests_tick (requests_t *self, uint64_t now)
     while (answer_early (self))
         continue;
     for (request_t *request = self->head; request; request = request->next) {
+        if (request->due <= now && request->way == REQUEST_FOLLOWER)
+            follower_late (self->follower, now);
         if (request->due <= now)
             send_now (self, request, now);
         if (request->due < next)

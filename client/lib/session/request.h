@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "client/lib/session/conn.h"
+#include "client/lib/session/follower.h"
 #include "client/lib/session/op.h"
 
 typedef struct requests requests_t;
@@ -19,8 +20,8 @@ typedef struct requests requests_t;
 typedef void (request_done_f) (void *arg, int code, const Dfs__Envelope *reply,
                                const dfs_error_t *err);
 
-/* Borrows CONN. */
-requests_t *requests_new (conn_t *conn);
+/* Borrows CONN and FOLLOWER. */
+requests_t *requests_new (conn_t *conn, follower_t *follower);
 /* Drops what is open without calling anybody. */
 void requests_destroy (requests_t **self_p);
 
@@ -34,6 +35,8 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
 /* ENV was received: true when it answers a question (whose done () was called, or which
  * will be asked again). */
 bool requests_answer (requests_t *self, const Dfs__Envelope *env, uint64_t now);
+/* Repeats the request SEQ at the leader, if it waits for the follower. */
+void requests_refused_by_follower (requests_t *self, uint64_t seq, uint64_t now);
 /* Releases the hold on the version that the handle reads. */
 void requests_end_hold (requests_t *self);
 /* Connected again. */

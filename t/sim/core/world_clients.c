@@ -139,7 +139,7 @@ static void fetch (world_t *self, size_t c)
         client->done = true;
         return;
     }
-    event.u.fetch = (event_fetch_t){client->session, 1, pieces, n, false, NULL};
+    event.u.fetch = (event_fetch_t){client->session, 1, pieces, n, false, false, NULL};
     world_feed (self, &event);
     later (self, c, PATIENT);
 }

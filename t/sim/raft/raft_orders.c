@@ -357,6 +357,7 @@ static void do_read_point (uint64_t cookie, int code, uint64_t index, void *arg)
     if (code != DFS_OK)
         return;
     world.count->reads++;
+    world.count->follower_reads += raft_driver_role (b->driver) != JOURNAL_LEADER;
     if (index < world.floors[cookie & 0xffff])
         violated ("broker %" PRIu64 " reads at %" PRIu64 ", %" PRIu64
                   " was acknowledged before",

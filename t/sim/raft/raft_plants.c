@@ -108,6 +108,9 @@ void __wrap_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
 {
     if (planted (PLANT_NO_PINGS) && kind == WIRE_PING)
         driver_peer (self, to)->pong = round;
+    else if (planted (PLANT_OWN_INDEX) && kind == WIRE_READ)
+        driver_follower_reply (self, self->r.now,
+                               &(wire_ping_t){term, round, self->r.commit_index});
     else
         __real_driver_send_ping (self, to, kind, term, round);
 }

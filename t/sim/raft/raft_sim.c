@@ -64,6 +64,7 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
     if (!only && n >= 20) {
         assert_true (count.crashes && count.cuts && count.lost && count.doubled);
         assert_true (count.late && count.replaced && count.snapshots && count.reads);
+        assert_true (!config.follower_reads || count.follower_reads > 10 * n);
         assert_true (count.installs && count.elections > n && count.commits > 100 * n);
         assert_true (count.one_way && count.late_reads && count.skips && count.torn);
         if (config.disks)
@@ -148,6 +149,24 @@ static void test_churn (void **state)
     assert_true (stalls <= 2 + number ("DFS_SEEDS", 80) / 50);
 }
 
+/* With five voters, and with changing ones, the leader needs pings for a read index. */
+static void test_follower_reads (void **state)
+{
+    (void)state;
+    world_config_t config = {.brokers = 3,
+                             .voters = 3,
+                             .commits = 400,
+                             .disks = true,
+                             .clocks = true,
+                             .follower_reads = true};
+    assert_int_equal (play ("reads on two followers", config, 100), 0);
+    config.brokers = config.voters = 5;
+    assert_int_equal (play ("reads on four followers", config, 40), 0);
+    config = (world_config_t){
+        .brokers = 6, .voters = 4, .commits = 400, .churn = true, .follower_reads = true};
+    play ("reads with churn", config, 40); /* test_churn explains its stalls */
+}
+
 /* One broker grows to several while it is killed now and then. */
 static void test_growth (void **state)
 {
@@ -193,12 +212,14 @@ static void test_finds_planted (void **state)
                            "terms not compared",
                            "writes of replaced entries counted",
                            "a sole voter's term used twice",
-                           "reads without a majority"};
-    for (enum plant plant = PLANT_EARLY_ACK; plant <= PLANT_NO_PINGS; plant++) {
+                           "reads without a majority",
+                           "reads on a follower without the leader"};
+    for (enum plant plant = PLANT_EARLY_ACK; plant <= PLANT_OWN_INDEX; plant++) {
         world_config_t config = {.brokers = 3,
                                  .voters = 3,
                                  .commits = 400,
                                  .clocks = plant == PLANT_NO_PINGS,
+                                 .follower_reads = plant == PLANT_OWN_INDEX,
                                  .plant = plant};
         if (plant == PLANT_SAME_TERM)
             config = (world_config_t){.brokers = 4,
@@ -222,6 +243,7 @@ int main (void)
         cmocka_unit_test (test_rollback),
         cmocka_unit_test (test_churn),
         cmocka_unit_test (test_growth),
+        cmocka_unit_test (test_follower_reads),
         cmocka_unit_test (test_finds_a_lying_disk),
         cmocka_unit_test (test_finds_forgotten_votes),
         cmocka_unit_test (test_finds_planted),

@@ -214,16 +214,18 @@ static void client (void)
 {
     for (unsigned i = 1; i <= world.config->brokers; i++) {
         broker_t *b = &world.brokers[i];
-        if (!b->up || b->paused_until > world.now ||
-            raft_driver_role (b->driver) != JOURNAL_LEADER)
+        if (!b->up || b->paused_until > world.now)
             continue;
-        if (world.lost)
+        const bool leads = raft_driver_role (b->driver) == JOURNAL_LEADER;
+        if (leads && world.lost)
             exchange (b);
-        if (chance (300)) {
+        if ((leads || world.config->follower_reads) && chance (300)) {
             uint64_t cookie = ++world.n_reads;
             world.floors[cookie & 0xffff] = world.acked;
             raft_driver_read (b->driver, time_of (b), cookie);
         }
+        if (!leads)
+            continue;
         if (world.config->churn && world.faulty && chance (100))
             change (b);
         if (chance (300) || world.now < world.hold_until ||

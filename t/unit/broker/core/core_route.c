@@ -54,6 +54,26 @@ static void test_one_order_each (void **state)
     cluster_free (&c);
 }
 
+/* A follower that lacks a location leaves the whole Fetch to the leader. */
+static void test_all_or_none (void **state)
+{
+    cluster_core_t c;
+    event_piece_t pieces[] = {{.inode = 0, .length = 10}, {.inode = 1, .length = 10}};
+    event_t event = {
+        .type = EVENT_FETCH,
+        .u.fetch = {.session = 1, .pieces = pieces, .n = 2, .all_or_none = true}};
+
+    (void)state;
+    cluster_make (&c, NULL, 2, 2, 2, NULL);
+    cluster_know (&c, 0, 10, 0, 0, 2);
+    cluster_know (&c, 1, 10, 0, 0, 0);
+    cluster_step (&c, event);
+    assert_int_equal (cluster_want (&c, ACTION_FETCHING)->u.fetching.code,
+                      DFS_ENOTLEADER);
+    assert_int_equal (cluster_count (&c, ACTION_SEND_ORDER), 0);
+    cluster_free (&c);
+}
+
 static void test_least_work (void **state)
 {
     cluster_core_t c;
@@ -325,7 +345,7 @@ int main (void)
         cmocka_unit_test (test_stealing),       cmocka_unit_test (test_near),
         cmocka_unit_test (test_nobody),         cmocka_unit_test (test_not_known_yet),
         cmocka_unit_test (test_cancel),         cmocka_unit_test (test_verify),
-        cmocka_unit_test (test_verify_late),
+        cmocka_unit_test (test_verify_late),    cmocka_unit_test (test_all_or_none),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

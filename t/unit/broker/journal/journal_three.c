@@ -44,14 +44,15 @@ static void test_elect_and_commit (void **state)
         assert_true (tries++ < 100);
     } while (read_at (node) != DFS_OK);
     assert_in_range (node->read_index, 501, 2000);
-    /* One that does not lead refuses. */
+    /* One that does not lead refuses changes, and gets the point from the leader. */
     tries = 0;
     do {
         node = &trio.nodes[(trio_leader () + 1) % 3];
         assert_true (tries++ < 100);
     } while (journal_propose (node->journal, &(journal_proposal_t){"x", 1, 9}, 1,
                               &err) != DFS_ENOTLEADER ||
-             read_at (node) != DFS_ENOTLEADER);
+             read_at (node) != DFS_OK);
+    assert_in_range (node->read_index, 501, 2000);
     trio_destroy ();
 }
 

@@ -37,7 +37,7 @@ static void pong (uint64_t now, uint64_t from, uint64_t round)
                             .to = 1,
                             .seq = 1000,
                             .kind = WIRE_PONG,
-                            .ping = {driver.r.current_term, round}};
+                            .ping = {driver.r.current_term, round, 0}};
     size_t len;
     uint8_t *bytes = wire_encode (&packet, &len);
 

@@ -205,7 +205,7 @@ static void an_unconfirmed_read (void **state)
     links.replicated = true;
     links.role = JOURNAL_LEADER;
     links.journal = &silent;
-    links.reads = reads_new ();
+    links.reads = reads_new (NULL);
     ping (&env, 2);
     job_t *job = job_new ();
     job->link = &talk.link;
@@ -226,6 +226,53 @@ static void an_unconfirmed_read (void **state)
     assert_int_equal (got->seq, 2);
     assert_int_equal (got->status->code, DFS_ENOTLEADER);
     assert_null (got->status->leader);
+    reads_destroy (&links.reads);
+    queue_release (&silent.queues[0]);
+    talk_end (&talk);
+}
+
+static unsigned n_served;
+static int count_served (links_t *links, conn_t *conn, job_t *job)
+{
+    (void)links;
+    (void)conn;
+    (void)job;
+    n_served++;
+    return DFS_OK;
+}
+
+/* The entries before the read index may have revoked the user. */
+static void a_follower_waits_for_the_index_and_the_users (void **state)
+{
+    static journal_t silent;
+    static links_t links;
+    talk_t talk;
+
+    (void)state;
+    talk_begin (&talk);
+    silent.filling = &silent.queues[0];
+    links.replicated = true;
+    links.journal = &silent;
+    links.scratch = talk.arena;
+    links.reads = reads_new (count_served);
+    job_t *job = job_new ();
+    job->link = &talk.link;
+    job->from = talk.from;
+    job->on_follower = true;
+    reads_submit_linearizable (&links, job);
+    job_release (job);
+    reads_flush (&links);
+    links.log_index = 6;
+    reads_confirmed (&links,
+                     &(mail_journal_t){.cookie = silent.queues[0].reads[0], .index = 7});
+    assert_int_equal (n_served, 0);
+    links.log_index = 7;
+    links.directory_due = true;
+    reads_applied (&links);
+    assert_int_equal (n_served, 0);
+    links.directory_due = false;
+    reads_applied (&links);
+    assert_int_equal (n_served, 1);
     reads_destroy (&links.reads);
     queue_release (&silent.queues[0]);
     talk_end (&talk);
@@ -450,6 +497,7 @@ int main (void)
         cmocka_unit_test (who_is_who),
         cmocka_unit_test (slow_peer),
         cmocka_unit_test (an_unconfirmed_read),
+        cmocka_unit_test (a_follower_waits_for_the_index_and_the_users),
         cmocka_unit_test (a_lost_user),
         cmocka_unit_test (a_descriptor_has_one_connection),
         cmocka_unit_test (a_worker_is_back),
