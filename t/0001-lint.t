@@ -118,7 +118,7 @@ state
 internal proposals
 members changes
 hello liveness directory
-absence space
+absence space paths
 eligible policies credit
 sessions placement health
 chunks drops walk

@@ -11,6 +11,7 @@
 #include "broker/core/chunks/convert.h"
 #include "broker/core/chunks/repair.h"
 #include "broker/core/cluster/changes.h"
+#include "broker/core/cluster/paths.h"
 #include "broker/core/chunks/drops.h"
 #include "broker/core/chunks/gather_load.h"
 #include "broker/core/proposals.h"
@@ -66,7 +67,7 @@ static const struct {
     PART (uploads), PART (place),   PART (grants),   PART (care),     PART (copying),
     PART (damage),  PART (steal),   PART (verify),   PART (drops),    PART (reclaim),
     PART (unknown), PART (balance), PART (convert),  PART (gathers),  PART (entries),
-    PART (backlog), PART (stripe_audit),
+    PART (backlog), PART (stripe_audit), PART (paths),
 };
 
 static void begin_part (core_t *core, size_t i)

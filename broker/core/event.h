@@ -156,6 +156,7 @@ typedef struct event_yielded {
 typedef struct event_session {
     uint64_t id;
     uint8_t client_key[32];           /* zeros without security */
+    uint8_t address[16];              /* of the client, in the form of IPv6 */
     char location[CORE_LOCATION_MAX]; /* of the client; empty: not known */
 } event_session_t;
 

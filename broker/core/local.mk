@@ -12,6 +12,7 @@ core_sources = \
 	broker/core/cluster/domains.h broker/core/cluster/hello.c broker/core/cluster/liveness.c \
 	broker/core/cluster/members.c broker/core/cluster/members.h \
 	broker/core/cluster/members_location.c \
+	broker/core/cluster/paths.c broker/core/cluster/paths.h \
 	broker/core/cluster/members_private.h broker/core/cluster/placement.c \
 	broker/core/cluster/placement.h broker/core/cluster/policies.c \
 	broker/core/cluster/policies.h broker/core/cluster/sessions.c \
@@ -36,6 +37,7 @@ core_sources = \
 	broker/core/reads/route_stripe.c \
 	broker/core/reads/route.c broker/core/reads/route.h broker/core/reads/route_steal.c \
 	broker/core/uploads/commits.c broker/core/uploads/grants.c \
+	broker/core/uploads/grants_late.c broker/core/uploads/grants_private.h \
 	broker/core/uploads/place.c broker/core/uploads/uploads.c \
 	broker/core/uploads/uploads.h broker/core/uploads/wait_queue.c
 broker_libcore_a_SOURCES = $(core_sources)
@@ -75,7 +77,7 @@ core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_reclaim t/unit/broker/core/core_retry \
 	t/unit/broker/core/core_absence t/unit/broker/core/core_space \
 	t/unit/broker/core/core_counts t/unit/broker/core/core_listing \
-	t/unit/broker/core/core_damage \
+	t/unit/broker/core/core_damage t/unit/broker/core/core_paths \
 	t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
 core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h \
@@ -100,6 +102,8 @@ t_unit_broker_core_core_counts_SOURCES = t/unit/broker/core/core_counts.c $(core
 t_unit_broker_core_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_damage_SOURCES = t/unit/broker/core/core_damage.c $(core_help)
 t_unit_broker_core_core_damage_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_paths_SOURCES = t/unit/broker/core/core_paths.c $(core_help)
+t_unit_broker_core_core_paths_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)
 t_unit_broker_core_core_listing_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_sorting_SOURCES = t/unit/broker/core/core_sorting.c $(core_help)

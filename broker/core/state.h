@@ -88,6 +88,7 @@ struct core {
     struct changes *changes;
     map_t *policies;
     map_t *sessions;
+    struct paths *paths;
     map_t *chunks;
     map_t *uploads;
     struct core_place *place;

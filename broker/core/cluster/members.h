@@ -181,6 +181,7 @@ worker_t *const *members_eligible (const core_t *core, size_t *n);
  * LEVEL components. */
 size_t members_eligible_range (const core_t *core, const domain_path_t *path,
                                uint32_t level, size_t *n);
+bool members_on_several_hosts (const core_t *core);
 size_t members_in_state (const core_t *core, enum worker_state state);
 size_t members_uncertain (const core_t *core);
 /* Returns whether a worker is dead only by timeout, while its connection is still

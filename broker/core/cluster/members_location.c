@@ -105,13 +105,14 @@ static void place (core_t *core, worker_t *worker, const worker_t *model, bool b
 
 void members_derive_domains (core_t *core)
 {
-    const members_t *self = core->members;
+    members_t *self = core->members;
     domains_t domains = {0};
     map_t *groups = group_by_host (self, &domains);
     const bool several = map_count (groups) > 1;
     const host_group_t *group;
     bool by_host = false;
 
+    self->several_hosts = several;
     for (size_t at = 0; !by_host && (group = map_next (groups, &at));)
         by_host =
             lacks_domain (group, &domains) && shares_location (self, group->oldest);
@@ -125,6 +126,11 @@ void members_derive_domains (core_t *core)
     }
     domains_clear (&domains);
     map_destroy (&groups, free);
+}
+
+bool members_on_several_hosts (const core_t *core)
+{
+    return core->members->several_hosts;
 }
 
 void members_set_location (core_t *core, worker_t *worker)

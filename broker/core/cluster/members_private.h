@@ -13,6 +13,7 @@ typedef struct members {
     map_t *by_id;
     worker_t **all;
     size_t n_all;
+    bool several_hosts;
     size_t cap_all;
     worker_t *removed;   /* removed in this step, and freed at its end */
     worker_t **eligible; /* sorted by location (eligible.c) */

@@ -9,10 +9,11 @@
 #define SAMPLE   12 /* the size of the random sample otherwise */
 
 /* The best candidate so far. A candidate is the better, the fewer location components
- * it shares with the holders of a replica. A weighted random choice breaks ties. */
+ * it shares with the holders of a replica, and then the lower the penalty of the path
+ * to it is. A weighted random choice breaks ties. */
 typedef struct best {
     worker_t *worker;
-    uint32_t common;
+    uint32_t rank;
     uint64_t weight; /* the sum of the weights of the tied candidates */
 } best_t;
 
@@ -99,10 +100,15 @@ static void consider (core_t *core, const search_t *search, worker_t *worker,
 
     if (request->apart > 0 && common >= request->apart)
         return;
-    if (side->worker && common > side->common)
+    const hop_t hop = {request->client,
+                       search->n_chosen ? request->chosen[search->n_chosen - 1] : NULL,
+                       worker};
+    const uint32_t rank = common * PATHS_PENALTIES + paths_penalty (core, &hop);
+
+    if (side->worker && rank > side->rank)
         return;
-    if (!side->worker || common < side->common)
-        *side = (best_t){.common = common};
+    if (!side->worker || rank < side->rank)
+        *side = (best_t){.rank = rank};
     side->weight += w;
     if (!side->worker || rng_below (&core->rng, side->weight) < w)
         side->worker = worker;
@@ -193,7 +199,7 @@ static worker_t *choose_one (core_t *core, const search_t *search, bool avoid,
                 consider (core, search, workers[i], &best, &no_credit);
     }
     *exists = best.worker || no_credit.worker;
-    if (no_credit.worker && (!best.worker || no_credit.common < best.common)) {
+    if (no_credit.worker && (!best.worker || no_credit.rank < best.rank)) {
         request->starved = true;
         return NULL;
     }
@@ -225,6 +231,40 @@ void placement_choose (core_t *core, placement_t *request)
         search.near[search.n_near++] = worker;
         search.n_chosen++;
     }
+}
+
+static void swap_with_first (placement_t *request, size_t i)
+{
+    worker_t *first = request->chosen[0];
+
+    request->chosen[0] = request->chosen[i];
+    request->chosen[i] = first;
+}
+
+void placement_order_chain (const core_t *core, placement_t *request,
+                            const domain_path_t *client)
+{
+    uint32_t best_rank = UINT32_MAX;
+    size_t best = 0;
+
+    for (size_t i = 0; i < request->n_chosen; i++) {
+        swap_with_first (request, i);
+        const hop_t first = {request->client, NULL, request->chosen[0]};
+        const uint32_t penalty =
+            paths_chain_penalty (core, request->client, request->chosen,
+                                 request->n_chosen) +
+            paths_penalty (core, &first);
+        const uint32_t rank = (penalty + 1) * (DOMAIN_DEPTH + 1) -
+                              domains_common (client, &first.to->path);
+
+        swap_with_first (request, i);
+        if (rank < best_rank) {
+            best_rank = rank;
+            best = i;
+        }
+    }
+    if (best > 0)
+        swap_with_first (request, best);
 }
 
 worker_t *placement_choose_bucket (const core_t *core, uint64_t length)

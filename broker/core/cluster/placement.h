@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Chooses the workers for new replicas of a chunk. The choice prefers distinct failure
- * domains as long as there are any. Among equally distant workers it is random,
- * weighted by free space and load. The module keeps no state and runs on the storage
- * thread. */
+ * domains as long as there are any. Among equally distant workers it avoids slow paths,
+ * and is otherwise random, weighted by free space and load. The module keeps no state
+ * and runs on the storage thread. */
 #ifndef BROKER_CORE_CLUSTER_PLACEMENT_H
 #define BROKER_CORE_CLUSTER_PLACEMENT_H
 
 #include "broker/core/cluster/credit.h"
+#include "broker/core/cluster/paths.h"
 
 typedef struct placement {
     /* The caller sets these members. */
     uint64_t length;
     uint64_t credit;
     enum credit_class class;
+    uint64_t client; /* the host that sends to the first target; 0: not a client */
     bool background; /* no target may exceed the fill limit */
     /* The workers that have or will get a replica. They are excluded, and the chosen
      * workers should be far from them. */
@@ -35,6 +37,10 @@ typedef struct placement {
 } placement_t;
 
 void placement_choose (core_t *core, placement_t *request);
+/* Changes the first of the chosen targets if that avoids a slow path, or if another
+ * target is nearer to the CLIENT, so that the chunk travels the long distance once. */
+void placement_order_chain (const core_t *core, placement_t *request,
+                            const domain_path_t *client);
 
 /* --- shards (placement_shards.c) --- */
 

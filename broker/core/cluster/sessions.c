@@ -4,10 +4,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "broker/core/cluster/credit.h"
 
 #define SESSIONS_MAX 65536U
+
+/* Before its first chunk is durable, a session is assumed to be as slow as this. */
+static const latency_sample_t first_sample = {.latency = 150 * MS, .load = 256 * KIB};
 
 static void free_session (void *entry)
 {
@@ -40,7 +44,40 @@ void sessions_open (core_t *core, const event_t *event)
         session->timeout_factor = 1;
         map_put (core->sessions, opened->id, session);
     }
+    session->host =
+        map_hash_bytes (opened->address, sizeof opened->address) | UINT64_C (1) << 32;
     memcpy (session->client_key, opened->client_key, sizeof session->client_key);
     if (opened->location[0])
         session->path = domains_path (opened->location);
+}
+
+void sessions_add_sample (core_session_t *session, latency_sample_t sample)
+{
+    session->samples[session->n_samples++ % SESSION_SAMPLES] = sample;
+}
+
+/* A higher load may take proportionally longer, but a lower one need not be faster. */
+static uint64_t scale (const latency_sample_t *sample, uint64_t load)
+{
+    const double factor = load > sample->load ? (double)load / (double)sample->load : 1;
+
+    return (uint64_t)MIN ((double)sample->latency * factor, 3600.0 * SEC);
+}
+
+uint64_t sessions_usual_latency (const core_session_t *session, uint64_t load)
+{
+    const size_t n = MIN (session->n_samples, SESSION_SAMPLES);
+    uint64_t sorted[SESSION_SAMPLES];
+
+    if (n == 0)
+        return scale (&first_sample, load);
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t latency = scale (&session->samples[i], load);
+        size_t at = i;
+
+        for (; at > 0 && sorted[at - 1] > latency; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = latency;
+    }
+    return sorted[n / 2];
 }

@@ -19,8 +19,17 @@ typedef struct core_uploader {
     list_t ring;    /* node in the ring of users with waiting pins */
 } core_uploader_t;
 
+#define SESSION_SAMPLES 8
+
+/* The time from a grant until its chunk was durable. */
+typedef struct latency_sample {
+    uint64_t latency;
+    uint64_t load; /* of the session's grants at that time */
+} latency_sample_t;
+
 typedef struct core_session {
     uint64_t id;
+    uint64_t host; /* a hash of the client's address, which no worker ID equals */
     uint8_t client_key[32];
     domain_path_t path;
     /* The state of its uploads (place.c, grants.c). */
@@ -30,12 +39,14 @@ typedef struct core_session {
     list_t ring;       /* node in its uploader's list of waiting sessions */
     size_t n_waiting;
     size_t n_grants;
-    uint64_t outstanding;    /* bytes of credit in use */
-    uint32_t timeout_factor; /* multiplies the timeouts of its grants; 1 to 64 */
-    uint64_t load;           /* of its grants (credit_load) */
-    uint32_t user, weight;   /* as in its last Place request */
-    uint64_t notice_at;      /* it gets no empty Placed before this time */
+    uint64_t outstanding;      /* bytes of credit in use */
+    uint32_t timeout_factor;   /* multiplies the timeouts of its grants; 1 to 64 */
+    uint64_t load;             /* of its grants (credit_load) */
+    uint32_t user, weight;     /* as in its last Place request */
+    uint64_t notice_at;        /* it gets no empty Placed before this time */
     core_uploader_t *uploader; /* set while it is counted in core->uploading */
+    latency_sample_t samples[SESSION_SAMPLES]; /* a ring of the latest ones */
+    size_t n_samples;                          /* how many were ever added */
     /* The results for its chunks, to be sent at the end of this step (grants.c). */
     core_durable_t *durables;
     size_t n_durables;
@@ -52,5 +63,9 @@ core_event_f sessions_open;
 /* Returns session ID, or NULL. The pointer is borrowed and valid until the session
  * ends. */
 core_session_t *sessions_find (const core_t *core, uint64_t id);
+void sessions_add_sample (core_session_t *session, latency_sample_t sample);
+/* Returns the time that a chunk of SESSION usually takes to become durable, while the
+ * session's grants have LOAD. */
+uint64_t sessions_usual_latency (const core_session_t *session, uint64_t load);
 
 #endif

@@ -2,7 +2,7 @@
 /* Tracks each grant until its targets have stored the chunk, refused it or timed out. A
  * grant holds credit on each target whose result is still open. This file runs on the
  * storage thread. */
-#include "broker/core/uploads/uploads.h"
+#include "broker/core/uploads/grants_private.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -14,29 +14,6 @@
 #define GRANT_RATE         MIB       /* the slowest expected sender, in bytes/s */
 #define TIMEOUT_FACTOR_MAX 64
 #define EXPIRY_SLACK       (30 * SEC)
-
-enum slot_state { SLOT_WAITING, SLOT_STORED, SLOT_LOST };
-
-/* One target of a grant. The slot holds credit while it is in SLOT_WAITING. */
-typedef struct grant_slot {
-    list_t in_worker; /* linked for the lifetime of the grant */
-    struct active_grant *grant;
-    uint32_t worker;
-    enum slot_state state;
-} grant_slot_t;
-
-typedef struct active_grant {
-    uint64_t id;
-    pin_t *pin;
-    uint64_t credit;
-    uint64_t load;
-    uint64_t deadline;
-    uint64_t timeout;        /* progress sets the deadline this far ahead */
-    uint32_t timeout_factor; /* the session's factor when the grant was issued */
-    uint64_t consumed;
-    uint32_t n;
-    grant_slot_t slots[];
-} active_grant_t;
 
 const core_part_t grants_part = {.drop = free};
 
@@ -57,6 +34,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     active->timeout_factor = session->timeout_factor;
     active->timeout =
         (GRANT_WAIT + pin->length * SEC / GRANT_RATE) * session->timeout_factor;
+    active->issued_at = core->now;
     active->deadline = core->now + active->timeout;
     active->n = (uint32_t)chosen->n_chosen;
     memcpy (grant->client_key, session->client_key, sizeof grant->client_key);
@@ -89,7 +67,8 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     session->load += active->load;
     session->uploader->load += active->load;
     map_put (core->grants, active->id, active);
-    core_timer (core, active->deadline, TIMER_GRANT, active->id);
+    active->session_load = session->load;
+    core_timer (core, grants_next_check (core, active), TIMER_GRANT, active->id);
 }
 
 /* Moves a waiting SLOT to STATE and releases its credit. */
@@ -100,6 +79,7 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
     if (slot->state != SLOT_WAITING)
         return;
     slot->state = state;
+    slot->settled_at = core->now;
     if (worker)
         credit_release (worker, slot->grant->credit);
     core_ring (core, TIMER_PLACE);
@@ -173,6 +153,8 @@ static void durable (core_t *core, pin_t *pin, uint32_t copies)
     core_session_t *session = sessions_find (core, pin->upload->session);
 
     notify_client (core, pin, copies, DFS_OK);
+    if (session && pin->grant)
+        grants_learn (core, pin->grant, session);
     if (session && session->timeout_factor > 1)
         session->timeout_factor /= 2;
     pin->promise = copies;
@@ -215,12 +197,14 @@ void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found)
         grants_fail (core, pin, DFS_EINVAL);
         return;
     }
+    const bool waits = pin->state == PIN_SENT && waiting (core, pin->grant, found) > 0;
+
     live = health_replicas (core, found, FOR_HAVE, NULL);
     if (live >= pin->promise && live > 0) {
         durable (core, pin, live);
         return;
     }
-    if (pin->state == PIN_SENT && waiting (core, pin->grant, found) > 0)
+    if (waits)
         return;
     if (live == 0) {
         grants_fail (core, pin, DFS_EAGAIN);
@@ -271,25 +255,36 @@ void grants_check_worker (core_t *core, worker_t *worker, bool lost)
     }
 }
 
+/* Grants that are late together, such as all those of one worker, double the factor
+ * only once. */
+static void wait_longer (core_session_t *session, const active_grant_t *active)
+{
+    if (session->timeout_factor < TIMEOUT_FACTOR_MAX &&
+        active->timeout_factor >= session->timeout_factor)
+        session->timeout_factor *= 2;
+}
+
 void grants_timer (core_t *core, uint64_t id)
 {
     active_grant_t *active = map_get (core->grants, id);
-    core_session_t *session;
 
     if (!active || PLANTED (BUG_GRANT_EVER))
         return;
-    if (core->now < active->deadline) {
-        core_timer (core, active->deadline, TIMER_GRANT, id);
-        return;
+    core_session_t *session = sessions_find (core, active->pin->upload->session);
+
+    if (core->now >= active->deadline) {
+        if (session) {
+            grants_blame (core, active, session);
+            wait_longer (session, active);
+        }
+        lose (core, active, 0);
+        recheck (core, active->pin);
+    } else if (session && grants_should_move (core, active, session)) {
+        wait_longer (session, active);
+        grants_fail (core, active->pin, DFS_ETIMEOUT);
+    } else {
+        core_timer (core, grants_next_check (core, active), TIMER_GRANT, id);
     }
-    session = sessions_find (core, active->pin->upload->session);
-    /* Grants that expire together, such as all those of one worker, double the factor
-     * only once. */
-    if (session && session->timeout_factor < TIMEOUT_FACTOR_MAX &&
-        active->timeout_factor >= session->timeout_factor)
-        session->timeout_factor *= 2;
-    lose (core, active, 0);
-    recheck (core, active->pin);
 }
 
 void grants_progress (core_t *core, const event_t *event)

@@ -178,24 +178,6 @@ static void have (core_t *core, pin_t *pin, uint32_t copies, uint32_t promise)
     uploads_pin_durable (core, pin);
 }
 
-/* Puts the target that is nearest to the client first, so that the chunk travels the
- * long distance only once. */
-static void order_targets (const core_session_t *session, placement_t *placement)
-{
-    size_t best = 0;
-
-    for (size_t i = 1; i < placement->n_chosen; i++)
-        if (domains_common (&session->path, &placement->chosen[i]->path) >
-            domains_common (&session->path, &placement->chosen[best]->path))
-            best = i;
-    if (best > 0) {
-        worker_t *first = placement->chosen[best];
-
-        placement->chosen[best] = placement->chosen[0];
-        placement->chosen[0] = first;
-    }
-}
-
 /* Makes the existing holders targets of a client that must prove possession. Holders
  * hash the incoming data like any other target, and the grant has the usual number of
  * targets. */
@@ -291,6 +273,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
         .length = pin->length,
         .credit = credit_share (core, pin->length, active),
         .class = credit_class_of (pin->length),
+        .client = session->host,
         .taken = taken,
         .avoid = pin->avoid,
         .n_avoid = pin->n_avoid,
@@ -379,7 +362,7 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
             return true;
         }
     }
-    order_targets (session, &placement);
+    placement_order_chain (core, &placement, &session->path);
     pin->promise = total;
     grants_issue (core, pin, session, &placement, reply (core, pin));
     return true;
@@ -427,6 +410,7 @@ static pin_t *start_item (core_t *core, place_request_t *request, upload_t *uplo
     bool proved_before = pin->proved && pin->state == PIN_DURABLE;
     /* A repeated request replaces the pin's earlier request and grant. */
     place_forget (core, pin);
+    grants_avoided (core, pin, item->avoid, item->n_avoid);
     grants_end (core, pin);
     list_remove (&pin->queue);
     pin->length = item->length;

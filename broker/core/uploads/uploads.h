@@ -121,6 +121,8 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
                    const placement_t *chosen, core_placed_t *reply);
 /* Ends the grant of PIN, if it has one, and releases the credit. */
 void grants_end (core_t *core, pin_t *pin);
+/* Tells the grant of PIN, if it has one, that its client could not reach N WORKERS. */
+void grants_avoided (core_t *core, const pin_t *pin, const uint32_t *workers, size_t n);
 /* Advances PIN according to the replicas in FOUND. This may free the pin. */
 void grants_check (core_t *core, pin_t *pin, const core_chunk_t *found);
 /* Sends CODE to the client, which must place the chunk again, and frees PIN. */

@@ -280,16 +280,14 @@ static void send_welcome (links_t *self, session_t *session, job_t *job)
 }
 
 /* Sets LOCATION to the common location of the workers that have the same address as the
- * client at FD. LOCATION is unchanged if there are no such workers. */
-static void find_location (links_t *self, int fd, char location[CORE_LOCATION_MAX])
+ * CLIENT. LOCATION is unchanged if there are no such workers. */
+static void find_location (links_t *self, const uint8_t client[16],
+                           char location[CORE_LOCATION_MAX])
 {
-    uint8_t client[16];
     const conn_t *conn;
     size_t pos = 0;
     bool found = false;
 
-    if (!locality_peer_address (fd, client))
-        return;
     while ((conn = locality_next_worker (self->workers, client, &pos))) {
         const Dfs__Member *m = registry_worker_by_id (self->registry, conn->worker);
 
@@ -367,7 +365,8 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (target && !target->owner)
         token_parse (hello->as, &session->login_id, &session->login_expires);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
-    find_location (self, conn->fd, event.u.session.location);
+    if (locality_peer_address (conn->fd, event.u.session.address))
+        find_location (self, event.u.session.address, event.u.session.location);
     memcpy (event.u.session.client_key, session->key, sizeof session->key);
     links_step (self, &event);
     send_welcome (self, session, job);

@@ -216,6 +216,11 @@ static void durable (put_t *put, const Dfs__DurableItem *item)
             uint32_t late = code == DFS_EAGAIN ? chunk->targets[0] : 0;
             put_chunk_again (chunk, late, late == 0 && chunk->attempts > 0, code,
                              item->text ? item->text : dfs_error_text (code));
+        } else if (chunk->state == CHUNK_REREAD || chunk->state == CHUNK_ENCODE) {
+            chunk->grant_len = 0; /* it is placed again when its job has ended */
+        } else if (chunk->state == CHUNK_MEMORY && chunk->grant_len > 0) {
+            put_chunk_rewind (chunk);
+            put_chunk_move (chunk, CHUNK_PLACE);
         }
         return;
     }

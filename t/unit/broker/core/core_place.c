@@ -609,7 +609,7 @@ static void test_late (void **state)
     event_t event = {.type = EVENT_PROGRESS};
 
     (void)state;
-    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    cluster_make (&c, NULL, 1, 1, 1, NULL); /* the chunk has no other route */
     cluster_put (&c, 1, 1000);
     cluster_pass (&c, 4 * SEC, ALL);
     assert_null (cluster_action (&c, ACTION_DURABLE, 0));
@@ -632,7 +632,7 @@ static void test_late_together (void **state)
     cluster_core_t c;
 
     (void)state;
-    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    cluster_make (&c, NULL, 1, 1, 1, NULL); /* the chunks have no other route */
     for (uint64_t i = 1; i <= 6; i++)
         cluster_put (&c, i, 1000);
     cluster_pass (&c, 6 * SEC, ALL);
