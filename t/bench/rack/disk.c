@@ -40,7 +40,7 @@ static double now (void)
 {
     struct timespec t;
     clock_gettime (CLOCK_MONOTONIC, &t);
-    return t.tv_sec + t.tv_nsec / 1e9;
+    return (double)t.tv_sec + (double)t.tv_nsec / 1e9;
 }
 
 /* Queues work for the head, and waits until at most `backlog` seconds of work remain.
@@ -50,12 +50,12 @@ static void occupy (double seconds, double backlog)
     double t = now ();
     busy_until = (busy_until > t ? busy_until : t) + seconds;
     if (timed && busy_until - backlog > t)
-        usleep ((busy_until - backlog - t) * 1e6);
+        usleep ((useconds_t)((busy_until - backlog - t) * 1e6));
 }
 
 static double seek_time (off_t from, off_t to, double full)
 {
-    double passing = (to - from) / BYTES_PER_S;
+    double passing = (double)(to - from) / BYTES_PER_S;
     return to >= from && passing < full ? passing : full;
 }
 
@@ -66,10 +66,10 @@ static int disk_read (const char *path, char *buf, size_t n, off_t offset,
         return -EIO;
     memcpy (buf, platter + offset, n);
     /* The disk reads ahead, which hides the gap between two sequential requests. */
-    occupy (seek_time (head, offset, READ_SEEK_S) + n / BYTES_PER_S,
+    occupy (seek_time (head, offset, READ_SEEK_S) + (double)n / BYTES_PER_S,
             offset == head ? 0.002 : 0);
-    head = offset + n;
-    return n;
+    head = offset + (off_t)n;
+    return (int)n;
 }
 
 static int disk_write (const char *path, const char *buf, size_t n, off_t offset,
@@ -91,9 +91,9 @@ static int disk_write (const char *path, const char *buf, size_t n, off_t offset
     for (int i = 0; i < STREAMS; i++)
         if (seek_time (stream_end[i], offset, WRITE_SEEK_S) < seek)
             seek = seek_time (stream_end[stream = i], offset, WRITE_SEEK_S);
-    head = stream_end[stream >= 0 ? stream : oldest++ % STREAMS] = offset + n;
-    occupy (seek + n / BYTES_PER_S, CACHE_S);
-    return n;
+    head = stream_end[stream >= 0 ? stream : oldest++ % STREAMS] = offset + (off_t)n;
+    occupy (seek + (double)n / BYTES_PER_S, CACHE_S);
+    return (int)n;
 }
 
 static int disk_flush (const char *path, int data_only, struct fuse_file_info *fi)
@@ -137,12 +137,12 @@ int main (int argc, char **argv)
         return 2;
     timed = !strcmp (argv[1], "hdd");
     size = (off_t)atoi (argv[2]) << 30;
-    platter = mmap (NULL, size, PROT_READ | PROT_WRITE,
+    platter = mmap (NULL, (size_t)size, PROT_READ | PROT_WRITE,
                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (platter == MAP_FAILED)
         return 1;
-    madvise (platter, size, MADV_HUGEPAGE);
-    srandom (getpid ());
+    madvise (platter, (size_t)size, MADV_HUGEPAGE);
+    srandom ((unsigned)getpid ());
     static const struct fuse_operations operations = {.getattr = disk_stat,
                                                       .open = disk_open,
                                                       .read = disk_read,
