@@ -79,11 +79,13 @@ test_expect_success 'explained, by path and by chunk' '
 
 test_expect_success 'a namespace of before holds it; an operator lets it go on' '
     dfs-cluster stop "$PWD/c" && cp -r c/data/b1 b1.before && dfs-cluster start "$PWD/c" &&
+    dfs-client mkdir $(seq -f /lost%g 50) &&
     random_file later 32000000 later && dfs-client put later /later && dfs-cluster stop "$PWD/c" &&
     rm -rf c/data/b1 && cp -r b1.before c/data/b1 && dfs-cluster start "$PWD/c" &&
     wait_until 60 reclaim_is held true && dfs-client admin reclaim status >r.txt && grep -q "^reclaim is paused:" r.txt &&
     dfs-client status >s.txt && grep -q "RECLAIM_PAUSED .*: reclaim is paused" s.txt && dfs-client get /keep - | cmp - keep &&
-    dfs-client admin reclaim resume && wait_until 10 reclaim_is held false && wait_until 90 copies_below 40 &&
+    dfs-client admin reclaim resume && wait_until 10 reclaim_is held false &&
+    dfs-client mkdir $(seq -f /new%g 50) && wait_until 90 copies_below 40 &&
     dfs-client get /keep - | cmp - keep
 '
 

@@ -36,7 +36,7 @@ void reclaim_status (const core_t *core, core_status_t *out);
 extern const core_part_t unknown_part;
 void reclaim_unknown_begin (core_t *core);
 /* Continues the scan if it is due, and returns the time at which it is due next. An
- * operator has accepted the replicas that were born up to the log index ACCEPTED. */
-uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted);
+ * operator has accepted the replicas that existed at the log index RESUMED. */
+uint64_t reclaim_unknown_step (core_t *core, uint64_t resumed);
 
 #endif

@@ -7,6 +7,7 @@
 #include "broker/core/chunks/reclaim.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "broker/core/proposals.h"
 #include "broker/core/chunks/walk.h"
@@ -36,6 +37,11 @@ typedef struct unknown {
     uint64_t new_at;
     uint64_t next; /* the time of the next page or pass */
     uint64_t accepted;
+    /* A resume also accepts the future births that caused the pause, which its own log
+     * index does not cover. */
+    uint64_t future_birth; /* the latest one that a pass has seen */
+    uint64_t paused_for;   /* FUTURE_BIRTH at the last pause */
+    uint64_t resumed;      /* the log index of the last resume */
     enum unknown_phase phase;
     uint64_t born_before; /* OLD_INDEX at the start of the pass */
     chunk_walk_t walk;
@@ -118,7 +124,10 @@ static void count_copy (core_t *core, const core_chunk_t *chunk, uint32_t worker
     unknown_count_t *count = count_of (self, worker);
     const worker_t *holder = members_find (core, worker);
 
-    count->future += is_future (core, birth);
+    if (is_future (core, birth)) {
+        count->future++;
+        self->future_birth = MAX (self->future_birth, birth);
+    }
     /* The table may lack the last deletions of a worker that died before this term. */
     if (holder && !holder->synced_in_term)
         return;
@@ -177,6 +186,7 @@ static bool hold_if_suspicious (core_t *core)
                          count->unexplained, count->all, name);
         else
             continue;
+        core->unknown->paused_for = core->unknown->future_birth;
         proposals_hold (core, &why, on_proposed);
         core_log (core, LOG_WARN, "reclaim_held", "why=\"%s\"", why.text);
         return true;
@@ -245,11 +255,13 @@ static void propose_barrier (core_t *core)
     proposals_add (core, PROPOSE_FORGET, NULL, on_barrier);
 }
 
-uint64_t reclaim_unknown_step (core_t *core, uint64_t accepted)
+uint64_t reclaim_unknown_step (core_t *core, uint64_t resumed)
 {
     unknown_t *self = core->unknown;
 
-    self->accepted = accepted;
+    if (resumed != self->resumed)
+        self->accepted = MAX (resumed, self->paused_for);
+    self->resumed = resumed;
     if (proposals_pending (core, on_proposed) + proposals_pending (core, on_barrier) >
         0)
         return UINT64_MAX;
