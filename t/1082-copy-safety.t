@@ -52,6 +52,13 @@ test_expect_success EXFAT 'a directory changes its case, with renamed, new, dele
     grep "^1 file copied.* 2 renamed, 1 deleted" out && disk_has "docs/mine docs/new docs/ärger report.txt"
 '
 
+# Drivers that use libfuse 2 ignore a modification time unless the access time is set too.
+test_expect_success EXFAT 'sync and get keep the modification times on exFAT' '
+    mkdir -p dated/sub && echo old >dated/sub/file && touch -d "2020-02-02 02:02:02" dated/sub/file dated/sub &&
+    anna sync dated/ :/u/dated/ && anna sync :/u/dated/ disk/synced && anna get -r /u/dated disk/got &&
+    test "$(stat -c %Y disk/synced/sub/file disk/got/sub/file disk/got/sub | uniq)" = "$(stat -c %Y dated/sub/file)"
+'
+
 test_expect_success EXFAT 'sync and get report colliding names in every run, and copy the rest' '
     store /u/p/A /u/p/a /u/p/n/D/one /u/p/n/d/two /u/p/z && for run in 1 2; do
         test_expect_code 1 to_disk 2>err && test "$(grep -c "does not distinguish" err)" = 2 &&

@@ -253,7 +253,7 @@ int path_symlink (const char *target, const char *path, uint64_t mtime_ns,
 {
     const char *name = strrchr (path, '/');
     size_t dir = name ? (size_t)(name + 1 - path) : 0, size = dir + 32;
-    struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}};
+    struct timespec times[2] = {{.tv_nsec = UTIME_NOW}, {.tv_nsec = UTIME_NOW}};
     char *temp = malloc (size);
     int rc = 0;
 

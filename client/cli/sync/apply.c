@@ -123,7 +123,7 @@ static int unlink_local (const sync_t *sync, const char *path, const sync_entry_
 static int set_local_attributes (const char *path, const sync_entry_t *entry,
                                  dfs_error_t *err)
 {
-    const struct timespec times[] = {{.tv_nsec = UTIME_OMIT},
+    const struct timespec times[] = {{.tv_nsec = UTIME_NOW},
                                      filetime_unpack (entry->mtime_ns)};
     struct stat st;
 

@@ -43,7 +43,7 @@ static void local_error (tree_t *tree, const char *path)
 
 static void times_of (uint64_t mtime_ns, struct timespec times[2])
 {
-    times[0] = (struct timespec){0, UTIME_OMIT};
+    times[0] = (struct timespec){0, UTIME_NOW};
     times[1] = filetime_unpack (mtime_ns);
 }
 

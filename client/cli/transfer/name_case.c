@@ -61,7 +61,7 @@ static int probe (const char *dir, const struct stat *st)
         *letter = 'd';
         unlink (path);
         utimensat (AT_FDCWD, dir,
-                   (struct timespec[]){{.tv_nsec = UTIME_OMIT}, st->st_mtim}, 0);
+                   (struct timespec[]){st->st_atim, st->st_mtim}, 0);
     }
     free (path);
     return rc;

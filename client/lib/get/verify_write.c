@@ -290,7 +290,7 @@ static int set_attributes (target_t *self, uint64_t size, uint32_t mode,
         return fail_errno (err, "set the mode of %s", self->path);
     if (mtime_ns != UINT64_MAX) {
         struct timespec times[2] = {
-            {.tv_nsec = UTIME_OMIT},
+            {.tv_nsec = UTIME_NOW}, /* libfuse 2 sets both times or neither */
             filetime_unpack (mtime_ns),
         };
         if (futimens (self->fd, times) != 0)
