@@ -55,8 +55,8 @@ test_expect_success 'an edit of the initial policy is reported as having no effe
 '
 
 test_expect_success 'edits that would lose data or votes are refused, and so is a typo' '
-    refuses remove-worker "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/w1|data/other|" &&
-    refuses add-broker "/^brokers/a\\    b2\n        data = data/b2" && refuses "cluster.cfg:[0-9]*: .*sizee" "s/^    size/&e/" &&
+    refuses "worker remove" "/^    w3/,/data/d" && refuses "all of its data directories" "s|data/w1|data/other|" &&
+    refuses "broker add" "/^brokers/a\\    b2\n        data = data/b2" && refuses "cluster.cfg:[0-9]*: .*sizee" "s/^    size/&e/" &&
     test ! -e c/data/other
 '
 

@@ -124,7 +124,7 @@ int difference_check (const cluster_t *previous, const nodes_t *nodes,
             has_key (cluster, role, old->name)) {
             tool_error (old->name,
                         "cannot remove a %s by editing cluster.cfg: restore its "
-                        "section, and run 'dfs-cluster remove-%s'",
+                        "section, and run 'dfs-cluster %s remove'",
                         role, role);
             return TOOL_EXIT_USAGE;
         }
