@@ -48,6 +48,9 @@ static const struct argp_option option_table[] = {
      "Check the metadata of a stopped broker for consistency and exit", 0},
     {"restore", OPT_RESTORE, "FILE", 0,
      "Restore the metadata backup FILE into a new data directory and exit", 0},
+    /* These abbreviations are older than --recovery-key. */
+    {"r", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+    {"re", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
     {"inspect", OPT_INSPECT, NULL, 0, "Print how recent the metadata is and exit", 0},
     {"sole-voter", OPT_RECOVER, NULL, 0,
      "Make this broker the only voter of a new metadata log and exit", 0},

@@ -53,6 +53,13 @@ test_expect_success 'a worker is added, drained and removed' '
     dfs-cluster label --dry-run c >new && dfs-cluster mark --dry-run c >old && test_cmp new old
 '
 
+test_expect_success 'an abbreviation keeps its meaning when a newer option begins in the same way' '
+    dfs-cluster add-worker --d "$PWD/disk4" c w4 && test -e disk4/dfs-mark &&
+    dfs-cluster remove-worker --h >out && grep "^Usage: dfs-cluster worker remove" out &&
+    dfs-client ls --d /docs >short && dfs-client ls --directory /docs >long && test_cmp long short &&
+    dfs-broker --ch --re file --usage && { ! command -v dfs-mount || dfs-mount --u anna --version; }
+'
+
 test_expect_success 'remote unspread ends only a spread' '
     dfs-client remote spread /docs c && dfs-client mirror list >out && grep "^/docs  *spread" out &&
     dfs-client remote unspread /docs && dfs-client mirror list >out && test_must_be_empty out &&

@@ -149,6 +149,11 @@ t_unit_client_cli_cli_grammar_SOURCES = t/unit/client/cli/cli_grammar.c $(cli_fa
 	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
 	t/unit/client/cli_run.h
 t_unit_client_cli_cli_grammar_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+UNIT_TESTS += t/unit/client/cli/cli_abbreviations
+t_unit_client_cli_cli_abbreviations_SOURCES = t/unit/client/abbreviations.c
+t_unit_client_cli_cli_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
+t_unit_client_cli_cli_abbreviations_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
+EXTRA_DIST += t/data/release-1.options t/data/release-2.options t/data/release-3.options
 UNIT_TESTS += t/unit/client/cli/cli_monitor
 t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)
 t_unit_client_cli_cli_monitor_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)

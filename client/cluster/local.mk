@@ -34,3 +34,7 @@ t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c 
 	t/unit/client/cli_run.c t/unit/client/cli_run.h
 t_unit_client_cluster_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
 	msgs/libmsgs.la $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
+UNIT_TESTS += t/unit/client/cluster/cluster_abbreviations
+t_unit_client_cluster_cluster_abbreviations_SOURCES = t/unit/client/abbreviations.c
+t_unit_client_cluster_cluster_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info
+t_unit_client_cluster_cluster_abbreviations_LDADD = $(client_dfs_cluster_LDADD) $(CMOCKA_LIBS)

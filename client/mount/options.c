@@ -366,6 +366,7 @@ void options_parse (options_t *self, int argc, char **argv)
     static const struct option long_options[] = {
         {"config", required_argument, NULL, 'c'},
         {"user", required_argument, NULL, 'u'},
+        {"u", required_argument, NULL, 'u'}, /* older than --uninstall */
         {"foreground", no_argument, NULL, 'f'},
         {"install", required_argument, NULL, KEY_INSTALL},
         {"uninstall", no_argument, NULL, KEY_UNINSTALL},

@@ -3,6 +3,7 @@
 noinst_LIBRARIES += client/tool/libdfstool.a
 client_tool_libdfstool_a_SOURCES = \
 	client/tool/access_keys.c client/tool/access_keys.h \
+	client/tool/command/abbreviations.c \
 	client/tool/command/aliases.c \
 	client/tool/command/command.h \
 	client/tool/command/help.c \

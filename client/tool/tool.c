@@ -110,13 +110,14 @@ static int next_option (int argc, char **argv, const char **value)
             tool_usage ("unknown option '-%c'", optopt);
         if (key == '?') {
             const char *word = argv[optind > at ? optind - 1 : at];
-            tool_usage ("unknown option '%s'%s", word,
+            tool_usage ("%s option '%s'%s",
+                        tool_is_ambiguous (&t, word) ? "ambiguous" : "unknown", word,
                         tool_suggest_option (&choice, word));
         }
         if (key == ':')
             tool_usage ("option '%s' needs an argument", argv[optind - 1]);
         if (index >= 0)
-            optarg = tool_alias_value (&choice, t.longs[index].name, optarg);
+            optarg = tool_alias_value (&choice, t.names[index], optarg);
         if (key >= 0 && !tool_is_own (choice.verb, key) && common_option (key))
             continue;
         if (value)
@@ -220,7 +221,7 @@ int tool_main (const tool_info_t *own, int argc, char **argv)
     verb_argc = argc - optind - help;
     verb_argv = argv + optind + help;
     if (verb_argc > 0) {
-        tool_resolve_alias (own, help, &verb_argc, &verb_argv);
+        tool_resolve_alias (own, &verb_argc, &verb_argv);
         if (!strchr (*verb_argv, ' '))
             choice.verb = tool_find_verb (own, *verb_argv);
     }

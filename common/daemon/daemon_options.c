@@ -17,6 +17,10 @@ static const struct argp_option option_table[] = {
      0},
     {"node", 'n', "NAME", 0, "Run as the node NAME of the cluster", 0},
     {"check", OPT_CHECK, NULL, 0, "Check that the node can start, and exit", 0},
+    /* These abbreviations are older than dfs-broker --check-backup. */
+    {"ch", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+    {"che", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
+    {"chec", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
     {"dump-config", OPT_DUMP_CONFIG, NULL, 0,
      "Print the configuration, including default values, and exit", 0},
     {"verbose", 'v', NULL, 0, "Log debug messages too", 0},

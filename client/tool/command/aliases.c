@@ -48,8 +48,7 @@ static const tool_alias_t aliases[] = {
     {CLIENT ("admin reclaim undo", "admin reclaim pause")},
     {CLIENT ("admin user forget", "admin user revoke")},
     {CLIENT ("admin limit", "admin limit set"), .operand = "NAME"},
-    {CLIENT ("admin backup", "admin backup create"), .operand = "FILE",
-     .any_word = true},
+    {CLIENT ("admin backup", "admin backup create"), .operand = "FILE"},
     {CLIENT ("--add", "--append"), .command = "admin backup create"},
     {CLIENT ("--now", "--purge"), .command = "rm"},
     {CLIENT ("--sync", "--fsync"), .command = "get"},
@@ -84,7 +83,7 @@ static bool begins_with (const char *name, const char *word)
 /* Returns how many of the N OPERANDS belong to the old name of ALIAS, or -1 if the
  * alias does not apply. VERB is its current command. */
 static int old_words (const tool_alias_t *alias, const tool_verb_t *verb,
-                      char *const *operands, int n, bool help)
+                      char *const *operands, int n)
 {
     const int used = tool_match (tool_next_word (alias->old), operands, n);
 
@@ -94,7 +93,7 @@ static int old_words (const tool_alias_t *alias, const tool_verb_t *verb,
         return -1;
     const bool is_subcommand =
         tool_find_sub (verb, operands, n) != tool_find_sub (verb, operands, used);
-    return is_subcommand && (help || !alias->any_word) ? -1 : used;
+    return is_subcommand ? -1 : used;
 }
 
 /* Returns the current command, the options, the current subcommand and then the
@@ -117,7 +116,7 @@ static char **rewrite (const tool_alias_t *alias, const tool_scan_t *scan, int u
     return argv;
 }
 
-void tool_resolve_alias (const tool_info_t *info, bool help, int *argc, char ***argv)
+void tool_resolve_alias (const tool_info_t *info, int *argc, char ***argv)
 {
     const tool_alias_t *alias;
     int used = -1;
@@ -129,8 +128,8 @@ void tool_resolve_alias (const tool_info_t *info, bool help, int *argc, char ***
         const tool_choice_t choice = {info, tool_find_verb (info, alias->new), NULL};
         assert (choice.verb);
         tool_scan_t scan = tool_scan (&choice, *argc, *argv);
-        used = old_words (alias, choice.verb, scan.argv + scan.first,
-                          *argc - scan.first, help || scan.help);
+        used =
+            old_words (alias, choice.verb, scan.argv + scan.first, *argc - scan.first);
         if (used >= 0 && scan.incomplete)
             tool_usage ("option '%s' needs an argument", scan.incomplete);
         if (used >= 0)

@@ -9,7 +9,7 @@
 
 #include "client/tool/tool.h"
 
-#define TOOL_OPTIONS_MAX 64
+#define TOOL_OPTIONS_MAX 96
 #define TOOL_NAME_MAX    64 /* holds a name such as "admin user add" */
 
 /* The program, command and subcommand that a command line selects. */
@@ -73,17 +73,20 @@ bool tool_is_own (const tool_verb_t *verb, int key);
 /* The arguments of getopt_long for a command and all of its subcommands. */
 typedef struct tool_getopt {
     struct option longs[TOOL_OPTIONS_MAX + 1];
+    const char *names[TOOL_OPTIONS_MAX]; /* the unabbreviated name of each of LONGS */
+    char abbreviations[TOOL_OPTIONS_MAX][TOOL_NAME_MAX];
     char shorts[3 * TOOL_OPTIONS_MAX + 3];
     size_t n, s;
 } tool_getopt_t;
 void tool_getopt_init (tool_getopt_t *self, const tool_choice_t *choice);
+/* Returns whether the argument WORD abbreviates several different options. */
+bool tool_is_ambiguous (const tool_getopt_t *self, const char *word);
 
 /* The arguments of a command, sorted without acting on any option. */
 typedef struct tool_scan {
     char *
         *argv; /* the command, its options and then its operands; the caller frees it */
     int first; /* the index of the first operand */
-    bool help; /* --help was given */
     const char
         *incomplete; /* the last argument, if it is an option without its value */
     /* The options of subcommands that were given, each once. */
@@ -103,18 +106,22 @@ typedef struct tool_alias {
     const char *command; /* the current name of the command that has the option */
     const char *unit;    /* the unit of a plain number, if the new option has another */
     /* For a command that took an operand where the new one has a subcommand: */
-    const char *operand; /* its name; the alias applies to exactly one such word */
-    bool any_word;       /* the operand may even be the name of a subcommand */
+    const char *operand; /* its name; the word must not be a subcommand */
 } tool_alias_t;
 
 /* Returns alias I of the program INFO, or NULL past the end. */
 const tool_alias_t *tool_alias (const tool_info_t *info, size_t i);
 /* If the arguments begin with an old name of a command, replaces them with arguments
- * that have its current name. These are never freed. HELP means that the arguments only
- * name a command. */
-void tool_resolve_alias (const tool_info_t *info, bool help, int *argc, char ***argv);
+ * that have its current name. These are never freed. */
+void tool_resolve_alias (const tool_info_t *info, int *argc, char ***argv);
 /* Returns the VALUE of the option --NAME of CHOICE as its current spelling needs it. */
 char *tool_alias_value (const tool_choice_t *choice, const char *name, char *value);
+
+/* --- abbreviations.c --- */
+
+/* Returns the length from which a prefix of OPTION selects it in CHOICE, even if newer
+ * options have the same prefix. */
+size_t tool_kept_abbreviation (const tool_choice_t *choice, const char *option);
 
 /* --- suggest.c --- */
 

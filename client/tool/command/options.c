@@ -86,6 +86,33 @@ static void add_alias (tool_getopt_t *self, const tool_alias_t *alias)
     self->longs[self->n++].name = alias->old + 2;
 }
 
+static bool has_name (const tool_getopt_t *self, const char *name)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (strcmp (self->longs[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Adds the abbreviations that option I keeps as names of their own, because getopt_long
+ * prefers an exact name to a prefix. */
+static void add_abbreviations (tool_getopt_t *self, const tool_choice_t *choice,
+                               size_t i)
+{
+    const char *name = self->names[i] = self->longs[i].name;
+
+    for (size_t len = tool_kept_abbreviation (choice, name); name[len]; len++) {
+        assert (self->n < TOOL_OPTIONS_MAX);
+        char *text = self->abbreviations[self->n];
+        snprintf (text, TOOL_NAME_MAX, "%.*s", (int)len, name);
+        if (has_name (self, text))
+            continue;
+        self->names[self->n] = name;
+        self->longs[self->n] = self->longs[i];
+        self->longs[self->n++].name = text;
+    }
+}
+
 void tool_getopt_init (tool_getopt_t *self, const tool_choice_t *choice)
 {
     const tool_verb_t *verb = choice->verb, *sub;
@@ -110,6 +137,26 @@ void tool_getopt_init (tool_getopt_t *self, const tool_choice_t *choice)
     tool_common_options (choice, common);
     for (size_t i = 0; common[i]; i++)
         add_options (self, common[i]);
+    for (size_t i = 0, n = self->n; i < n; i++)
+        add_abbreviations (self, choice, i);
+}
+
+bool tool_is_ambiguous (const tool_getopt_t *self, const char *word)
+{
+    const char *name = word + strspn (word, "-");
+    const size_t len = strcspn (name, "=");
+    const struct option *first = NULL;
+    bool several = false;
+
+    for (const struct option *o = self->longs; len && o->name; o++) {
+        if (strncmp (o->name, name, len) != 0)
+            continue;
+        if (!o->name[len])
+            return false;
+        first = first ? first : o;
+        several |= o->val != first->val;
+    }
+    return several;
 }
 
 static void note_given (tool_scan_t *scan, const tool_option_t *option)
@@ -133,8 +180,6 @@ tool_scan_t tool_scan (const tool_choice_t *choice, int argc, char *const *argv)
     while ((key = getopt_long (argc, scan.argv, tables.shorts, tables.longs, NULL)) >=
            0) {
         note_given (&scan, tool_sub_option (choice->verb, key));
-        scan.help |=
-            key == TOOL_HELP || (key == 'h' && !tool_is_own (choice->verb, key));
         if (key == ':')
             scan.incomplete = argv[argc - 1];
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Suggests the commands or options that the user may have meant by an unknown word. A
  * name is similar if the word begins it, if it is a few typing errors away, or if the
- * word lacks the noun before it, as "drain" does. */
+ * word lacks the noun before it, as "drain" does. A subcommand is also suggested for
+ * its synonyms. */
 #include <string.h>
 
 #include "client/tool/command/command.h"
@@ -98,6 +99,18 @@ static const char *below (const char *name, const char *parent)
     return strncmp (name, parent, len) == 0 && name[len] == ' ' ? name + len + 1 : NULL;
 }
 
+static bool is_synonym (const char *word, const char *name)
+{
+    static const char *const pairs[][2] = {
+        {"delete", "remove"}, {"del", "remove"}, {"rm", "remove"},  {"ls", "list"},
+        {"create", "add"},    {"new", "add"},    {"add", "create"}, {"new", "create"}};
+
+    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
+        if (strcmp (pairs[i][0], word) == 0 && strcmp (pairs[i][1], name) == 0)
+            return true;
+    return false;
+}
+
 const char *tool_suggest_command (const tool_choice_t *choice, const char *word)
 {
     suggestions_t self = {.word = word};
@@ -109,6 +122,12 @@ const char *tool_suggest_command (const tool_choice_t *choice, const char *word)
     while (tool_next_choice (&other)) {
         const char *rest = below (tool_name (&other, name), parent);
         const char *last = rest ? strrchr (rest, ' ') : NULL;
+        if (rest && is_synonym (word, rest)) {
+            /* "key rm" must not suggest the command that deletes files. */
+            self.n = 0;
+            add (&self, 0, "", name);
+            break;
+        }
         if (rest && !last)
             compare (&self, rest, "", name);
         else if (last ? strcmp (last + 1, word) == 0

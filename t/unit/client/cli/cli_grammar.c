@@ -103,6 +103,9 @@ static void an_old_command_keeps_its_usage_errors (void **state)
     expect ("admin limit set --read 1M", 2, "missing operand NAME");
     expect ("admin limit --read 1M", 2, "applies only to ");
     expect ("admin backup a b", 2, "unknown subcommand 'backup a'");
+    expect ("admin backup create", 2, "missing operand FILE");
+    expect ("admin backup check", 2, "missing operand FILE");
+    expect ("--config /down admin backup ./create", 6, "");
     expect ("trees x", 2, "too many operands");
 }
 
@@ -111,6 +114,7 @@ static void a_plain_number_keeps_its_unit (void **state)
     (void)state;
     expect ("--config /down sync --bwlimit 64 . :/a", 6, "");
     expect ("--config /down sync --bwlimit 63 . :/a", 2, "at least 64KiB");
+    expect ("--config /down sync --b 64 . :/a", 6, "");
     expect ("--config /down sync --bandwidth 64 . :/a", 2, "at least 64KiB");
     expect ("--config /down sync --bandwidth 65536 . :/a", 6, "");
 }
@@ -144,6 +148,11 @@ static void a_mistyped_word_gets_a_suggestion (void **state)
         {"rm --prug /a", "unknown option '--prug'\n"},
         {"rm --pruge /a", "did you mean '--purge'?\n"},
         {"ls --timout=1", "did you mean '--timeout'?\n"},
+        {"key rm k", "did you mean 'key remove'?\n"},
+        {"admin user delete anna", "did you mean 'admin user remove'?\n"},
+        {"snapshot add s", "did you mean 'snapshot create'?\n"},
+        {"sync --del . :/a",
+         "ambiguous option '--del'; did you mean '--delete' or '--delete-max'?\n"},
         {"frobnicate", "unknown command 'frobnicate'\n"},
         {"add", "unknown command 'add'\n"}};
     char word[300] = "";

@@ -276,7 +276,7 @@ static void defaults_and_other_orders_are_accepted (void **state)
     static const char *const lines[] = {"admin policy",
                                         "admin user",
                                         "admin group",
-                                        "admin backup check",
+                                        "admin backup checked",
                                         "admin drain --json w",
                                         "admin -- drain -w",
                                         "admin --rep 2 policy --history 1d create p",
