@@ -22,4 +22,12 @@ test_expect_success 'a page must have a place for every row of its table' '
     test_must_fail regenerate partial.md 2>err && grep "no part for the metrics of the group mount" err
 '
 
+test_expect_success 'a man page follows the comments of its header, and a function needs one' '
+    sed "s/Calls EACH for every mute/Visits every mute/" "$srcdir/client/lib/dfs_admin.h" >edited.h &&
+    python3 "$srcdir/doc/generate/api.py" "$srcdir/doc/man/dfs_mute.3" edited.h >page && grep "^Visits every mute" page &&
+    sed "/Visits every mute/d" edited.h >bare.h &&
+    test_must_fail python3 "$srcdir/doc/generate/api.py" "$srcdir/doc/man/dfs_mute.3" bare.h 2>err &&
+    grep "dfs_mutes needs a comment" err
+'
+
 test_done

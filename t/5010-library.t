@@ -35,14 +35,14 @@ pages_compile () {
         python3 "$srcdir/t/manual/api.py" headers.i "$@" >>pages.c &&
         ${CC:-gcc} -std=c11 -fsyntax-only -Werror -I"$srcdir/client/lib" -I"$srcdir/common" pages.c
 }
-test_expect_success 'the prototypes, constants and fields in the man pages compile, and no field is missing' '
+test_expect_success 'the constants and fields in the man pages compile, and no field is missing' '
     pages_compile "$srcdir"/doc/man/*.3
 '
 
-test_expect_success 'that check finds a wrong type, a wrong constant, a wrong field and a missing field' '
+test_expect_success 'that check finds a wrong constant, a wrong field and a missing field' '
     cat "$srcdir"/doc/man/*.3 |
-        sed "s/bool drain/int drain/; s/DFS_LOCK_NONE/DFS_LOCK_NEVER/; s/^.It Fa flock/.It Fa whole_file/" >wrong.3 &&
-    test_must_fail pages_compile wrong.3 2>err && grep "conflicting types.*dfs_worker_drain" err &&
+        sed "s/DFS_LOCK_NONE/DFS_LOCK_NEVER/; s/^.It Fa flock/.It Fa whole_file/" >wrong.3 &&
+    test_must_fail pages_compile wrong.3 2>err &&
     grep DFS_LOCK_NEVER err && grep "no member.*whole_file" err && grep "no page describes dfs_lock_t.flock" err
 '
 

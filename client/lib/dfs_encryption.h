@@ -11,6 +11,8 @@
 extern "C" {
 #endif
 
+/* --- directories: dfs_encryption(3) --- */
+
 enum dfs_key_kind {
     DFS_KEY_NONE,
     DFS_KEY_MANAGED,    /* the brokers give the key to users with permissions */
@@ -59,27 +61,31 @@ int dfs_mkdir_with_key_of (dfs_t *dfs, const char *path, uint32_t mode,
 /* Starts a new generation of the key of the directory PATH. Existing data stays
  * readable. TOKEN works as in dfs_mkdir_encrypted. */
 int dfs_rekey (dfs_t *dfs, const char *path, char **token, dfs_error_t *err);
-/* Encrypts the parts of FILE again that are under older generations. Its content,
- * version and times stay. Returns the number of extents that it wrote, or DFS_ECONFLICT
- * if the file was written meanwhile. */
+/* Encrypts the parts of a writable FILE again that are under older generations. Its
+ * content, version and times stay. Returns the number of extents that it wrote, or
+ * DFS_ECONFLICT if the file was written meanwhile. */
 int64_t dfs_file_reencrypt (dfs_file_t *file, dfs_error_t *err);
 /* Destroys the key of the directory PATH, and then deletes the directory and its
- * history. Returns DFS_ECONFLICT if another existing directory has the key, and
- * DFS_EPERM if a lock protects the key or keeps a part of the history. An
- * interrupted call can be repeated. Administrators only. */
+ * history. It waits for the end of the erasure. Returns DFS_ECONFLICT if another
+ * existing directory has the key, and DFS_EPERM if a lock protects the key or keeps a
+ * part of the history. An interrupted call can be repeated. Requires an administrator.
+ */
 int dfs_shred (dfs_t *dfs, const char *path, dfs_error_t *err);
+
+/* --- vault keys on this machine: dfs_encryption(3) --- */
 
 /* Returns the token of the vault that contains PATH. The caller frees it. */
 char *dfs_vault_export (dfs_t *dfs, const char *path, dfs_error_t *err);
 /* Stores the key in TOKEN for the vault at PATH. If PATH is NULL, the path in the token
- * applies. If STORED_PATH is not NULL, it receives that path, which the caller frees.
+ * applies. If STORED_PATH is not NULL, it receives that path, which the caller frees
+ * even after a failure.
  */
 int dfs_vault_import (dfs_t *dfs, const char *token, const char *path,
                       char **stored_path, dfs_error_t *err);
-/* Calls EACH for every vault key of this user on this machine. A result other than 0
- * ends the listing. */
+/* Receives one stored key from dfs_vaults. */
 typedef int (dfs_vault_f) (const char *path, uint64_t id, uint32_t generation,
                            void *arg);
+/* Calls EACH for every vault key of this user on this machine. */
 int dfs_vaults (dfs_t *dfs, dfs_vault_f *each, void *arg, dfs_error_t *err);
 /* Records that the directory FROM was renamed to TO, for all vaults at or below it.
  * Returns the number of key files that it has changed. */

@@ -10,23 +10,29 @@
 extern "C" {
 #endif
 
+/* --- names and attributes: dfs_fs(3) --- */
+
 /* A field for dfs_at_setattr and dfs_file_setattr. Unless the mode is set too, the
  * brokers clear the set-ID bits as an unprivileged write(2) does. For an open file,
  * this happens with its next commit. The field has no effect below format level 4. */
 #define DFS_ATTR_CLEAR_SETID 64
 
 /* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
- * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. */
+ * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. A cache
+ * can use it to check that a directory has not been moved. */
 int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
                      uint64_t *other_inode, dfs_error_t *err);
 
 /* Removes the file AT if it still has VERSION. Otherwise returns DFS_ECONFLICT. */
 int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err);
 
+/* --- open files: dfs_fs(3) --- */
+
 /* Opens INODE for reading and writing. If it was removed, opens its last version. */
 dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
-/* Opens AT for reading. The same request returns the N XATTRS, as in dfs_xattr_many.
- * With PREFETCH, it also fetches the content of a small file, so that reads need no
+/* Opens AT for reading, and follows symlinks. The same request returns the N XATTRS as
+ * dfs_xattr_many does, and the caller frees their values. With PREFETCH, it also tries
+ * to fetch and verify the content of a file of up to 64 KiB, so that reads need no
  * further request. */
 dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
                                 dfs_xattr_t *xattrs, size_t n, dfs_error_t *err);
@@ -39,10 +45,12 @@ int dfs_file_revalidate (dfs_file_t *file, dfs_error_t *err);
 bool dfs_file_lost_locks (const dfs_file_t *file);
 
 /* Returns the first offset from OFFSET on that is in a hole if HOLE is true, or else in
- * data, as lseek(2) does. Returns DFS_ENOENT if there is none. */
+ * data, as lseek(2) does. The end of the file counts as a hole, and buffered writes are
+ * taken into account. Returns DFS_ENOENT if OFFSET is at or beyond the end, or if no
+ * data follows it. */
 int64_t dfs_file_seek (dfs_file_t *file, uint64_t offset, bool hole, dfs_error_t *err);
-/* Extends FILE with a hole to at least SIZE bytes. It never cuts off bytes that another
- * client has written meanwhile. Returns DFS_EVERSION below format level 3. */
+/* Extends FILE with a hole to at least SIZE bytes. Unlike dfs_file_truncate, it never
+ * cuts off bytes that another client has written meanwhile. */
 int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
 
 #ifdef __cplusplus

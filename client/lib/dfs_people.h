@@ -10,6 +10,8 @@
 extern "C" {
 #endif
 
+/* --- users and groups: dfs_people(3) --- */
+
 /* Each permission includes the preceding ones. */
 enum dfs_right {
     DFS_RIGHT_NONE,
@@ -52,23 +54,21 @@ typedef struct dfs_user {
     bool gateway; /* acts for other users, and has no permissions of its own */
 } dfs_user_t;
 /* Calls EACH for every user, group and program key. Removed users are included, so that
- * their names in the history can be resolved. EACH returns 0 to continue. */
+ * their names in the history can be resolved. */
 int dfs_users (dfs_t *dfs, int (*each) (const dfs_user_t *user, void *arg), void *arg,
                dfs_error_t *err);
 
 typedef struct dfs_user_options {
     bool admin;
     bool here;       /* save a new key in the key directory of DFS; no invitation */
-    bool gateway;    /* acts for other users, and has no permissions of its own */
+    bool gateway;    /* as in dfs_user_t; it excludes ADMIN */
     const char *key; /* the user's own public key (40 characters); no invitation */
     uint64_t for_ns; /* lifetime of the invitation; 0: 3 days */
     uint64_t reserved[8];
 } dfs_user_options_t;
-/* --- managing users; for administrators --- */
-
 /* Creates a user. *INVITATION receives a token with which one machine can join once,
- * and the caller frees it. It is NULL if OPTIONS has HERE or KEY. OPTIONS may be
- * NULL. */
+ * and the caller frees it. Keep the token secret until then. It is NULL if OPTIONS has
+ * HERE or KEY. INVITATION itself must not be NULL. */
 int dfs_user_add (dfs_t *dfs, const char *name, const dfs_user_options_t *options,
                   char **invitation, dfs_error_t *err);
 /* Works like dfs_user_add, but adds a machine to an existing user. */
@@ -92,7 +92,23 @@ int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files
 /* Makes the user OWNER the owner of AT, without following a final symlink. */
 int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err);
 
-/* --- rate limits and priorities --- */
+/* Adds users to a group, and creates the group if necessary. If REMOVE is true, removes
+ * them instead. A group is deleted with its last member, or if REMOVE is true and N is
+ * 0. */
+int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
+                    bool remove, dfs_error_t *err);
+
+/* Exchanges an invitation token for a key of this machine, and writes the cluster.cfg
+ * that uses the key. The file is CONFIG, or ~/.config/dfs/cluster.cfg if CONFIG is
+ * NULL, and the keys are saved in the directory "keys" next to it. An existing file for
+ * the same cluster is kept, and its key directory is used. *PATH and *USER, if not
+ * NULL, receive the path of the file and the user name. The caller frees both. The
+ * function returns DFS_EEXIST if the token was used before or CONFIG belongs to another
+ * cluster, and DFS_EAUTH if the broker rejects the token. */
+int dfs_join (const char *invitation, const char *config, char **path, char **user,
+              dfs_error_t *err);
+
+/* --- rate limits and priorities: dfs_rate_limit(3) --- */
 
 /* Under contention, users are served in the proportion 1 : 4 : 16. */
 enum dfs_priority {
@@ -123,12 +139,11 @@ typedef struct dfs_limited {
     dfs_rate_limit_t limit;
 } dfs_limited_t;
 /* Calls EACH for every principal with a rate limit or a priority. A user who is not an
- * administrator receives only those that apply to that user or to that user's keys.
- * EACH returns 0 to continue. */
+ * administrator receives only those that apply to that user or to that user's keys. */
 int dfs_rate_limits (dfs_t *dfs, int (*each) (const dfs_limited_t *limited, void *arg),
                      void *arg, dfs_error_t *err);
 
-/* --- keys for programs --- */
+/* --- program keys and access keys: dfs_people(3) --- */
 
 typedef struct dfs_program_options {
     const char *dir;     /* restrict the key to this directory; NULL: / */
@@ -138,7 +153,7 @@ typedef struct dfs_program_options {
     /* for a mount that serves all users of a machine and sets the owners of files; only
      * for administrators */
     bool mount;
-    uint64_t expires_ns; /* since 1970; 0: never; it needs format level 3 */
+    uint64_t expires_ns; /* since 1970; 0: never */
     uint64_t reserved[7];
 } dfs_program_options_t;
 /* An access key, with which an S3 client authenticates. */
@@ -147,12 +162,12 @@ typedef struct dfs_access {
     char *dir;            /* the caller frees it */
     enum dfs_right right; /* the current permission throughout DIR */
     uint64_t dir_right;   /* that on DIR itself, regardless of private subdirectories */
-    uint64_t owner;       /* the owner's user ID; 0 from brokers before dfs 0.4 */
+    uint64_t owner;       /* the owner's user ID; 0 from older brokers */
     uint64_t reserved[6];
 } dfs_access_t;
-/* Creates a key for a program. By default, the key file is saved in the key directory
- * of DFS, and NAME can be the user of dfs_open. With options->access, *ACCESS receives
- * the ID and the secret instead. */
+/* Creates a key for a program. Any user may do so, but a program key may not. By
+ * default, the key file is saved in the key directory of DFS, and NAME can be the user
+ * of dfs_open. With options->access, *ACCESS receives the ID and the secret instead. */
 int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
                      dfs_access_t *access, dfs_error_t *err);
 /* Creates a key like dfs_program_add, but saves no file. *INVITATION receives a token
@@ -165,25 +180,26 @@ int dfs_program_invite (dfs_t *dfs, const char *name,
  */
 int dfs_program_set (dfs_t *dfs, const char *name, const char *owner,
                      uint64_t expires_ns, dfs_error_t *err);
-/* Calls EACH for every key that has an expiry time, with its ID as in dfs_users. EACH
- * returns 0 to continue. */
+/* Calls EACH for every key that has an expiry time, with its ID as in dfs_users. */
 int dfs_program_expiries (dfs_t *dfs,
                           int (*each) (uint32_t id, uint64_t expires_ns, void *arg),
                           void *arg, dfs_error_t *err);
 /* Revokes the key on all nodes at once, and deletes its file from the key directory of
- * DFS. */
+ * DFS. Requires the owner of the key or an administrator. */
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Looks up the access key ID, for its owner, a gateway or an administrator. Returns
  * DFS_ENOENT if the key does not exist or is disabled. */
 int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access,
                      dfs_error_t *err);
 
-/* --- gateways, which act for other users --- */
+/* --- gateways, which act for other users: dfs_people(3) --- */
 
 /* Works like dfs_open, but the handle acts as another identity. AS is the ID of an
- * access key, or a session token from dfs_login_take. The permissions of that identity
- * apply, and new files belong to it. The user in OPTIONS must be a gateway (see
- * dfs_user_options_t), an administrator, or the owner of the access key. */
+ * access key, whose request signature the caller must have verified, or a session token
+ * from dfs_login_take. The permissions of that identity apply, and new files belong to
+ * it, or to the owner of the access key. The user in OPTIONS must be a gateway (see
+ * dfs_user_options_t), an administrator, or the owner of the access key. The function
+ * fails with DFS_EAUTH if the broker rejects the identity. */
 dfs_t *dfs_open_as (const dfs_options_t *options, const char *as, dfs_error_t *err);
 
 typedef struct dfs_login {
@@ -196,28 +212,31 @@ typedef struct dfs_login {
 } dfs_login_t;
 /* Creates a token with which the user of DFS can log in at GATEWAY within 5 minutes. If
  * GATEWAY is NULL or "", the token is for the first gateway in the broker's
- * configuration. The token is meant for one use, which the gateway must enforce. */
+ * configuration. The token is meant for one use, which the gateway must enforce.
+ * Program keys and handles from dfs_open_as cannot create tokens. */
 int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t *err);
-/* Exchanges the login TOKEN for a session token, with which GATEWAY can act for that
- * user for 12 hours. Returns DFS_EPERM if TOKEN is invalid or has expired. */
+/* Exchanges the login TOKEN for a session token in *LOGIN, with which GATEWAY can act
+ * for that user for 12 hours. Returns DFS_EPERM if TOKEN is invalid or has expired. */
 int dfs_login_take (dfs_t *dfs, const char *gateway, const char *token,
                     dfs_login_t *login, dfs_error_t *err);
 /* Revokes TOKEN, with which DFS was opened (dfs_open_as), for all gateways. */
 int dfs_logout (dfs_t *dfs, const char *token, dfs_error_t *err);
-/* Lets a gateway read the extended attribute NAME of PATH without any user's
- * permission. NAME must begin with "setting.". *VALUE is owned, or NULL if the path or
- * the value is missing. */
+/* Lets a gateway or an administrator read the extended attribute NAME of PATH without
+ * any user's permission. NAME must begin with "setting.". The caller frees *VALUE,
+ * which is NULL if the path or the attribute is missing, or the value is empty. */
 int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **value,
                      dfs_error_t *err);
 
-/* --- permissions --- */
+/* --- permissions: dfs_people(3) --- */
 
 /* Grants RIGHT on the directory PATH, and on the tree below it, to WHO: a user, a group
- * or "everyone". DFS_RIGHT_NONE removes the entry for WHO from this directory. */
+ * or "everyone". DFS_RIGHT_NONE removes the entry for WHO from this directory, but does
+ * not override inherited permissions. Requires the manage permission on PATH. */
 int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right right,
                dfs_error_t *err);
 /* Stops PATH from inheriting the permissions of its ancestors, or lets it inherit them
- * again if IS_PRIVATE is false. */
+ * again if IS_PRIVATE is false. Requires the manage permission on PATH, which a caller
+ * who is not an administrator keeps. */
 int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err);
 
 /* A permission that is set on a directory. The library allocates this struct, and may
@@ -236,16 +255,11 @@ typedef struct dfs_rights {
     uint64_t reserved[8];
 } dfs_rights_t;
 /* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
- * NULL) for every permission that is set on the directory itself. EACH returns 0 to
- * continue. */
+ * NULL) for every permission that is set on the directory itself. */
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err);
-/* Adds users to a group, and creates the group if necessary. If REMOVE is true, removes
- * them instead. A group is deleted with its last member, or if REMOVE is true and N is
- * 0. Requires an administrator. */
-int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
-                    bool remove, dfs_error_t *err);
+/* --- audit log: dfs_people(3) --- */
 
 /* An entry of the audit log: a change of users, permissions, quotas, cluster members,
  * policies or holds. The library allocates this struct, and may add members at its
@@ -257,18 +271,10 @@ typedef struct dfs_audited {
     const char *what; /* the equivalent command */
 } dfs_audited_t;
 /* Calls EACH for the entries since SINCE_NS, oldest first. The time counts from 1970,
- * and 0 selects the whole last year. EACH returns 0 to continue. Requires an
- * administrator. */
+ * and 0 selects the whole last year. */
 int dfs_audit (dfs_t *dfs, uint64_t since_ns,
                int (*each) (const dfs_audited_t *audited, void *arg), void *arg,
                dfs_error_t *err);
-
-/* Exchanges an invitation token for a key of this machine, and writes the cluster.cfg
- * that uses the key. The file is CONFIG, or ~/.config/dfs/cluster.cfg if CONFIG is
- * NULL. *PATH and *USER, if not NULL, receive the path of the file and the user name.
- * The caller frees both. */
-int dfs_join (const char *invitation, const char *config, char **path, char **user,
-              dfs_error_t *err);
 
 #ifdef __cplusplus
 }

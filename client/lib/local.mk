@@ -235,7 +235,8 @@ t_unit_client_lib_lib_parts_SOURCES = t/unit/client/lib/lib_parts.c \
 t_unit_client_lib_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
-dist_man_MANS += doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
+dist_man_MANS += $(api_man_pages)
+api_man_pages = doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \

@@ -41,6 +41,12 @@ generated_docs += $(command_docs)
 $(command_docs:%=generated/%): $(command_dumps)
 	$(generate_doc) python3 $(srcdir)/doc/generate/commands.py $(@:generated/%=$(srcdir)/%) $(command_dumps) >$@
 
+EXTRA_DIST += doc/generate/api.py
+generated_docs += $(api_man_pages)
+$(api_man_pages:%=generated/%):
+	$(generate_doc) python3 $(srcdir)/doc/generate/api.py $(@:generated/%=$(srcdir)/%) \
+		$(srcdir)/client/lib/dfs*.h $(srcdir)/common/dfs_error.h >$@
+
 fresh_docs = $(generated_docs:%=generated/%)
 .PHONY: update-docs check-docs clean-generated-docs $(fresh_docs)
 update-docs: $(fresh_docs)

@@ -4,8 +4,9 @@
 
 Usage: api.py PREPROCESSED-HEADERS PAGE...
 
-Prints C code that compiles after the headers only if every prototype, constant and field on the
-pages is correct. A field that no page mentions becomes an #error line.
+Prints C code that compiles after the headers only if every constant and field on the pages is
+correct. A field that no page mentions becomes an #error line, unless a page has the generated
+definition of its struct.
 """
 from __future__ import annotations
 
@@ -13,12 +14,6 @@ from collections.abc import Iterator
 from pathlib import Path
 import re
 import sys
-
-
-def prototypes(page: str) -> Iterator[str]:
-    """Declares each function and callback type again, which C allows only with the same types."""
-    for result, name, arguments in re.findall(r'^\.Ft "(.*)"\n\.Fo (\w+)\n((?:\.Fa .*\n)+)', page, re.M):
-        yield f"{result} {name} ({', '.join(re.findall(r'[.]Fa .(.*).', arguments))});"
 
 
 def constants(page: str) -> Iterator[str]:
@@ -52,17 +47,17 @@ def members(body: str) -> Iterator[str]:
 
 def undocumented_fields(headers: str, pages: list[str]) -> Iterator[str]:
     for body, struct in re.findall(r"\{([^{}]*)\} (dfs_\w+_t);", headers):
-        text = "".join(page for page in pages if f".Vt {struct}" in page)
+        text = "".join(page for page in pages if f"Vt {struct}" in page)
         mentioned = re.findall(r"\w+", " ".join(re.findall(r"^\..*\b(?:Fa|Va) [^\"].*", text, re.M)))
         for member in members(body):
-            if member != "reserved" and member not in mentioned:
+            if member != "reserved" and member not in mentioned and f"}} {struct};" not in text:
                 yield f"#error no page describes {struct}.{member}"
 
 
 def main() -> None:
     headers, *pages = (Path(name).read_text() for name in sys.argv[1:])
     for page in pages:
-        print(*prototypes(page), *constants(page), *listed_fields(page), sep="\n")
+        print(*constants(page), *listed_fields(page), sep="\n")
     print(*undocumented_fields(headers, pages), sep="\n")
 
 
