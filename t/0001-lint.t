@@ -222,10 +222,10 @@ test_expect_success 'configure refuses an OpenSSL without what is called' '
     old 3.0.0 && test_must_fail old 1.1.1
 '
 
-# Prints those names that come in which doc/protocol does not have as PATTERN says (NAME in it
+# Prints those names that come in which the PAGES of doc/protocol do not have as PATTERN says (NAME in it
 # stands for the name), and that there are fewer names than LEAST.
-undescribed () { # LEAST PATTERN WHAT
-    cat doc/protocol/*.md >"$SHARNESS_TRASH_DIRECTORY/protocol"
+undescribed () { # LEAST PATTERN WHAT PAGES
+    cat doc/protocol/$4 >"$SHARNESS_TRASH_DIRECTORY/protocol"
     awk -v least="$1" -v pattern="$2" -v what="$3" '
         FILENAME != "-" { text = text "\n" $0; next }
         { n++; here = pattern; sub (/NAME/, $1, here) }
@@ -236,7 +236,7 @@ undescribed () { # LEAST PATTERN WHAT
 
 test_expect_success 'doc/protocol names every message' '
     sed -nE "s/^message ([A-Za-z]+).*/\1/p" msgs/control.proto msgs/entry.proto |
-        undescribed 100 "\`NAME[^A-Za-z]" "not" | none
+        undescribed 100 "\`NAME[^A-Za-z]" "not" "*.md" | none
 '
 
 # The types of the fields of the oneof in a message of a file.
@@ -248,9 +248,9 @@ types () {
         $1 == "oneof" { one = 1 }' "$1"
 }
 
-test_expect_success 'doc/protocol has a row for each body of an envelope and each operation' '
-    { types msgs/control.proto Envelope; types msgs/entry.proto Op; } |
-        undescribed 70 "\n[|] \`NAME\` [|]" "no row" | none
+test_expect_success 'the indexes in doc/protocol list each body of an envelope and each operation' '
+    types msgs/control.proto Envelope | undescribed 60 "\n[|][^\n]*\`NAME\`" "no row" messages.md | none &&
+    types msgs/entry.proto Op | undescribed 40 "\n[|] [^\n]*[|] [1-9] [|][^\n]*\`NAME\`" "no row" operations.md | none
 '
 
 test_expect_success 'no log line has a key twice' '
