@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="What programs may rely on between two machines, and when a mount is killed: dfs-mount(8) line by line"
+test_description="What programs may rely on between two machines, and when a mount is killed: the consistency rules in doc/reference/posix.md"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 fuse_prereq

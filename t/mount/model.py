@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MPL-2.0
-"""A model of the consistency rules in dfs-mount(8). It does no I/O.
+"""A model of the consistency rules in doc/reference/posix.md. It does no I/O.
 
 The model knows the committed content of each file exactly. For each mount it keeps every state
 of a file that a read may still return. An open or a lock leaves only the newest state, and a
