@@ -116,6 +116,7 @@ struct get_piece {
     get_frame_t *inbox, **inbox_tail;
     uint64_t inbox_bytes, work_bytes;
     uint64_t asked_at, heard_at, due;
+    uint64_t ordered_at; /* when the broker named its worker */
     uint64_t since;     /* in its state */
     uint64_t failed_at; /* the first time */
     uint64_t unreachable_at, unreachable_next; /* since when, and `next` then */
@@ -127,7 +128,7 @@ struct get_piece {
     uint64_t second_seq;    /* of its Fetch */
     uint64_t second_at;     /* the time at which the broker named that worker */
     bool doubled;           /* once is enough */
-    bool first_silent;      /* since then */
+    bool first_lost;        /* the latest frame came from the second worker */
     bool anybody;           /* of slow workers too */
     uint32_t avoid[GET_AVOID];
     size_t n_avoid;

@@ -363,7 +363,8 @@ static void fetching (get_t *get, const Dfs__Fetching *body)
         get_file_t *file = piece->file;
         if (from->worker != 0) {
             piece->worker = from->worker;
-            piece->heard_at = clock_mono (); /* the broker may have held the request */
+            /* The broker may have held the request. */
+            piece->ordered_at = piece->heard_at = clock_mono ();
             get_piece_move (piece, PIECE_COMING);
             continue;
         }

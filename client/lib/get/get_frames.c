@@ -393,8 +393,7 @@ void get_frame (dfs_t *dfs, const frame_t *frame, zmq_msg_t *bytes,
     }
     if (!fits (piece, frame))
         return;
-    if (piece->second != attempt)
-        piece->first_silent = false;
+    piece->first_lost = piece->second == attempt;
     piece->heard_at = clock_mono ();
     if (piece->bucket_worker != 0)
         get->bucket_heard_at = piece->heard_at;

@@ -5,6 +5,7 @@
  * cluster does not get busier by it. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/get/get.h"
 #include "common/clock.h"
@@ -21,6 +22,8 @@
 #define DOUBLE_FREE   (16 * MIB) /* asked for twice at any rate … */
 #define DOUBLE_PART   8          /* … and this part of all */
 #define DOUBLE_BATCH  64
+#define QUEUE_FACTOR  2 /* of the time that all requested pieces need */
+#define SAMPLES_SURE  4
 #define SLOW_NS       (5 * SEC)
 #define ANSWER_WAIT   (10 * SEC)
 
@@ -40,6 +43,16 @@ static uint64_t limit_if_stalled (const get_t *get, uint64_t now, uint64_t late)
     if (limit < LATE_MIN)
         limit = LATE_MIN;
     return limit < late && now >= get->op.progress_at + limit ? limit : late;
+}
+
+/* Returns how long a piece may wait for its turn while the network is busy with the
+ * other pieces. Requesting it again would only add to the load. */
+static uint64_t queueing_time (const get_t *get, uint64_t now)
+{
+    const uint64_t rate = streams_rate (get->dfs->streams, now);
+
+    return rate ? QUEUE_FACTOR * get->dfs->gets->pieces_flight * (SEC / MS) / rate * MS
+                : 0;
 }
 
 /* How long a piece may be silent before it is LATE, and before it is asked for twice.
@@ -127,12 +140,13 @@ void get_second_done (get_piece_t *piece)
         return;
     get_cancel (piece->attempt);
     get_cancel (piece->second);
-    if (piece->first_silent && piece->worker != 0)
+    if (piece->first_lost && piece->worker != 0)
         remember_slow (piece->get, piece->worker);
     piece->second = NULL;
 }
 
-/* Asks once more for what has been silent for longer than LIMIT. */
+/* Requests the pieces again that have been silent for longer than LIMIT. When there are
+ * others to compare with, a piece that only trickles in counts as silent. */
 static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
 {
     get_piece_t *pieces[DOUBLE_BATCH], *piece;
@@ -142,15 +156,15 @@ static void ask_twice (get_t *get, uint64_t now, uint64_t limit)
     TAILQ_FOREACH (piece, &get->pieces[PIECE_COMING], link)
     {
         uint64_t length = piece->end - piece->next;
+        uint64_t since = get->n_samples >= SAMPLES_SURE ? piece->ordered_at : piece->heard_at;
         if (n == DOUBLE_BATCH)
             break;
         if (piece->doubled || piece->running || piece->inbox || piece->file->stale ||
-            now - piece->heard_at < limit ||
+            now - since < limit ||
             get->doubled_bytes + length > DOUBLE_FREE + get->asked_bytes / DOUBLE_PART)
             continue;
         get->doubled_bytes += length;
         piece->doubled = true;
-        piece->first_silent = true;
         piece->second = get_attempt_new (piece, false);
         piece->second_worker = 0;
         ids[n] = piece->second->id;
@@ -188,7 +202,9 @@ void get_late (get_t *get, uint64_t now)
         return;
     get->checked_at = now;
     limits (get, now, &late, &twice);
-    ask_twice (get, now, twice);
+    const uint64_t queued = queueing_time (get, now);
+    late = MAX (late, limit_if_stalled (get, now, queued));
+    ask_twice (get, now, MAX (twice, limit_if_stalled (get, now, queued)));
     for (piece = TAILQ_FIRST (&get->pieces[PIECE_COMING]); piece; piece = next) {
         next = TAILQ_NEXT (piece, link);
         if (piece->running || piece->inbox || !is_late (piece, now, late))

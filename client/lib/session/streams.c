@@ -9,10 +9,13 @@
 
 #include "common/clock.h"
 #include "common/net/resolve.h"
+#include "common/net/tcp_conn.h"
 #include "common/units.h"
 
 #define STREAMS    256
 #define TROUBLE_NS (30 * SEC) /* how long a failed connection explains an error */
+#define RATE_NS    (200 * MS) /* the shortest period of a measurement */
+#define ACTIVE_MIN (16 * KIB) /* fewer bytes may be a handshake or heartbeats */
 
 /* Frames that come by CURVE, and sealed ones: nobody can pass off one as the other. */
 enum way { WAY_CURVE, WAY_SEALED, WAYS };
@@ -28,6 +31,8 @@ typedef struct stream {
      * same key again, and a new counter would accept old frames. */
     aead_t *aead;
     uint32_t last_worker;
+    int fd;            /* of its connection, which libzmq owns; -1: none yet */
+    uint64_t received; /* bytes on FD at the last measurement */
 } stream_t;
 
 struct streams {
@@ -41,6 +46,7 @@ struct streams {
     char trouble[320];
     uint32_t trouble_worker;
     uint64_t trouble_until;
+    uint64_t rate, measured_at; /* see streams_rate */
 };
 
 streams_t *streams_new (void *ctx, const sock_identity_t *id)
@@ -224,6 +230,7 @@ int streams_open (streams_t *self, const Dfs__StreamReady *ready, dfs_error_t *e
     if (rc < 0)
         return rc;
     at->worker = worker->id;
+    at->fd = -1;
     at->port = (uint16_t)worker->port;
     snprintf (at->name, sizeof at->name, "%s", worker->name ? worker->name : "?");
     snprintf (at->host, sizeof at->host, "%s", worker->host);
@@ -318,6 +325,8 @@ uint32_t streams_ended (streams_t *self)
                     continue;
                 uint32_t worker = stream->worker;
                 if (event.event == ZMQ_EVENT_CONNECTED) {
+                    stream->fd = event.value;
+                    stream->received = 0;
                     if (worker == self->trouble_worker)
                         self->trouble_until = 0;
                     break;
@@ -328,6 +337,27 @@ uint32_t streams_ended (streams_t *self)
                 return worker;
             }
     return 0;
+}
+
+/* The kernel's counters also show the frames that have arrived in part. */
+uint64_t streams_rate (streams_t *self, uint64_t now)
+{
+    uint64_t sum = 0, received;
+    size_t active = 0;
+
+    if (now < self->measured_at + RATE_NS)
+        return self->rate;
+    for (stream_t *stream = self->streams; stream < self->streams + STREAMS; stream++) {
+        if (stream->worker == 0 || !tcp_conn_bytes_read (stream->fd, &received) ||
+            received < stream->received + ACTIVE_MIN)
+            continue;
+        sum += received - stream->received;
+        stream->received = received;
+        active++;
+    }
+    self->rate = active > 1 ? sum * (SEC / MS) / ((now - self->measured_at) / MS) : 0;
+    self->measured_at = now;
+    return self->rate;
 }
 
 int streams_poll_frames (const streams_t *self, zmq_pollitem_t *items)
