@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <assert.h>
 #include <errno.h>
+#include <stdbool.h>
 #include <sys/random.h>
 
 #include "common/rng.h"
@@ -22,6 +23,21 @@ uint64_t rng_below (rng_t *rng, uint64_t n)
 {
     assert (n > 0);
     return (uint64_t)(((unsigned __int128)rng_next (rng) * n) >> 64);
+}
+
+/* Von Neumann's method needs no logarithm. A falling run that starts at x has an odd
+ * length with the probability exp (-x). */
+double rng_exponential (rng_t *rng)
+{
+    for (unsigned whole = 0;; whole++) {
+        const uint64_t first = rng_next (rng);
+        bool odd = true;
+
+        for (uint64_t last = first, next; (next = rng_next (rng)) < last; last = next)
+            odd = !odd;
+        if (odd)
+            return whole + (double)first * 0x1p-64;
+    }
 }
 
 void rng_secret (void *buf, size_t len)

@@ -15,6 +15,8 @@ void rng_seed (rng_t *rng, uint64_t seed);
 uint64_t rng_next (rng_t *rng);
 /* 0 <= result < n; n > 0. */
 uint64_t rng_below (rng_t *rng, uint64_t n);
+/* Returns an exponentially distributed number with a mean of 1. */
+double rng_exponential (rng_t *rng);
 /* Fills BUF from getrandom (2); aborts if the system has none. */
 void rng_secret (void *buf, size_t len);
 uint64_t rng_secret_u64 (void);

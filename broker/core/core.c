@@ -44,6 +44,7 @@ static core_config_t with_defaults (const core_config_t *given)
     config.stripe_check_ns = or_else (given->stripe_check_ns, SEC * 3600 * 24 * 91);
     config.max_fill_percent = (uint32_t)or_else (given->max_fill_percent, 90);
     config.ingest_window = or_else (given->ingest_window, 96 * MIB);
+    config.session_window = or_else (given->session_window, 16 * MIB);
     config.max_pins = (uint32_t)or_else (given->max_pins, 131072);
     config.max_waiting = (uint32_t)or_else (given->max_waiting, 65536);
     config.max_repairs = (uint32_t)or_else (given->max_repairs, 65536);

@@ -28,6 +28,7 @@ typedef struct core_config {
     uint64_t stripe_check_ns;      /* between two checks of a stripe; 0: 91 days */
     uint64_t repair_bandwidth;     /* bytes/s over the cluster, 0: no bound */
     uint64_t ingest_window;        /* bytes per worker; 0: 96 MiB */
+    uint64_t session_window;       /* the least bytes of a session's grants; 0: 16 MiB */
     /* bounds of memory */
     uint32_t max_pins;          /* chunks of uploads; 0: 131,072 */
     uint32_t max_waiting;       /* items that wait for credit; 0: 65,536 */

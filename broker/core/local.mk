@@ -78,6 +78,7 @@ core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_absence t/unit/broker/core/core_space \
 	t/unit/broker/core/core_counts t/unit/broker/core/core_listing \
 	t/unit/broker/core/core_damage t/unit/broker/core/core_paths \
+	t/unit/broker/core/core_window \
 	t/unit/broker/core/core_sorting t/unit/broker/core/core_balance
 UNIT_TESTS += $(core_tests)
 core_help = t/unit/broker/core/core_cluster.c t/unit/broker/core/core_cluster.h \
@@ -102,6 +103,8 @@ t_unit_broker_core_core_counts_SOURCES = t/unit/broker/core/core_counts.c $(core
 t_unit_broker_core_core_counts_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_damage_SOURCES = t/unit/broker/core/core_damage.c $(core_help)
 t_unit_broker_core_core_damage_LDADD = $(core_libs) $(CMOCKA_LIBS)
+t_unit_broker_core_core_window_SOURCES = t/unit/broker/core/core_window.c $(core_help)
+t_unit_broker_core_core_window_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_paths_SOURCES = t/unit/broker/core/core_paths.c $(core_help)
 t_unit_broker_core_core_paths_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_unit_broker_core_core_listing_SOURCES = t/unit/broker/core/core_listing.c $(core_help)

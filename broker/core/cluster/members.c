@@ -331,7 +331,7 @@ void members_reset_work (core_t *core)
         worker_t *worker = self->all[i];
 
         list_init (&worker->slots);
-        worker->granted = worker->ordered = worker->copying_bytes = 0;
+        worker->granted = worker->inflow = worker->ordered = worker->copying_bytes = 0;
         worker->copying_from = worker->copying_to = 0;
         worker->moving = 0;
     }

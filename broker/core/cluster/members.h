@@ -74,6 +74,7 @@ typedef struct worker {
 
     /* The bytes of its ingest window that are issued as credit. */
     uint64_t granted;
+    uint64_t inflow; /* the part of GRANTED that waits for no earlier target */
     /* The bytes of reads ordered from it since its last heartbeat. */
     uint64_t ordered;
     /* The credit of the repair orders to it that have ended since then. */

@@ -4,27 +4,30 @@
 #include "broker/core/cluster/placement.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define SCAN_ALL 32 /* up to so many workers are all considered */
 #define SAMPLE   12 /* the size of the random sample otherwise */
 
 /* The best candidate so far. A candidate is the better, the fewer location components
- * it shares with the holders of a replica, and then the lower the penalty of the path
- * to it is. A weighted random choice breaks ties. */
+ * it shares with the holders of a replica, then the lower the penalty of the path to it
+ * is, and then the lower its cost is. */
 typedef struct best {
     worker_t *worker;
     uint32_t rank;
-    uint64_t weight; /* the sum of the weights of the tied candidates */
+    double cost;
 } best_t;
 
-static uint64_t weight (const worker_t *worker)
+/* Returns the bytes that WORKER would have to receive, relative to its free space and
+ * idle time. The chunk's own share is exponentially distributed, so idle workers are
+ * chosen in proportion to their weights. Among busy ones, the shortest queue wins. */
+static double cost (core_t *core, const worker_t *worker, uint64_t length)
 {
-    uint64_t free_mib = (worker_free_space (worker) >> 20) + 1;
-    uint32_t busy = worker->beat.disk_permille < 900 ? worker->beat.disk_permille : 900;
+    const uint64_t free_mib = MIN ((worker_free_space (worker) >> 20) + 1, 1U << 24);
+    const uint32_t busy = MIN (worker->beat.disk_permille, 900);
 
-    if (free_mib > 1U << 24)
-        free_mib = 1U << 24;
-    return free_mib * (1000 - busy) / (16 + (worker->granted >> 20)) + 1;
+    return ((double)worker->granted + (double)length * rng_exponential (&core->rng)) /
+           (double)(free_mib * (1000 - busy));
 }
 
 /* The state of a search. NEAR lists the workers that have or will get a replica. It
@@ -96,7 +99,6 @@ static void consider (core_t *core, const search_t *search, worker_t *worker,
     bool has_credit = credit_fits (core, worker, request->class, request->credit) &&
                       (request->busy_to == 0 || worker->copying_to < request->busy_to);
     best_t *side = has_credit ? best : no_credit;
-    uint64_t w = weight (worker);
 
     if (request->apart > 0 && common >= request->apart)
         return;
@@ -107,11 +109,10 @@ static void consider (core_t *core, const search_t *search, worker_t *worker,
 
     if (side->worker && rank > side->rank)
         return;
-    if (!side->worker || rank < side->rank)
-        *side = (best_t){.rank = rank};
-    side->weight += w;
-    if (!side->worker || rng_below (&core->rng, side->weight) < w)
-        side->worker = worker;
+    const double price = cost (core, worker, MAX (request->credit, 1));
+
+    if (!side->worker || rank < side->rank || price < side->cost)
+        *side = (best_t){worker, rank, price};
 }
 
 /* Finds the ranges of the domains on LEVEL that contain a holder. */
@@ -258,7 +259,8 @@ void placement_order_chain (const core_t *core, placement_t *request,
                               domains_common (client, &first.to->path);
 
         swap_with_first (request, i);
-        if (rank < best_rank) {
+        if (rank < best_rank ||
+            (rank == best_rank && first.to->inflow < request->chosen[best]->inflow)) {
             best_rank = rank;
             best = i;
         }

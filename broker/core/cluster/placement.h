@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Chooses the workers for new replicas of a chunk. The choice prefers distinct failure
  * domains as long as there are any. Among equally distant workers it avoids slow paths,
- * and is otherwise random, weighted by free space and load. The module keeps no state
- * and runs on the storage thread. */
+ * and then prefers short queues. Idle workers are chosen at random, weighted by free
+ * space. The module keeps no state and runs on the storage thread. */
 #ifndef BROKER_CORE_CLUSTER_PLACEMENT_H
 #define BROKER_CORE_CLUSTER_PLACEMENT_H
 
@@ -38,7 +38,8 @@ typedef struct placement {
 
 void placement_choose (core_t *core, placement_t *request);
 /* Changes the first of the chosen targets if that avoids a slow path, or if another
- * target is nearer to the CLIENT, so that the chunk travels the long distance once. */
+ * target is nearer to the CLIENT, so that the chunk travels the long distance once.
+ * Otherwise the target that is receiving the least goes first. */
 void placement_order_chain (const core_t *core, placement_t *request,
                             const domain_path_t *client);
 

@@ -9,6 +9,8 @@
 #include "broker/core/cluster/credit.h"
 
 #define SESSIONS_MAX 65536U
+#define WINDOW_TIME  (500 * MS) /* a window grows by what is delivered in this time */
+#define WINDOW_CHUNK (4 * MIB)  /* a larger chunk counts as this size */
 
 /* Before its first chunk is durable, a session is assumed to be as slow as this. */
 static const latency_sample_t first_sample = {.latency = 150 * MS, .load = 256 * KIB};
@@ -51,15 +53,53 @@ void sessions_open (core_t *core, const event_t *event)
         session->path = domains_path (opened->location);
 }
 
+static void fade (const core_t *core, core_session_t *session)
+{
+    const double passed = (double)(core->now - session->recent_at) / WINDOW_TIME;
+
+    /* This approximates exp (-passed). Rounding waits until enough time has passed. */
+    if (passed < 1.0 / 64)
+        return;
+    session->recent =
+        (uint64_t)((double)session->recent / (1 + passed + passed * passed / 2));
+    session->recent_at = core->now;
+}
+
+bool sessions_window_is_open (const core_t *core, core_session_t *session,
+                              uint64_t length)
+{
+    fade (core, session);
+    return session->in_flight[credit_class_of (length)] <
+           core->config.session_window + session->recent;
+}
+
+void sessions_granted (core_session_t *session, uint64_t length)
+{
+    session->in_flight[credit_class_of (length)] += MIN (length, WINDOW_CHUNK);
+}
+
+void sessions_grant_ended (core_session_t *session, uint64_t length)
+{
+    session->in_flight[credit_class_of (length)] -= MIN (length, WINDOW_CHUNK);
+}
+
+void sessions_delivered (const core_t *core, core_session_t *session, uint64_t length)
+{
+    fade (core, session);
+    session->recent += MIN (length, WINDOW_CHUNK);
+}
+
 void sessions_add_sample (core_session_t *session, latency_sample_t sample)
 {
     session->samples[session->n_samples++ % SESSION_SAMPLES] = sample;
 }
 
-/* A higher load may take proportionally longer, but a lower one need not be faster. */
+/* A higher load may take proportionally longer, but a lower one need not be faster. The
+ * latency of a tiny load says nothing about the bandwidth. */
 static uint64_t scale (const latency_sample_t *sample, uint64_t load)
 {
-    const double factor = load > sample->load ? (double)load / (double)sample->load : 1;
+    const uint64_t base = MAX (sample->load, first_sample.load);
+    const double factor = load > base ? (double)load / (double)base : 1;
 
     return (uint64_t)MIN ((double)sample->latency * factor, 3600.0 * SEC);
 }

@@ -45,6 +45,9 @@ typedef struct core_session {
     uint32_t user, weight;     /* as in its last Place request */
     uint64_t notice_at;        /* it gets no empty Placed before this time */
     core_uploader_t *uploader; /* set while it is counted in core->uploading */
+    uint64_t in_flight[2];     /* the size of its grants, by enum credit_class */
+    uint64_t recent;           /* the size of its chunks that became durable lately */
+    uint64_t recent_at;        /* RECENT has faded until this time */
     latency_sample_t samples[SESSION_SAMPLES]; /* a ring of the latest ones */
     size_t n_samples;                          /* how many were ever added */
     /* The results for its chunks, to be sent at the end of this step (grants.c). */
@@ -63,6 +66,16 @@ core_event_f sessions_open;
 /* Returns session ID, or NULL. The pointer is borrowed and valid until the session
  * ends. */
 core_session_t *sessions_find (const core_t *core, uint64_t id);
+
+/* The window of a session limits its grants to what it can deliver soon, so that each
+ * chunk is placed with current knowledge of the workers. Small chunks have their own
+ * window, and never wait for large ones. */
+bool sessions_window_is_open (const core_t *core, core_session_t *session,
+                              uint64_t length);
+void sessions_granted (core_session_t *session, uint64_t length);
+void sessions_grant_ended (core_session_t *session, uint64_t length);
+void sessions_delivered (const core_t *core, core_session_t *session, uint64_t length);
+
 void sessions_add_sample (core_session_t *session, latency_sample_t sample);
 /* Returns the time that a chunk of SESSION usually takes to become durable, while the
  * session's grants have LOAD. */

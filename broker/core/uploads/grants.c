@@ -19,6 +19,21 @@ const core_part_t grants_part = {.drop = free};
 
 /* --- issuing and ending grants --- */
 
+/* Counts ACTIVE toward the inflow of the target whose turn it is. */
+static void update_receiver (core_t *core, active_grant_t *active)
+{
+    worker_t *worker = members_find (core, active->receiver);
+    uint32_t i = 0;
+
+    if (worker)
+        worker->inflow -= active->credit;
+    while (i < active->n && active->slots[i].state != SLOT_WAITING)
+        i++;
+    active->receiver = i < active->n ? active->slots[i].worker : 0;
+    if ((worker = members_find (core, active->receiver)))
+        worker->inflow += active->credit;
+}
+
 void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
                    const placement_t *chosen, core_placed_t *reply)
 {
@@ -56,6 +71,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
         list_push (&worker->slots, &slot->in_worker);
         grant->targets[i] = slot->worker;
     }
+    update_receiver (core, active);
     reply->credit = active->credit < grant->length ? active->credit : 0;
     reply->copies = pin->promise;
     reply->compress = uploads_policy (core, pin)->compress;
@@ -63,6 +79,7 @@ void grants_issue (core_t *core, pin_t *pin, core_session_t *session,
     pin->state = PIN_SENT;
     session->outstanding += active->credit;
     session->n_grants++;
+    sessions_granted (session, pin->length);
     place_update_active (core, session);
     session->load += active->load;
     session->uploader->load += active->load;
@@ -82,6 +99,7 @@ static void settle (core_t *core, grant_slot_t *slot, enum slot_state state)
     slot->settled_at = core->now;
     if (worker)
         credit_release (worker, slot->grant->credit);
+    update_receiver (core, slot->grant);
     core_ring (core, TIMER_PLACE);
 }
 
@@ -102,6 +120,7 @@ void grants_end (core_t *core, pin_t *pin)
         session->load -= active->load;
         session->uploader->load -= active->load;
         session->n_grants--;
+        sessions_grant_ended (session, pin->length);
         place_update_active (core, session);
         core_ring (core, TIMER_PLACE);
     }
@@ -272,6 +291,8 @@ void grants_timer (core_t *core, uint64_t id)
         return;
     core_session_t *session = sessions_find (core, active->pin->upload->session);
 
+    if (session)
+        grants_allow_usual_time (active, session);
     if (core->now >= active->deadline) {
         if (session) {
             grants_blame (core, active, session);

@@ -9,6 +9,7 @@
 #define LATE_MIN    (500 * MS)
 #define LATE_FACTOR 3 /* times the usual latency, and half of that on a slow path */
 #define CHECK_EVERY (100 * MS)
+#define USUAL_MAX   (30 * SEC) /* workers accept a grant for longer than this */
 
 static uint64_t age (const core_t *core, const active_grant_t *active)
 {
@@ -43,6 +44,15 @@ static uint64_t usual_latency (active_grant_t *active, const core_session_t *ses
                 LATE_MIN / LATE_FACTOR);
 }
 
+void grants_allow_usual_time (active_grant_t *active, const core_session_t *session)
+{
+    const uint64_t usual = usual_latency (active, session);
+    const uint64_t allowed = session->n_samples > 0 ? LATE_FACTOR * usual : usual;
+
+    active->deadline =
+        MAX (active->deadline, active->issued_at + MIN (allowed, USUAL_MAX));
+}
+
 void grants_learn (core_t *core, active_grant_t *active, core_session_t *session)
 {
     const bool prompt = age (core, active) <= usual_latency (active, session);
@@ -53,6 +63,7 @@ void grants_learn (core_t *core, active_grant_t *active, core_session_t *session
         if (hop.to && active->slots[i].state == SLOT_STORED)
             paths_prompt (core, &hop);
     }
+    sessions_delivered (core, session, active->pin->length);
     sessions_add_sample (session,
                          (latency_sample_t){age (core, active), active->session_load});
 }

@@ -315,8 +315,9 @@ bool place_try (core_t *core, pin_t *pin, core_session_t *session)
     if (!wait_queue_user_fits (core, session,
                                credit_load (pin->length, policy->replicas)))
         return wait_for_turn (core, pin, session);
-    if (session->n_grants > 0 &&
-        session->outstanding + placement.credit > credit_session_cap (core, active))
+    if (!sessions_window_is_open (core, session, pin->length) ||
+        (session->n_grants > 0 &&
+         session->outstanding + placement.credit > credit_session_cap (core, active)))
         return wait (core, pin, session, false);
     if (pin->test_worker)
         return place_test_chunk (core, pin, session, &placement);

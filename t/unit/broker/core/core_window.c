@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The window of a session's grants follows its speed, and busy workers get even shares.
+ */
+#include "t/unit/broker/core/core_cluster.h"
+
+#define ALL     0xfffffffeULL
+#define LENGTH  (4 * MIB)
+#define WORKERS 6
+#define CHUNKS  200
+
+/* Session 1 uploads CHUNKS chunks, whose grants are stored in the order of issue. */
+typedef struct uploader {
+    cluster_core_t c;
+    grant_t grants[CHUNKS];
+    size_t granted, stored, failed;
+} uploader_t;
+
+static void collect (uploader_t *up)
+{
+    const action_t *action;
+
+    for (size_t i = 0; (action = cluster_action (&up->c, ACTION_PLACED, i)); i++)
+        for (size_t k = 0; k < action->u.placed.n; k++)
+            up->grants[up->granted++] = action->u.placed.items[k].grant;
+    for (size_t i = 0; (action = cluster_action (&up->c, ACTION_DURABLE, i)); i++)
+        for (size_t k = 0; k < action->u.durable.n; k++)
+            up->failed += action->u.durable.items[k].code != DFS_OK;
+}
+
+static void start (uploader_t *up, const core_config_t *config)
+{
+    *up = (uploader_t){0};
+    cluster_make (&up->c, config, WORKERS, 2, 2, NULL);
+    for (uint64_t number = 1; number <= CHUNKS; number++) {
+        cluster_place (&up->c, number, number, LENGTH, 0);
+        collect (up);
+    }
+}
+
+/* Stores N chunks, one in each INTERVAL. Returns the most grants that were open. */
+static size_t store (uploader_t *up, size_t n, uint64_t interval)
+{
+    size_t most = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const grant_t *grant = &up->grants[up->stored++];
+
+        assert_in_range (up->stored, 1, up->granted);
+        cluster_pass (&up->c, interval, ALL);
+        collect (up);
+        for (uint32_t k = 0; k < grant->n_targets; k++) {
+            cluster_change (&up->c, grant->targets[k], CHANGE_STORED, up->stored,
+                            LENGTH);
+            collect (up);
+        }
+        if (up->granted - up->stored > most)
+            most = up->granted - up->stored;
+    }
+    return most;
+}
+
+static void test_window_follows_the_speed (void **state)
+{
+    uploader_t up;
+
+    (void)state;
+    start (&up, &(core_config_t){.seed = 1});
+    assert_int_equal (up.granted, 4);
+    assert_in_range (store (&up, 60, 30 * MS), 16, 23); /* half a second's worth */
+    store (&up, 25, 300 * MS);
+    assert_in_range (store (&up, 10, 300 * MS), 5, 7);
+    cluster_free (&up.c);
+}
+
+static void test_small_chunk_does_not_wait_for_large_ones (void **state)
+{
+    uploader_t up;
+
+    (void)state;
+    start (&up, &(core_config_t){.seed = 1});
+    assert_int_equal (cluster_put (&up.c, CHUNKS + 1, 50000)->grant.n_targets, 2);
+    cluster_free (&up.c);
+}
+
+/* Each chunk takes 16 to 20 seconds, whereas the basic timeout of a grant is 9. */
+static void test_slow_session_does_not_time_out (void **state)
+{
+    uploader_t up;
+
+    (void)state;
+    start (&up, &(core_config_t){.seed = 1});
+    store (&up, 30, 4 * SEC);
+    assert_int_equal (up.failed, 0);
+    cluster_free (&up.c);
+}
+
+static void test_busy_workers_get_even_shares (void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        size_t targets[WORKERS + 1] = {0};
+        uploader_t up;
+
+        start (&up, &(core_config_t){.seed = seed, .session_window = 30 * LENGTH});
+        assert_int_equal (up.granted, 30);
+        for (size_t i = 0; i < up.granted; i++)
+            for (uint32_t k = 0; k < up.grants[i].n_targets; k++)
+                targets[up.grants[i].targets[k]]++;
+        for (size_t worker = 1; worker <= WORKERS; worker++)
+            assert_in_range (targets[worker], 8, 12);
+        cluster_free (&up.c);
+    }
+}
+
+static void test_first_targets_are_spread (void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        size_t firsts[WORKERS + 1] = {0};
+        uploader_t up;
+
+        start (&up, &(core_config_t){.seed = seed, .session_window = 48 * LENGTH});
+        for (size_t i = 0; i < up.granted; i++)
+            firsts[up.grants[i].targets[0]]++;
+        for (size_t worker = 1; worker <= WORKERS; worker++)
+            assert_in_range (firsts[worker], 7, 9);
+        cluster_free (&up.c);
+    }
+}
+
+int main (void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test (test_window_follows_the_speed),
+        cmocka_unit_test (test_small_chunk_does_not_wait_for_large_ones),
+        cmocka_unit_test (test_slow_session_does_not_time_out),
+        cmocka_unit_test (test_busy_workers_get_even_shares),
+        cmocka_unit_test (test_first_targets_are_spread),
+    };
+
+    cmocka_set_message_output (CM_OUTPUT_TAP);
+    return cmocka_run_group_tests_name ("core_window", tests, NULL, NULL);
+}
