@@ -15,6 +15,9 @@
 #define COPY_STEP (1024 * 1024)
 #define GATHER    (256 * 1024)
 #define ROLL_MIN  (1024 * 1024) /* dead bytes for which the active volume is left */
+/* Each moved chunk changes an entry of the index, which stays in memory until the next
+ * checkpoint and then rewrites a page. A step ends at this number of entries. */
+#define STEP_ENTRIES 8192
 
 static record_t record_of (const copykey_t *key, const entry_t *entry)
 {
@@ -286,6 +289,14 @@ static int move_batch (disk_t *disk, volume_t *vol, const batch_head_t *head,
 
 /* --- one volume --- */
 
+static bool needs_checkpoint (disk_t *disk)
+{
+    pthread_mutex_lock (&disk->lock);
+    const bool needs = index_pending (disk->index) >= STEP_ENTRIES;
+    pthread_mutex_unlock (&disk->lock);
+    return needs;
+}
+
 static int walk (disk_t *disk, volume_t *vol, uint64_t budget, dfs_error_t *err)
 {
     scan_batch_t batch = {0};
@@ -314,6 +325,8 @@ static int walk (disk_t *disk, volume_t *vol, uint64_t budget, dfs_error_t *err)
         }
         if (rc == 0)
             vol->cursor = item.next;
+        if (needs_checkpoint (disk))
+            break;
     }
     scan_free (&batch);
     commit_drain (disk);
@@ -364,6 +377,8 @@ static int compact (disk_t *disk, uint64_t budget, unsigned live_percent,
     pthread_mutex_unlock (&disk->lock);
     if (rc == 0 && through)
         rc = remove_empty (disk, vol, err);
+    else if (rc == 0 && needs_checkpoint (disk))
+        rc = disk_checkpoint (disk, err);
     return rc < 0 ? rc : 1;
 }
 

@@ -118,6 +118,43 @@ static void a_start_with_nothing_to_scrub_reads_almost_nothing (void **state)
     storetest_end (&t);
 }
 
+static uint64_t live_count (disk_t *disk, uint32_t volume)
+{
+    pthread_mutex_lock (&disk->lock);
+    const volume_t *vol = volume_find (disk, volume);
+    const uint64_t count = vol ? vol->live_count : 0;
+    pthread_mutex_unlock (&disk->lock);
+    return count;
+}
+
+/* The keeper writes no checkpoint during its own step, so all chunks that a step moves
+ * have their entries in memory. */
+static void a_step_of_compaction_moves_few_chunks (void **state)
+{
+    const uint64_t all = 4 * MANY;
+    storetest_t t;
+
+    (void)state;
+    storetest_init (&t, 1);
+    t.config.compact_rate = 1;
+    t.config.volume_size = 14 * MIB;
+    storetest_open (&t);
+    for (uint64_t first = 1; first < all; first += MANY)
+        put_many (&t, first);
+    disk_t *disk = t.store->disks[0];
+    const uint32_t volume = disk->volumes[0]->number;
+    assert_in_range (live_count (disk, volume), 2 * MANY, all - 1);
+    for (uint64_t left = live_count (disk, volume), now; left > 0; left = now) {
+        assert_int_equal (
+            disk_compact (disk, UINT64_MAX, 101, UINT32_MAX, &(dfs_error_t){0}), 1);
+        now = live_count (disk, volume);
+        assert_in_range (left - now, 1, 32768);
+    }
+    assert_int_equal (storetest_check (&t, 1, TINY), 0);
+    assert_int_equal (storetest_check (&t, all, TINY), 0);
+    storetest_end (&t);
+}
+
 static void the_scrub_reads_forward_and_resumes (void **state)
 {
     storetest_t t;
@@ -272,6 +309,7 @@ int main (void)
     static const io_hook_t hook = {.before = count_io};
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_start_with_nothing_to_scrub_reads_almost_nothing),
+        cmocka_unit_test (a_step_of_compaction_moves_few_chunks),
         cmocka_unit_test (the_scrub_reads_forward_and_resumes),
         cmocka_unit_test (the_scrub_finds_the_replicas_of_an_unreadable_batch),
         cmocka_unit_test (the_mover_reads_only_what_has_changed),
