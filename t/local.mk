@@ -182,6 +182,7 @@ SHELL_TESTS += \
 	t/8010-flood.t \
 	t/8020-million.t \
 	t/8025-writes.t \
+	t/8027-flushes.t \
 	t/8026-cold-events.t \
 	t/8030-footprint.t \
 	t/8042-full-links.t \

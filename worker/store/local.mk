@@ -63,13 +63,16 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_errors t/unit/worker/store/store_read \
 	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
 	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards \
-	t/unit/worker/store/store_index_place t/unit/worker/store/store_scale t/fuzz/record
+	t/unit/worker/store/store_index_place t/unit/worker/store/store_scale \
+	t/unit/worker/store/store_flushes t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
 t_unit_worker_store_store_basic_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_tend_SOURCES = t/unit/worker/store/store_tend.c $(store_test_common)
 t_unit_worker_store_store_tend_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_flushes_SOURCES = t/unit/worker/store/store_flushes.c $(store_test_common)
+t_unit_worker_store_store_flushes_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_order_SOURCES = t/unit/worker/store/store_order.c $(store_test_common)
 t_unit_worker_store_store_order_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_space_SOURCES = t/unit/worker/store/store_space.c $(store_test_common)

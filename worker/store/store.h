@@ -101,7 +101,7 @@ typedef struct store_new {
     stripe_label_t stripe;
     uint8_t encoding;
     uint16_t flags; /* of the record: metadata chunk … */
-    bool more;      /* others follow: a small one may wait some ms for them */
+    bool more;      /* others follow: its commit may wait briefly for them */
 } store_new_t;
 
 /* Reserves space. Returns NULL with DFS_ENOSPC, DFS_EROFS, DFS_EIO …; DFS_EEXIST when a
@@ -224,8 +224,9 @@ typedef struct store_scrub {
  * verified since SINCE (wall clock ns). It resumes where the last call ended. Returns 1
  * at the end of the round, 0 when more is left, or negative. One caller at a time. */
 int store_scrub (store_t *self, uint64_t budget, uint64_t since, dfs_error_t *err);
-/* Starts a pass over every copy of every disk now, on the keepers' threads, as fast as
- * the disks read; one that is under way starts over. Returns at once. */
+/* Starts a pass over every copy of every disk now, on the keepers' threads. It reads an
+ * idle disk at full speed, and yields to clients. A pass that is under way starts over.
+ * Returns at once. */
 void store_scrub_pass (store_t *self);
 /* Sum over the disks, the background scrub included. */
 void store_scrub_state (store_t *self, store_scrub_t *out);

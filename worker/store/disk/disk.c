@@ -391,6 +391,7 @@ bool disks_mark_read (store_chunk_t *chunk)
     disk_t *disk = chunk->disk;
     uint16_t today = disk_today (disk);
     entry_t entry;
+    disk->used_at = clock_mono ();
     if (!read_history_add (&chunk->entry.history, today) || !disk_try (disk))
         return false;
     bool first = disk_find (disk, &chunk->info.key, &entry, NULL) == 1 &&

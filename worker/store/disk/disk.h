@@ -34,6 +34,8 @@ typedef struct volume {
     uint64_t live_bytes; /* of entries in the index */
     uint64_t live_count; /* places that index entries name */
     uint64_t allocated;  /* up to here space is allocated ahead; 0: not known */
+    uint64_t zeroed;     /* zeros were written ahead of END up to this offset */
+    uint64_t small_run;  /* bytes of the small commits since a large one or a trim */
     uint64_t idle_end;   /* END at the keeper's last turn */
     unsigned idle_turns; /* the keeper's turns since END changed */
     uint64_t carried;    /* bytes of notes that compaction brought: still wanted */
@@ -146,6 +148,7 @@ typedef struct disk {
     bool eager;     /* somebody waits for what is in `fill` */
     uint64_t due;   /* what is there goes then at the latest; 0: when somebody waits */
     bool push;      /* a batch is wanted, though nothing has to go into it */
+    atomic_uint_fast64_t sync_ns; /* the duration of the last commit */
     uint64_t taken; /* batches */
     uint64_t ended;
     bool sleeping; /* the commit thread waits for work */
@@ -168,6 +171,7 @@ typedef struct disk {
     pthread_t writers[DISK_WRITERS];
     ring_t *ring; /* NULL: the writers write */
     atomic_uint ring_writes;
+    atomic_uint arriving; /* large chunks that have begun, but are not queued yet */
     size_t n_writers; /* started */
     int n_writing;    /* … and running */
     bool writers_stop;
@@ -200,6 +204,8 @@ typedef struct disk {
     bool pass_begins;    /* it has to start with the first volume */
     uint64_t round_at;   /* the keeper's: when the next background round begins */
     uint64_t scrub_debt; /* the keeper's: bytes that it has read beyond its rate */
+
+    atomic_uint_fast64_t used_at; /* clock_mono of the last client read or new chunk */
 
     /* watch.c: no lock */
     atomic_uint_fast64_t scrubbed_at, damaged_at; /* as in store_disk_t */
@@ -331,6 +337,10 @@ void volume_done (disk_t *self, volume_t *vol);
  * a new one when it is full. */
 int volume_take (disk_t *self, uint64_t len, volume_t **vol, uint64_t *offset,
                  dfs_error_t *err);
+/* Notes a commit that has added BYTES to VOL, and may write zeros after the last item
+ * for the next commits to overwrite. A lack of space is not an error. Locked. */
+int volume_prepare_commits (disk_t *self, volume_t *vol, uint64_t bytes,
+                            dfs_error_t *err);
 /* Gives back what is allocated behind the last item. Locked. */
 void volume_trim (disk_t *self, volume_t *vol);
 /* Trims the active volume if it has not grown during the last few calls. The keeper
@@ -406,8 +416,11 @@ void writers_stop (disk_t *self);
 int commit_wait_room (disk_t *self, size_t len, dfs_error_t *err);
 /* Tells the commit thread about new items. Locked. */
 void commit_wake (disk_t *self);
-/* The same for what can wait a little for more. */
+/* The same for a small chunk that can wait a little for more. */
 void commit_soon (disk_t *self);
+/* The same for a large chunk that others follow. The slower the disk syncs, the longer
+ * the chunk waits for them. */
+void commit_later (disk_t *self);
 /* Waits until everything queued so far has ended. NOT locked. */
 void commit_drain (disk_t *self);
 /* Has a batch written even when nothing is queued: the end of what is durable moves to
@@ -486,8 +499,8 @@ int disk_copy_extent (disk_t *self, store_chunk_t *chunk, volume_t *to, uint64_t
  * exceed BUDGET. */
 int disk_scrub (disk_t *self, uint64_t budget, uint64_t *spent, uint64_t since,
                 dfs_error_t *err);
-/* A step of the pass that was asked for. */
-int disk_pass (disk_t *self, dfs_error_t *err);
+/* Reads about BUDGET bytes for the pass that was asked for. */
+int disk_pass (disk_t *self, uint64_t budget, dfs_error_t *err);
 /* A step of an urgent audit. */
 int disk_audit_urgently (disk_t *self, dfs_error_t *err);
 

@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/clock.h"
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "worker/store/disk/disk.h"
 
@@ -16,6 +18,9 @@
 #define AHEAD_MAX     (32 * MIB) /* space allocated before it is asked for */
 #define AHEAD_SHARE   256        /* … of the capacity */
 #define IDLE_TURNS    5          /* of the keeper, after which that space is returned */
+#define SMALL_COMMIT  (256 * KIB)
+#define ZEROS_MAX     MIB
+#define ZEROS_FACTOR  4 /* zeros for each byte of the preceding small commits */
 
 int volume_path (const disk_t *self, uint32_t number, char *out, size_t cap)
 {
@@ -208,11 +213,12 @@ static volume_t *create (disk_t *self, dfs_error_t *err)
 
 void volume_trim (disk_t *self, volume_t *vol)
 {
-    if (vol->allocated <= vol->end || disk_writable (self, NULL) < 0 ||
-        !volume_use (self, vol->number, NULL))
+    vol->small_run = 0;
+    if (MAX (vol->allocated, vol->zeroed) <= vol->end ||
+        disk_writable (self, NULL) < 0 || !volume_use (self, vol->number, NULL))
         return;
     io_ftruncate (vol->fd, vol->end, NULL); /* a hint: a start cuts it, too */
-    vol->allocated = 0;
+    vol->allocated = vol->zeroed = 0;
     volume_done (self, vol);
 }
 
@@ -275,6 +281,35 @@ static uint64_t ahead (disk_t *self, const volume_t *vol, uint64_t offset, uint6
     uint64_t rest = self->volume_size > offset ? self->volume_size - offset : 0;
     most = volume_align (most < rest ? most : rest);
     return most > len && disk_room (self, most, false, NULL) == DFS_OK ? most : len;
+}
+
+/* A sync of new blocks also commits the journal of the file system, which costs a
+ * second disk flush, even if the blocks are preallocated. A sync of overwritten zeros
+ * does not.
+ *
+ * The lock keeps other items out of the range until the zeros are in the page cache. A
+ * later direct write to the range makes the kernel write those pages first. */
+int volume_prepare_commits (disk_t *self, volume_t *vol, uint64_t bytes,
+                            dfs_error_t *err)
+{
+    uint64_t len = MIN (ZEROS_FACTOR * vol->small_run, ZEROS_MAX);
+
+    vol->small_run = bytes <= SMALL_COMMIT ? vol->small_run + bytes : 0;
+    if (vol->small_run == 0 || vol != self->active || vol->end <= vol->zeroed ||
+        vol->end >= self->volume_size || self->config->memory_durability)
+        return DFS_OK;
+    len = MIN (len, disk_capacity (self) / AHEAD_SHARE);
+    len = MIN (len, self->volume_size - vol->end) / VOLUME_ALIGN * VOLUME_ALIGN;
+    if (len == 0 || disk_room (self, len, false, NULL) < 0)
+        return DFS_OK;
+    void *zeros = memory_zalloc (len);
+    int rc = io_pwrite (vol->fd, zeros, len, vol->end, err);
+    free (zeros);
+    vol->zeroed = vol->end + len;
+    if (!error_passes (rc))
+        return rc;
+    volume_trim (self, vol);
+    return DFS_OK;
 }
 
 /* Writes into space that is there already go to the disk without waiting for each other

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The keeper: one thread per disk for what nobody waits for. Checkpoints of the index,
  * space of copies whose grace is over, compaction. */
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/clock.h"
@@ -11,6 +12,7 @@
 #include "worker/store/maintenance/test_chunks.h"
 
 #define CHECKPOINT_EVERY SEC
+#define CHECKPOINT_BUSY  (10 * SEC) /* while batches are being committed */
 #define PENDING_WORK     16384
 #define GRACE            (24 * 3600 * SEC)
 #define GRACE_SHORT      (60 * SEC)
@@ -24,15 +26,20 @@
 #define SCRUB_EVERY      (30ULL * 24 * 3600 * SEC)
 #define ROUND_EVERY      (3600 * SEC) /* a fresh copy waits so long for its first check */
 #define SAVE_EVERY       (60 * SEC)   /* a crash repeats so much of the scrub */
+#define PASS_STEP        (16 * MIB)
+#define IN_USE_FOR       SEC       /* after a client's read or a new chunk */
+#define IN_USE_STEP      (4 * MIB) /* of a pass, while the disk is in use */
+#define REST_FACTOR      5         /* the pass then rests for so many times its step */
 
-/* Waits until there is reason to work; false when the disk closes. */
-static bool wait_turn (disk_t *self)
+/* Waits until there is reason to work; false when the disk closes. During a pass, it
+ * waits only for REST. */
+static bool wait_turn (disk_t *self, uint64_t rest)
 {
     pthread_mutex_lock (&self->lock);
-    if (!self->keeper_stop && !self->pass_since &&
+    if (!self->keeper_stop && (!self->pass_since || rest) &&
         !index_upkeep (self->index)->audit_urgent &&
         index_pending (self->index) <= PENDING_WORK) {
-        uint64_t at = clock_mono () + CHECKPOINT_EVERY;
+        uint64_t at = clock_mono () + (self->pass_since ? rest : CHECKPOINT_EVERY);
         struct timespec ts = {.tv_sec = (time_t)(at / SEC),
                               .tv_nsec = (long)(at % SEC)};
         pthread_cond_clockwait (&self->tend, &self->lock, CLOCK_MONOTONIC, &ts);
@@ -53,6 +60,19 @@ static void checkpoint (disk_t *self)
     pthread_mutex_lock (&self->lock);
     disk_fail (self, rc, err.text);
     pthread_mutex_unlock (&self->lock);
+}
+
+/* The flushes and seeks of a checkpoint delay the commits that users wait for. A
+ * checkpoint therefore waits for a turn without a commit, but not beyond DUE. *BATCHES
+ * is the number of commits at the previous turn. */
+static bool checkpoint_can_wait (disk_t *self, uint64_t *batches, uint64_t due)
+{
+    pthread_mutex_lock (&self->lock);
+    const bool can_wait = self->taken != *batches && clock_mono () < due &&
+                          index_pending (self->index) <= PENDING_WORK;
+    *batches = self->taken;
+    pthread_mutex_unlock (&self->lock);
+    return can_wait;
 }
 
 static void save_progress (disk_t *self)
@@ -144,6 +164,17 @@ static void tend (disk_t *self, uint64_t now, uint64_t since, bool scrub)
         background_scrub (self, scrub_rate, now, since);
 }
 
+/* Runs a step of a requested pass, and sets *REST to the pause before the next one. */
+static int advance_pass (disk_t *self, uint64_t *rest, dfs_error_t *err)
+{
+    const uint64_t used_at = self->used_at, began = clock_mono ();
+    const bool yields = used_at && began < used_at + IN_USE_FOR;
+    int rc = disk_pass (self, yields ? IN_USE_STEP : PASS_STEP, err);
+
+    *rest = yields ? MIN (REST_FACTOR * (clock_mono () - began), CHECKPOINT_EVERY) : 0;
+    return rc;
+}
+
 /* False while the disk takes no writes; then a pass ends, too: what it finds could not
  * be kept. *PASS: one is wanted; *BEGINS: and has not begun. *URGENT: the audit has
  * to find the replicas of a missing volume. */
@@ -163,10 +194,11 @@ static bool look (disk_t *self, bool *pass, bool *begins, bool *urgent)
 void *keeper_main (void *arg)
 {
     disk_t *self = arg;
-    uint64_t last = clock_mono (), saved = last;
+    uint64_t last = clock_mono (), saved = last, checkpointed = last;
+    uint64_t batches = 0, rest = 0;
     unsigned tries = 0;
     test_chunks_t test_chunks = {0};
-    while (wait_turn (self)) {
+    while (wait_turn (self, rest)) {
         bool pass, begins, urgent;
         if (!look (self, &pass, &begins, &urgent)) {
             if (tries++ < TRIES)
@@ -186,11 +218,15 @@ void *keeper_main (void *arg)
             save_progress (self);
             saved = now;
         }
-        if (!(pass || urgent) || begins || now - last >= CHECKPOINT_EVERY)
+        if (begins ||
+            ((!(pass || urgent) || now - last >= CHECKPOINT_EVERY) &&
+             !checkpoint_can_wait (self, &batches, checkpointed + CHECKPOINT_BUSY))) {
             checkpoint (self);
+            checkpointed = now;
+        }
         dfs_error_t err = {0};
         if ((urgent && disk_audit_urgently (self, &err) < 0) ||
-            (pass && disk_pass (self, &err) < 0))
+            (pass && advance_pass (self, &rest, &err) < 0))
             log_warn ("scrub_failed", "disk=%s err=\"%s\"", self->dir, err.text);
         now = clock_mono ();
         if (now - last >= CHECKPOINT_EVERY) {

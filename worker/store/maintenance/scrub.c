@@ -10,7 +10,7 @@
 #include "common/units.h"
 #include "worker/store/disk/store_private.h"
 
-#define PASS_STEP   (16 * MIB)
+#define AUDIT_STEP (16 * MIB)
 #define CLOCK_SLACK (24 * 3600 * SEC) /* a later time is from a clock that was wrong   \
                                        */
 
@@ -128,7 +128,7 @@ int disk_audit_urgently (disk_t *disk, dfs_error_t *err)
     uint64_t spent = 0;
 
     pthread_mutex_lock (&disk->scrubbing);
-    int rc = scrub_audit (disk, PASS_STEP, &spent, err);
+    int rc = scrub_audit (disk, AUDIT_STEP, &spent, err);
     pthread_mutex_lock (&disk->lock);
     if (rc != 0) /* after a failure, the next round continues the audit */
         index_upkeep (disk->index)->audit_urgent = false;
@@ -137,7 +137,7 @@ int disk_audit_urgently (disk_t *disk, dfs_error_t *err)
     return rc;
 }
 
-int disk_pass (disk_t *disk, dfs_error_t *err)
+int disk_pass (disk_t *disk, uint64_t budget, dfs_error_t *err)
 {
     pthread_mutex_lock (&disk->scrubbing);
     pthread_mutex_lock (&disk->lock);
@@ -146,7 +146,7 @@ int disk_pass (disk_t *disk, dfs_error_t *err)
         disk->round.running = disk->pass_begins = false;
     pthread_mutex_unlock (&disk->lock);
     uint64_t spent = 0;
-    int rc = scrub (disk, PASS_STEP, &spent, UINT64_MAX, err);
+    int rc = scrub (disk, budget, &spent, UINT64_MAX, err);
     if (rc == 1 && !disk->round.skipped)
         disk_forget_damage (disk, since);
     if (rc != 0)

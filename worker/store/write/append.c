@@ -14,6 +14,7 @@
 
 #define ROUNDS_FOR (5 * SEC) /* disks are asked again */
 #define CLASS_WAIT (3 * SEC) /* for a busy disk, before the other class is used */
+#define BULK_MIN    MIB       /* a smaller chunk never waits for large ones */
 #define BUSY        500       /* puts a disk last within its class */
 #define OTHER_CLASS 1000      /* exceeds the fullness of any disk that accepts chunks */
 #define SIBLING     10 /* does so too, but 16 of them are less than OTHER_CLASS */
@@ -166,6 +167,7 @@ store_append_t *disks_begin (store_t *self, const store_new_t *what, uint64_t co
     append->rec = record_of (what);
     append->cookie = cookie;
     append->upload = what->upload;
+    append->more = what->more;
     disk_t *order[64];
     dfs_error_t mine = {.code = DFS_EUNAVAIL};
     int rc = DFS_EUNAVAIL;
@@ -189,6 +191,7 @@ store_append_t *disks_begin (store_t *self, const store_new_t *what, uint64_t co
         free (append);
         return NULL;
     }
+    append->disk->arriving += what->stored_len > BULK_MIN;
     if (what->key.part)
         shards_remember (self, append->disk, &what->key);
     append->crcs = calloc (append->rec.n_crcs + 1, sizeof *append->crcs);
@@ -218,6 +221,13 @@ void append_failed (store_append_t *append, int code, const char *text)
         disk_fail (append->disk, code, text);
 }
 
+/* Returns true if APPEND is a large chunk, and more of them are arriving. Locked. */
+static bool is_part_of_stream (const store_append_t *append)
+{
+    return append->rec.stored_len > BULK_MIN &&
+           (append->more || append->disk->arriving);
+}
+
 void append_finish (store_append_t *append)
 {
     disk_t *disk = append->disk;
@@ -227,6 +237,7 @@ void append_finish (store_append_t *append)
     len += append->bytes ? append->rec.stored_len : 0;
     int rc = seal ? append->failed : DFS_ECANCELED;
     append_taken (append, append->promised);
+    disk->arriving -= append->rec.stored_len > BULK_MIN;
     if (rc == DFS_OK)
         rc = commit_wait_room (disk, len, NULL);
     if (rc == DFS_OK && append->rec.key.part)
@@ -238,7 +249,10 @@ void append_finish (store_append_t *append)
         item->cookie = append->cookie;
         item->upload = append->upload;
         item->volume = append->volume;
-        commit_wake (disk);
+        if (is_part_of_stream (append))
+            commit_later (disk);
+        else
+            commit_wake (disk);
     } else if (append->volume) {
         extent_place_t place = {.volume = append->volume, .offset = append->offset};
         reserve_free (disk, &append->rec, &place);

@@ -21,6 +21,7 @@ struct store_append {
     record_t rec;
     uint64_t cookie;
     uint64_t upload;
+    bool more;        /* as in store_new_t */
     volume_t *volume; /* of the extent, held; NULL: packed */
     uint64_t offset;
     uint8_t *bytes; /* packed: what came so far */

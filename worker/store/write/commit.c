@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "common/clock.h"
@@ -16,6 +17,8 @@
 #define PENDING_MAX  32768 /* index entries in memory before writers wait */
 #define PENDING_WORK 16384 /* … before the keeper is woken */
 #define SOON         (3 * MS)
+#define LATER_FACTOR 2
+#define LATER_MAX    (250 * MS)
 #define RELEASE_TIME 1 /* a quarantine that began so long ago has ended */
 
 /* --- what others call --- */
@@ -27,13 +30,25 @@ void commit_wake (disk_t *self)
         pthread_cond_signal (&self->work);
 }
 
-void commit_soon (disk_t *self)
+static void commit_within (disk_t *self, uint64_t delay)
 {
-    if (self->eager || self->due)
+    const uint64_t due = clock_mono () + delay;
+
+    if (self->eager || (self->due && self->due <= due))
         return;
-    self->due = clock_mono () + SOON;
+    self->due = due;
     if (self->sleeping)
         pthread_cond_signal (&self->work);
+}
+
+void commit_soon (disk_t *self)
+{
+    commit_within (self, SOON);
+}
+
+void commit_later (disk_t *self)
+{
+    commit_within (self, MIN (LATER_FACTOR * self->sync_ns, LATER_MAX));
 }
 
 /* Waits on COND until AT, by clock_mono. */
@@ -270,6 +285,18 @@ static int write_batch (disk_t *self, written_t *w, dfs_error_t *err)
     return rc;
 }
 
+static int prepare_next_commits (disk_t *self, const written_t *w, dfs_error_t *err)
+{
+    const uint64_t previous_end =
+        self->mark_volume == w->volume->number ? self->mark_end : VOLUME_HEAD_LEN;
+
+    pthread_mutex_lock (&self->lock);
+    int rc =
+        volume_prepare_commits (self, w->volume, w->volume->end - previous_end, err);
+    pthread_mutex_unlock (&self->lock);
+    return rc;
+}
+
 static bool has_bytes (const batch_item_t *item)
 {
     return item->rec.type == RECORD_CHUNK;
@@ -324,6 +351,7 @@ static void requeue (disk_t *self, int code)
 /* Everything in the batch is durable. */
 static size_t publish (disk_t *self, const written_t *w, store_change_t *changes)
 {
+    const uint64_t now = clock_mono ();
     size_t n = 0;
     pthread_mutex_lock (&self->lock);
     self->waiting = 0;
@@ -332,6 +360,8 @@ static size_t publish (disk_t *self, const written_t *w, store_change_t *changes
     disk_let_go_replaced (self);
     for (size_t i = 0; i < self->commit.n; i++) {
         batch_item_t *item = &self->commit.items[i];
+        if (item->answer)
+            self->used_at = now;
         if (disk_fold (self, &item->rec, item->crc0, w->volume->number,
                        w->offset + item->at, &changes[n])) {
             changes[n].upload = item->upload;
@@ -374,6 +404,7 @@ static void run_batch (disk_t *self)
         return;
     }
     written_t w;
+    const uint64_t began = clock_mono ();
     disk_busy (self, DISK_COMMITS);
     rc = write_batch (self, &w, &err);
     if (error_passes (rc)) {
@@ -386,12 +417,15 @@ static void run_batch (disk_t *self)
     }
     bool held = rc == DFS_OK;
     if (rc == DFS_OK)
+        rc = prepare_next_commits (self, &w, &err);
+    if (rc == DFS_OK)
         rc = sync_extents (self, w.volume, &err);
     if (rc == DFS_OK)
         rc = volume_sync (self, w.volume, &err);
     if (rc == DFS_OK)
         rc = disk_check_present (self, w.volume, &err);
     disk_idle (self, DISK_COMMITS);
+    self->sync_ns = clock_mono () - began;
     if (rc < 0) {
         if (held) {
             pthread_mutex_lock (&self->lock);

@@ -1,0 +1,44 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="A small write through the mount costs one disk flush on each replica, and one for each log entry"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+fuse_prereq
+mounts_prereq
+
+flushes () {
+    awk '{ print $16 }' "/sys/block/$(mounts_device "$1")/stat"
+}
+# costs WORKER BROKER COMMAND…: the command needs so many flushes of each disk. The limit allows 20 more,
+# and 3 in each second for the commits of the databases and of the file system.
+costs () {
+    worker_min=$1 broker_min=$2 && shift 2 &&
+    worker=$(flushes data) && broker=$(flushes metadata) && begun=$(date +%s) && "$@" &&
+    worker=$(($(flushes data) - worker)) && broker=$(($(flushes metadata) - broker)) &&
+    extra=$((20 + 3 * ($(date +%s) - begun + 1))) && echo "worker: $worker, broker: $broker, extra: $extra" &&
+    test $worker -ge $worker_min && test $worker -le $((worker_min + extra)) &&
+    test $broker -ge $broker_min && test $broker -le $((broker_min + extra))
+}
+
+test_expect_success FUSE,MOUNTS 'a broker and a worker have a disk each' '
+    truncate -s 1G data.img metadata.img &&
+    mounts_loop "$PWD/data.img" "$PWD/data" -E lazy_itable_init=0 &&
+    mounts_loop "$PWD/metadata.img" "$PWD/metadata" -E lazy_itable_init=0 &&
+    cluster_make c --workers 1 --replicas 1 && patient && mv c/data/w1 data && mv c/data/b1 metadata &&
+    sed -i "s|data = data/w|data = ../data/w|; s|data = data/b|data = ../metadata/b|" c/cluster.cfg &&
+    dfs-cluster start c && mount_key && mkdir mnt && mount_at mnt
+'
+
+test_expect_success FUSE,MOUNTS 'a synced append costs one flush on each disk' '
+    random_file log $((200 * 8192)) 1 &&
+    costs 200 200 dd if=log of=mnt/log bs=8k oflag=sync && cmp log mnt/log
+'
+
+test_expect_success FUSE,MOUNTS 'a small file costs one flush for its data, and two for its metadata' '
+    mkdir tree && random_file content $((200 * 8192)) 2 && split -b 8k content tree/ && tar cf tree.tar tree &&
+    costs 200 400 tar xf tree.tar -C mnt && diff -r tree mnt/tree
+'
+
+test_expect_success FUSE,MOUNTS 'it stops cleanly' 'umount mnt && cluster_down c && mounts_down'
+
+test_done
