@@ -75,6 +75,7 @@ struct dfs_file {
      * the append. This is the size from before that reload, or UINT64_MAX. */
     uint64_t size_before_append;
     bool committing;
+    uint64_t commits; /* that have started */
     /* A commit of SENDING whose result is unknown. It must be resolved before the next
      * commit starts. */
     file_commit_t *unresolved;
@@ -191,8 +192,8 @@ void file_store_early (dfs_file_t *self);
 int file_store (dfs_file_t *self, const put_placement_t *placement, dfs_error_t *err);
 
 /* file_commit.c: Commits the changes that were made before the call. A BACKGROUND
- * commit covers only about FILE_WRITEBACK_BYTES, and omits a last run that may still
- * grow. */
+ * commit covers at most about FILE_WRITEBACK_BYTES, and omits a last run that may still
+ * grow. If another commit is running, a BACKGROUND call only waits for that one. */
 int file_commit (dfs_file_t *self, bool background, dfs_error_t *err);
 /* Commits SENDING. The caller holds the lock, which is released during the commit.
  * After a failure, the rest of SENDING becomes dirty again. If FALLBACK is not NULL,

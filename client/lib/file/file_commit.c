@@ -160,12 +160,15 @@ static void abandon_entry (file_commit_t *self)
 
 /* --- the state of the file; callers hold the lock --- */
 
-/* Waits until no commit runs. An interruption ends the wait, unless UNINTERRUPTIBLE is
- * set. */
-static int wait_for_commit (dfs_file_t *self, bool uninterruptible, dfs_error_t *err)
+enum wait { WAIT_IDLE, WAIT_IDLE_UNINTERRUPTIBLE, WAIT_ONE_COMMIT };
+
+/* Waits until no commit runs, or until the one that is running has ended. */
+static int wait_for_commit (dfs_file_t *self, enum wait mode, dfs_error_t *err)
 {
-    while (self->committing) {
-        if (!uninterruptible && client_interrupted (self->dfs))
+    const uint64_t running = self->commits;
+
+    while (self->committing && (mode != WAIT_ONE_COMMIT || self->commits == running)) {
+        if (mode != WAIT_IDLE_UNINTERRUPTIBLE && client_interrupted (self->dfs))
             return fail (err, DFS_ECANCELED, "canceled");
         thread_cond_wait (&self->io_done, &self->lock, POLL_INTERVAL);
     }
@@ -196,6 +199,7 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
 {
     self->unresolved = NULL;
     self->committing = true;
+    self->commits++;
     pthread_mutex_unlock (&self->lock);
     int rc = commit_all (commit, err);
     /* A copy or a merge can safely be repeated. */
@@ -243,7 +247,7 @@ int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_vers
 
 int file_resolve_commit (dfs_file_t *self, dfs_error_t *err)
 {
-    int rc = wait_for_commit (self, false, err);
+    int rc = wait_for_commit (self, WAIT_IDLE, err);
 
     return rc == 0 && self->unresolved ? run_commit (self, self->unresolved, NULL, err)
                                        : rc;
@@ -251,7 +255,7 @@ int file_resolve_commit (dfs_file_t *self, dfs_error_t *err)
 
 void file_discard_changes (dfs_file_t *self)
 {
-    wait_for_commit (self, true, NULL);
+    wait_for_commit (self, WAIT_IDLE_UNINTERRUPTIBLE, NULL);
     file_commit_t *commit = self->unresolved;
     self->unresolved = NULL;
     if (commit) {
@@ -282,6 +286,20 @@ static bool is_clean (dfs_file_t *self)
     return clean;
 }
 
+/* Returns how much of RUNS a background commit covers. It leaves out the newer half if
+ * that is still being uploaded, so that the network stays busy during the commit. */
+static uint64_t background_bytes (const overlay_t *runs)
+{
+    uint64_t bytes = 0;
+
+    for (size_t i = 0; i < runs->n && bytes < FILE_WRITEBACK_BYTES; i++) {
+        if (runs->runs[i].storing && bytes >= runs->memory / 2)
+            break;
+        bytes += runs->runs[i].capacity;
+    }
+    return bytes;
+}
+
 int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
 {
     call_t outer; /* lets one interruption cancel all nested calls */
@@ -292,15 +310,19 @@ int file_commit (dfs_file_t *self, bool background, dfs_error_t *err)
     if (rc < 0)
         return rc;
     pthread_mutex_lock (&self->lock);
+    /* The running commit frees memory too, and a writer should refill that at once. */
+    const bool only_wait = background && self->committing;
     rc = self->locks_lost ? fail (err, DFS_ESTALE, "the locks on this file were lost")
+         : only_wait      ? wait_for_commit (self, WAIT_ONE_COMMIT, err)
                           : file_resolve_commit (self, err);
-    if (rc == 0 && (!overlay_is_empty (&self->dirty) || self->set_fields)) {
+    if (rc == 0 && !only_wait &&
+        (!overlay_is_empty (&self->dirty) || self->set_fields)) {
         self->sending = self->dirty;
         memset (&self->dirty, 0, sizeof self->dirty);
         self->dirty.append = self->sending.append;
         if (background)
-            overlay_split_off (&self->sending, &self->dirty, FILE_WRITEBACK_BYTES,
-                               self->chunk_size);
+            overlay_split_off (&self->sending, &self->dirty,
+                               background_bytes (&self->sending), self->chunk_size);
         overlay_join (&self->sending, self->chunk_size);
         rc = file_commit_sending (self, NULL, 0, err);
     }

@@ -11,6 +11,8 @@
 #include "common/units.h"
 
 #define BUDGET     (64 * MIB)
+#define RESERVE    (4 * MIB) /* of the budget; see fits_budget */
+#define SMALL_FILE (1 * MIB)
 #define WRITE_STEP (1 * MIB) /* bytes buffered in one step */
 #define RUNS_MAX                                                                       \
     4096 /* for each file, because small runs cost more than their data                \
@@ -47,6 +49,22 @@ static dfs_file_t *least_recently_committed (dfs_t *dfs)
     return file;
 }
 
+/* A large file leaves a reserve, so that a small one need not wait for its commits. A
+ * truncated file may use the reserve too, because it is committed as late as possible.
+ */
+static bool fits_budget (dfs_file_t *self, size_t len)
+{
+    const uint64_t total = self->dfs->files->written + len;
+
+    if (total <= BUDGET - RESERVE)
+        return true;
+    pthread_mutex_lock (&self->lock);
+    const bool privileged =
+        self->accounted + len <= SMALL_FILE || self->dirty.truncated;
+    pthread_mutex_unlock (&self->lock);
+    return privileged && total <= BUDGET;
+}
+
 /* Commits files until LEN more bytes fit into the budget. The failed commit of another
  * file is an error only when that file's turn comes again. */
 static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
@@ -55,7 +73,7 @@ static int wait_for_budget (dfs_file_t *self, size_t len, dfs_error_t *err)
     const dfs_file_t *first_failed = NULL;
     int rc = 0;
 
-    while (rc == 0 && dfs->files->written + len > BUDGET) {
+    while (rc == 0 && !fits_budget (self, len)) {
         dfs_file_t *file = least_recently_committed (dfs);
         if (!file)
             break;

@@ -333,10 +333,12 @@ static void change (fake_t *self, const Dfs__Envelope *asked)
         if (self->knobs.expire)
             results[at].code = DFS_EEXPIRED;
         else if (self->done[request->request] == 0) {
-            results[at].code = self->knobs.leaderless ? DFS_ENOTLEADER
-                               : take (&self->knobs.busy)
-                                   ? DFS_EAGAIN
-                                   : apply (self, request->op, &results[at]);
+            const unsigned limit = self->knobs.apply_limit;
+            results[at].code =
+                self->knobs.leaderless ? DFS_ENOTLEADER
+                : take (&self->knobs.busy) || (limit && self->counts.applied >= limit)
+                    ? DFS_EAGAIN
+                    : apply (self, request->op, &results[at]);
             if (results[at].code == 0)
                 self->done[request->request] = self->index + 1;
         }

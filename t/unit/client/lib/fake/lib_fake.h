@@ -76,6 +76,7 @@ typedef struct fake_knobs {
     atomic_uint policy;       /* of the root since the welcome; 0: the default */
     atomic_uint expire;       /* the session is over: changes of it are refused */
     atomic_uint busy;         /* so many changes say DFS_EAGAIN */
+    atomic_uint apply_limit;  /* changes say DFS_EAGAIN once so many are applied */
     atomic_uint busy_stat;    /* so many questions for a file */
     atomic_uint leaderless;   /* changes say DFS_ENOTLEADER */
     atomic_uint drop_answers; /* so many answers to changes never come, and the broker
