@@ -12,6 +12,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/transport/locality.c broker/links/transport/locality.h \
 	broker/links/transport/outbox.c broker/links/transport/outbox.h \
 	broker/links/transport/probe.c broker/links/transport/probe.h \
+	broker/links/transport/relay.c broker/links/transport/relay.h \
 	broker/links/transport/reply.c broker/links/transport/reply.h \
 	broker/links/transport/session.c broker/links/transport/session.h \
 	broker/links/proposals/pending.c broker/links/proposals/pending.h \

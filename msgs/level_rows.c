@@ -399,6 +399,10 @@ const level_field_t level_fields[] = {
     /* A leader names only followers that serve reads. An older client ignores that. */
     {&dfs__envelope__descriptor, "read_from", LEVEL_FIRST},
     {&dfs__hello__descriptor, "follower_reads", LEVEL_FIRST},
+
+    /* An older follower redirects the client. No follower relays to an older leader. */
+    {&dfs__hello__descriptor, "unreachable", LEVEL_FIRST},
+    {&dfs__hello__descriptor, "relayed", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

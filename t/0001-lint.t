@@ -142,6 +142,7 @@ locality
 links.h probe
 context
 hello reply
+relay
 dispatch
 reads
 registry

@@ -104,6 +104,7 @@ SHELL_TESTS += \
 	t/4030-replace.t t/4035-resize.t t/4036-replace-node.t \
 	t/4040-partition.t \
 	t/4045-follower-reads.t \
+	t/4046-relay.t \
 	t/4050-agree.t \
 	t/4060-five.t \
 	t/4070-journal-full.t \
@@ -238,7 +239,9 @@ t_lib_ledger_SOURCES = t/lib/ledger.c
 t_lib_ledger_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_raise_SOURCES = t/lib/raise.c
 t_lib_raise_LDADD = client/libdfs-internal.la msgs/libmsgs.la
-check_PROGRAMS += t/lib/register t/lib/ask_follower
+check_PROGRAMS += t/lib/register t/lib/ask_follower t/lib/ask_relay
+t_lib_ask_relay_SOURCES = t/lib/ask_relay.c
+t_lib_ask_relay_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_register_SOURCES = t/lib/register.c
 t_lib_register_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_ask_follower_SOURCES = t/lib/ask_follower.c

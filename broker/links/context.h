@@ -122,6 +122,7 @@ struct links {
     struct feed *feed;
     struct alarm *alarm;
     struct network *network;
+    struct relays *relays;
     list_t broker_ops; /* leadership transfers and replacements (frontend_brokers.c) */
 };
 

@@ -22,6 +22,7 @@
 #include "broker/links/status/alarm.h"
 #include "broker/links/status/lost_files.h"
 #include "broker/links/transport/probe.h"
+#include "broker/links/transport/relay.h"
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/rng.h"
@@ -112,6 +113,8 @@ links_t *links_new (const links_config_t *config, dfs_error_t *err)
     keyring_reload (self);
     if (self->stop_fd < 0 || self->serving_fd < 0)
         fail_errno (err, "cannot create an eventfd");
+    else if (!(self->relays = relays_new ()))
+        fail_errno (err, "cannot create an epoll instance");
     else if (bind_all (self, err) == DFS_OK)
         return self;
     links_destroy (&self);
@@ -179,6 +182,7 @@ void links_destroy (links_t **self_p)
         return;
     links_stop (self);
     prober_destroy (&self->prober);
+    relays_destroy (&self->relays);
     for (int i = 0; i < DOORS; i++) {
         sock_monitor_close (door (self, i)->sock, &door (self, i)->monitor);
         sock_close (&door (self, i)->sock);

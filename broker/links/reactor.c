@@ -22,6 +22,7 @@
 #include "broker/links/status/lost_files.h"
 #include "broker/links/status/status.h"
 #include "broker/links/transport/outbox.h"
+#include "broker/links/transport/relay.h"
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
@@ -89,12 +90,15 @@ static void set_role (links_t *self, enum journal_role role, uint64_t term,
         state_check_compare_clocks (self); /* what time it is, before it is told */
     if (!self->role_at || (self->role == JOURNAL_FOLLOWER && self->leader[0]))
         self->followed_at = self->now;
-    if (other || strcmp (self->leader, leader) != 0)
+    const bool changed = other || strcmp (self->leader, leader) != 0;
+    if (changed)
         self->role_at = self->now;
     self->role = role;
     self->term = term;
     snprintf (self->leader, sizeof self->leader, "%s", leader);
     count_voters (self);
+    if (changed)
+        relays_end (self);
     if (!other)
         return;
     maintenance_role_changed (self);
@@ -349,6 +353,7 @@ enum item {
     ITEM_BACK_MONITOR,
     ITEM_PULSE_MONITOR,
     ITEM_ANNOUNCE_MONITOR,
+    ITEM_RELAYS,
     ITEM_PULSE,
     ITEM_BACK,
     ITEM_FRONT,
@@ -365,6 +370,7 @@ void *links_run (void *arg)
         [ITEM_BACK_MONITOR] = sock_monitor_item (self->back.monitor),
         [ITEM_PULSE_MONITOR] = sock_monitor_item (self->heartbeats.monitor),
         [ITEM_ANNOUNCE_MONITOR] = sock_monitor_item (self->announce.monitor),
+        [ITEM_RELAYS] = {.fd = relays_fd (self->relays), .events = ZMQ_POLLIN},
         [ITEM_PULSE] = {.socket = self->heartbeats.sock, .events = ZMQ_POLLIN},
         [ITEM_BACK] = {.socket = self->back.sock, .events = ZMQ_POLLIN},
         [ITEM_FRONT] = {.socket = self->front.sock, .events = ZMQ_POLLIN},
@@ -410,7 +416,8 @@ void *links_run (void *arg)
         pending_flush (self);
         reads_flush (self);
         feed_flush (self);
-        self->blocked = outbox_retry (&self->front);
+        self->blocked = relays_work (self, items[ITEM_RELAYS].revents);
+        self->blocked |= outbox_retry (&self->front);
         self->blocked |= outbox_retry (&self->back);
     }
     return NULL;

@@ -113,6 +113,7 @@ libdfs_sources = \
 	client/lib/session/client.h \
 	client/lib/session/coalesce.c client/lib/session/coalesce.h \
 	client/lib/session/conn.c client/lib/session/conn.h \
+	client/lib/session/conn_private.h client/lib/session/conn_relay.c \
 	client/lib/session/hello.c client/lib/session/hello.h \
 	client/lib/session/history_hold.c client/lib/session/history_hold.h \
 	client/lib/session/leader.c client/lib/session/leader.h \

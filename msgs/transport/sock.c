@@ -59,6 +59,8 @@ static const sock_row_t rows[SOCK_KINDS] = {
     [SOCK_PEER] = {ZMQ_DEALER, false, NULL, 16, 16, 0, 50, 500, CONTROL, false, true},
     [SOCK_CLIENT] = {ZMQ_DEALER, false, NULL, 1000, 10000, 500, -1, 0, CONTROL, false,
                      true},
+    [SOCK_RELAY] = {ZMQ_DEALER, false, NULL, 4096, 4, 500, -1, 0, CONTROL, false,
+                    false},
     [SOCK_WORKER] = {ZMQ_DEALER, false, NULL, 10000, 10000, 500, 100, 1000, CONTROL,
                      false, true},
     [SOCK_WORKER_PULSE] = {ZMQ_PUB, false, NULL, 10, 10, 500, 100, 1000, 64 * 1024,
@@ -112,6 +114,12 @@ static int silence_limit (enum sock_kind kind)
     default:
         return 8;
     }
+}
+
+/* A relay fails before its client gives up on the follower. */
+static int connect_limit_ms (enum sock_kind kind)
+{
+    return kind == SOCK_RELAY ? 400 : kind == SOCK_PEER ? 1000 : CONNECT_MS;
 }
 
 /* Keepalive covers an idle connection, and ZMQ_TCP_MAXRT covers unacknowledged data.
@@ -185,7 +193,7 @@ void *sock_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
     if (rc == 0)
         rc = set_int (s, ZMQ_HANDSHAKE_IVL, 3000);
     if (rc == 0 && !row->server)
-        rc = set_int (s, ZMQ_CONNECT_TIMEOUT, kind == SOCK_PEER ? 1000 : CONNECT_MS);
+        rc = set_int (s, ZMQ_CONNECT_TIMEOUT, connect_limit_ms (kind));
     if (rc == 0)
         rc = set_int (s, ZMQ_BACKLOG, 512);
     if (rc == 0)

@@ -21,6 +21,7 @@ enum sock_kind {
     SOCK_PEERS,         /* broker ROUTER, bind: brokers */
     SOCK_PEER,          /* broker DEALER, connect: another broker */
     SOCK_CLIENT,        /* client DEALER, connect: front */
+    SOCK_RELAY,         /* follower DEALER, connect: the front of the leader */
     SOCK_WORKER,        /* worker DEALER, connect: back */
     SOCK_WORKER_PULSE,  /* worker PUB, connect: pulse */
     SOCK_LISTEN,        /* worker or client SUB, connect: announce */

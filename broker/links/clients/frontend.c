@@ -16,6 +16,7 @@
 #include "broker/links/transport/dispatch.h"
 #include "broker/links/transport/hello.h"
 #include "broker/links/transport/locality.h"
+#include "broker/links/transport/relay.h"
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/clock.h"
@@ -31,6 +32,7 @@ static void drop_connection (links_t *self, conn_t *conn)
         conn->session->conn = NULL;
         conn->session->disconnected_at = self->now;
     }
+    relay_close (self, conn);
     link_remove_conn (&self->front, &conn);
 }
 
@@ -301,12 +303,46 @@ static void find_location (links_t *self, const uint8_t client[16],
     }
 }
 
+static conn_t *register_connection (links_t *self, const job_t *job)
+{
+    /* If an earlier connection had this file descriptor, the monitor has reported its
+     * end by now. */
+    frontend_reap_closed (self);
+    return link_register (&self->front, &job->from);
+}
+
+static int relay_or_redirect (links_t *self, job_t *job)
+{
+    conn_t *conn = relay_is_wanted (self, job) ? register_connection (self, job) : NULL;
+
+    if (!conn || conn->session)
+        return reply_not_leader (self, job);
+    relay_start (self, conn, job);
+    return DFS_OK;
+}
+
+static void record_address (conn_t *conn, const Dfs__Hello *hello)
+{
+    char text[LOCALITY_TEXT];
+
+    conn->relayed = hello->relayed != NULL;
+    if (!conn->relayed) {
+        locality_peer_address (conn->fd, conn->address);
+        return;
+    }
+    memcpy (conn->address, hello->relayed->address.data, sizeof conn->address);
+    log_info ("client_relayed", "user=%s peer=%s", hello->name,
+              locality_address_text (conn->address, text));
+}
+
 int frontend_hello (links_t *self, conn_t *conn, job_t *job)
 {
     const Dfs__Hello *hello = job->env->hello;
 
     const bool is_fence = strcmp (hello->name, LINKS_FENCE_NAME) == 0;
-    int rc = hello_check (self, job,
+    int rc = hello->relayed ? relay_accept (self, job) : DFS_OK;
+    if (rc == DFS_OK)
+        rc = hello_check (self, job,
                           is_fence ? DFS__ROLE__ROLE_BROKER : DFS__ROLE__ROLE_CLIENT,
                           "front", &job->err);
     if (rc == DFS_OK && is_fence) /* it gets no session */
@@ -324,7 +360,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     /* On the leader, a second connection would take the session from the first. */
     if (hello->follower_reads ? !seeded || self->role == JOURNAL_LEADER
                               : !links_is_serving (self) && !(hello->stale && seeded))
-        return reply_not_leader (self, job);
+        return relay_or_redirect (self, job);
     if (!user)
         return fail (&job->err, DFS_EAUTH, "no such user");
     enum keyring_status use =
@@ -343,10 +379,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
                   : NULL;
     if (hello->as && !target)
         return job->err.code;
-    /* If an earlier connection had this file descriptor, the monitor has reported its
-     * end by now. */
-    frontend_reap_closed (self);
-    conn = link_register (&self->front, &job->from);
+    conn = register_connection (self, job);
     uint32_t acts_for = target ? target->id : 0;
     session_t *session =
         conn ? find_session (self, conn, hello, user->id, acts_for) : NULL;
@@ -365,8 +398,10 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     if (target && !target->owner)
         token_parse (hello->as, &session->login_id, &session->login_expires);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
-    if (locality_peer_address (conn->fd, event.u.session.address))
-        find_location (self, event.u.session.address, event.u.session.location);
+    record_address (conn, hello);
+    memcpy (event.u.session.address, conn->address, sizeof conn->address);
+    if (memcmp (conn->address, (uint8_t[16]){0}, sizeof conn->address) != 0)
+        find_location (self, conn->address, event.u.session.location);
     memcpy (event.u.session.client_key, session->key, sizeof session->key);
     links_step (self, &event);
     send_welcome (self, session, job);

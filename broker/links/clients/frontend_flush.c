@@ -4,6 +4,7 @@
  * again, and the next Flush starts a new round. The reactor thread runs the handlers.
  */
 #include "broker/links/clients/frontend.h"
+#include "broker/links/transport/locality.h"
 #include "broker/links/transport/outbox.h"
 #include "broker/links/transport/reply.h"
 #include "common/net/peername.h"
@@ -77,7 +78,10 @@ static void add_rows (links_t *self, const conn_t *requester, bool clean,
         if (++reply->total > ROWS_MAX)
             continue;
         Dfs__MountRow *row = links_new_message (self, mount_row);
-        peername_text (conn->fd, peer, sizeof peer);
+        if (conn->relayed)
+            locality_address_text (conn->address, peer);
+        else
+            peername_text (conn->fd, peer, sizeof peer);
         row->peer = links_strdup (self, peer);
         row->state = conn->mount;
         row->done = done;

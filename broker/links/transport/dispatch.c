@@ -2,6 +2,7 @@
 /* Implements the receive loop that the frontend and the backend share. */
 #include "broker/links/transport/dispatch.h"
 
+#include "broker/links/transport/relay.h"
 #include "broker/links/transport/reply.h"
 #include "config.h"
 
@@ -13,6 +14,10 @@ static int dispatch (links_t *self, job_t *job, int rc, link_find_f *find,
     conn_t *conn = link_by_route (job->link, &job->from.route);
     const link_handler_entry_t *row = rc > 0 ? find (job->env->body_case) : NULL;
 
+    if (conn && conn->relay && job->env) {
+        relay_forward (self, conn, job->env);
+        return DFS_OK;
+    }
     if (rc == DFS_EVERSION && conn && conn->session)
         return fail (&job->err, rc,
                      "broker %s runs dfs %s, which does not support this request: "

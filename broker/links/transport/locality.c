@@ -3,8 +3,9 @@
  * IPv4-mapped IPv6 form. */
 #include "broker/links/transport/locality.h"
 
-#include <stddef.h>
+#include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -25,6 +26,15 @@ bool locality_peer_address (int fd, uint8_t out[16])
     out[10] = out[11] = 0xff;
     memcpy (out + 12, &((struct sockaddr_in *)&addr)->sin_addr, 4);
     return true;
+}
+
+const char *locality_address_text (const uint8_t address[16], char out[LOCALITY_TEXT])
+{
+    static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
+
+    return memcmp (address, mapped, sizeof mapped) == 0
+               ? inet_ntop (AF_INET, address + sizeof mapped, out, LOCALITY_TEXT)
+               : inet_ntop (AF_INET6, address, out, LOCALITY_TEXT);
 }
 
 void locality_common_prefix (char *location, const char *other)

@@ -12,6 +12,9 @@
 /* Stores the peer address of the socket FD in OUT, as an IPv6 address. Returns false if
  * the socket has no IP peer. */
 bool locality_peer_address (int fd, uint8_t out[16]);
+#define LOCALITY_TEXT 46
+/* Formats such an address in OUT, and returns OUT. */
+const char *locality_address_text (const uint8_t address[16], char out[LOCALITY_TEXT]);
 /* Truncates LOCATION to the leading components that it shares with OTHER. */
 void locality_common_prefix (char *location, const char *other);
 

@@ -139,24 +139,29 @@ void reply_to_session_id (links_t *self, uint64_t id, uint64_t seq,
     reply_to_session (self, session, &env);
 }
 
-int reply_not_leader (const links_t *self, job_t *job)
+int reply_why_not_leader (const links_t *self, dfs_error_t *err)
 {
     const char *name = self->config.broker->name, *leader = links_leader (self);
 
     if (self->unfit)
-        return fail (&job->err, DFS_ENOTLEADER,
-                     "the metadata of broker %s may be corrupt", name);
+        return fail (err, DFS_ENOTLEADER, "the metadata of broker %s may be corrupt",
+                     name);
     if (self->stalled)
-        return fail (&job->err, DFS_ENOTLEADER,
+        return fail (err, DFS_ENOTLEADER,
                      "the metadata disk of broker %s is not responding", name);
     if (!leader)
-        return fail (&job->err, DFS_ENOTLEADER,
+        return fail (err, DFS_ENOTLEADER,
                      "there is no leader: the brokers have no quorum");
     if (strcmp (leader, name) == 0)
-        return fail (&job->err, DFS_ENOTLEADER,
+        return fail (err, DFS_ENOTLEADER,
                      "this broker was just elected leader and is not ready yet");
-    return fail (&job->err, DFS_ENOTLEADER,
-                 "this broker is not the leader: the leader is %s", leader);
+    return fail (err, DFS_ENOTLEADER, "this broker is not the leader: the leader is %s",
+                 leader);
+}
+
+int reply_not_leader (const links_t *self, job_t *job)
+{
+    return reply_why_not_leader (self, &job->err);
 }
 
 void reply_end_all_sessions (links_t *self)

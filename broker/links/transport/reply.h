@@ -19,6 +19,8 @@ void reply_error (links_t *self, job_t *job, int code, const char *text);
 /* Sets JOB->err to the reason why this broker does not serve, and returns
  * DFS_ENOTLEADER. The caller sends the reply. */
 int reply_not_leader (const links_t *self, job_t *job);
+/* Does the same without a request. */
+int reply_why_not_leader (const links_t *self, dfs_error_t *err);
 /* Replies that an administrator's request has succeeded. Always returns DFS_OK. */
 int reply_admin_done (links_t *self, job_t *job);
 /* Sends ENV to SESSION, unless the session is disconnected. */

@@ -37,6 +37,9 @@ typedef struct conn {
     bool has_key;
     uint8_t key[32];
     session_t *session;         /* set only for clients */
+    struct relay *relay;        /* set if this follower relays for the client */
+    bool relayed;               /* the client's messages pass through a follower */
+    uint8_t address[16];        /* of the peer or the relayed client; may be zeros */
     bool watches;               /* subscribes to the change feed */
     bool missed;                /* the last feed message could not be sent */
     struct feed_filter *filter; /* owned; NULL if the client gets the whole feed */
@@ -55,7 +58,6 @@ typedef struct conn {
     uint64_t hello_seq;
     uint64_t last_seen; /* when activity was last reported to the core */
     bool welcomed;
-    uint8_t address[16]; /* peer address (locality.h); zeros if unknown */
     char name[CORE_NAME_MAX];
     char host[CORE_HOST_MAX];
 } conn_t;

@@ -9,56 +9,12 @@
 
 #include "config.h"
 
+#include "client/lib/session/conn_private.h"
 #include "client/lib/session/hello.h"
-#include "client/lib/session/leader.h"
 #include "common/clock.h"
 #include "common/net/tcp_probe.h"
 #include "common/units.h"
 #include "msgs/transport/envelope.h"
-
-#define RETRY_MIN     (50 * MS)
-#define RETRY_MAX     (500 * MS)
-#define RETRY_SEVERAL (200 * MS) /* one of them will lead soon */
-#define HELLO_WAIT    (3 * SEC)  /* for the welcome, before another try */
-#define HELLO_FIRST   (500 * MS) /* the same, while others may answer at once */
-#define QUIET         (400 * MS) /* then the broker is asked for a sign of life... */
-#define QUIET_WAIT    (600 * MS) /* ...and others, when it gives none */
-#define QUIET_LONGER  3          /* doublings of that, for machines with much to do */
-
-struct conn {
-    void *ctx;
-    const cluster_t *cluster;
-    const sock_identity_t *id;
-    const char *user;
-    const char *as;
-    leader_t *leader;
-    leader_address_t at;
-    void *sock;    /* NULL: waits for retry_at */
-    void *monitor; /* PAIR of sock */
-    bool greeted;  /* hello is sent: the socket takes nothing before it is connected */
-    bool drained;  /* see sock_input_item */
-    bool up;
-    bool failed;       /* for good */
-    bool absent;       /* the one tried last refuses connections, or has no port */
-    uint64_t retry_at; /* sock == NULL: connect then; !up: give this try up then */
-    uint64_t backoff, dialed_at, resolving_at;
-    uint64_t hello_wait;
-    unsigned tries; /* since it was up */
-    bool stale;     /* any broker is good */
-    uint64_t heard_at;
-    uint64_t pinged_at; /* 0: not since it was heard */
-    unsigned silences;  /* times that one was given up that only had much to do */
-    char silent[64];    /* the one given up last, "" once another one leads */
-    conn_facts_t facts;
-    bool (*fresh) (void *arg);
-    bool (*unsure) (void *arg);
-    void *fresh_arg;
-    bool renew; /* another session is needed */
-    uint64_t welcomes;
-    bool used;       /* something was sent since conn_begin */
-    bool resumes;    /* the session of the facts, by the last hello */
-    dfs_error_t why; /* the last trouble */
-};
 
 conn_t *conn_new (void *ctx, const cluster_t *cluster, const sock_identity_t *id,
                   const char *user, const char *as, bool stale, const char *only)
@@ -85,6 +41,7 @@ static void drop (conn_t *self)
     sock_close (&self->sock);
     self->up = false;
     self->greeted = self->drained = false;
+    self->scout_at = 0;
 }
 
 void conn_destroy (conn_t **self_p)
@@ -204,7 +161,8 @@ static void redirect (conn_t *self, const Dfs__Status *status, uint64_t now)
 
 static int greet (conn_t *self)
 {
-    const hello_t who = {self->cluster, self->id, self->user, self->as, self->stale, 0};
+    const hello_t who = {self->cluster, self->id, self->user,  self->as,
+                         self->stale,   false,    self->leader};
     self->resumes =
         self->facts.session && !(self->fresh && self->fresh (self->fresh_arg));
     self->drained = false;
@@ -219,8 +177,10 @@ static void start (conn_t *self)
 
     if (rc == DFS_ETIMEOUT)
         self->resolving_at = now;
-    if (rc == DFS_EUNAVAIL)
+    if (rc == DFS_EUNAVAIL) {
         self->absent = true;
+        leader_missed (self->leader);
+    }
     if (rc == 0) {
         self->sock = sock_new (self->ctx, SOCK_CLIENT, self->id, NULL, &err);
         if (!self->sock)
@@ -231,7 +191,8 @@ static void start (conn_t *self)
             self->ctx, self->sock,
             ZMQ_EVENT_CONNECT_RETRIED | ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED |
                 ZMQ_EVENT_HANDSHAKE_FAILED_AUTH | ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL |
-                ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_SUCCEEDED,
+                ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL | ZMQ_EVENT_HANDSHAKE_SUCCEEDED |
+                ZMQ_EVENT_CONNECTED,
             &err);
         if (!self->monitor)
             rc = err.code;
@@ -248,6 +209,7 @@ static void start (conn_t *self)
         return;
     }
     self->retry_at = now + self->hello_wait;
+    self->scout_at = several (self) ? now + SCOUT_AFTER : 0;
 }
 
 /* A broker that hangs up in the middle of a handshake looks like one with another key:
@@ -278,6 +240,9 @@ static enum conn_news watch (conn_t *self, uint64_t now)
 
     while (self->monitor && sock_monitor_read (self->monitor, &event) == 1)
         switch (event.event) {
+        case ZMQ_EVENT_CONNECTED:
+            self->scout_at = 0;
+            break;
         case ZMQ_EVENT_HANDSHAKE_SUCCEEDED:
             leader_key (self->leader, LEADER_KEY_RIGHT);
             self->absent = false;
@@ -290,6 +255,8 @@ static enum conn_news watch (conn_t *self, uint64_t now)
         default: /* closed, refused, disconnected */
             leader_key (self->leader, LEADER_KEY_NOTHING);
             self->absent = event.event != ZMQ_EVENT_DISCONNECTED;
+            if (self->absent)
+                leader_missed (self->leader);
             broker_failed (self, DFS_EUNAVAIL, now, "%s",
                            self->absent
                                ? tcp_probe_explain (self->at.host, self->at.port,
@@ -298,6 +265,23 @@ static enum conn_news watch (conn_t *self, uint64_t now)
             return was_up ? CONN_DOWN : CONN_NOTHING;
         }
     return CONN_NOTHING;
+}
+
+/* Leaves a broker that accepts no connection, if another one does. */
+static enum conn_news scout (conn_t *self, uint64_t now)
+{
+    const char *other = leader_scout (self->leader);
+    const enum conn_news news = watch (self, now); /* the probe has taken time */
+
+    if (other && self->scout_at) {
+        leader_missed (self->leader);
+        leader_failed (self->leader, "does not respond", false);
+        leader_hint (self->leader, other);
+        drop (self);
+        self->retry_at = now;
+    }
+    self->scout_at = 0;
+    return news;
 }
 
 /* A broker that stopped, or whose network ended, hangs nothing up. With others to ask
@@ -320,6 +304,7 @@ static enum conn_news listen_for (conn_t *self, uint64_t now)
     } else if (now >= self->pinged_at + (QUIET_WAIT << doublings)) {
         self->silences++;
         snprintf (self->silent, sizeof self->silent, "%s", self->at.name);
+        leader_missed (self->leader);
         broker_failed (self, DFS_EUNAVAIL, now, "does not respond");
         return CONN_DOWN;
     }
@@ -340,10 +325,18 @@ enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now)
         retry (self, self->why.text, now);
     } else if (self->sock && read_monitor)
         news = watch (self, now);
+    if (self->scout_at && now >= self->scout_at)
+        news = scout (self, now);
+    if (conn_relay_obsolete (self, now)) {
+        drop (self);
+        self->retry_at = now;
+        news = CONN_DOWN;
+    }
     if (self->sock && !self->greeted)
         self->greeted = greet (self) == 0;
     if (self->sock && !self->up && now >= self->retry_at) {
         self->absent = false;
+        leader_missed (self->leader);
         broker_failed (self, DFS_EUNAVAIL, now, "does not respond");
     }
     if (news == CONN_NOTHING)
@@ -355,7 +348,9 @@ enum conn_news conn_tick (conn_t *self, bool read_monitor, uint64_t now)
 
 uint64_t conn_next (const conn_t *self)
 {
-    return self->up || self->failed ? UINT64_MAX : self->retry_at;
+    if (self->up || self->failed)
+        return UINT64_MAX;
+    return self->scout_at ? self->scout_at : self->retry_at;
 }
 
 int conn_poll (conn_t *self, zmq_pollitem_t *items)
@@ -453,6 +448,8 @@ static enum conn_news welcome (conn_t *self, const Dfs__Envelope *env)
         return CONN_FAILED;
     }
     hello_read_welcome (body, &self->facts);
+    conn_relay_welcomed (self, body, now);
+    self->scout_at = 0;
     self->heard_at = now;
     self->pinged_at = 0;
     /* Another one leads: it was silent indeed. */

@@ -58,6 +58,8 @@ bool conn_up (const conn_t *self);
 /* The broker tried last is not there, as far as can be seen from here. */
 bool conn_absent (const conn_t *self);
 const conn_facts_t *conn_facts (const conn_t *self);
+/* Returns the name of the follower that relays the connection, or NULL. */
+const char *conn_relay (const conn_t *self);
 /* Something begins to use it: what it was used for before is over, and a refusal is not
  * believed any longer. True: with the refusal went the session. */
 bool conn_begin (conn_t *self);

@@ -26,6 +26,10 @@ int hello_send (void *sock, const hello_t *hello, uint64_t resume)
     }
     body.has_stale = body.stale = hello->stale;
     body.has_follower_reads = body.follower_reads = hello->follower;
+    char *unreachable[LEADER_SCOUTED_MAX];
+    body.unreachable = unreachable;
+    if (hello->brokers)
+        body.n_unreachable = leader_unreachable (hello->brokers, unreachable);
     body.as = (char *)(uintptr_t)hello->as;
     body.has_resume = resume != 0;
     body.resume = resume;

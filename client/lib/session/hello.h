@@ -6,6 +6,7 @@
 #define CLIENT_LIB_SESSION_HELLO_H
 
 #include "client/lib/session/conn.h"
+#include "client/lib/session/leader.h"
 #include "msgs/config/cluster.h"
 #include "msgs/transport/sock.h"
 
@@ -16,6 +17,7 @@ typedef struct hello { /* all pointers are borrowed */
     const char *as; /* the credential of dfs_open_as, or NULL */
     bool stale;     /* the client accepts stale reads */
     bool follower;  /* the connection is the one of follower.h */
+    leader_t *brokers; /* knows the unreachable ones; NULL asks for no relay */
 } hello_t;
 
 /* Asks to resume the session RESUME, or to start a new session if RESUME is 0. Returns

@@ -4,10 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/net/resolve.h"
+#include "common/net/tcp_probe.h"
 #include "common/units.h"
 #include "msgs/auth/broker_list.h"
 
@@ -16,12 +18,16 @@
 #define SILENCE    (1 * SEC) /* so long one that gave no answer is not asked again */
 #define WHY_MAX    100
 #define DOUBTS     3 /* failed handshakes in a row that mean a wrong key */
+#define PROBE_MS   50
+#define LOOKUP_MS  5 /* for the name of a broker that is probed */
 
 typedef struct attempt {
     char why[WHY_MAX];
     uint64_t silent_at; /* 0: it answered last */
     unsigned doubts;    /* failed handshakes in a row */
     bool right;         /* a handshake has succeeded */
+    uint64_t missed_at; /* see leader_missed; 0: not in this search */
+    bool scouted;       /* in this search */
 } attempt_t;
 
 struct leader {
@@ -174,6 +180,75 @@ int leader_hint (leader_t *self, const char *name)
             return 1;
         }
     return 0;
+}
+
+void leader_missed (leader_t *self)
+{
+    self->attempts[self->current].missed_at = clock_mono ();
+}
+
+size_t leader_unreachable (leader_t *self, char *names[LEADER_SCOUTED_MAX])
+{
+    const uint64_t now = clock_mono ();
+    size_t n = 0;
+
+    for (size_t i = 0; i < self->brokers.n && n < LEADER_SCOUTED_MAX; i++)
+        if (self->attempts[i].missed_at && now - self->attempts[i].missed_at < SILENCE)
+            names[n++] = self->brokers.all[i].name;
+    return n;
+}
+
+/* Leaves ADDRESS empty, which makes the probe fail, if the broker has none. */
+static tcp_target_t probe_target (leader_t *self, size_t i, char address[64])
+{
+    const cluster_node_t node = broker_list_node (&self->brokers.all[i]);
+    tcp_target_t target = {.address = address};
+    dfs_error_t err;
+
+    if (cluster_broker_port (self->cluster, &node, 0, &target.port, &err) < 0 ||
+        resolve_peer (node.host, target.port, address, 64, LOOKUP_MS, &err) < 0)
+        address[0] = 0;
+    return target;
+}
+
+const char *leader_scout (leader_t *self)
+{
+    const size_t n = MIN (self->brokers.n, LEADER_SCOUTED_MAX);
+    char addresses[LEADER_SCOUTED_MAX][64];
+    tcp_target_t targets[LEADER_SCOUTED_MAX] = {0};
+
+    if (self->attempts[self->current].scouted)
+        return NULL;
+    self->attempts[self->current].scouted = true;
+    for (size_t i = 0; i < n; i++)
+        targets[i] =
+            probe_target (self, (self->current + i) % self->brokers.n, addresses[i]);
+    tcp_probe_all (targets, n, PROBE_MS, NULL);
+    for (size_t i = 1; i < n && targets[0].result == TCP_PORT_UNREACHABLE; i++)
+        if (targets[i].result == TCP_PORT_OPEN)
+            return self->brokers.all[(self->current + i) % self->brokers.n].name;
+    return NULL;
+}
+
+bool leader_reaches (leader_t *self, const char *name)
+{
+    char address[64];
+
+    for (size_t i = 0; i < self->brokers.n; i++)
+        if (strcmp (self->brokers.all[i].name, name) == 0) {
+            const tcp_target_t target = probe_target (self, i, address);
+
+            return tcp_probe (address, target.port, PROBE_MS) == TCP_PORT_OPEN;
+        }
+    return false;
+}
+
+void leader_answered (leader_t *self)
+{
+    for (size_t i = 0; i < self->brokers.n; i++) {
+        self->attempts[i].scouted = false;
+        self->attempts[i].missed_at = 0;
+    }
 }
 
 size_t leader_brokers (const leader_t *self)

@@ -50,6 +50,22 @@ bool leader_key (leader_t *self, enum leader_key key);
 /* NAME leads, the one picked last says. Returns 1 when that is another one that was not
  * silent just now, which is the next to be picked, else 0. */
 int leader_hint (leader_t *self, const char *name);
+
+#define LEADER_SCOUTED_MAX 16 /* brokers that the following functions consider */
+/* Records that the broker picked last has accepted no connection, or sent no reply. */
+void leader_missed (leader_t *self);
+/* Stores the brokers that were missed in the last second in NAMES, and returns their
+ * number. The names are valid until the next leader_pick or leader_learn. */
+size_t leader_unreachable (leader_t *self, char *names[LEADER_SCOUTED_MAX]);
+/* Probes all brokers. If the one picked last is unreachable, returns the name of a
+ * reachable one, and otherwise NULL. It acts only once for each broker until the next
+ * leader_answered, so a distant broker gets its full time at the second attempt. */
+const char *leader_scout (leader_t *self);
+/* Returns true if broker NAME accepts a connection within 50 ms. */
+bool leader_reaches (leader_t *self, const char *name);
+/* Ends a search, because a Welcome has arrived. */
+void leader_answered (leader_t *self);
+
 size_t leader_brokers (const leader_t *self);
 /* What each of several said or did last, into TEXT. */
 void leader_why (const leader_t *self, char *text, size_t cap);

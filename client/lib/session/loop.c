@@ -42,6 +42,8 @@ static void on_connect (dfs_t *dfs)
 
     client_log (dfs, LOG_DEBUG, "connected session=%016llx",
                 (unsigned long long)facts->session);
+    if (conn_relay (dfs->conn))
+        client_log (dfs, LOG_INFO, "relayed follower=%s", conn_relay (dfs->conn));
     if (new_session)
         dfs->hooks->session_lost (dfs);
     dfs->session = facts->session;
