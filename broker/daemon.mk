@@ -26,6 +26,7 @@ broker_libbroker_a_SOURCES = \
 	broker/links/limits/throttle.c broker/links/limits/throttle.h \
 	broker/links/limits/throttle_notice.c broker/links/limits/throttle_private.h \
 	broker/links/limits/throttle_queue.c \
+	broker/links/health/connectivity.c broker/links/health/connectivity.h \
 	broker/links/health/hash_votes.c broker/links/health/hash_votes.h \
 	broker/links/health/key_check.c broker/links/health/key_check.h \
 	broker/links/health/location_check.c broker/links/health/location_check.h \

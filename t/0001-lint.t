@@ -156,6 +156,7 @@ state
 location
 stall
 key
+connectivity
 upgrade
 backend
 keyring

@@ -194,6 +194,8 @@ typedef struct journal_word {
     bool lacks_cache;         /* its metadata on a rotating disk exceeds the cache */
     bool locations_complete;  /* all live workers have reported their replicas to it */
     uint32_t traffic_mbit;    /* on the busiest network interface of its host */
+    uint16_t connectivity;    /* higher is better; 0: not known */
+    uint32_t reads;           /* pieces that it has ordered from workers; wraps */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
  * somebody to take it. */
@@ -228,6 +230,7 @@ typedef struct journal_stats {
     uint64_t first_index;
     uint64_t last_index;
     uint64_t committed;
+    uint64_t follower_reads; /* growth of the others' `reads` since the last election */
     enum journal_role role;
     char leader[JOURNAL_NAME]; /* name; "": not known */
     enum journal_part part;    /* of this broker */
@@ -238,6 +241,8 @@ typedef struct journal_stats {
     journal_member_t members[JOURNAL_MEMBERS];
 } journal_stats_t;
 void journal_stats (journal_t *self, journal_stats_t *out);
+/* Returns true if M is another voter that is reachable and reports no fault. */
+bool journal_can_succeed (const journal_member_t *m);
 /* Another voter that is there and has no trouble: its id; 0: there is none. */
 uint64_t journal_other_well (const journal_stats_t *stats);
 

@@ -10,6 +10,7 @@
 #include "broker/links/clients/frontend.h"
 #include "broker/links/clients/reads.h"
 #include "broker/links/conditions/node_mirrors.h"
+#include "broker/links/health/connectivity.h"
 #include "broker/links/health/key_check.h"
 #include "broker/links/health/stall.h"
 #include "broker/links/health/state_check.h"
@@ -286,6 +287,7 @@ static void tick (links_t *self)
     stall_tick (self);
     state_check_tick (self);
     key_check_update (self);
+    connectivity_tick (self);
     maintenance_scan (self);
     maintenance_expire_keys (self);
     reads_tick (self);

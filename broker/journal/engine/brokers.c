@@ -243,6 +243,9 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->word.lacks_cache = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 8;
     known->word.locations_complete =
         len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 4;
+    const uint8_t *more = len >= at + 15 ? note->bytes + HELLO_SIZE + at + 9 : NULL;
+    known->word.connectivity = more ? get_le16 (more) : 0;
+    known->word.reads = more ? get_le32 (more + 2) : 0;
 }
 
 /* The others went on to a level that this program does not know: it ends before it
@@ -284,7 +287,14 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
     known->word.master_key = flags >> HELLO_MASTER_KEY & 0x7f;
     known->keys = flags & HELLO_KEYS;
     known->last = last;
+    const uint32_t reads = known->word.reads;
     note_program (known, flags, note);
+    /* The counter starts again when that broker restarts or changes its role. */
+    if (known->hello && (int32_t)(known->word.reads - reads) > 0) {
+        pthread_mutex_lock (&self->lock);
+        self->stats.follower_reads += known->word.reads - reads;
+        pthread_mutex_unlock (&self->lock);
+    }
     if (known->list != list_number (self))
         known->unconnected = 0;
     check_level (self, known);
@@ -365,6 +375,11 @@ void brokers_tick (journal_t *self, uint64_t now)
                                        word.locations_complete << 2 |
                                        word.lacks_cache << 3);
             len += 10;
+            if (len + 6 < HELLO_SIZE + JOURNAL_VERSION) {
+                put_le16 (hello + len, word.connectivity);
+                put_le32 (hello + len + 2, word.reads);
+                len += 6;
+            }
         }
     }
     uint32_t own =

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Builds the journal's view of the brokers for journal_stats: membership, reachability,
  * replication progress and faults. It runs on the engine thread, except for
- * journal_other_well, which only reads its argument. */
+ * journal_can_succeed and journal_other_well, which only read their arguments. */
 #include <stdio.h>
 #include <string.h>
 
@@ -146,13 +146,16 @@ void brokers_stats (journal_t *self, uint64_t now, journal_stats_t *out)
         fill_unconnected (self, out, &out->members[i]);
 }
 
+bool journal_can_succeed (const journal_member_t *m)
+{
+    return !m->self && m->part == JOURNAL_VOTER && m->connected &&
+           m->trouble == JOURNAL_WELL && !m->word.unfit;
+}
+
 uint64_t journal_other_well (const journal_stats_t *stats)
 {
-    for (size_t i = 0; i < stats->n_members; i++) {
-        const journal_member_t *m = &stats->members[i];
-        if (!m->self && m->part == JOURNAL_VOTER && m->connected &&
-            m->trouble == JOURNAL_WELL && !m->word.unfit)
-            return m->id;
-    }
+    for (size_t i = 0; i < stats->n_members; i++)
+        if (journal_can_succeed (&stats->members[i]))
+            return stats->members[i].id;
     return 0;
 }

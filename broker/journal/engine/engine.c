@@ -152,6 +152,7 @@ static void say_role (journal_t *self, uint64_t now)
     pthread_mutex_lock (&self->lock);
     self->stats.role = now_role;
     self->stats.term = term;
+    self->stats.follower_reads = 0;
     memcpy (self->stats.leader, name, sizeof self->stats.leader);
     pthread_mutex_unlock (&self->lock);
     if (lost)

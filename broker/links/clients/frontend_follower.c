@@ -50,10 +50,8 @@ bool frontend_follower_lacks_key (const job_t *job)
 
 static bool serves_reads (const journal_stats_t *journal, const journal_member_t *m)
 {
-    return !m->self && m->part == JOURNAL_VOTER && m->connected &&
-           m->level >= FEATURE_FOLLOWER_READS && m->trouble == JOURNAL_WELL &&
-           !m->word.unfit && m->word.locations_complete &&
-           m->match + LAG_MAX >= journal->committed;
+    return journal_can_succeed (m) && m->level >= FEATURE_FOLLOWER_READS &&
+           m->word.locations_complete && m->match + LAG_MAX >= journal->committed;
 }
 
 /* Records a lookup of SESSION. Returns true if the session is busy, and three others

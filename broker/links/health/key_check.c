@@ -62,8 +62,7 @@ static bool hand_over (links_t *links)
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
 
-        if (m->self || m->part != JOURNAL_VOTER || !m->connected || m->word.unfit ||
-            m->trouble != JOURNAL_WELL || !(m->word.master_key & WORD_HAS))
+        if (!journal_can_succeed (m) || !(m->word.master_key & WORD_HAS))
             continue;
         if (links->now >= links->key_handover_at) {
             links->key_handover_at = links->now + HANDOVER_INTERVAL;
@@ -118,6 +117,11 @@ void key_check_fill_brokers (links_t *links, arena_t *arena, Dfs__MasterKeyReply
         message_tell (row, holds_next,
                       word >> WORD_TAG_SHIFT == next_tag (&links->bounds.keys));
     }
+}
+
+bool key_check_lacks_key (const journal_member_t *m)
+{
+    return (m->word.master_key & WORD_STATE) == KEY_STATE_MISSING;
 }
 
 enum key_state key_check_state (const links_t *links, const journal_member_t *m,

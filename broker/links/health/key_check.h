@@ -25,5 +25,7 @@ void key_check_fill_brokers (links_t *links, arena_t *arena, Dfs__MasterKeyReply
  * that this broker lacks. */
 enum key_state key_check_state (const links_t *links, const journal_member_t *m,
                                 dfs_error_t *why);
+/* Returns true if another broker M reports that it lacks a master key in use. */
+bool key_check_lacks_key (const journal_member_t *m);
 
 #endif

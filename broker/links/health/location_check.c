@@ -24,8 +24,7 @@ static void hand_over (links_t *links)
     for (size_t i = 0; i < journal.n_members; i++) {
         const journal_member_t *m = &journal.members[i];
 
-        if (m->self || m->part != JOURNAL_VOTER || !m->connected || m->word.unfit ||
-            m->trouble != JOURNAL_WELL || !m->word.locations_complete)
+        if (!journal_can_succeed (m) || !m->word.locations_complete)
             continue;
         links->check->handover_at = links->now + HANDOVER_INTERVAL;
         log_warn ("locations_handover", "to=%s", m->name);

@@ -18,6 +18,10 @@ typedef struct network_host {
     unsigned score;     /* rises with slow probes, and falls with others */
     const struct network_host *witness; /* the other end of the last slow probe */
     bool confirmed;                     /* the slow probes have different witnesses */
+    /* The state of connectivity.c. The times name the ticks that found such paths. */
+    const struct network_host *mtu_partner; /* of the first path with a wrong MTU */
+    uint64_t mtu_counted_at;                /* at least one path */
+    uint64_t mtu_failed_at;                 /* paths to at least two hosts */
 } network_host_t;
 
 /* A broker or worker. All times are monotonic, and 0 means never. */

@@ -70,6 +70,10 @@ void stall_cache_totals (links_t *links, mail_totals_t *mail)
     stall_t *self = links->stall;
 
     location_check_update (links, mail);
+    if (mail->core.reads != links->check->reads) {
+        links->check->reads = mail->core.reads;
+        state_check_publish (links);
+    }
     free (self->last.workers);
     self->cached_at = links->now;
     self->last = *mail;

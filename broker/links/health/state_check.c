@@ -26,6 +26,8 @@ void state_check_publish (links_t *links)
                            .lacks_cache = self->lacks_cache,
                            .locations_complete = self->locations_complete,
                            .traffic_mbit = self->traffic.mbit,
+                           .connectivity = self->connectivity,
+                           .reads = (uint32_t)self->reads,
                            .master_key = links->key_word};
 
     if (self->votes.n_own > 0) {

@@ -146,6 +146,14 @@ static void fill_unmet_rules (links_t *self, const core_status_t *core,
     }
 }
 
+static uint64_t follower_reads (const links_t *self)
+{
+    journal_stats_t journal;
+
+    journal_stats (self->journal, &journal);
+    return journal.role == JOURNAL_LEADER ? journal.follower_reads : 0;
+}
+
 /* Writes each metric to the reply field that has the same name. */
 static void fill_metrics (const links_t *self, const mail_totals_t *mail,
                           Dfs__ClusterStatusReply *out)
@@ -196,7 +204,7 @@ static void fill_metrics (const links_t *self, const mail_totals_t *mail,
         {"bucket_bytes", core->bucket_bytes},
         {"bucket_blocked", core->bucket_blocked},
         {"sessions", core->sessions},
-        {"reads", core->reads},
+        {"reads", core->reads + follower_reads (self)},
         {"reads_hedged", core->reads_hedged},
         {"reads_stolen", core->reads_stolen},
         {"reclaim_held", mail->hold.held},
