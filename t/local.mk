@@ -16,7 +16,7 @@ LONGEST_TESTS = \
 	t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/8035-idle-disks.t \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t \
 	t/6250-mid-round.t t/3400-reclaim.t t/6550-room.t \
-	t/3500-codes.t t/3501-code-faults.t t/4047-handover.t
+	t/3500-codes.t t/3501-code-faults.t t/4047-handover.t t/4049-feed-filter.t
 # make lint
 LINT_TESTS = t/0009-lint-new.t t/0001-lint.t
 # make check-packages: these build the Debian packages and the container image.
@@ -104,7 +104,7 @@ SHELL_TESTS += \
 	t/4030-replace.t t/4035-resize.t t/4036-replace-node.t \
 	t/4040-partition.t \
 	t/4045-follower-reads.t \
-	t/4046-relay.t t/4047-handover.t \
+	t/4046-relay.t t/4047-handover.t t/4048-follower-states.t t/4049-feed-filter.t \
 	t/4050-agree.t \
 	t/4060-five.t \
 	t/4070-journal-full.t \
@@ -239,7 +239,9 @@ t_lib_ledger_SOURCES = t/lib/ledger.c
 t_lib_ledger_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_raise_SOURCES = t/lib/raise.c
 t_lib_raise_LDADD = client/libdfs-internal.la msgs/libmsgs.la
-check_PROGRAMS += t/lib/register t/lib/ask_follower t/lib/ask_relay
+check_PROGRAMS += t/lib/register t/lib/ask_follower t/lib/ask_relay t/lib/watch_seen
+t_lib_watch_seen_SOURCES = t/lib/watch_seen.c
+t_lib_watch_seen_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_ask_relay_SOURCES = t/lib/ask_relay.c
 t_lib_ask_relay_LDADD = client/libdfs-internal.la msgs/libmsgs.la
 t_lib_register_SOURCES = t/lib/register.c
