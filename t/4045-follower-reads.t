@@ -33,7 +33,7 @@ rejoin () {
 # ask COMMAND: anna opens /d/f at a follower, and uses that session again after COMMAND.
 # A follower may refuse at any time, so the callers wait until it has served the Open.
 ask () {
-    find_roles && on 5 "$builddir/t/lib/ask_follower" "$DFS_CONFIG" anna b$one /d/f "$1" >replies
+    find_roles && on 5 "$builddir/t/session/ask_follower" "$DFS_CONFIG" anna b$one /d/f "$1" >replies
 }
 served () {
     ask "$1" && grep "^fetch worker [1-9]" replies && grep "^stat size" replies
@@ -56,7 +56,7 @@ test_expect_success HOSTS 'a follower sees a change as soon as it is acknowledge
 
 test_expect_success HOSTS 'the leader refuses a connection for follower reads' '
     refuses () {
-        find_roles && test_must_fail on 5 "$builddir/t/lib/ask_follower" "$DFS_CONFIG" anna b$lead /d/f true >replies
+        find_roles && test_must_fail on 5 "$builddir/t/session/ask_follower" "$DFS_CONFIG" anna b$lead /d/f true >replies
     } &&
     wait_until 60 refuses && grep "^hello .*NOTLEADER" replies
 '
@@ -79,7 +79,7 @@ asking () {
 }
 ask_while_isolated () {
     rm -f opened isolated && find_roles &&
-        { on 5 "$builddir/t/lib/ask_follower" "$DFS_CONFIG" anna b$one /d/f \
+        { on 5 "$builddir/t/session/ask_follower" "$DFS_CONFIG" anna b$one /d/f \
             ". \"$srcdir/t/lib/wait.sh\"; touch opened; wait_until 120 test -e isolated" >replies & ask_pid=$!; } &&
         wait_until 120 asking && test -e opened && isolate $one && touch isolated && wait $ask_pid
 }
@@ -105,12 +105,12 @@ follower_in_use () {
 }
 
 test_expect_success HOSTS 'a single reader stays with the leader' '
-    : >load && { on 5 "$builddir/t/lib/register" "$DFS_CONFIG" /d/register 1 anna >load 2>load.err & load_pid=$!; } &&
+    : >load && { on 5 "$builddir/t/session/register" "$DFS_CONFIG" /d/register 1 anna >load 2>load.err & load_pid=$!; } &&
     logs "^wrote" 50 && touch stop && wait_job $load_pid load load.err && rm stop && ! grep follower_ load
 '
 
 test_expect_success HOSTS 'many readers use the followers' '
-    : >load && { on 5 "$builddir/t/lib/register" "$DFS_CONFIG" /d/register 12 anna >load 2>load.err & load_pid=$!; } &&
+    : >load && { on 5 "$builddir/t/session/register" "$DFS_CONFIG" /d/register 12 anna >load 2>load.err & load_pid=$!; } &&
     follower_in_use && progress
 '
 

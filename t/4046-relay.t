@@ -99,7 +99,7 @@ test_expect_success HOSTS,FUSE 'the lock has survived' '
 
 # ask_relay MODE ARGUMENT: anna asks b2 for a relay to b1.
 ask_relay () {
-    "$builddir/t/lib/ask_relay" "$DFS_CONFIG" anna "${broker:-b2}" b1 "$@" >replies && cat replies
+    "$builddir/t/session/ask_relay" "$DFS_CONFIG" anna "${broker:-b2}" b1 "$@" >replies && cat replies
 }
 replies_are () {
     test "$(sed "s/^DFS_//" replies | paste -sd ,)" = "$1"
@@ -126,7 +126,7 @@ test_expect_success HOSTS 'a follower ends a relay whose messages pile up' '
 
 test_expect_success HOSTS 'a user who is disabled loses a relayed session' '
     rm -f stop && : >reads && with_b1 true &&
-    { "$builddir/t/lib/register" "$DFS_CONFIG" /anna/register 1 anna >reads 2>reads.err & reader=$!; } &&
+    { "$builddir/t/session/register" "$DFS_CONFIG" /anna/register 1 anna >reads 2>reads.err & reader=$!; } &&
     wait_until 120 grep "wrote 3" reads && touch may-fail && direct admin user disable anna && touch denied &&
     n=$(grep -c wrote reads) && wait_until 120 grep "wrote $((n + 4))" reads && touch stop && wait_job $reader reads.err
 '
@@ -137,7 +137,7 @@ connections () {
 }
 test_expect_success HOSTS 'a running client returns to the leader when it can' '
     dfs-cluster stop "$PWD/c" g1 && rm stop may-fail denied && : >reads && with_b1 true &&
-    { "$builddir/t/lib/register" "$DFS_CONFIG" /register 1 mounter >reads 2>reads.err & reader=$!; } &&
+    { "$builddir/t/session/register" "$DFS_CONFIG" /register 1 mounter >reads 2>reads.err & reader=$!; } &&
     wait_until 120 grep "wrote 3" reads && test "$(connections 2 3)" -gt 0 && reconnect &&
     returned () { test "$(connections 2 3)" = 0 && test "$(connections 1)" -gt 0; } && wait_until 600 with_b1 returned &&
     touch stop && wait_job $reader reads.err

@@ -8,9 +8,9 @@ case_failed () {
     touch stop
     tail -n 20 load load.err
 }
-# t/lib/register checks that its readers see a linearizable history, and that no read fails.
+# t/session/register checks that its readers see a linearizable history, and that no read fails.
 start_readers () { # PATH
-    rm -f stop && : >load && { "$builddir/t/lib/register" "$DFS_CONFIG" "$1" 8 anna >load 2>load.err & load_pid=$!; }
+    rm -f stop && : >load && { "$builddir/t/session/register" "$DFS_CONFIG" "$1" 8 anna >load 2>load.err & load_pid=$!; }
 }
 stop_readers () {
     touch stop && wait_job $load_pid load load.err
@@ -22,9 +22,9 @@ more_lines () { # PATTERN COUNT
 logs () {
     wait_until 300 more_lines "$1" $(($(grep -c "$1" load) + $2 - 1)) && test_must_be_empty load.err
 }
-# ask BROKER PATH COMMAND: see t/lib/ask_follower.c.
+# ask BROKER PATH COMMAND: see t/session/ask_follower.c.
 ask () {
-    "$builddir/t/lib/ask_follower" "$DFS_CONFIG" anna "$@" >replies
+    "$builddir/t/session/ask_follower" "$DFS_CONFIG" anna "$@" >replies
 }
 counter () {
     dfs-client status --json >status.json && json "$1" status.json

@@ -31,7 +31,7 @@ test_expect_success FUSE 'a mount lists them, and caches another file' '
 '
 
 test_expect_success 'a watcher learns of the files that it has listed or looked up' '
-    { "$builddir/t/lib/watch_seen" "$DFS_CONFIG" /many /seen >>events 2>&1 & watcher=$!; } &&
+    { "$builddir/t/session/watch_seen" "$DFS_CONFIG" /many /seen >>events 2>&1 & watcher=$!; } &&
     wait_until 120 grep all events && change /many/1 && change /seen && wait_until 60 reported /seen &&
     { reported /many/1 || test "$(resets)" = 2; }
 '
