@@ -15,6 +15,8 @@
 #include "msgs/transport/sock.h"
 
 #define FRAME_LINK_ITEMS 4 /* most items that frame_link_poll fills */
+/* Chunks up to this size overtake larger ones on a second link. */
+#define FRAME_EXPRESS_MAX (256 * 1024)
 
 typedef struct frame_link frame_link_t;
 

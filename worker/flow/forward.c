@@ -15,7 +15,7 @@
 #include "worker/links/actor.h"
 
 enum {
-    TARGETS_MAX = DIRECTORY_MEMBERS,
+    TARGETS_MAX = 2 * DIRECTORY_MEMBERS, /* see target_for */
     TICK_MS = 100,
     WAIT_MS = 10, /* while a connection is being made */
     BURST = 64,
@@ -120,15 +120,21 @@ static void item_failed (forward_item_t *item, int code, const char *text, void 
     forward_item_destroy (&item);
 }
 
-static target_t *target_for (forward_t *self, uint32_t id)
+/* The small chunks of uploads have their own queue and connection to each worker, so
+ * that they overtake large chunks and repairs. */
+static target_t *target_for (forward_t *self, const forward_item_t *item)
 {
+    const uint32_t id = item->target;
+    const bool express = !item->order && item->stored_len <= FRAME_EXPRESS_MAX;
+
     for (size_t i = 0; i < self->n; i++)
-        if (target_id (self->targets[i]) == id)
+        if (target_id (self->targets[i]) == id &&
+            target_is_express (self->targets[i]) == express)
             return self->targets[i];
     if (self->n == TARGETS_MAX)
         return NULL;
-    target_t *target =
-        target_new (&self->config, self->window, id, item_failed, self, self->now);
+    target_t *target = target_new (&self->config, self->window, id, express,
+                                   item_failed, self, self->now);
     self->targets[self->n++] = target;
     target_watch (target, self->now);
     return target;
@@ -137,7 +143,7 @@ static target_t *target_for (forward_t *self, uint32_t id)
 static void handle (forward_t *self, request_t *request)
 {
     if (request->item) {
-        target_t *target = target_for (self, request->item->target);
+        target_t *target = target_for (self, request->item);
         if (target)
             target_queue (target, request->item, self->now);
         else

@@ -28,6 +28,7 @@ struct target {
     target_failed_f *failed;
     void *arg;
     uint32_t id;
+    bool express;
     member_t member;    /* as connected to */
     frame_link_t *link; /* NULL: none */
     char address[64];
@@ -42,7 +43,7 @@ struct target {
 };
 
 target_t *target_new (const forward_config_t *config, window_t *window, uint32_t id,
-                      target_failed_f *failed, void *arg, uint64_t now)
+                      bool express, target_failed_f *failed, void *arg, uint64_t now)
 {
     target_t *self = calloc (1, sizeof *self);
     assert (self);
@@ -52,6 +53,7 @@ target_t *target_new (const forward_config_t *config, window_t *window, uint32_t
     self->failed = failed;
     self->arg = arg;
     self->id = id;
+    self->express = express;
     self->progress = now;
     items_init (&self->waiting);
     items_init (&self->flying);
@@ -460,6 +462,11 @@ bool target_watch (target_t *self, uint64_t now)
 uint32_t target_id (const target_t *self)
 {
     return self->id;
+}
+
+bool target_is_express (const target_t *self)
+{
+    return self->express;
 }
 
 bool target_busy (const target_t *self)

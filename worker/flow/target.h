@@ -24,7 +24,7 @@ enum target_result {
 typedef void (target_failed_f) (forward_item_t *item, int code, const char *text,
                                 void *arg);
 target_t *target_new (const forward_config_t *config, window_t *window, uint32_t id,
-                      target_failed_f *failed, void *arg, uint64_t now);
+                      bool express, target_failed_f *failed, void *arg, uint64_t now);
 void target_destroy (target_t **self_p);
 
 /* Takes the item. */
@@ -43,6 +43,7 @@ bool target_answer (target_t *self, const link_answer_t *answer, uint64_t now);
 bool target_watch (target_t *self, uint64_t now);
 
 uint32_t target_id (const target_t *self);
+bool target_is_express (const target_t *self);
 bool target_busy (const target_t *self);
 /* What to poll (at most FRAME_LINK_ITEMS): WRITE when it was full. */
 int target_poll (const target_t *self, bool write, zmq_pollitem_t *items);

@@ -146,6 +146,7 @@ static int store_full_chunks (dfs_t *dfs, void *arg, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     store_batch_t batch = batch_new (&self->dirty);
     self->store_queued = false;
+    placement.streaming = self->dfs->files->written >= 2 * FILE_WRITEBACK_BYTES;
     for (size_t i = 0; rc == 0 && i < self->dirty.n; i++)
         if (is_full_chunk (self, &self->dirty.runs[i]))
             batch_add (&batch, &self->dirty.runs[i]);

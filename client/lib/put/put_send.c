@@ -103,7 +103,8 @@ static bool others_follow (const put_chunk_t *chunk)
     put_t *put = chunk->put;
     put_t *other;
 
-    if (has_next (put, chunk) || put->next_item < put->n_items ||
+    if (chunk->file->task->placement.streaming || has_next (put, chunk) ||
+        put->next_item < put->n_items ||
         (!chunk->file->source.stream && (put->working > 0 || !TAILQ_EMPTY (&put->big))))
         return true;
     if (chunk->length <= SLICE_MAX)

@@ -75,6 +75,7 @@ typedef struct put_placement {
     put_policy_t policy;
     write_key_t key;
     bool no_inline; /* the brokers have refused inline data */
+    bool streaming; /* many more chunks follow, so workers may delay their syncs */
     unsigned missing_retries, policy_retries;
     uint32_t test_worker; /* not 0: store test chunks on this worker */
 } put_placement_t;

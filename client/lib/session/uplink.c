@@ -27,12 +27,14 @@ typedef struct uplink {
     bool full;            /* refused a message: wait for POLLOUT */
     bool up;              /* the handshake is over */
     uint64_t dialed_at;
+    bool has_bulk;      /* the link has carried a larger chunk than FRAME_EXPRESS_MAX */
+    uint64_t bulk_call; /* the call that sent the latest one */
 } uplink_t;
 
 struct uplinks {
     void *ctx;
     const sock_identity_t *id;
-    uplink_t *links;
+    uplink_t *links; /* in pairs: the main link of a worker, and its express link */
     size_t n, cap;
 };
 
@@ -78,6 +80,19 @@ const char *uplinks_name (const uplinks_t *self, uint32_t worker)
     return link ? link->name : "?";
 }
 
+static void set_address (uplink_t *link, const Dfs__Worker *worker, bool secure)
+{
+    hang_up (link);
+    link->worker = worker->id;
+    snprintf (link->name, sizeof link->name, "%s", worker->name);
+    snprintf (link->host, sizeof link->host, "%s", worker->host);
+    link->port = (uint16_t)worker->port;
+    link->sealed_port = (uint16_t)worker->sealed_port;
+    link->cipher = worker->cipher;
+    if (secure)
+        memcpy (link->key, worker->key.data, 32);
+}
+
 int uplinks_learn (uplinks_t *self, const Dfs__Worker *worker, dfs_error_t *err)
 {
     uplink_t *link = find (self, worker->id);
@@ -95,21 +110,14 @@ int uplinks_learn (uplinks_t *self, const Dfs__Worker *worker, dfs_error_t *err)
             self->links = realloc (self->links, self->cap * sizeof *self->links);
             assert (self->links);
         }
-        link = &self->links[self->n++];
-        memset (link, 0, sizeof *link);
-        link->worker = worker->id;
+        link = memset (&self->links[self->n], 0, 2 * sizeof *link);
+        self->n += 2;
     } else if (link->port == worker->port && link->sealed_port == worker->sealed_port &&
                strcmp (link->host, worker->host) == 0 &&
                (!self->id->secure || memcmp (link->key, worker->key.data, 32) == 0))
         return 0;
-    hang_up (link);
-    snprintf (link->name, sizeof link->name, "%s", worker->name);
-    snprintf (link->host, sizeof link->host, "%s", worker->host);
-    link->port = (uint16_t)worker->port;
-    link->sealed_port = (uint16_t)worker->sealed_port;
-    link->cipher = worker->cipher;
-    if (self->id->secure)
-        memcpy (link->key, worker->key.data, 32);
+    set_address (link, worker, self->id->secure);
+    set_address (link + 1, worker, self->id->secure);
     return 0;
 }
 
@@ -131,6 +139,20 @@ static int dial (uplinks_t *self, uplink_t *link, dfs_error_t *err)
     return link->frames ? 0 : DFS_ESYS;
 }
 
+/* Megabytes may be queued in the sockets of a link with large chunks. A small chunk of
+ * another call therefore takes the express link, which connects on its first use. */
+static uplink_t *choose_link (uplink_t *main_link, const frame_t *frame)
+{
+    if (frame->stored_len > FRAME_EXPRESS_MAX) {
+        main_link->has_bulk = true;
+        main_link->bulk_call = frame->trace;
+    }
+    return main_link->has_bulk && main_link->bulk_call != frame->trace &&
+                   frame->flags & FRAME_SMALL
+               ? main_link + 1
+               : main_link;
+}
+
 int uplinks_send (uplinks_t *self, uint32_t worker, const frame_t *frame,
                   zmq_msg_t *bytes, dfs_error_t *err)
 {
@@ -138,6 +160,7 @@ int uplinks_send (uplinks_t *self, uint32_t worker, const frame_t *frame,
 
     if (!link)
         return fail (err, DFS_EUNAVAIL, "the address of worker %u is unknown", worker);
+    link = choose_link (link, frame);
     int rc = link->frames ? 0 : dial (self, link, err);
     if (rc < 0)
         return rc == DFS_ETIMEOUT ? DFS_EAGAIN : DFS_EUNAVAIL;
@@ -190,7 +213,8 @@ uint32_t uplinks_broken (uplinks_t *self, char *why, size_t cap)
             continue;
         snprintf (why, cap, "worker %s at %s:%u %s", link->name, link->address,
                   link->port, end);
-        hang_up (link);
+        hang_up (&self->links[i / 2 * 2]);
+        hang_up (&self->links[i / 2 * 2 + 1]);
         return link->worker;
     }
     return 0;

@@ -109,12 +109,31 @@ static void test_truncated_file_may_fill_the_buffer (void **state)
     free (data);
 }
 
+static void test_small_chunks_have_their_own_connection (void **state)
+{
+    world_t *world = *state;
+    uint8_t *data = bytes_of (16 * MIB, 1);
+    dfs_file_t *file = create (world, "/large");
+
+    assert_int_equal (dfs_file_write (file, data, 16 * MIB, 0, NULL), 0);
+    assert_int_equal (dfs_file_finish (&file, NULL), 0);
+    for (size_t i = 0; i < 12; i++) {
+        file = create (world, "/small");
+        assert_int_equal (dfs_file_write (file, data + i, 50000, 0, NULL), 0);
+        assert_int_equal (dfs_file_finish (&file, NULL), 0);
+        assert_stored (world, "/small", data + i, 50000);
+    }
+    assert_int_equal (world->fake->counts.behind_bulk, 0);
+    free (data);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         CASE (test_writer_resumes_after_one_commit),
         CASE (test_small_file_waits_for_no_commit_of_a_large_one),
         CASE (test_truncated_file_may_fill_the_buffer),
+        CASE (test_small_chunks_have_their_own_connection),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

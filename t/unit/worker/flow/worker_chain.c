@@ -2,8 +2,10 @@
 /* Chunks that workers send on to the next: chains of an upload, orders to replicate. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -65,6 +67,43 @@ static void dead_next_hop_is_reported (void **state)
         assert_int_equal (s->upload, 77);
     }
     rig_start (rig, 1);
+}
+
+/* Returns the number of sockets that this process has open. */
+static int count_sockets (void)
+{
+    char path[64], link[64];
+    int n = 0;
+
+    for (int fd = 0; fd < 4096; fd++) {
+        snprintf (path, sizeof path, "/proc/self/fd/%d", fd);
+        n += readlink (path, link, sizeof link) > 7 && !strncmp (link, "socket:", 7);
+    }
+    return n;
+}
+
+static void forward_chunk (rig_t *rig, void *push, size_t len, unsigned seed)
+{
+    copykey_t key;
+    uint8_t *data = rig_chunk (len, seed, &key);
+    grant_t grant = rig_grant (rig, &key, len, 2, both);
+
+    rig_send (rig, push, &grant, data, len, &(upload_t){.session = CLIENT});
+    rig_wait (rig, CHANGES, 1, &key);
+    free (data);
+}
+
+/* Both ends of the new connection are in this process. */
+static void small_chunks_have_their_own_connection (void **state)
+{
+    rig_t *rig = *state;
+    void *push = rig_push (rig, &rig->client, 0);
+
+    forward_chunk (rig, push, 2 * FRAME_MAX, 120);
+    const int before = count_sockets ();
+    forward_chunk (rig, push, 50000, 121);
+    assert_true (count_sockets () >= before + 2);
+    rig_close (rig, &push);
 }
 
 static void replicate (rig_t *rig, const copykey_t *key, size_t len, uint64_t order)
@@ -141,6 +180,7 @@ int main (int argc, char **argv)
         SECURE (chain_reaches_the_second_worker),
         OPEN (chain_reaches_the_second_worker),
         SECURE (chain_goes_on_where_the_copy_was),
+        OPEN (small_chunks_have_their_own_connection),
         SECURE (dead_next_hop_is_reported),
         SECURE (replicate_order_makes_a_copy),
         SECURE (many_chunks_in_both_directions),

@@ -113,6 +113,7 @@ typedef struct fake_counts {
     atomic_uint outdated; /* commits that were placed under another policy */
     atomic_uint ahead;    /* the farthest number beyond one that had no answer */
     atomic_uint more;     /* frames that announced other chunks */
+    atomic_uint behind_bulk; /* small chunks on a connection with large ones */
     atomic_ullong bytes_in;
 } fake_counts_t;
 
@@ -126,6 +127,7 @@ typedef struct fake {
     void *ingest[FAKE_WORKERS], *stream[FAKE_WORKERS];
     uint16_t port, ingest_port[FAKE_WORKERS], stream_port[FAKE_WORKERS];
     unsigned served[FAKE_WORKERS];
+    int bulk_fd[FAKE_WORKERS]; /* the connection of the last large chunk */
     bool ready_sent[FAKE_WORKERS];
     fake_chunk_t *chunks;
     size_t n_chunks;

@@ -139,6 +139,11 @@ void fake_ingest (fake_t *self, int worker)
         self->counts.frames_in++;
         self->counts.bytes_in += frame.length;
         self->counts.more += (frame.flags & FRAME_MORE) != 0;
+        const int fd = zmq_msg_get (&head, ZMQ_SRCFD);
+        if (frame.flags & FRAME_SMALL)
+            self->counts.behind_bulk += fd == self->bulk_fd[worker];
+        else
+            self->bulk_fd[worker] = fd;
         take_frame (self, &frame, zmq_msg_data (&bytes));
         zmq_msg_close (&head);
         zmq_msg_close (&bytes);
