@@ -302,8 +302,7 @@ static enum started start_one (core_t *core, repair_job_t *job,
         return handle_no_target (core, job, &placement);
     target = placement.chosen[0];
     source = repair_pick_source (core, job, found, target, limit, &busy);
-    if (target->copying_bytes > 0 && target->copying_bytes + placement.credit >
-                                         repair_window (core, job, source, target))
+    if (!repair_clients_allow (core, job, source, target, placement.credit))
         return BUSY;
     if (!repair_use_bandwidth (core, found->length))
         return BUSY;

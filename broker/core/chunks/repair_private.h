@@ -127,6 +127,7 @@ struct repair {
     /* The token bucket for the bandwidth limit, and the measured rate. */
     uint64_t tokens;
     uint64_t tokens_at;
+    uint64_t burst_at; /* the start of the last burst of orders next to readers */
     uint64_t rate; /* bytes per second, smoothed */
     uint64_t rate_bytes;
     uint64_t rate_at;
@@ -202,10 +203,9 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
 void repair_note_sources (core_t *core, repair_job_t *job, const core_chunk_t *found);
 /* Returns whether JOB cannot start, because all its sources have too many orders. */
 bool repair_sources_busy (core_t *core, const repair_job_t *job);
-/* Returns the repair bytes that may be in flight to TARGET, given the client
- * traffic. */
-uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,
-                        worker_t *target);
+/* Returns whether the client traffic allows an order of CREDIT bytes to start now. */
+bool repair_clients_allow (core_t *core, const repair_job_t *job, worker_t *source,
+                           worker_t *target, uint64_t credit);
 /* Charges BYTES to the bandwidth limit. Returns false if they may not be sent yet. */
 bool repair_use_bandwidth (core_t *core, uint64_t bytes);
 

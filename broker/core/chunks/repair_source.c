@@ -5,6 +5,8 @@
 
 #define BUSY_BYTES   (16 * MIB) /* repair's window while clients are active */
 #define RAMP_SECONDS 4          /* after their reads stop, it doubles each second */
+#define BURST_PERIOD SEC        /* next to readers, orders start once in each period, */
+#define BURST_LENGTH (150 * MS) /* for this long */
 #define BUCKET_COST  (UINT64_MAX / 2) /* a bucket is slow, and may charge for reads */
 
 /* Returns the cost in bytes of one more order: the backlog of SOURCE plus its distance
@@ -82,17 +84,37 @@ static uint64_t worker_window (const core_t *core, worker_t *worker)
     return doubled > RAMP_SECONDS ? UINT64_MAX : BUSY_BYTES << doubled;
 }
 
-uint64_t repair_window (const core_t *core, const repair_job_t *job, worker_t *source,
-                        worker_t *target)
+static bool was_just_read (const core_t *core, const worker_t *worker)
 {
-    uint64_t from = worker_window (core, source);
-    uint64_t to = worker_window (core, target);
+    return worker->read_at && core->now < worker->read_at + BURST_PERIOD;
+}
+
+/* A window alone still gives repair a large share of a hard disk. Bursts leave most of
+ * the time to readers, whatever the speed of the disks. All workers have their bursts
+ * together, because one busy disk delays the read of a large file as much as several.
+ */
+static bool is_in_burst (core_t *core)
+{
+    repair_t *self = core->care;
+
+    if (self->burst_at == 0 || core->now >= self->burst_at + BURST_PERIOD)
+        self->burst_at = core->now;
+    return core->now < self->burst_at + BURST_LENGTH;
+}
+
+bool repair_clients_allow (core_t *core, const repair_job_t *job, worker_t *source,
+                           worker_t *target, uint64_t credit)
+{
+    const uint64_t from = worker_window (core, source),
+                   to = worker_window (core, target);
+    const uint64_t window = core->uploading > 0 ? BUSY_BYTES : from < to ? from : to;
 
     if (job->health.urgent)
-        return UINT64_MAX;
-    if (core->uploading > 0)
-        return BUSY_BYTES;
-    return from < to ? from : to;
+        return true;
+    if (target->copying_bytes > 0 && target->copying_bytes + credit > window)
+        return false;
+    return !(was_just_read (core, source) || was_just_read (core, target)) ||
+           is_in_burst (core);
 }
 
 bool repair_use_bandwidth (core_t *core, uint64_t bytes)

@@ -103,9 +103,7 @@ static bool may_send (core_t *core, const repair_job_t *job, worker_t *source,
 {
     return credit_fits (core, target, CLASS_REPAIR, credit_of (bytes)) &&
            target->copying_to < repair_order_limit (core, job) &&
-           (target->copying_bytes == 0 ||
-            target->copying_bytes + credit_of (bytes) <=
-                repair_window (core, job, source, target));
+           repair_clients_allow (core, job, source, target, credit_of (bytes));
 }
 
 /* Sends RECODE to WORKER if the limits allow it. It reads GATHERED bytes, and each

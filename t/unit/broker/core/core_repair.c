@@ -214,6 +214,32 @@ static void test_readers (void **state)
     cluster_free (&c);
 }
 
+/* Next to readers, a finished order is replaced only in the next burst. */
+static void test_bursts (void **state)
+{
+    cluster_core_t c;
+    uint64_t copies[8];
+
+    (void)state;
+    for (size_t i = 0; i < 8; i++)
+        copies[i] = 1 << 1 | 1 << 2 | 1 << 3;
+    cluster_make (&c, NULL, 4, 2, 2, NULL);
+    die (&c, 1, ALL & ~2ULL);
+    cluster_beat (&c, 2, CONDITION_OK, 0, 8 * MIB);
+    cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
+    look (&c, 8, copies, 4 * MIB);
+    const uint64_t first = ordered (&c, 0);
+    cluster_pass (&c, 300 * MS, 0);
+    cluster_beat (&c, 2, CONDITION_OK, 0, 8 * MIB);
+    cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
+    cluster_change (&c, 4, CHANGE_STORED, first, 4 * MIB);
+    cluster_pass (&c, 600 * MS, 0);
+    assert_int_equal (status_of (&c).repair_active, 3);
+    cluster_pass (&c, 200 * MS, 0);
+    assert_int_equal (status_of (&c).repair_active, 4);
+    cluster_free (&c);
+}
+
 /* Half of the domains gone at once: only what has one copy left is copied. */
 static void test_hold (void **state)
 {
@@ -551,6 +577,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_dead_worker),     cmocka_unit_test (test_order),
         cmocka_unit_test (test_waiting_jobs_read_nothing),
+        cmocka_unit_test (test_bursts),
         cmocka_unit_test (test_tried_elsewhere), cmocka_unit_test (test_source),
         cmocka_unit_test (test_readers),         cmocka_unit_test (test_hold),
         cmocka_unit_test (test_pages),           cmocka_unit_test (test_bandwidth),
