@@ -232,6 +232,7 @@ void test_at_commit (void **state)
         config.chunks = SITE_CHUNKS;
         config.capacity = 400 * MIB;
         config.code.after_ns = 0;
+        config.session_window = GIB; /* the uploads must be faster than the coding */
         site_t *site = site_new (&config);
         bool waited = false;
 

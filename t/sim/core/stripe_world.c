@@ -261,6 +261,7 @@ void site_new_leader (site_t *self, bool keep_table)
                                   .repair_hold_ns = 20 * SEC,
                                   .trim_delay_ns = 3 * SEC,
                                   .pass_ns = 120 * SEC,
+                                  .session_window = self->config.session_window,
                                   .shard_delay_ns = self->config.shard_delay_ns,
                                   .stripe_check_ns = self->config.stripe_check_ns};
 

@@ -37,7 +37,7 @@ typedef struct site_config {
     uint64_t capacity; /* of a worker; 0: 100 GiB */
     uint32_t lost;     /* percent of the transfers between workers that vanish */
     uint32_t wrong;    /* percent of the splits and new objects with wrong bytes */
-    uint64_t shard_delay_ns, stripe_check_ns;
+    uint64_t shard_delay_ns, stripe_check_ns, session_window;
 } site_config_t;
 
 /* A replica or shard. */
