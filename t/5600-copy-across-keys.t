@@ -114,7 +114,7 @@ test_expect_success 'mv keeps the files that change while it copies' '
 
 test_expect_success 'mv that is killed while it deletes is finished by the same command' '
     mkdir -p many && for i in $(seq 12); do mkdir many/$i && echo $i >many/$i/f || return 1; done &&
-    dfs-client put -r many /many && dfs-client admin limit anna --ops 40 &&
+    dfs-client put -r many /many && dfs-client admin limit anna --ops 8 &&
     { dfs-client --user anna mv /many /acme/many & } && wait_until 60 exists /acme/many && kill -KILL $! && test_expect_code 137 wait $! &&
     exists /many && dfs-client mv /many /acme/many && ! exists /many && rm -rf back && dfs-client get -r /acme/many back && diff -r many back
 '
