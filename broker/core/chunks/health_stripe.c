@@ -56,8 +56,22 @@ static uint32_t worth_of (const stripe_view_t *view, const uint32_t *held)
     return losses;
 }
 
+/* Returns whether a worker with a lower ID than that of SHARD has the same shard. */
+static bool has_lower_holder (const core_t *core, const core_chunk_t *found,
+                              const core_shard_t *shard, enum purpose purpose)
+{
+    for (const core_shard_t *other = found->shards;
+         other < found->shards + found->n_shards; other++)
+        if (other->part == shard->part && other->worker < shard->worker &&
+            other->stripe.id == shard->stripe.id &&
+            health_shard (core, found, other, purpose))
+            return true;
+    return false;
+}
+
 /* Counts the shards of the stripe that VIEW names. A shard with several holders counts
- * for the first one. */
+ * for the lowest ID, because all chunks of a group must get the same verdict, whatever
+ * the order of their shards. */
 static stripe_view_t count_shards (const core_t *core, const core_chunk_t *found,
                                    stripe_view_t view, enum purpose purpose)
 {
@@ -70,7 +84,9 @@ static stripe_view_t count_shards (const core_t *core, const core_chunk_t *found
 
         if (!health_in_stripe (&view, shard) ||
             !health_shard (core, found, shard, purpose) ||
-            (view.indexes >> shard_index (shard) & 1 && !PLANTED (BUG_SHARD_TWICE)))
+            ((view.indexes >> shard_index (shard) & 1 ||
+              has_lower_holder (core, found, shard, purpose)) &&
+             !PLANTED (BUG_SHARD_TWICE)))
             continue;
         for (uint32_t k = 0; k < view.n; k++)
             siblings += holders[k] == shard->worker;
@@ -152,7 +168,8 @@ static uint32_t choose_holder (const core_t *core, const core_chunk_t *found,
         if (found->n_shards > request->view->n &&
             placement_crowds (core, &found->code, holder, out->holders))
             cost += COST_CROWDED;
-        if (best && cost >= best_cost)
+        if (best &&
+            (cost > best_cost || (cost == best_cost && shard->worker >= best->worker)))
             continue;
         best = shard;
         best_holder = holder;
