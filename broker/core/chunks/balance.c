@@ -237,6 +237,11 @@ static void scan_page (core_t *core)
         end_walk (core);
 }
 
+void balance_move_refused (core_t *core)
+{
+    core->balance->wait = true;
+}
+
 void balance_flush (core_t *core)
 {
     balance_t *self = core->balance;

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "broker/core/chunks/balance.h"
 #include "broker/core/chunks/repair_private.h"
 
 #define DISPATCH_MAX 256 /* jobs examined in one call */
@@ -253,6 +254,8 @@ static enum started handle_no_target (core_t *core, repair_job_t *job,
         return BUSY;
     /* A replica that would only improve the balance or the spread is optional. */
     if ((job->target > 0 || job->health.apart > 0) && job->n_orders == 0) {
+        if (job->target > 0)
+            balance_move_refused (core);
         repair_free_job (core, job);
         return ENDED;
     }
