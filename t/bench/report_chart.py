@@ -18,7 +18,7 @@ def bar(x: float, y: float, width: float, series: int) -> str:
 
 def draw(title: str, series: list[str], rows: dict[str, list[float]]) -> str:
     """Each row has one value for each series. All bars start at zero."""
-    scale = BARS / max(map(max, rows.values()))
+    scale = BARS / max(value for values in rows.values() for value in values)
     parts = [text(10, 22, title, 'font-weight="bold" font-size="14"')]
     for i, name in enumerate(series):
         x = LABELS + i * BARS / len(series)
