@@ -3,7 +3,7 @@
 """Measures the figures of the performance page, and writes its tables, its charts and the table in the README.
 
 The run needs root, an idle machine and about 50 minutes. The output of each benchmark is kept in BUILD/report, and a benchmark
-whose output exists there does not run again. Remove that directory to measure everything anew.
+whose output exists there does not run again. Remove that directory to repeat all measurements.
 """
 from __future__ import annotations
 

@@ -9,7 +9,7 @@
 #include "broker/core/cluster/credit.h"
 
 #define SESSIONS_MAX 65536U
-#define WINDOW_TIME  (500 * MS) /* a window grows by what is delivered in this time */
+#define WINDOW_TIME  (500 * MS) /* the window adds the bytes stored in this time */
 #define WINDOW_CHUNK (4 * MIB)  /* a larger chunk counts as this size */
 
 /* Before its first chunk is durable, a session is assumed to be as slow as this. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Where chunk bytes go out: one link per worker that was named as a target, to its
- * ingest; a broken one is made anew when it is used again. Small chunks overtake the
+ * ingest; a broken one reconnects when it is used again. Small chunks overtake the
  * large chunks of other calls on a second link. One thread. */
 #ifndef CLIENT_LIB_SESSION_UPLINK_H
 #define CLIENT_LIB_SESSION_UPLINK_H
