@@ -136,6 +136,7 @@ typedef struct core_status {
     uint64_t rebalance_moves; /* under way */
     uint64_t rebalance_bytes; /* of those */
     uint64_t rebalance_moved;
+    bool rebalance_refused; /* a target refused a move since the last check */
     uint64_t fill_mean;     /* thousandths of capacity, at the last look */
     uint64_t fill_farthest; /* from that */
     uint32_t fill_farthest_worker;

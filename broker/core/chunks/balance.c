@@ -53,6 +53,7 @@ static void check_imbalance (core_t *core)
     bool moving = core->figures.rebalance_moves > 0;
 
     self->wait = false;
+    core->figures.rebalance_refused = false;
     self->active =
         self->n_workers > 1 &&
         (core->figures.fill_farthest >
@@ -76,7 +77,8 @@ static bool may_start_move (const core_t *core)
     const uint64_t divisor =
         !self->manual && repair_clients_busy (core) ? BUSY_DIVISOR : 1;
 
-    return now->rebalance_moves < MOVES_MAX / divisor &&
+    /* A refused move would be planned again at once, so it waits for the next check. */
+    return !now->rebalance_refused && now->rebalance_moves < MOVES_MAX / divisor &&
            now->rebalance_bytes < BYTES_MAX / divisor &&
            (self->manual || core->now >= self->paced);
 }
@@ -235,11 +237,6 @@ static void scan_page (core_t *core)
         begin_walk (self, (uint32_t)rng_next (&core->rng));
     if (walk_page (core, &self->walk, WALK_COLD_PAGE, &visited, visit_chunk) != DFS_OK)
         end_walk (core);
-}
-
-void balance_move_refused (core_t *core)
-{
-    core->balance->wait = true;
 }
 
 void balance_flush (core_t *core)

@@ -18,8 +18,5 @@ void balance_begin (core_t *core);
 core_event_f balance_request;
 void balance_flush (core_t *core);
 void balance_status (const core_t *core, core_status_t *out);
-/* Pauses until the next check, because a move found its target unable to take it. The
- * same move would otherwise be planned again at once. */
-void balance_move_refused (core_t *core);
 
 #endif

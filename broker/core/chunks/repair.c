@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 
-#include "broker/core/chunks/balance.h"
 #include "broker/core/chunks/repair_private.h"
 
 #define DISPATCH_MAX 256 /* jobs examined in one call */
@@ -254,8 +253,7 @@ static enum started handle_no_target (core_t *core, repair_job_t *job,
         return BUSY;
     /* A replica that would only improve the balance or the spread is optional. */
     if ((job->target > 0 || job->health.apart > 0) && job->n_orders == 0) {
-        if (job->target > 0)
-            balance_move_refused (core);
+        core->figures.rebalance_refused |= job->target > 0;
         repair_free_job (core, job);
         return ENDED;
     }
