@@ -144,9 +144,10 @@ static void a_step_of_compaction_moves_few_chunks (void **state)
     disk_t *disk = t.store->disks[0];
     const uint32_t volume = disk->volumes[0]->number;
     assert_in_range (live_count (disk, volume), 2 * MANY, all - 1);
+    assert_int_equal (disk_checkpoint (disk, &(dfs_error_t){0}), DFS_OK);
     for (uint64_t left = live_count (disk, volume), now; left > 0; left = now) {
         assert_int_equal (
-            disk_compact (disk, UINT64_MAX, 101, UINT32_MAX, &(dfs_error_t){0}), 1);
+            disk_compact (disk, UINT64_MAX, 101, volume + 1, &(dfs_error_t){0}), 1);
         now = live_count (disk, volume);
         assert_in_range (left - now, 1, 32768);
     }
