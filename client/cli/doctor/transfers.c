@@ -139,6 +139,12 @@ static bool is_far_below (uint64_t rate, uint64_t other)
     return rate < SLOW_RATE && rate * SLOW_FACTOR < other;
 }
 
+static bool is_far_slower (const doctor_node_t *node, const doctor_node_t *other)
+{
+    return is_far_below (node->write_rate, other->write_rate) ||
+           is_far_below (node->read_rate, other->read_rate);
+}
+
 /* Returns true if NODE is far slower than most other workers, for no known cause. */
 static bool is_slow (const doctor_t *self, const doctor_node_t *node)
 {
@@ -152,18 +158,40 @@ static bool is_slow (const doctor_t *self, const doctor_node_t *node)
         const doctor_node_t *other = self->nodes[i];
 
         others += other != node && other->read_rate;
-        faster += is_far_below (node->write_rate, other->write_rate) ||
-                  is_far_below (node->read_rate, other->read_rate);
+        faster += is_far_slower (node, other);
     }
     return 2 * faster > others;
+}
+
+/* Measures a faster worker again, and returns true if NODE is still far slower. Load on
+ * this machine may have begun after the first measurement of that worker. */
+static bool lags_now (const doctor_t *self, const doctor_node_t *node)
+{
+    doctor_node_t *other = NULL;
+
+    for (size_t i = 0; i < self->n_nodes && !other; i++)
+        if (self->nodes[i]->error.code == 0 && is_far_slower (node, self->nodes[i]))
+            other = self->nodes[i];
+    if (!other)
+        return true;
+    const uint64_t write_rate = other->write_rate, read_rate = other->read_rate;
+    other->write_rate = other->read_rate = 0;
+    check_throughput (self, other);
+    const bool lags = !other->read_rate || is_far_slower (node, other);
+    keep_higher (&other->write_rate, write_rate);
+    keep_higher (&other->read_rate, read_rate);
+    return lags;
 }
 
 static void confirm_slowness (const doctor_t *self, doctor_node_t *node)
 {
     char write[32], read[32];
 
-    for (int i = 1; i < DOCTOR_ATTEMPTS && is_slow (self, node); i++)
+    for (int i = 1; i < DOCTOR_ATTEMPTS && is_slow (self, node); i++) {
+        if (!lags_now (self, node))
+            return;
         check_throughput (self, node);
+    }
     if (is_slow (self, node) && doctor_has_time (self, node))
         doctor_fault (node, FAULT_SLOW_WORKER, "it writes %s/s and reads %s/s",
                       units_format_size (write, sizeof write, node->write_rate),
