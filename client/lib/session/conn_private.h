@@ -30,7 +30,7 @@ struct conn {
     bool greeted;  /* hello is sent: the socket takes nothing before it is connected */
     bool drained;  /* see sock_input_item */
     bool up;
-    bool failed;       /* for good */
+    bool failed;       /* permanently */
     bool absent;       /* the one tried last refuses connections, or has no port */
     uint64_t retry_at; /* sock == NULL: connect then; !up: give this try up then */
     uint64_t backoff, dialed_at, resolving_at;
