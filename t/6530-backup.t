@@ -34,8 +34,11 @@ test_expect_success 'the broker loses its disk: names come back from the file, a
     random_file newer 200000 77 && dfs-client put -q newer /newer && dfs-cluster kill c b1 KILL && rm -rf c/data/b1 && dfs-cluster mark --new c b1 &&
     for t in 0.01 0.02 0.05 0.1; do
         timeout --foreground -s KILL $t dfs-broker --config c/cluster.cfg --node b1 --restore names
-        # The namespace appears last. If this run got that far, the next one needs a new disk.
-        test ! -e c/data/b1/namespace || { rm -rf c/data/b1 && dfs-cluster mark --new c b1; } || return 1
+        # From restore.ready on, the next run completes this restore and refuses another, so it needs a new disk.
+        if ls c/data/b1 | grep -xE "namespace|restore[.](ready|install)"; then
+            test_expect_code 4 dfs-broker --config c/cluster.cfg --node b1 --restore names && test -e c/data/b1/namespace &&
+                rm -rf c/data/b1 && dfs-cluster mark --new c b1 || return 1
+        fi
     done && dfs-broker --config c/cluster.cfg --node b1 --restore names >out && cat out && grep "restored the metadata as of .*, 11 files" out &&
     test_expect_code 4 dfs-broker --config c/cluster.cfg --node b1 --restore names 2>err && grep "already" err &&
     dfs-cluster start c b1 && wait_until 60 health_is ok && dfs-client get -q -r /tree back && diff -r tree back &&
