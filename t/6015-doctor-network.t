@@ -68,6 +68,14 @@ test_expect_success HOSTS,nft 'this machine does not reach one host' '
     settle && drop_between 4 $other && examine --timeout 15 && blames "unreachable link 10.88.0.$other"
 '
 
+# The kernel sends one ARP request, which is lost, and fails all connections to that host when the request expires.
+test_expect_success HOSTS,nft 'a link that has just come back is not blamed for an ARP request that it lost' '
+    arp=net.ipv4.neigh.eth0 && test_when_finished "host_run 4 sysctl $arp.mcast_solicit=3 $arp.retrans_time_ms=1000" &&
+    host_run 4 sysctl $arp.mcast_solicit=1 $arp.retrans_time_ms=4000 && drop_between 4 $other &&
+    host_run 4 ip neigh flush to 10.88.0.$other && host_run 4 bash -c "echo >/dev/udp/10.88.0.$other/9" &&
+    host_run 4 ip neigh show to 10.88.0.$other | grep INCOMPLETE && heal && doctor 0 --timeout 60
+'
+
 test_expect_success HOSTS,nft 'a name does not resolve' '
     sed "s/host = \"*10.88.0.$other\"*/host = missing.invalid/" h4/cluster.cfg >h4/other.cfg &&
     examine --timeout 60 --config "$S/other.cfg" && blames "name client" && node_result b$other name

@@ -32,16 +32,28 @@ static void check_name (const doctor_t *self, doctor_node_t *node)
     }
 }
 
+static bool any_responds (const tcp_target_t *ports, size_t n)
+{
+    for (size_t i = 0; i < n; i++)
+        if (ports[i].result != TCP_PORT_UNREACHABLE)
+            return true;
+    return false;
+}
+
 static void check_ports (const doctor_t *self, doctor_node_t *node)
 {
-    bool responds = false;
+    const uint64_t end = clock_mono () + self->options.timeout_ms * MS;
 
     tcp_probe_all (node->ports, node->n_needed, (int)self->options.timeout_ms, NULL);
+    /* The kernel fails a connection early when an ARP request expires. That request may
+     * be older than the probe, and may have been lost in a fault that has ended. */
+    const uint64_t now = clock_mono ();
+    if (!any_responds (node->ports, node->n_needed) && now < end)
+        tcp_probe_all (node->ports, node->n_needed, (int)((end - now) / MS), NULL);
     if (node->n_ports > node->n_needed)
         tcp_probe_all (node->ports + node->n_needed, node->n_ports - node->n_needed,
                        OTHER_PORTS_MS, NULL);
-    for (size_t i = 0; i < node->n_ports; i++)
-        responds |= node->ports[i].result != TCP_PORT_UNREACHABLE;
+    const bool responds = any_responds (node->ports, node->n_ports);
     if (!responds || node->ports[0].result == TCP_PORT_REFUSED) {
         doctor_fault (node, responds ? FAULT_REFUSED : FAULT_UNREACHABLE, "%s:%u",
                       node->address, node->ports[0].port);
