@@ -52,8 +52,12 @@ test_expect_success LINE 'links that are all equally full cause no handover' '
     host_run 1 tc -s qdisc show dev eth0 | grep "overlimits [1-9]" && stop_floods && all_ports 10gbit
 '
 
+# After the floods, TCP can take seconds to resume. Until then, only the leader would miss the worker.
+hears_w4 () {
+    healthy && test "$(json workers.w4.heard_ago_ms state.json)" -lt 500
+}
 test_expect_success HOSTS 'a worker that every broker loses causes no handover' '
-    begin 1 && kill -STOP "$(cluster_pid h4 w4)" && ! wait_at_most 10 more_handovers && kill -CONT "$(cluster_pid h4 w4)"
+    begin 1 && wait_until 60 hears_w4 && kill -STOP "$(cluster_pid h4 w4)" && ! wait_at_most 10 more_handovers && kill -CONT "$(cluster_pid h4 w4)"
 '
 
 test_expect_success HOSTS 'a leader that cannot reach a worker hands over, and the next one stays' '
