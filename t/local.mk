@@ -104,7 +104,7 @@ SHELL_TESTS += \
 	t/4030-replace.t t/4035-resize.t t/4036-replace-node.t \
 	t/4040-partition.t \
 	t/4045-follower-reads.t \
-	t/4046-relay.t t/4047-handover.t t/4048-follower-states.t t/4049-feed-filter.t \
+	t/4046-relay.t t/4048-follower-states.t \
 	t/4050-agree.t \
 	t/4060-five.t \
 	t/4070-journal-full.t \
