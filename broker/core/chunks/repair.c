@@ -453,11 +453,13 @@ void repair_dispatch (core_t *core)
             job->block = BLOCK_NONE;
             /* Move the job to the back, because other jobs may have idle workers. */
             repair_enqueue (core, job, q);
-            if (++failures < BUSY_MAX && failures < self->counts[q])
-                continue;
-            core_alarm (core, TIMER_CARE, core->now + BUSY_DELAY);
-            break;
+            if (++failures >= BUSY_MAX || failures >= self->counts[q])
+                break;
         }
     }
+    /* The remaining jobs are busy, or have entered a queue after its turn. */
+    for (int q = QUEUE_RECHECK; q < QUEUE_SERVED; q++)
+        if (self->counts[q] > 0 && core->now >= held_until (self, q))
+            core_alarm (core, TIMER_CARE, core->now + BUSY_DELAY);
     core->rang[TIMER_CARE] = false;
 }

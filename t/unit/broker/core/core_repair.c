@@ -240,6 +240,31 @@ static void test_bursts (void **state)
     cluster_free (&c);
 }
 
+/* The source of throttled moves is lost just as they are retried. They become repairs,
+ * and no order is in flight whose end would start them. */
+static void test_moves_become_repairs (void **state)
+{
+    cluster_core_t c;
+    const core_config_t config = {.seed = 1, .repair_bandwidth = MIB};
+    const uint64_t copies[2] = {1 << 1 | 1 << 2 | 1 << 3, 1 << 1 | 1 << 2 | 1 << 3};
+
+    (void)state;
+    cluster_make (&c, &config, 4, 2, 2, NULL);
+    cluster_pass (&c, SEC, ALL);
+    cluster_member (&c, 1, "w1", true, false);
+    look (&c, 2, copies, MIB);
+    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 1);
+    cluster_change (&c, 4, CHANGE_STORED, ordered (&c, 0), MIB);
+    cluster_pass (&c, 100 * MS, ALL);
+    c.now += 50 * MS;
+    cluster_member (&c, 1, "w1", true, true);
+    assert_int_equal (status_of (&c).under_replicated, 1);
+    assert_int_equal (status_of (&c).repair_active, 0);
+    cluster_pass (&c, 2 * SEC, ALL & ~2ULL);
+    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 1);
+    cluster_free (&c);
+}
+
 /* Half of the domains gone at once: only what has one copy left is copied. */
 static void test_hold (void **state)
 {
@@ -578,6 +603,7 @@ int main (void)
         cmocka_unit_test (test_dead_worker),     cmocka_unit_test (test_order),
         cmocka_unit_test (test_waiting_jobs_read_nothing),
         cmocka_unit_test (test_bursts),
+        cmocka_unit_test (test_moves_become_repairs),
         cmocka_unit_test (test_tried_elsewhere), cmocka_unit_test (test_source),
         cmocka_unit_test (test_readers),         cmocka_unit_test (test_hold),
         cmocka_unit_test (test_pages),           cmocka_unit_test (test_bandwidth),
