@@ -72,6 +72,14 @@ test_expect_success 'a lost machine is shut out alone, and the next one comes in
     dfs-client admin user invite dora >line && on next sh -c "$(cat line)" && on next dfs-client ls /
 '
 
+test_expect_success 'revoking a machine names the other keys that have joined from it' '
+    dfs-client key add --mount --invite desk >line && on desk sh -c "$(cat line)" &&
+    dfs-client key add --invite unused && dfs-client admin user add erik >line && on stolen sh -c "$(cat line)" &&
+    dfs-client admin user revoke erik "$(hostname)" 2>err && cat err && grep "user dora has also joined" err &&
+    grep "dfs-client key remove desk" err && ! grep -e erik -e unused err && on desk dfs-client ls / &&
+    dfs-client key remove desk && test_expect_code 5 on desk dfs-client ls /
+'
+
 # Chunks that are alike are stored once, and sent each time.
 test_expect_success 'also in the middle of a get' '
     random_file part 4194304 y && for i in 1 2 3 4 5 6 7 8; do cat part part part part part; done >long && dfs-client put long / &&

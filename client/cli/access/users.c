@@ -259,8 +259,38 @@ static int uninvite (dfs_t *dfs, const users_options_t *args, const char *user,
 
     return rc == DFS_ENOENT
                ? fail (err, rc,
-                       "no invitation was revoked: check 'dfs-client admin user list'")
+                       "there is no unused invitation token for this user name")
                : rc;
+}
+
+/* Machine names are not unique, so the keys of others are named but never revoked. */
+static int warn_of_other_key (const dfs_user_t *holder, void *arg)
+{
+    const char *machine = arg;
+    bool joined = false;
+
+    for (size_t i = 0; i < holder->n_keys; i++)
+        joined |=
+            !holder->keys[i].invitation && strcmp (holder->keys[i].label, machine) == 0;
+    if (!joined || holder->removed)
+        return 0;
+    tool_error (machine,
+                "warning: %s %s has also joined from a machine with this name, and "
+                "keeps its access; to revoke that, run 'dfs-client %s %s%s'",
+                holder->owner ? "key" : "user", holder->name,
+                holder->owner ? "key remove" : "admin user revoke", holder->name,
+                holder->owner ? "" : " MACHINE");
+    return 0;
+}
+
+static void report_revocation (dfs_t *dfs, const char *user, char *machine)
+{
+    dfs_error_t err = {0};
+
+    tool_say ("revoked the key of user %s on machine %s\n", user, machine);
+    fflush (stdout);
+    if (dfs_users (dfs, warn_of_other_key, machine, &err) < 0)
+        tool_error (machine, "warning: cannot check for other keys: %s", err.text);
 }
 
 /* Revokes the keys that USER has on the N MACHINES. */
@@ -273,6 +303,8 @@ static int revoke_machines (dfs_t *dfs, const users_options_t *args, const char 
     for (int i = 0; i < n; i++)
         if (forget (dfs, args, user, machines[i], &err) < 0)
             tool_worst (&status, tool_fail (machines[i], &err));
+        else if (*machines[i] && !args->dry_run)
+            report_revocation (dfs, user, machines[i]);
     if (args->key_files && forget (dfs, args, user, "", &err) < 0)
         tool_worst (&status, tool_fail (user, &err));
     return status;
