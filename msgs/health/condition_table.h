@@ -17,7 +17,7 @@ X (CLUSTER_UNREACHABLE, CRITICAL, BLOCKS, 0, "No broker responds.",
 X (NO_QUORUM, CRITICAL, BLOCKS, 0,
    "The brokers have no leader with a majority, so the cluster accepts no changes.",
    "Start the missing brokers with 'dfs-cluster start DIR', and check that they can "
-   "reach each other.")
+   "reach each other. If most of them are lost, run 'dfs-cluster recover DIR'.")
 X (LEADER_UNREACHABLE, UNKNOWN, BLOCKS, 0,
    "The status comes from a follower, which does not check the chunks.",
    "Check the network and the firewall between this machine and broker NAME.")

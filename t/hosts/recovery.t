@@ -59,6 +59,14 @@ test_expect_success 'all brokers return from a backup, although a gateway lacks 
     ws dfs-cluster apply office && wait_until 120 healthy
 '
 
+test_expect_success 'recover names the step that each reinstalled host lacks, and then readmits both' '
+    host_reinstall store2 && host_power_cut store3 && hosts_up_bare store3 &&
+    test_expect_code 1 ws dfs-cluster recover --apply office 2>err && cat err && ! grep "dfs-cluster init" err &&
+    grep "store2: .*lacks the configuration.*deploy /home/me/office store2" err && grep "store3: .*install the packages" err &&
+    host_install store3 && ws dfs-cluster deploy office store2 store3 && ws dfs-cluster recover --apply office &&
+    wait_until 180 healthy && writer_check
+'
+
 test_expect_success 'recover refuses while a quorum serves on hosts that ssh does not reach' '
     root_on store2 systemctl stop ssh && root_on store3 systemctl stop ssh &&
     test_expect_code 4 ws dfs-cluster recover --apply --from b1 office 2>err && grep "a quorum" err &&

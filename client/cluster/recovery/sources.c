@@ -17,6 +17,7 @@
 
 #define VERB "resurrect" /* hosts with an earlier release know only this name */
 enum { SCAN_MS = 600000, LEADER_MS = 5000, PROBE_MS = 2000 };
+enum { STATUS_NOT_FOUND = 3, STATUS_NO_PROGRAM = 127 };
 
 remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options)
 {
@@ -50,6 +51,22 @@ static void print_errors (const remote_t *host)
         fputs (host->err, stderr);
 }
 
+/* A reinstalled host may still have its data disks, so it does not count as empty. */
+static void print_scan_errors (const cluster_t *cluster, const remote_t *host)
+{
+    const bool no_program = host->status == STATUS_NO_PROGRAM;
+
+    if (!host->host || (!no_program && host->status != STATUS_NOT_FOUND))
+        print_errors (host);
+    else
+        tool_error (host->host,
+                    "this host lacks %s; if it was reinstalled, %srun 'dfs-cluster "
+                    "deploy %s %s'",
+                    no_program ? "dfs" : "the configuration",
+                    no_program ? "install the packages and " : "", cluster->dir,
+                    host->host);
+}
+
 static void read_scan (finding_t *found, const remote_t *host)
 {
     const char *name = found->node->config->name;
@@ -79,7 +96,7 @@ static void scan_hosts (sources_t *self)
         all[n++].command = here;
     remote_run (all, n, SCAN_MS);
     for (size_t k = 0; k < n; k++) {
-        print_errors (&all[k]);
+        print_scan_errors (nodes->cluster, &all[k]);
         for (size_t i = 0; i < nodes->n; i++)
             if (all[k].host ? strcmp (all[k].host, nodes->all[i].config->host) == 0
                             : nodes->all[i].local)
