@@ -60,7 +60,8 @@ test_expect_success 'unreadable files are critical, and the recovery is reported
 
 test_expect_success 'the remaining brokers report the loss of the leader and of the quorum' '
     first=$(who_leads) && dfs-cluster kill c $first && wait_until 60 alarm_says "^DFS WARNING.*BROKER_DOWN ($first)" &&
-    dfs-cluster kill c "$(who_leads)" && wait_until 60 alarm_says "^DFS CRITICAL.*NO_QUORUM" && check_says 2 "^DFS CRITICAL"
+    dfs-cluster kill c "$(who_leads)" && wait_until 60 alarm_says "^DFS CRITICAL.*NO_QUORUM" && check_says 2 "^DFS CRITICAL" &&
+    { dfs-client status >out || true; } && grep "^chunks: not checked" out
 '
 
 test_expect_success 'a removed broker that starts again sends no alarm' '

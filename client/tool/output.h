@@ -46,6 +46,8 @@ extern const char *const permission_names[];
 
 /* status: as text, or as the object of --json (returns owned). */
 void out_status (const dfs_status_t *status);
+/* Describes the chunks that need repair. Returns BUF or a constant. */
+const char *out_chunk_counts (const dfs_status_t *status, char *buf, size_t cap);
 /* Time that repair still takes, "-": not known. Returns BUF or a constant. */
 const char *out_eta (const dfs_status_t *status, char *buf, size_t cap);
 void out_brokers (const dfs_status_t *status);

@@ -113,9 +113,25 @@ static void reads_text (const dfs_status_t *s)
     putchar ('\n');
 }
 
+const char *out_chunk_counts (const dfs_status_t *s, char *buf, size_t cap)
+{
+    const dfs_health_t *health = dfs_status_health (s);
+
+    for (size_t i = 0; i < health->n_conditions; i++)
+        if (strcmp (health->conditions[i].code, "NO_QUORUM") == 0 ||
+            strcmp (health->conditions[i].code, "LEADER_UNREACHABLE") == 0)
+            return "not checked, because no leader is available";
+    snprintf (buf, cap,
+              "%" PRIu64 " under-replicated, %" PRIu64 " lost, %" PRIu64
+              " over-replicated, %" PRIu64 " to move",
+              s->chunks_under_replicated, s->chunks_lost, s->chunks_surplus,
+              s->chunks_moving);
+    return buf;
+}
+
 void out_status (const dfs_status_t *s)
 {
-    char a[32], b[32], c[32], d[32];
+    char a[32], b[32], c[32], d[32], counts[160];
     printf ("cluster %s: %s\n", s->cluster, s->health);
     printf (
         "  uptime %s, epoch %s, security %s, replicas %u (minimum %u), chunk size %s\n",
@@ -142,10 +158,7 @@ void out_status (const dfs_status_t *s)
     }
     out_storage_summary (s);
     out_conversions (s);
-    printf ("chunks: %" PRIu64 " under-replicated, %" PRIu64 " lost, %" PRIu64
-            " over-replicated, %" PRIu64 " to move\n",
-            s->chunks_under_replicated, s->chunks_lost, s->chunks_surplus,
-            s->chunks_moving);
+    printf ("chunks: %s\n", out_chunk_counts (s, counts, sizeof counts));
     if (s->chunks_lost)
         lost_text (s);
     if (s->repair_queued || s->repair_active)

@@ -285,11 +285,8 @@ static void draw_head (screen_t *s, const view_t *view)
         s, "%" PRIu64 " files, %" PRIu64 " chunks, %s of file data, %s on workers",
         now->files, now->chunks, units_format_size (a, sizeof a, now->bytes_logical),
         units_format_size (b, sizeof b, now->bytes_stored));
-    put_line (s,
-              "chunks: %" PRIu64 " under-replicated, %" PRIu64 " lost, %" PRIu64
-              " over-replicated, %" PRIu64 " to move",
-              now->chunks_under_replicated, now->chunks_lost, now->chunks_surplus,
-              now->chunks_moving);
+    char counts[160];
+    put_line (s, "chunks: %s", out_chunk_counts (now, counts, sizeof counts));
 }
 
 static void draw_work (screen_t *s, const dfs_status_t *now)
