@@ -55,6 +55,12 @@ test_expect_success 'such a file stays in the snapshots of its directory, and ot
     dfs-client cat /u/important | cmp - one && dfs-client cat /u/temporary | cmp - two
 '
 
+test_expect_success 'an assignment warns only if it shortens the retention' '
+    dfs-client admin policy create month --replicas 2 --history 30d && dfs-client mkdir /month &&
+    dfs-client admin policy assign month /month 2>err && test ! -s err &&
+    dfs-client admin policy assign scratch /month 2>err && grep "previous policy month retains it for 30d" err
+'
+
 test_expect_success 'messages name the right cause' '
     dfs-client mkdir /out /q && dfs-client put one /out/big && dfs-client quota /q 2 && test_expect_code 5 dfs-client mv /out/big /q/ 2>err && grep "mv: /q/big: directory quota exceeded" err &&
     dfs-client admin user add anna --here --read / && dfs-client share /q anna --write && dfs-client unshare /q anna 2>err && grep "anna still has read permission" err

@@ -11,6 +11,7 @@
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
 #include "client/tool/paths.h"
+#include "common/units.h"
 
 typedef struct tree {
     struct {
@@ -52,6 +53,32 @@ static void warn_of_bucket (dfs_t *dfs, const char *path, uint32_t policy)
                     "bucket can read its files (see 'dfs-client mkdir --encrypt')");
 }
 
+/* A policy that was created for its replica count also brings its own retention. */
+static void warn_of_retention (dfs_t *dfs, const char *path, uint32_t from, uint32_t to)
+{
+    dfs_policy_t *all = NULL, before = {0}, after = {0};
+    char shorter[32], longer[32];
+    dfs_error_t err;
+    size_t n;
+
+    if (dfs_policies (dfs, &all, &n, &err) < 0)
+        return;
+    for (size_t i = 0; i < n; i++)
+        if (all[i].id == to)
+            after = all[i];
+        else if (all[i].id == from)
+            before = all[i];
+    free (all);
+    if (after.history_ns < before.history_ns)
+        tool_error (path,
+                    "warning: policy %s retains the history for %s, but the previous "
+                    "policy %s retains it for %s (see 'admin policy set --history')",
+                    after.name,
+                    units_format_duration (shorter, sizeof shorter, after.history_ns),
+                    before.name,
+                    units_format_duration (longer, sizeof longer, before.history_ns));
+}
+
 int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
 {
     dfs_list_options_t options = {.recursive = true};
@@ -67,6 +94,7 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
     if (client_policy_assign (dfs, path, st.inode, policy, &err) < 0)
         return tool_fail (path, &err);
     warn_of_bucket (dfs, path, policy);
+    warn_of_retention (dfs, path, st.policy, policy);
     if (recursive && st.type == DFS_DIRECTORY &&
         dfs_list (dfs, path, &options, add_path, &tree, &err) < 0)
         status = tool_fail (path, &err);
