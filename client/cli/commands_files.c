@@ -37,8 +37,9 @@ const tool_verb_t file_verbs[] = {
                     "A single SRC without DEST is stored in the root directory. Use "
                     "'-' as SRC to read standard input.\n\n"
                     "Each file appears atomically, and replaces an existing file of "
-                    "the same name. Chunks that the cluster already has are not sent "
-                    "again. To upload the contents of a directory, or to resume an "
+                    "the same name. If you may read all files, chunks that the cluster "
+                    "already has are not sent again. "
+                    "To upload the contents of a directory, or to resume an "
                     "interrupted upload of one, write SRC as DIR/. instead of DIR.",
      .details =
          "Standard input must be the only source, and requires DEST. A file keeps its "

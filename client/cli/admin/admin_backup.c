@@ -261,7 +261,7 @@ static int check (const char *file, const char *recovery_key)
     free (config);
     if (status < 0) {
         tool_error (file, "cannot check the backup: dfs-broker could not be run; "
-                          "install it on this machine");
+                          "install the package dfs-server on this machine");
         return TOOL_EXIT_FAILED;
     }
     if (status != 0) {
