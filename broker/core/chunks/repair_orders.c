@@ -36,6 +36,8 @@ void repair_end_order (core_t *core, repair_order_t *order)
     if (source)
         source->copying_from--;
     if (target) {
+        if (order->stored)
+            repair_adjust_window (core, order, target);
         target->copying_to--;
         target->copying_bytes -= order->credit;
         target->copied += order->credit;
@@ -106,6 +108,7 @@ repair_order_t *repair_add_order (core_t *core, repair_job_t *job, worker_t *sou
     order->id = order->group = core_id (core);
     order->timeout =
         (ORDER_WAIT + job->length * SEC / ORDER_RATE) * (recode ? RECODE_FACTOR : 1);
+    order->sent_at = core->now;
     order->bytes = job->length;
     order->job = job;
     order->source = source->member.id;

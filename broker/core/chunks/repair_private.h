@@ -92,7 +92,7 @@ typedef struct candidate {
 typedef struct repair_order {
     uint64_t id;
     uint64_t group; /* the ID that workers know; all outputs of a Recode share it */
-    uint64_t timeout;
+    uint64_t sent_at, timeout;
     uint16_t part;
     uint64_t bytes;
     bool stored;                /* the target has reported the result */
@@ -203,6 +203,9 @@ worker_t *repair_pick_source (core_t *core, const repair_job_t *job,
 void repair_note_sources (core_t *core, repair_job_t *job, const core_chunk_t *found);
 /* Returns whether JOB cannot start, because all its sources have too many orders. */
 bool repair_sources_busy (core_t *core, const repair_job_t *job);
+/* Adapts the bytes that may be in flight to TARGET, which has just completed ORDER. */
+void repair_adjust_window (const core_t *core, const repair_order_t *order,
+                           worker_t *target);
 /* Returns whether the client traffic allows an order of CREDIT bytes to start now. */
 bool repair_clients_allow (core_t *core, const repair_job_t *job, worker_t *source,
                            worker_t *target, uint64_t credit);

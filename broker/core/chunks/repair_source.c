@@ -3,10 +3,14 @@
  * and to obey the configured bandwidth. This file runs on the storage thread. */
 #include "broker/core/chunks/repair_private.h"
 
-#define BUSY_BYTES   (16 * MIB) /* repair's window while clients are active */
-#define RAMP_SECONDS 4          /* after their reads stop, it doubles each second */
+#include <sys/param.h>
+
+#define WINDOW_MIN    (16 * MIB) /* of the bytes in flight to one worker */
+#define ORDER_LATENCY (400 * MS)
+
 #define BURST_PERIOD SEC        /* next to readers, orders start once in each period, */
 #define BURST_LENGTH (150 * MS) /* for this long */
+#define BURST_WINDOW (8 * MIB)
 #define BUCKET_COST  (UINT64_MAX / 2) /* a bucket is slow, and may charge for reads */
 
 /* Returns the cost in bytes of one more order: the backlog of SOURCE plus its distance
@@ -70,22 +74,25 @@ bool repair_sources_busy (core_t *core, const repair_job_t *job)
     return job->n_sources > 0;
 }
 
-/* Returns the repair bytes that may be in flight from or to WORKER, given the reads of
- * clients. Readers often pause and resume, so the window opens gradually. */
-static uint64_t worker_window (const core_t *core, worker_t *worker)
+/* A client that begins to read must wait for the orders in flight. The window therefore
+ * grows only while it is in use, and while orders still finish quickly. The latency of
+ * a bucket says nothing about the load of a disk. */
+void repair_adjust_window (const core_t *core, const repair_order_t *order,
+                           worker_t *target)
 {
-    uint64_t doubled;
+    const worker_t *source = members_find (core, order->source);
+    const bool bucket = target->member.bucket || (source && source->member.bucket);
 
-    if (worker_serving_reads (worker))
-        worker->read_at = core->now;
-    if (worker->read_at == 0)
-        return UINT64_MAX;
-    doubled = (core->now - worker->read_at) / SEC;
-    return doubled > RAMP_SECONDS ? UINT64_MAX : BUSY_BYTES << doubled;
+    if (!bucket && core->now - order->sent_at > ORDER_LATENCY)
+        target->window_growth -= MIN (target->window_growth, order->credit);
+    else if (2 * target->copying_bytes > WINDOW_MIN + target->window_growth)
+        target->window_growth += order->credit;
 }
 
-static bool was_just_read (const core_t *core, const worker_t *worker)
+static bool was_just_read (const core_t *core, worker_t *worker)
 {
+    if (worker_serving_reads (worker))
+        worker->read_at = core->now;
     return worker->read_at && core->now < worker->read_at + BURST_PERIOD;
 }
 
@@ -105,16 +112,16 @@ static bool is_in_burst (core_t *core)
 bool repair_clients_allow (core_t *core, const repair_job_t *job, worker_t *source,
                            worker_t *target, uint64_t credit)
 {
-    const uint64_t from = worker_window (core, source),
-                   to = worker_window (core, target);
-    const uint64_t window = core->uploading > 0 ? BUSY_BYTES : from < to ? from : to;
+    const bool readers = was_just_read (core, source) || was_just_read (core, target);
 
     if (job->health.urgent)
         return true;
+    if (readers || core->uploading > 0)
+        target->window_growth = 0;
+    const uint64_t window = readers ? BURST_WINDOW : WINDOW_MIN + target->window_growth;
     if (target->copying_bytes > 0 && target->copying_bytes + credit > window)
         return false;
-    return !(was_just_read (core, source) || was_just_read (core, target)) ||
-           is_in_burst (core);
+    return !readers || is_in_burst (core);
 }
 
 bool repair_use_bandwidth (core_t *core, uint64_t bytes)

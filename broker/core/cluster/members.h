@@ -99,6 +99,7 @@ typedef struct worker {
     uint32_t copying_from;
     uint32_t copying_to;
     uint64_t copying_bytes; /* credit of the repair orders that target it */
+    uint64_t window_growth; /* COPYING_BYTES may exceed the least window by this */
     uint64_t stored;        /* its replica bytes at the last balance_measure */
     int64_t moving;         /* the change to STORED from the moves in flight */
     bool moved;             /* a move began since the pace was last adjusted */

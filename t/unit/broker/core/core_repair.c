@@ -208,9 +208,34 @@ static void test_readers (void **state)
     cluster_beat (&c, 2, CONDITION_OK, 0, 8 * MIB);
     cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
     look (&c, 8, copies, 4 * MIB);
-    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 4);
+    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 2);
+    cluster_pass (&c, 2 * SEC, ALL & ~2ULL);
+    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 2);
+    cluster_free (&c);
+}
+
+/* A fast order widens the window of its target, and a slow one narrows it again. */
+static void test_window (void **state)
+{
+    cluster_core_t c;
+    uint64_t copies[12], first[4];
+
+    (void)state;
+    for (size_t i = 0; i < 12; i++)
+        copies[i] = 1 << 1 | 1 << 2 | 1 << 3;
+    cluster_make (&c, NULL, 4, 2, 2, NULL);
+    die (&c, 1, ALL & ~2ULL);
+    look (&c, 12, copies, 4 * MIB);
+    assert_int_equal (status_of (&c).repair_active, 4);
+    for (size_t i = 0; i < 4; i++)
+        first[i] = ordered (&c, i);
+    cluster_change (&c, 4, CHANGE_STORED, first[0], 4 * MIB);
+    assert_int_equal (status_of (&c).repair_active, 5);
     cluster_pass (&c, SEC, ALL & ~2ULL);
-    assert_int_equal (cluster_count (&c, ACTION_REPLICATE), 4);
+    for (size_t i = 1; i < 4; i++) {
+        cluster_change (&c, 4, CHANGE_STORED, first[i], 4 * MIB);
+        assert_int_equal (status_of (&c).repair_active, 4);
+    }
     cluster_free (&c);
 }
 
@@ -234,9 +259,9 @@ static void test_bursts (void **state)
     cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
     cluster_change (&c, 4, CHANGE_STORED, first, 4 * MIB);
     cluster_pass (&c, 600 * MS, 0);
-    assert_int_equal (status_of (&c).repair_active, 3);
+    assert_int_equal (status_of (&c).repair_active, 1);
     cluster_pass (&c, 200 * MS, 0);
-    assert_int_equal (status_of (&c).repair_active, 4);
+    assert_int_equal (status_of (&c).repair_active, 2);
     cluster_free (&c);
 }
 
@@ -602,7 +627,7 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (test_dead_worker),     cmocka_unit_test (test_order),
         cmocka_unit_test (test_waiting_jobs_read_nothing),
-        cmocka_unit_test (test_bursts),
+        cmocka_unit_test (test_bursts),          cmocka_unit_test (test_window),
         cmocka_unit_test (test_moves_become_repairs),
         cmocka_unit_test (test_tried_elsewhere), cmocka_unit_test (test_source),
         cmocka_unit_test (test_readers),         cmocka_unit_test (test_hold),

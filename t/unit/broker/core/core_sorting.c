@@ -272,30 +272,36 @@ static void test_busy (void **state)
 static void test_opening (void **state)
 {
     cluster_core_t c;
+    order_t started[60] = {{0}};
+    size_t n = 0;
 
     (void)state;
     cluster_make (&c, NULL, 4, 2, 2, NULL);
     cluster_pass (&c, 3 * SEC, ALL & ~2ULL);
     cluster_beat (&c, 2, CONDITION_OK, 0, 8 * MIB);
     cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
-    cluster_know_many (&c, 1, 40, 4 * MIB, 3, 1 << 1 | 1 << 2 | 1 << 3);
+    cluster_know_many (&c, 1, 60, 4 * MIB, 3, 1 << 1 | 1 << 2 | 1 << 3);
     cluster_look (&c);
-    assert_int_equal (status_of (&c).repair_active, 4);
+    n = note_orders (&c, started, n);
+    assert_int_equal (status_of (&c).repair_active, 2);
     cluster_pass (&c, 900 * MS, ALL & ~2ULL);
+    assert_int_equal (status_of (&c).repair_active, 2);
+    cluster_pass (&c, 2 * SEC, ALL & ~2ULL);
+    n = note_orders (&c, started, n);
     assert_int_equal (status_of (&c).repair_active, 4);
-    cluster_pass (&c, SEC, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).repair_active, 8);
-    cluster_pass (&c, SEC, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).repair_active, 16);
+    /* After four slow orders, each fast one adds another, up to the target's credit. */
+    for (size_t done = 1; done <= 26; done++) {
+        cluster_change (&c, 4, CHANGE_STORED, started[done - 1].number, 4 * MIB);
+        n = note_orders (&c, started, n);
+        assert_int_equal (status_of (&c).repair_active,
+                          done < 4 ? 4 : done > 24 ? 24 : done);
+    }
     /* The next read: what is in the air stays, nothing is added. */
     cluster_beat (&c, 2, CONDITION_OK, 0, 8 * MIB);
     cluster_beat (&c, 3, CONDITION_OK, 0, 8 * MIB);
-    cluster_change (&c, 4, CHANGE_STORED, 1, 4 * MIB);
+    cluster_change (&c, 4, CHANGE_STORED, started[26].number, 4 * MIB);
     cluster_pass (&c, 100 * MS, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).repair_active, 15);
-    /* All that the target takes, when nobody has read for long. */
-    cluster_pass (&c, 5 * SEC, ALL & ~2ULL);
-    assert_int_equal (status_of (&c).repair_active, 24);
+    assert_int_equal (status_of (&c).repair_active, 23);
     cluster_free (&c);
 }
 
