@@ -403,6 +403,10 @@ const level_field_t level_fields[] = {
     /* An older follower redirects the client. No follower relays to an older leader. */
     {&dfs__hello__descriptor, "unreachable", LEVEL_FIRST},
     {&dfs__hello__descriptor, "relayed", LEVEL_FIRST},
+
+    /* S3. */
+    {&dfs__rec_inode__descriptor, "written_ns", 4},
+    {&dfs__list__descriptor, "objects", LEVEL_PROGRAM | 4},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

@@ -124,6 +124,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/list_content.c \
 	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
 	broker/namespace/query/list_history.c \
+	broker/namespace/query/list_objects.c \
 	broker/namespace/query/list_order.c \
 	broker/namespace/query/list_private.h \
 	broker/namespace/query/lookup.c \

@@ -227,7 +227,7 @@ typedef struct dfs_attr {
     uint64_t hole_bytes;  /* at least so many bytes of it are holes */
     uint64_t implicit;    /* 1: a directory that exists only for its objects */
     uint64_t key_id;      /* its directory key (dfs_encryption.h); 0: not encrypted */
-    uint64_t reserved[1]; /* 0 */
+    uint64_t written_ns;  /* last change of content or name; a directory's creation */
 } dfs_attr_t;
 
 /* Fields of a dfs_attr_t that are to be set. */

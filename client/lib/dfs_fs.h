@@ -26,6 +26,23 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 /* Removes the file AT if it still has VERSION. Otherwise returns DFS_ECONFLICT. */
 int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err);
 
+typedef struct dfs_objects_options {
+    const char *prefix;    /* only keys that begin with this text */
+    const char *delimiter; /* groups the keys that contain it after the prefix */
+    const char *after;     /* only results after this key or common prefix */
+    const char *xattrs;    /* returns the extended attributes with this prefix */
+    uint64_t page;         /* results in one request; 0: 4096 */
+    uint64_t reserved[6];
+} dfs_objects_options_t;
+
+/* Lists the keys of the objects in the directory BUCKET in byte order, as S3 does. Each
+ * string in OPTIONS may be NULL. dfs_dir_read returns a key with its basic attributes
+ * and written_ns, or a common prefix with the inode 0. It fails with DFS_ENOENT if the
+ * directory that the prefix names is missing, and with DFS_EVERSION if the broker is
+ * older than dfs 0.4.0. */
+dfs_dir_t *dfs_objects_open (dfs_t *dfs, const char *bucket,
+                             const dfs_objects_options_t *options, dfs_error_t *err);
+
 /* --- open files: dfs_fs(3) --- */
 
 /* Opens INODE for reading and writing. If it was removed, opens its last version. */

@@ -14,7 +14,6 @@
 #include "client/gateway/s3/multipart/multipart.h"
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/mime.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
@@ -24,6 +23,7 @@
 #include "common/hash/digest.h"
 #include "common/rng.h"
 #include "msgs/auth/token.h"
+#include "msgs/key_path.h"
 #include "t/fuzz/good.h"
 
 #define NOW     1369353600
@@ -290,7 +290,7 @@ static void try_settings (int kind, const char *text)
 static void try_key (const char *key)
 {
     bool directory, goes_on;
-    if (!*key || strlen (key) > KEY_MAX)
+    if (!*key || strlen (key) > OBJECT_KEY_MAX)
         return;
     char *path = key_path_encode (key, &directory);
     for (char *name = strtok (path, "/"); name; name = strtok (NULL, "/")) {

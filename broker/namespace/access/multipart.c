@@ -20,9 +20,7 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base)
            memcmp (path->data, PATH_PARTS, path->len) == 0;
 }
 
-/* Looks up the inode of PATH_PARTS. Returns 1, 0 if it does not exist, or a negative
- * code. */
-static int find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
+int multipart_find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err)
 {
     const where_t where = {0, PATH_PARTS, sizeof PATH_PARTS - 1};
     view_t all = *view;
@@ -43,7 +41,7 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
     int granted = DFS__RIGHT__RIGHT_ADD;
     uint64_t top = 0;
 
-    int rc = find_root (view, arena, &top, err);
+    int rc = multipart_find_root (view, arena, &top, err);
     if (rc <= 0)
         return rc;
     for (unsigned depth = 0; dir != top; depth++) {
@@ -74,7 +72,7 @@ int multipart_limit_inherited (view_t *view, arena_t *arena, uint64_t second,
     int rc = table_read (view, T_ACL, key, key_id (key, 0), &dfs__rec_acl__descriptor,
                          arena, &totals, err);
     if (rc > 0 && totals->privates > 0)
-        rc = find_root (view, arena, &top, err);
+        rc = multipart_find_root (view, arena, &top, err);
     if (top == second)
         *right = depth == 2 ? DFS__RIGHT__RIGHT_READ : 0;
     return rc < 0 ? rc : 0;
@@ -87,7 +85,7 @@ int multipart_pins (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err
 
     if (view->level < FEATURE_PRIVATE_PARTS)
         return 0;
-    int rc = find_root (view, arena, &top, err);
+    int rc = multipart_find_root (view, arena, &top, err);
     if (rc <= 0 || dir == top)
         return rc;
     rc = inode_read (view, arena, top, &rec, err);
@@ -99,7 +97,7 @@ int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
 {
     Dfs__RecInode *rec;
     uint64_t top = 0;
-    int rc = at->inode && at->parent ? find_root (view, arena, &top, err) : 0;
+    int rc = at->inode && at->parent ? multipart_find_root (view, arena, &top, err) : 0;
 
     if (rc <= 0 || at->parent != top)
         return rc < 0 ? rc : 0;

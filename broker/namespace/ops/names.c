@@ -46,7 +46,7 @@ int touch_directory (op_t *op, uint64_t id, Dfs__RecInode *rec, int subdirs,
     if (rc < 0)
         return rc;
     rec->mtime_ns = op->time;
-    rec->ctime_ns = op->time;
+    inode_stamp (op, rec, false);
     if (rec->has_subdirs)
         rec->subdirs += (uint32_t)subdirs;
     return inode_amend (op, id, rec, err);
@@ -286,7 +286,7 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     if (rc == 0)
         rc = hardlinks_add (op, from.inode, rec, to.parent, err);
     rec->nlink++;
-    rec->ctime_ns = op->time;
+    inode_stamp (op, rec, true);
     answer (op, from.inode, rec);
     if (rc == 0)
         rc = inode_amend (op, from.inode, rec, err);

@@ -107,7 +107,7 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
         if (subdirs)
             set_field (rec, parent, to.parent);
-        rec->ctime_ns = op->time;
+        inode_stamp (op, rec, true);
         rc = inode_amend (op, from.inode, rec, err);
     }
     op->from = &from;

@@ -82,6 +82,8 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
     message_tell (out, generation, rec->generation);
     message_tell (out, layout, rec->layout > rec->version ? rec->layout : 0);
     message_tell (out, hole_bytes, rec->hole_bytes);
+    if (inode_written (rec) != rec->ctime_ns)
+        set_field (out, written_ns, inode_written (rec));
     if (rec->n_xattrs)
         set_field (out, xattrs_hash, xattrs_hash (rec));
 }

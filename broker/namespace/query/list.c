@@ -60,14 +60,9 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
                             *out, l->err);
 }
 
-/* Each adds the path at hand; 0 added, 1 no room for it, negative. */
-static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
+int list_add_row (lister_t *l, const Dfs__Attr *attr)
 {
     ProtobufCBinaryData *rows = &l->out->rows;
-    Dfs__Attr *attr;
-    int rc = describe (l, l->scratch, inode, type, &attr);
-    if (rc < 0)
-        return rc;
     size_t size = listing_entry_size (l->len, attr);
     if (l->bytes + size > LIST_BYTES)
         return 1;
@@ -83,6 +78,14 @@ static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
     rows->len += size;
     l->bytes += size;
     return 0;
+}
+
+/* Each adds the path at hand; 0 added, 1 no room for it, negative. */
+static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
+{
+    Dfs__Attr *attr;
+    int rc = describe (l, l->scratch, inode, type, &attr);
+    return rc < 0 ? rc : list_add_row (l, attr);
 }
 
 static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t lost)
@@ -236,7 +239,7 @@ static int list (lister_t *l, const place_t *at)
         rc = l->asked->self ? describe (l, l->arena, at->inode, at->type, &l->out->self)
                             : 0;
         if (rc == 0)
-            rc = fill (l);
+            rc = l->asked->objects ? list_objects (l, at->inode) : fill (l);
     }
     if (l->cursor)
         mdb_cursor_close (l->cursor);
@@ -308,7 +311,7 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
                             WALK_FOLLOW, &at, err);
     if (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
         rc = refuse (err, DFS_ENOTDIR);
-    if (rc == 0 && asked->recursive)
+    if (rc == 0 && asked->recursive && !asked->objects)
         rc = restore_gate_above (&snapshot.view, reader_scratch (self), at.inode, err);
     if (rc == 0)
         rc = bound (l, &snapshot.view, self, asked, at.inode, err);

@@ -61,6 +61,11 @@ typedef struct lister {
 /* Returns true if the user may read directory DIR. A failure marks the view as broken
  * (list.c). */
 bool list_may_read (lister_t *l, uint64_t dir);
+/* Adds a row for l->path with ATTR. Returns 0, 1 if the page is full, or a negative
+ * code (list.c). */
+int list_add_row (lister_t *l, const Dfs__Attr *attr);
+/* Fills the page with the object keys below DIR (list_objects.c). */
+int list_objects (lister_t *l, uint64_t dir);
 
 /* --- list_order.c: these functions find the next name. Each returns 1 with the name's
  * dentry in K and V, 0 at the end, LIST_FULL, or a negative code. --- */

@@ -11,6 +11,7 @@
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/unpack.h"
 
@@ -143,6 +144,28 @@ bool inode_is_implicit (const Dfs__RecInode *rec)
            !rec->setuid;
 }
 
+uint64_t inode_written (const Dfs__RecInode *rec)
+{
+    if (rec->has_written_ns)
+        return rec->written_ns;
+    return rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && rec->has_born_ns
+               ? rec->born_ns
+               : rec->ctime_ns;
+}
+
+/* The write time is stored only if no other field has it, so most records do not grow.
+ */
+void inode_stamp (const op_t *op, Dfs__RecInode *rec, bool written)
+{
+    const bool moves = written && rec->type != DFS__FILE_TYPE__FILE_DIRECTORY;
+    const uint64_t time = moves ? op->time : inode_written (rec);
+
+    rec->ctime_ns = op->time;
+    rec->has_written_ns = false;
+    if (inode_written (rec) != time && namespace_level (op->ns) >= FEATURE_WRITTEN_TIME)
+        set_field (rec, written_ns, time);
+}
+
 void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode,
                  uint32_t policy, uint64_t *id)
 {
@@ -242,7 +265,7 @@ static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
 
 int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
-    rec->ctime_ns = op->time;
+    inode_stamp (op, rec, rec->version == op->index);
     sign (op, rec);
     return inode_supersede (op, id, rec, err);
 }
@@ -313,7 +336,7 @@ int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
         rec->nlink--;
         if (namespace_level (op->ns) >= 2)
             set_field (rec, linked, true);
-        rec->ctime_ns = op->time;
+        inode_stamp (op, rec, false);
         return inode_amend (op, id, rec, err);
     }
     return rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && is_kept (op, id)

@@ -37,6 +37,12 @@ void inode_part_owner (const op_t *op, Dfs__RecInode *rec);
 uint32_t inode_owner (const Dfs__RecInode *rec);
 /* Returns true for a directory that exists only for its objects (msgs/path.h). */
 bool inode_is_implicit (const Dfs__RecInode *rec);
+/* Returns the log time of the last change of a file's content or name, or of the
+ * creation of a directory. */
+uint64_t inode_written (const Dfs__RecInode *rec);
+/* Sets the ctime of REC in memory. The write time of a file follows if WRITTEN is true,
+ * and otherwise stays. */
+void inode_stamp (const op_t *op, Dfs__RecInode *rec, bool written);
 int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 /* Replaces the current record; the old one goes to the past with what it owns, and the
  * totals follow. */

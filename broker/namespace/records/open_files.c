@@ -90,7 +90,7 @@ int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *e
     if (rc < 0)
         return rc;
     rec->nlink = 0;
-    rec->ctime_ns = op->time;
+    inode_stamp (op, rec, false);
     set_field (rec, orphan, true);
     set_field (rec, orphan_owner, op->session);
     set_field (op->result, kept, id);

@@ -104,7 +104,7 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t di
 
     rec->nlink = 1;
     rec->since = rec->version = op->index;
-    rec->ctime_ns = op->time;
+    inode_stamp (op, rec, true);
     rec->has_orphan = rec->has_orphan_owner = false;
     rec->has_last_parent = rec->has_last_scope = false;
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)

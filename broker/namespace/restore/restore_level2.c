@@ -51,7 +51,7 @@ static int copy_inode (restore_t *r, uint64_t source, const Dfs__RecInode *rec,
     *id = op->ns->counters[C_NEXT_INODE]++;
     copy.nlink = 1;
     copy.since = copy.version = op->index;
-    copy.ctime_ns = op->time;
+    inode_stamp (op, &copy, true);
     copy.has_orphan = copy.has_orphan_owner = 0;
     copy.orphan = false;
     hardlinks_set_parent (op, &copy, parent);

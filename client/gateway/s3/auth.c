@@ -6,12 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/key_path.h"
 #include "msgs/path.h"
 
 static const failure_t *find_key (s3_t *s3, const char *id)

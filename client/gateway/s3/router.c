@@ -11,11 +11,11 @@
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/objects/post.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/routes.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/subresources/cors.h"
+#include "msgs/key_path.h"
 
 #define QUERY_MAX 64
 
@@ -53,7 +53,7 @@ static const failure_t *read_names (s3_t *s3)
     if (*path && !s3->key)
         return &FAILURE_INVALID_ARGUMENT;
     key_escape_decode (s3->key);
-    return s3->key && strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : NULL;
+    return s3->key && strlen (s3->key) > OBJECT_KEY_MAX ? &FAILURE_KEY_TOO_LONG : NULL;
 }
 
 /* SDKs move the headers of a presigned request into its query. */

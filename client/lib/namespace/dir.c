@@ -7,11 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/internal.h"
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
+#include "msgs/key_path.h"
 #include "msgs/listing_entry.h"
 
 #define PAGE_ENTRIES 4096
@@ -29,6 +31,7 @@ struct dfs_dir {
     dfs_t *dfs;
     dfs_at_t at;
     dfs_dir_options_t options;
+    Dfs__ObjectQuery objects; /* zeroed unless objects are listed; owns its texts */
     page_request_t request;
     arena_t *arena; /* holds PAGE */
     Dfs__Listing *page;
@@ -64,7 +67,7 @@ static int on_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     return 0;
 }
 
-static void build_request (const dfs_dir_t *self, Dfs__List *body)
+static void build_request (dfs_dir_t *self, Dfs__List *body)
 {
     dfs__list__init (body);
     AT_PUT (*body, path, self->at);
@@ -77,7 +80,8 @@ static void build_request (const dfs_dir_t *self, Dfs__List *body)
     if (body->has_xattr)
         body->xattr = at_path ((dfs_at_t){0, self->options.xattr});
     body->has_basic = body->basic = self->options.basic;
-    body->has_self = body->self = !self->has_self;
+    body->objects = self->objects.prefix.data ? &self->objects : NULL;
+    body->has_self = body->self = !self->has_self && !body->objects;
     body->limit = self->options.page > 0 && self->options.page < PAGE_ENTRIES
                       ? (uint32_t)self->options.page
                       : PAGE_ENTRIES;
@@ -145,6 +149,41 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
     return self;
 }
 
+static ProtobufCBinaryData bytes_of (const char *text)
+{
+    return at_path ((dfs_at_t){0, copy_of (text ? text : "")});
+}
+
+dfs_dir_t *dfs_objects_open (dfs_t *dfs, const char *bucket,
+                             const dfs_objects_options_t *options, dfs_error_t *err)
+{
+    const dfs_dir_options_t how = {.recursive = true,
+                                   .basic = true,
+                                   .page = options->page,
+                                   .xattr = options->xattrs};
+    char *base = copy_of (options->prefix ? options->prefix : ""),
+         *slash = strrchr (base, '/');
+    bool folder;
+
+    *(slash ? slash + 1 : base) = 0;
+    char *name = key_path_encode (base, &folder),
+         *path = key_path_concat (bucket, "/", name);
+    dfs_dir_t *self = dfs_dir_open (dfs, (dfs_at_t){0, path}, &how, err);
+    free (path);
+    free (name);
+    free (base);
+    if (!self)
+        return NULL;
+    dfs__object_query__init (&self->objects);
+    self->objects.prefix = bytes_of (options->prefix);
+    self->objects.delimiter = bytes_of (options->delimiter);
+    self->objects.after = bytes_of (options->after);
+    /* The same keys follow a longer text and its beginning. */
+    if (self->objects.after.len > OBJECT_KEY_MAX)
+        self->objects.after.len = OBJECT_KEY_MAX;
+    return self;
+}
+
 void dfs_dir_close (dfs_dir_t **self_p)
 {
     dfs_dir_t *self = self_p ? *self_p : NULL;
@@ -160,6 +199,9 @@ void dfs_dir_close (dfs_dir_t **self_p)
     free ((char *)(uintptr_t)self->at.path);
     free ((char *)(uintptr_t)self->options.prefix);
     free ((char *)(uintptr_t)self->options.xattr);
+    free (self->objects.prefix.data);
+    free (self->objects.delimiter.data);
+    free (self->objects.after.data);
     free (self->cursor);
     free (self);
     *self_p = NULL;

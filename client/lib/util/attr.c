@@ -99,6 +99,7 @@ void attr_take (const Dfs__Attr *from, dfs_attr_t *to)
     to->mtime_ns = (int64_t)from->mtime_ns;
     to->atime_ns = (int64_t)(from->has_atime_ns ? from->atime_ns : from->mtime_ns);
     to->ctime_ns = (int64_t)(from->has_ctime_ns ? from->ctime_ns : from->mtime_ns);
+    to->written_ns = from->has_written_ns ? from->written_ns : (uint64_t)to->ctime_ns;
     to->chunk_size = from->chunk_size;
     to->policy = from->policy;
     to->replicas = from->replicas;

@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/gateway/s3/buckets/key_walk.h"
 #include "client/gateway/s3/buckets/operations.h"
@@ -29,10 +30,9 @@ typedef struct buckets {
     bool more;
 } buckets_t;
 
-static int write_bucket (const char *name, const dfs_stat_t *st, void *arg)
+static int write_bucket (buckets_t *list, const char *name, const dfs_attr_t *attr)
 {
-    buckets_t *list = arg;
-    if (st->type != DFS_DIRECTORY || !s3_is_bucket_name (name) ||
+    if (!S_ISDIR (attr->mode) || !s3_is_bucket_name (name) ||
         strncmp (name, list->prefix, strlen (list->prefix)) != 0 ||
         strcmp (name, list->after) <= 0 || !s3_bucket_is_visible (list->s3, name))
         return 0;
@@ -44,11 +44,24 @@ static int write_bucket (const char *name, const dfs_stat_t *st, void *arg)
     snprintf (list->last, sizeof list->last, "%s", name);
     xml_open (list->xml, "Bucket", NULL);
     xml_text (list->xml, "Name", name);
-    xml_time (list->xml, "CreationDate", st->mtime_ns);
+    xml_time (list->xml, "CreationDate", attr->written_ns);
     if (list->s3->head->query[0])
         xml_text (list->xml, "BucketRegion", REGION);
     xml_close (list->xml, "Bucket");
     return 0;
+}
+
+static int write_buckets (buckets_t *list, dfs_error_t *err)
+{
+    const dfs_at_t root = {0, list->s3->gateway->node->gateway.s3_root};
+    dfs_dir_t *dir = dfs_dir_open (list->s3->dfs, root, NULL, err);
+    const dfs_entry_t *entry;
+    int rc = dir ? 1 : err->code;
+
+    while (rc > 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0)
+        rc = write_bucket (list, entry->path, &entry->attr) == 0;
+    dfs_dir_close (&dir);
+    return rc;
 }
 
 const failure_t *s3_list_buckets (s3_t *s3)
@@ -59,7 +72,6 @@ const failure_t *s3_list_buckets (s3_t *s3)
     long max = s3_query_number (s3, "max-buckets", PAGE_MAX, PAGE_MAX);
     if (max < 1)
         return &FAILURE_INVALID_ARGUMENT;
-    dfs_t *dfs = s3->dfs;
     buckets_t list = {.s3 = s3,
                       .xml = xml_new (),
                       .prefix = prefix ? prefix : "",
@@ -68,8 +80,7 @@ const failure_t *s3_list_buckets (s3_t *s3)
     xml_open (list.xml, "ListAllMyBucketsResult", XML_S3_NAMESPACE);
     xml_owner (list.xml, "Owner");
     xml_open (list.xml, "Buckets", NULL);
-    int rc = dfs_list (dfs, s3->gateway->node->gateway.s3_root, NULL, write_bucket,
-                       &list, &err);
+    int rc = write_buckets (&list, &err);
     if (rc < 0 && rc != DFS_ENOENT) { /* the first bucket creates the root */
         xml_destroy (&list.xml);
         return failure_from_error (&err, &FAILURE_INTERNAL);

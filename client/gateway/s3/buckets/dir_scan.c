@@ -9,14 +9,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/storage/object.h"
+#include "msgs/key_path.h"
 #include "msgs/path.h"
 
 #define PENDING_MAX 256 /* a name has at most this many prefixes */
 #define NAME_BYTES  255
 /* The buffer for a key before its length is checked. */
-#define KEY_BUFFER (2 * KEY_MAX + NAME_BYTES + 2)
+#define KEY_BUFFER (2 * OBJECT_KEY_MAX + NAME_BYTES + 2)
 #define TRUNCATED  1 /* add_name returns this when the page is full */
 
 /* The state of the listing of one directory. */
@@ -55,7 +55,7 @@ dir_scan_entry_t dir_scan_entry (const dfs_attr_t *attr, const char *text, size_
 /* Returns true if the listing covers KEY or, for a directory, any key below it. */
 static bool is_wanted (const dir_scan_t *self, const char *key, bool directory)
 {
-    if (strlen (key) > KEY_MAX)
+    if (strlen (key) > OBJECT_KEY_MAX)
         return false;
     if (!directory)
         return begins (key, self->prefix) && strcmp (key, self->after) > 0;
@@ -274,7 +274,7 @@ static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *subdir
     for (size_t i = 0; i < sink->n_longer; i++) {
         char *further = key_path_concat (subdir, sink->longer[i], "/");
         char *longer = key_path_concat (part_prefix, sink->longer[i] + 2, "");
-        if (rc == 0 && strlen (to->base) + strlen (longer) <= KEY_MAX)
+        if (rc == 0 && strlen (to->base) + strlen (longer) <= OBJECT_KEY_MAX)
             rc = list (dfs, dir, to, further, longer, cut_at, err);
         free (further);
         free (longer);

@@ -10,7 +10,7 @@
 typedef struct key_walk_item {
     const char *key; /* a key or a common prefix */
     bool common;     /* KEY is a common prefix, and the other members are unset */
-    uint64_t size, ctime_ns;
+    uint64_t size, written_ns;
     const char *etag; /* with quotes */
 } key_walk_item_t;
 
@@ -29,6 +29,10 @@ typedef struct key_walk_query {
 /* Calls query->each for at most query->max results, and sets *MORE if there are more.
  * Returns DFS_ENOENT if the bucket does not exist. */
 int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
+              dfs_error_t *err);
+/* The fallback of key_walk for older brokers. It also returns DFS_ENOENT if only the
+ * directory of the prefix is missing. */
+int dir_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
               dfs_error_t *err);
 
 #endif

@@ -9,15 +9,15 @@
 #include "client/gateway/s3/buckets/key_walk.h"
 #include "client/gateway/s3/buckets/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
 #include "common/hash/digest.h"
+#include "msgs/key_path.h"
 
 #define PAGE_MAX 1000 /* keys in one reply */
 
 /* A continuation token is the last key of the previous page, in hexadecimal. */
-#define TOKEN_MAX (2 * KEY_MAX)
+#define TOKEN_MAX (2 * OBJECT_KEY_MAX)
 
 typedef struct list {
     s3_t *s3;
@@ -25,7 +25,7 @@ typedef struct list {
     bool owner, versions;
     xml_t *xml;
     key_walk_query_t query;
-    char last[KEY_MAX + 1]; /* the last key or common prefix */
+    char last[OBJECT_KEY_MAX + 1]; /* the last key or common prefix */
     char **commons;
     size_t n, n_commons;
 } list_t;
@@ -58,7 +58,7 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
         XML_PUT (xml, "<Contents><Key>");
     put_key (self, object->key);
     XML_PUT (xml, "</Key><LastModified>");
-    xml_put_time (xml, object->ctime_ns);
+    xml_put_time (xml, object->written_ns);
     /* An ETag has only hexadecimal digits and hyphens between its quotes
      * (content_etag), so it needs no escaping. */
     XML_PUT (xml, "</LastModified><ETag>&quot;");
@@ -107,8 +107,8 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
                                .after = "",
                                .max = max < PAGE_MAX ? (size_t)max : PAGE_MAX,
                                .each = add_item}};
-    if (strlen (self->query.prefix) > KEY_MAX ||
-        strlen (self->query.delimiter) > KEY_MAX)
+    if (strlen (self->query.prefix) > OBJECT_KEY_MAX ||
+        strlen (self->query.delimiter) > OBJECT_KEY_MAX)
         return &FAILURE_INVALID_ARGUMENT;
     if (!s3_prefix_in_scope (s3, s3->bucket, self->query.prefix))
         return &FAILURE_ACCESS_DENIED;
@@ -172,7 +172,7 @@ const failure_t *s3_list_objects (s3_t *s3)
 }
 
 /* Decodes a continuation token into KEY. Returns false if the token is invalid. */
-static bool read_token (const char *token, char key[KEY_MAX + 1])
+static bool read_token (const char *token, char key[OBJECT_KEY_MAX + 1])
 {
     size_t len = strlen (token);
     if (len > TOKEN_MAX || len % 2 || digest_unhex (token, (uint8_t *)key, len / 2) < 0)
@@ -185,7 +185,7 @@ const failure_t *s3_list_objects_v2 (s3_t *s3)
 {
     list_t list = {0};
     bool more = false;
-    char key[KEY_MAX + 1], token[TOKEN_MAX + 1];
+    char key[OBJECT_KEY_MAX + 1], token[TOKEN_MAX + 1];
     const char *given = s3_query (s3, "continuation-token");
     const char *after = s3_query (s3, "start-after"),
                *owner = s3_query (s3, "fetch-owner");

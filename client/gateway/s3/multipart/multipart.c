@@ -13,7 +13,6 @@
 
 #include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/objects/copy.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/encryption.h"
@@ -27,6 +26,7 @@
 #include "common/log.h"
 #include "common/rng.h"
 #include "common/units.h"
+#include "msgs/key_path.h"
 
 #define BODY_MAX    (64 * 1024)
 #define WEEK        (7 * 24 * 3600 * SEC)

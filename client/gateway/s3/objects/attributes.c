@@ -63,7 +63,7 @@ static void reply_attributes (s3_t *s3, const object_t *object, size_t after,
     const char *wanted = head_field (s3->head, "x-amz-object-attributes");
     const content_t *content = &object->content;
     char when[40], etag[ETAG_SIZE];
-    headers_format_time (object->st.ctime_ns, when);
+    headers_format_time (object->written_ns, when);
     reply_field (s3->request, "Last-Modified", "%s", when);
     xml_t *xml = xml_new ();
     xml_open (xml, "GetObjectAttributesResponse", XML_S3_NAMESPACE);

@@ -8,7 +8,6 @@
 #include "client/gateway/s3/objects/copy.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/assemble.h"
@@ -16,6 +15,7 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
+#include "msgs/key_path.h"
 
 /* Parses x-amz-copy-source, which is "/bucket/key" in percent-encoding. */
 static bool read_source (const s3_t *s3, char **bucket, char **key)
@@ -25,7 +25,8 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
     key_escape_decode (path);
     const char *from = path && *path == '/' ? path + 1 : path;
     const char *slash = from ? strchr (from, '/') : NULL;
-    bool good = slash && slash > from && slash[1] && strlen (slash + 1) <= KEY_MAX;
+    bool good =
+        slash && slash > from && slash[1] && strlen (slash + 1) <= OBJECT_KEY_MAX;
     if (good) {
         *bucket = strndup (from, (size_t)(slash - from));
         *key = strdup (slash + 1);
@@ -69,7 +70,7 @@ void copy_reply (s3_t *s3, const char *element, const object_t *object)
     xml_t *xml = xml_new ();
     encryption_add_header (s3, object->encrypted);
     xml_open (xml, element, XML_S3_NAMESPACE);
-    xml_time (xml, "LastModified", object->st.ctime_ns);
+    xml_time (xml, "LastModified", object->written_ns);
     xml_text (xml, "ETag", content->etag);
     if (content->kind != CHECKSUM_NONE)
         xml_text (xml, checksum_element (content->kind), content->checksum);

@@ -7,13 +7,13 @@
 
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/tool/folders.h"
+#include "msgs/key_path.h"
 #include "msgs/path.h"
 
 #define DELETE_MAX  1000
@@ -172,7 +172,7 @@ static int read_element (const char *path, const char *text, void *arg)
     delete_item_t *next = &batch->next;
     if (strcmp (path, "Delete/Object") == 0) {
         key_escape_decode (next->key);
-        if (batch->n == DELETE_MAX || !next->key || strlen (next->key) > KEY_MAX)
+        if (batch->n == DELETE_MAX || !next->key || strlen (next->key) > OBJECT_KEY_MAX)
             return -1;
         batch->items[batch->n++] = *next;
         *next = (delete_item_t){0};

@@ -10,13 +10,13 @@
 #include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/signature/form_policy.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/key_path.h"
 
 bool post_is_form (const head_t *head)
 {
@@ -76,7 +76,8 @@ const failure_t *post_open (s3_t *s3)
         return failure;
     s3->key = key_path_concat (key, "", "");
     key_escape_decode (s3->key);
-    return strlen (s3->key) > KEY_MAX ? &FAILURE_KEY_TOO_LONG : fields_to_headers (s3);
+    return strlen (s3->key) > OBJECT_KEY_MAX ? &FAILURE_KEY_TOO_LONG
+                                             : fields_to_headers (s3);
 }
 
 static void redirect (s3_t *s3, const char *url, const char *key,

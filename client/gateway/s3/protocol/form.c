@@ -2,6 +2,7 @@
 /* The parser searches for the delimiter in a fixed buffer, which it refills from the
  * source. */
 #include "client/gateway/s3/protocol/form.h"
+#include "msgs/key_path.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -9,9 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/protocol/key_path.h"
-
-enum { BOUNDARY_MAX = 70, BUFFER = 256 * 1024, NAME_BYTES = KEY_MAX + 1 };
+enum { BOUNDARY_MAX = 70, BUFFER = 256 * 1024, NAME_BYTES = OBJECT_KEY_MAX + 1 };
 
 struct form {
     form_source_f *source;

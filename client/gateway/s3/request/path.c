@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The scope checks only compare strings, and send no request to the cluster. */
 #include "client/gateway/s3/request/path.h"
+#include "msgs/key_path.h"
 
 #include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include "client/gateway/s3/protocol/key_path.h"
 
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {

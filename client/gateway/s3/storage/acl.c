@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
 #include "common/hash/digest.h"
+#include "msgs/key_path.h"
 
 int acl_canned_level (const s3_t *s3)
 {

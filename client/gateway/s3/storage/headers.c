@@ -63,7 +63,7 @@ static void add_mtime (s3_t *s3, const object_t *object)
 void headers_describe_object (s3_t *s3, const object_t *object)
 {
     char when[40];
-    headers_format_time (object->st.ctime_ns, when);
+    headers_format_time (object->written_ns, when);
     reply_field (s3->request, "ETag", "%s", object->content.etag);
     reply_field (s3->request, "Last-Modified", "%s", when);
     encryption_add_header (s3, object->encrypted);
@@ -112,13 +112,13 @@ static const char *condition (const head_t *head, const char *prefix, const char
     return head_field (head, full_name);
 }
 
-/* Returns true if ST changed after the HTTP date TEXT, or FALLBACK if TEXT is
+/* Returns true if OBJECT changed after the HTTP date TEXT, or FALLBACK if TEXT is
  * invalid. */
-static bool changed_since (const dfs_stat_t *st, const char *text, bool fallback)
+static bool changed_since (const object_t *object, const char *text, bool fallback)
 {
     struct tm tm = {0};
     const char *end = strptime (text, "%a, %d %b %Y %H:%M:%S GMT", &tm);
-    return end ? filetime_unpack (st->ctime_ns).tv_sec > timegm (&tm) : fallback;
+    return end ? filetime_unpack (object->written_ns).tv_sec > timegm (&tm) : fallback;
 }
 
 const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
@@ -131,14 +131,13 @@ const failure_t *headers_check_conditions (const head_t *head, const char *prefi
     *unchanged = false;
     if (!object)
         return match ? &FAILURE_PRECONDITION : NULL;
-    const dfs_stat_t *st = &object->st;
     const char *etag = object->content.etag;
     if (match && !headers_etag_matches (match, etag))
         return &FAILURE_PRECONDITION;
-    if (!match && before && changed_since (st, before, false))
+    if (!match && before && changed_since (object, before, false))
         return &FAILURE_PRECONDITION;
     if (none ? headers_etag_matches (none, etag)
-             : since && !changed_since (st, since, true))
+             : since && !changed_since (object, since, true))
         *unchanged = true;
     return NULL;
 }

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/folders.h"
+#include "msgs/key_path.h"
 #include "msgs/path.h"
 
 #define LOAD_TRIES 5 /* attempts while the file keeps being replaced */
@@ -146,8 +146,7 @@ static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
                        .inode = attr->inode,
                        .size = attr->size,
                        .version = attr->version,
-                       .mtime_ns = (uint64_t)attr->mtime_ns,
-                       .ctime_ns = (uint64_t)attr->ctime_ns};
+                       .mtime_ns = (uint64_t)attr->mtime_ns};
 }
 
 /* Sets OBJECT->encrypted for the file ATTR. A gateway can decrypt only under a managed
@@ -195,6 +194,7 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **fil
     if (*same) {
         content_parse (content, attr.size, attr.version, &object->content);
         object->metadata = metadata;
+        object->written_ns = attr.written_ns;
     } else {
         metadata_clear (&metadata);
         if (file)
@@ -227,6 +227,7 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
                        &attr, &err) < 0)
         return err.code == DFS_ESTALE ? &FAILURE_NO_KEY
                                       : failure_from_error (&err, &FAILURE_NO_KEY);
+    object->written_ns = attr.written_ns;
     return NULL;
 }
 

@@ -16,6 +16,7 @@ typedef struct object {
     bool folder;         /* the key ends in a slash */
     dfs_stat_t st;       /* the type is DFS_DIRECTORY for a folder key without data */
     content_t content;   /* set by object_load */
+    uint64_t written_ns; /* Last-Modified; set by object_load */
     bool encrypted;      /* under a managed key; set by object_load */
     metadata_t metadata; /* set by object_load */
 } object_t;

@@ -12,13 +12,13 @@
 
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/protocol/failure.h"
-#include "client/gateway/s3/protocol/key_path.h"
 #include "client/gateway/s3/protocol/mime.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/chunked.h"
 #include "client/gateway/s3/signature/signature.h"
 #include "common/hash/digest.h"
 #include "common/rng.h"
+#include "msgs/key_path.h"
 
 #include <cmocka.h>
 
@@ -430,7 +430,7 @@ static void every_key_has_a_path_and_back (void **state)
                                         "%~a", "%", "%%~", " ",  "é",  "...", "%+%~"};
     static const char *const keys[] = {"a",  "a/b", "a//b", "/",     "//",   "/a",
                                        "a/", "a//", "./a",  "../..", "a/%~", "%=/x"};
-    char key[KEY_MAX + 600];
+    char key[OBJECT_KEY_MAX + 600];
     rng_t rng;
     (void)state;
     rng_seed (&rng, 3);
@@ -439,7 +439,7 @@ static void every_key_has_a_path_and_back (void **state)
     for (int i = 0; i < 20000; i++) {
         *key = 0;
         for (uint64_t n = 1 + rng_below (&rng, 5);
-             n > 0 && strlen (key) < KEY_MAX - 550; n--) {
+             n > 0 && strlen (key) < OBJECT_KEY_MAX - 550; n--) {
             if (rng_below (&rng, 8) == 0) { /* near the maximum length of a name */
                 size_t at = strlen (key), len = 250 + rng_below (&rng, 12);
                 len += rng_below (&rng, 3) == 0 ? 253 : 0;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the escape prefixes that key_path.h describes. */
-#include "client/gateway/s3/protocol/key_path.h"
+#include "msgs/key_path.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -10,8 +10,7 @@
 #define NAME_MAX_LEN 255
 #define LONG_PART    (NAME_MAX_LEN - 2)
 
-/* Returns true if PART needs the prefix %~. */
-static bool is_special (const char *part, size_t len)
+bool key_path_is_special (const char *part, size_t len)
 {
     return len == 0 || (len == 1 && *part == '.') ||
            (len == 2 && !memcmp (part, "..", 2)) ||
@@ -34,14 +33,14 @@ char *key_path_encode (const char *key, bool *directory)
     for (const char *p = key, *end = key + len; p <= end;) {
         const char *slash = memchr (p, '/', (size_t)(end - p));
         size_t n = (size_t)((slash ? slash : end) - p);
-        bool special = is_special (p, n);
+        bool special = key_path_is_special (p, n);
         while (n + (special ? 2 : 0) > NAME_MAX_LEN) {
             to = stpcpy (to, "%+");
             to = mempcpy (to, p, LONG_PART);
             *to++ = '/';
             p += LONG_PART;
             n -= LONG_PART;
-            special = is_special (p, n);
+            special = key_path_is_special (p, n);
         }
         if (special)
             to = stpcpy (to, "%~");
@@ -65,7 +64,7 @@ const char *key_path_decode_name (const char *name, bool *continues)
     if (strncmp (name, "%=", 2) == 0)
         return NULL;
     if (strncmp (name, "%~", 2) == 0)
-        return is_special (name + 2, len - 2) ? name + 2 : NULL;
+        return key_path_is_special (name + 2, len - 2) ? name + 2 : NULL;
     return name;
 }
 

@@ -9,13 +9,13 @@
  *   continues in that directory.
  *
  * msgs/path.h describes where the object with such a path is stored. */
-#ifndef CLIENT_GATEWAY_S3_PROTOCOL_KEY_PATH_H
-#define CLIENT_GATEWAY_S3_PROTOCOL_KEY_PATH_H
+#ifndef MSGS_KEY_PATH_H
+#define MSGS_KEY_PATH_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-#define KEY_MAX 1024
+#define OBJECT_KEY_MAX 1024
 
 /* Returns the path of KEY relative to its bucket, without a leading slash. The empty
  * key is the bucket itself. For the key `a/`, the path is `a` and *DIRECTORY is set.
@@ -25,6 +25,8 @@ char *key_path_encode (const char *key, bool *directory);
  * if NAME has an escape prefix but encodes no part. Sets *CONTINUES if NAME holds the
  * beginning of a long part. */
 const char *key_path_decode_name (const char *name, bool *continues);
+/* Returns true if the LEN bytes of PART need the prefix %~. */
+bool key_path_is_special (const char *part, size_t len);
 /* Concatenates three strings. The caller frees the result. */
 char *key_path_concat (const char *a, const char *b, const char *c);
 
