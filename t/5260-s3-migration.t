@@ -6,6 +6,7 @@ test_description="S3: what applications that come from MinIO rely on"
 . "$srcdir/t/lib/releases.sh"
 
 test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
+test -x "$mc_program" && test_set_prereq MC
 cases () { # FILE [CASE…]
     cases_file=$1 && shift &&
         { "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/$cases_file" "$s3" "$@" >cases.out || ! cat cases.out; } &&
@@ -26,6 +27,26 @@ test_expect_success 'a new cluster has the key of an ordinary user' '
 '
 
 test_expect_success BOTO3 'the cases of migration.py pass' 'cases migration.py'
+
+mc_refuses () { # TEXT ARGUMENT…
+    mc_text=$1 && shift && { mc "$@" >out 2>&1; cat out; } && grep "does not implement $mc_text" out
+}
+test_expect_success MC 'mc works, or names the feature that is missing' '
+    mc ready dfs && mc mb dfs/tools && mc encrypt set sse-s3 dfs/tools && mkdir -p tree/d && echo x >tree/d/x &&
+    mc mirror -a tree dfs/tools && mc_refuses "bucket versioning" version enable dfs/tools &&
+    mc_refuses "object lock" mb --with-lock dfs/locked && mc_refuses lifecycle ilm rule add --expire-days 1 dfs/tools &&
+    mc_refuses "MinIO.s administration" admin info dfs && mc_refuses "MinIO.s extensions" rm --force --purge dfs/tools/d &&
+    test "$(mc cat dfs/tools/d/x)" = x && mc rb --force dfs/tools && test_must_fail dfs-client stat /tools
+'
+
+probes () { # LIVE READY CLUSTER READ
+    for probe in live ready cluster cluster/read; do unsigned "$1" "$s3/minio/health/$probe" && shift || return; done
+}
+test_expect_success 'the health probes follow the worker and the broker, and hide no object' '
+    random_file big 100000 1 && dfs-client put -p big /minio/health/live && s3_curl "$s3/minio/health/live" | cmp - big &&
+    wait_until 60 probes 200 200 200 200 && unsigned 501 "$s3/minio/health/cluster?maintenance=true" &&
+    dfs-cluster stop c w1 && wait_until 120 probes 200 200 503 503 && dfs-cluster stop c b1 && wait_until 120 probes 200 503 503 503
+'
 
 test_expect_success 'the cluster stops, and its metadata is consistent' '
     cluster_down c && dfs-broker --config c/cluster.cfg --node b1 --fsck

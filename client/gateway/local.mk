@@ -45,6 +45,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/auth.c client/gateway/s3/auth.h \
 	client/gateway/s3/subresources/acl_ops.c \
 	client/gateway/s3/subresources/cors.c client/gateway/s3/subresources/cors.h \
+	client/gateway/s3/subresources/encryption_ops.c \
 	client/gateway/s3/subresources/operations.h \
 	client/gateway/s3/subresources/tagging.c \
 	client/gateway/s3/subresources/unsupported.c \
@@ -65,6 +66,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/multipart/multipart_list.c \
 	client/gateway/s3/multipart/operations.h \
 	client/gateway/s3/routes.c client/gateway/s3/routes.h \
+	client/gateway/s3/minio.c client/gateway/s3/minio.h \
 	client/gateway/s3/router.c client/gateway/s3/router.h \
 	client/gateway/web/api.c client/gateway/web/api.h \
 	client/gateway/web/assets.h \

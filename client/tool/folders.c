@@ -38,6 +38,7 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
                    .key_id = extra.key_id,
                    .mode = st.mode,
                    .implicit = extra.implicit,
+                   .is_private = extra.is_private,
                    .confidential = extra.is_private || extra.key_id != parent.key_id};
     out->has_settings = out->confidential || extra.shares || extra.quota_bytes ||
                         extra.quota_files || st.policy != parent.policy;
@@ -84,7 +85,7 @@ static int collect (const char *path, const dfs_stat_t *st, const list_extra_t *
     return 0;
 }
 
-int folder_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err)
+int folder_remove_tree (dfs_t *dfs, const char *path, bool with_key, dfs_error_t *err)
 {
     const dfs_list_options_t options = {.recursive = true};
     tree_t tree = {0};
@@ -92,9 +93,10 @@ int folder_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err)
 
     if (rc == 0)
         rc = list_with_extra (dfs, path, &options, collect, &tree, err);
+    tree.confidential |= with_key ? tree.top.is_private : tree.top.confidential;
     if (tree.occupied)
         rc = fail (err, DFS_ENOTEMPTY, "the directory is not empty");
-    else if (rc == 0 && (tree.top.confidential || tree.confidential))
+    else if (rc == 0 && tree.confidential)
         rc = fail (err, DFS_EINUSE, "a directory is private or has its own key");
     /* This attempt checks the permission before anything is removed. */
     if (rc == 0)

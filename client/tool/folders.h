@@ -9,7 +9,7 @@
 typedef struct folder {
     uint64_t inode, key_id;
     uint32_t mode;
-    bool implicit;
+    bool implicit, is_private;
     bool confidential; /* it is private, or has its own encryption key */
     bool has_settings; /* that, or its own permissions, quota or policy */
 } folder_t;
@@ -21,7 +21,8 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err);
  * which the brokers would then remove it. */
 int folder_make_implicit (dfs_t *dfs, const folder_t *folder, dfs_error_t *err);
 /* Removes the directory PATH if it contains only implicit directories. Otherwise
- * returns DFS_ENOTEMPTY, or DFS_EINUSE if one of the directories is confidential. */
-int folder_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err);
+ * returns DFS_ENOTEMPTY, or DFS_EINUSE if one of the directories is confidential.
+ * WITH_KEY allows PATH itself to have its own encryption key. */
+int folder_remove_tree (dfs_t *dfs, const char *path, bool with_key, dfs_error_t *err);
 
 #endif

@@ -65,3 +65,14 @@ s3_curl () {
 s3_status () {
     s3_curl -o /dev/null -w "%{http_code}" "$@" 2>/dev/null
 }
+
+# mc …: runs MinIO's client. The alias "dfs" has the current access key, and "anon" has none.
+mc_program=$srcdir/build-tools/minio/bin/mc
+mc () {
+    MC_HOST_dfs=http://$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY@${s3#http://} MC_HOST_anon=$s3 MC_UPDATE=off \
+        "$mc_program" --config-dir "$PWD/mc-config" --no-color "$@"
+}
+# unsigned STATUS CURL-ARGUMENT…: succeeds if a request without a signature gets STATUS.
+unsigned () {
+    unsigned_status=$1 && shift && test "$(curl -s -o /dev/null -w "%{http_code}" "$@")" = "$unsigned_status"
+}

@@ -4,8 +4,8 @@
 The cases run as those of cases.py do."""
 import random
 
-from cases import LONG, keys_of, main, model
-from features import dfs
+from cases import LONG, keys_of, main, model, refused
+from features import dfs, read, signed
 
 
 def case_only_content_and_names_change_the_times(s3, bucket):
@@ -49,6 +49,54 @@ def case_listings_of_escaped_keys_match_a_model(s3, bucket):
         page = {"PageSize": 1 + len(objects + prefixes) // 3}
         found = keys_of(s3, bucket, Prefix=prefix, Delimiter=delimiter, StartAfter=after, PaginationConfig=page)
         assert found == (objects, [p for p in prefixes if p != after]), (prefix, delimiter, after)
+
+
+def complete(s3, upload, data=b"part"):
+    etag = s3.upload_part(PartNumber=1, Body=data, **upload)["ETag"]
+    s3.complete_multipart_upload(MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]}, **upload)
+
+
+def start(s3, bucket, key, **options):
+    return {"Bucket": bucket, "Key": key, "UploadId": s3.create_multipart_upload(Bucket=bucket, Key=key, **options)["UploadId"]}
+
+
+def case_the_storage_class_is_kept(s3, bucket):
+    reduced = {"StorageClass": "REDUCED_REDUNDANCY"}
+    for key in "put", "replaced", "folder/":
+        s3.put_object(Bucket=bucket, Key=key, **reduced)
+    complete(s3, start(s3, bucket, "parts", **reduced))
+    for key in "replaced", "changed":
+        s3.put_object(Bucket=bucket, Key=key)
+    s3.copy_object(Bucket=bucket, Key="changed", CopySource=f"{bucket}/changed", **reduced)
+    listed = {o["Key"]: o["StorageClass"] for o in s3.list_objects_v2(Bucket=bucket)["Contents"]}
+    assert [key for key in listed if listed[key] == "STANDARD"] == ["replaced"], listed
+    assert listed == {key: s3.head_object(Bucket=bucket, Key=key).get("StorageClass", "STANDARD") for key in listed}
+    refused(400, "InvalidStorageClass", s3.put_object, Bucket=bucket, Key="k", StorageClass="GLACIER")
+
+
+def case_an_empty_bucket_can_be_encrypted(s3, bucket):
+    def encrypt(algorithm="AES256", name=bucket):
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": algorithm}}
+        s3.put_bucket_encryption(Bucket=name, ServerSideEncryptionConfiguration={"Rules": [rule]})
+
+    refused(501, "NotImplemented", encrypt, algorithm="aws:kms")
+    refused(404, "NoSuchBucket", encrypt, name="missing")
+    assert "ServerSideEncryption" not in s3.put_object(Bucket=bucket, Key="put")
+    refused(409, "BucketNotEmpty", encrypt)
+    s3.delete_object(Bucket=bucket, Key="put")
+    for _ in range(2):
+        encrypt()
+        assert s3.put_object(Bucket=bucket, Key="put", Body=b"x")["ServerSideEncryption"] == "AES256"
+    case_the_storage_class_is_kept(s3, bucket)
+
+
+def case_extensions_are_refused_by_name(s3, bucket):
+    s3.put_object(Bucket=bucket, Key="k", Body=b"old")
+    for method, header in ("PUT", "x-amz-meta-snowball-auto-extract"), ("DELETE", "x-minio-force-delete"), ("GET", "x-minio-extract"):
+        status, _, body = signed(s3, method, f"{bucket}/k", headers={header: "true"})
+        assert status == 501 and header.encode() in body
+    assert b"event notifications" in signed(s3, "GET", f"{bucket}?events=b&events=a")[2]
+    assert read(s3, bucket, "k") == b"old"
 
 
 if __name__ == "__main__":

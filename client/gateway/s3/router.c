@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/auth.h"
+#include "client/gateway/s3/minio.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/objects/post.h"
 #include "client/gateway/s3/protocol/key_escape.h"
@@ -92,6 +93,10 @@ static const failure_t *serve (s3_t *s3)
     s3->bucket = bucket_of_host (s3);
     const bool by_host = s3->bucket != NULL;
     const failure_t *bad_name = read_names (s3);
+    if (!by_host && minio_is_probe (s3))
+        return minio_probe (s3);
+    if (!s3->key && s3_query (s3, "events")) /* it would pass for a listing */
+        return route_refuse (s3, "events");
     if (strcmp (s3->head->method, "OPTIONS") == 0)
         return bad_name ? bad_name : cors_preflight (s3);
     if (s3->bucket && !bad_name)
@@ -139,7 +144,7 @@ void s3_serve (void *arg, request_t *request)
     reply_field (request, "x-amz-request-id", "%s", request_id (request));
     const failure_t *failure = serve (&s3);
     if (failure)
-        failure_reply (request, failure);
+        failure_reply (request, minio_explain (&s3, failure));
     if (scoped.backend != gateway->backend)
         backend_pool_release (scoped.backend_pool, &scoped.backend);
     for (size_t i = sent->n_fields; i < head.n_fields; i++) {

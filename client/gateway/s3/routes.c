@@ -8,6 +8,7 @@
 #include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/storage/acl.h"
+#include "client/gateway/s3/storage/metadata.h"
 #include "client/gateway/s3/subresources/operations.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
@@ -35,6 +36,8 @@
     "x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since "
 #define STORING  "x-amz-tagging x-amz-server-side-encryption "
 #define UNLOCKED "x-amz-mfa x-amz-bypass-governance-retention "
+/* With these headers, MinIO does something else than the S3 operation. */
+#define MINIO "x-minio- x-amz-meta-snowball-auto-extract"
 
 #define SERVICE ROUTE_SERVICE
 #define BUCKET  ROUTE_BUCKET
@@ -101,6 +104,7 @@ static const route_t routes[] = {
 
     {"PutBucketAcl", "PUT", BUCKET, s3_put_acl, .query = "acl"},
     {"PutBucketCors", "PUT", BUCKET, s3_put_cors, .query = "cors"},
+    {"PutBucketEncryption", "PUT", BUCKET, s3_put_encryption, .query = "encryption"},
     {"PutBucketTagging", "PUT", BUCKET, s3_put_tags, .query = "tagging"},
     {"CreateBucket", "PUT", BUCKET, s3_create_bucket, .headers = "x-amz-object-ownership"},
     {"DeleteObjects", "POST", BUCKET, s3_delete_many, .query = "delete", .headers = UNLOCKED},
@@ -138,6 +142,32 @@ static bool is_listed (const char *list, const char *name)
     return false;
 }
 
+const failure_t *route_refuse (s3_t *s3, const char *name)
+{
+    static const char *const features[][2] = {
+        {"versioning", "bucket versioning"},
+        {"object-lock retention legal-hold x-amz-object-lock- "
+         "x-amz-bucket-object-lock-",
+         "object lock"},
+        {"lifecycle", "lifecycle rules"},
+        {"notification events", "event notifications"},
+        {"replication", "bucket replication"},
+        {"website x-amz-website-", "static websites"},
+        {"logging", "access logging"},
+        {"select select-type", "S3 Select"},
+        {"x-amz-server-side-encryption- x-amz-copy-source-server-side-encryption-",
+         "SSE-C or SSE-KMS"},
+        {MINIO, "MinIO's extensions"},
+    };
+    const char *feature = "this header or query parameter for this operation";
+
+    for (size_t i = 0; i < COUNT (features); i++)
+        if (is_listed (features[i][0], name))
+            feature = features[i][1];
+    return s3_refuse (s3, &FAILURE_NOT_IMPLEMENTED,
+                      "dfs does not implement %s ('%.100s').", feature, name);
+}
+
 const failure_t *route_find (s3_t *s3)
 {
     const enum route_subject subject = s3->key ? OBJECT : s3->bucket ? BUCKET : SERVICE;
@@ -151,7 +181,7 @@ const failure_t *route_find (s3_t *s3)
     if (s3->route)
         return NULL;
     return strcmp (s3->head->method, "POST") == 0 && s3->n_query > 0
-               ? &FAILURE_NOT_IMPLEMENTED
+               ? route_refuse (s3, s3->query[0].name)
                : &FAILURE_METHOD_NOT_ALLOWED;
 }
 
@@ -172,6 +202,8 @@ static bool knows_header (const s3_t *s3, const field_t *field)
 {
     const route_t *route = s3->route;
     const char *name = field->name;
+    if (is_listed (MINIO, name))
+        return strcasecmp (field->value, "false") == 0;
 
     if (!begins (name, "x-amz-") &&
         (s3_is_read (s3) || (!begins (name, "if-") && !begins (name, "content-range"))))
@@ -185,8 +217,9 @@ static const failure_t *check_value (const field_t *field)
 {
     if (begins (field->name, "x-amz-grant-"))
         return &FAILURE_ACL;
-    if (strcmp (field->name, "x-amz-storage-class") == 0 &&
-        strcmp (field->value, "STANDARD") != 0)
+    if (strcmp (field->name, CLASS_HEADER) == 0 &&
+        strcmp (field->value, CLASS_STANDARD) != 0 &&
+        strcmp (field->value, CLASS_REDUCED) != 0)
         return &FAILURE_STORAGE_CLASS;
     if (begins (field->name, "x-amz-checksum-") && !is_listed (ANY_HEADER, field->name))
         return &FAILURE_CHECKSUM_KIND;
@@ -197,17 +230,17 @@ static const failure_t *check_value (const field_t *field)
                : NULL;
 }
 
-const failure_t *route_check (const s3_t *s3)
+const failure_t *route_check (s3_t *s3)
 {
     const char *version = s3_query (s3, "versionId");
 
     for (size_t i = 0; i < s3->n_query; i++)
         if (!knows_parameter (s3, &s3->query[i]))
-            return &FAILURE_NOT_IMPLEMENTED;
+            return route_refuse (s3, s3->query[i].name);
     for (size_t i = 0; i < s3->head->n_fields; i++) {
         const failure_t *failure = check_value (&s3->head->fields[i]);
         if (failure || !knows_header (s3, &s3->head->fields[i]))
-            return failure ? failure : &FAILURE_NOT_IMPLEMENTED;
+            return failure ? failure : route_refuse (s3, s3->head->fields[i].name);
     }
     if (version && *version && strcmp (version, "null") != 0)
         return &FAILURE_NO_VERSION;

@@ -11,6 +11,8 @@
 /* Sets s3->route. Returns NULL, or the refusal if no operation fits the request. */
 const failure_t *route_find (s3_t *s3);
 /* Returns NULL if the operation will obey every parameter and header of the request. */
-const failure_t *route_check (const s3_t *s3);
+const failure_t *route_check (s3_t *s3);
+/* Refuses the header or query parameter NAME, and names the feature behind it. */
+const failure_t *route_refuse (s3_t *s3, const char *name);
 
 #endif

@@ -14,6 +14,7 @@
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/acl.h"
+#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/tool/folders.h"
 
@@ -126,7 +127,10 @@ static char *read_configuration (s3_t *s3, const failure_t **failure)
     if (!text || len == 0)
         return text;
     if (xml_read (text, len, check_element, &unknown) < 0 || unknown)
-        *failure = unknown ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_MALFORMED_XML;
+        *failure = unknown ? s3_refuse (s3, &FAILURE_NOT_IMPLEMENTED,
+                                        "dfs implements only LocationConstraint and "
+                                        "Tags in CreateBucketConfiguration.")
+                           : &FAILURE_MALFORMED_XML;
     else
         tags = tags_from_document (text, len, "CreateBucketConfiguration/Tags/Tag",
                                    TAGS_MAX_BUCKET, failure);
@@ -167,7 +171,8 @@ const failure_t *s3_create_bucket (s3_t *s3)
     failure = make_bucket (s3, path,
                            &(metadata_t){{[METADATA_HEADERS] = none,
                                           [METADATA_TAGS] = tags,
-                                          [METADATA_GRANT] = grant}});
+                                          [METADATA_GRANT] = grant,
+                                          [METADATA_CLASS] = none}});
     free (path);
     free (grant);
     free (tags);
@@ -205,7 +210,10 @@ const failure_t *s3_delete_bucket (s3_t *s3)
     if (found)
         return &FAILURE_BUCKET_NOT_EMPTY;
     char *path = s3_path_join (s3, s3->bucket, NULL);
-    int rc = folder_remove_tree (s3->dfs, path, &err);
+    char value[sizeof ENCRYPTION_ALGORITHM];
+    const bool with_key = dfs_xattr_get (s3->dfs, (dfs_at_t){0, path}, ENCRYPTION_XATTR,
+                                         value, sizeof value, NULL) > 0;
+    int rc = folder_remove_tree (s3->dfs, path, with_key, &err);
     free (path);
     if (rc == DFS_ENOTEMPTY)
         return &FAILURE_BUCKET_HAS_OTHERS;

@@ -7,6 +7,7 @@
 
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/metadata.h"
 #include "client/lib/dfs_fs.h"
 
 static void report (const key_walk_query_t *query, const dfs_dir_t *list,
@@ -22,6 +23,7 @@ static void report (const key_walk_query_t *query, const dfs_dir_t *list,
                             .etag = etag};
 
     content_etag (text, len, item.size, entry->attr.version, etag);
+    item.reduced = dfs_dir_xattr (list, CLASS_XATTR, &len) != NULL;
     query->each (&item, query->arg);
 }
 

@@ -12,6 +12,7 @@ typedef struct key_walk_item {
     bool common;     /* KEY is a common prefix, and the other members are unset */
     uint64_t size, written_ns;
     const char *etag; /* with quotes */
+    bool reduced;     /* its storage class is CLASS_REDUCED */
 } key_walk_item_t;
 
 typedef struct key_walk_query {

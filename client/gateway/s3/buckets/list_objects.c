@@ -11,6 +11,7 @@
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/metadata.h"
 #include "common/hash/digest.h"
 #include "msgs/key_path.h"
 
@@ -65,7 +66,10 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
     xml_put (xml, object->etag + 1, strlen (object->etag) - 2);
     XML_PUT (xml, "&quot;</ETag><Size>");
     xml_put_number (xml, object->size);
-    XML_PUT (xml, "</Size><StorageClass>STANDARD</StorageClass>");
+    if (object->reduced)
+        XML_PUT (xml, "</Size><StorageClass>" CLASS_REDUCED "</StorageClass>");
+    else
+        XML_PUT (xml, "</Size><StorageClass>" CLASS_STANDARD "</StorageClass>");
     if (self->owner)
         xml_owner (xml, "Owner");
     if (self->versions)

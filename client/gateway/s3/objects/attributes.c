@@ -77,7 +77,8 @@ static void reply_attributes (s3_t *s3, const object_t *object, size_t after,
     if (strcasestr (wanted, "ObjectParts"))
         write_parts (xml, content, after, max);
     if (strcasestr (wanted, "StorageClass"))
-        xml_text (xml, "StorageClass", "STANDARD");
+        xml_text (xml, "StorageClass",
+                  metadata_class (*object->metadata.text[METADATA_CLASS]));
     if (strcasestr (wanted, "ObjectSize"))
         xml_number (xml, "ObjectSize",
                     object->st.type == DFS_FILE ? object->st.size : 0);

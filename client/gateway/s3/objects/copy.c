@@ -233,7 +233,7 @@ static const failure_t *copy_once (object_copy_t *self)
     if (failure || (failure = headers_find_target (s3, s3->dfs, &self->to, &options)))
         return failure;
     if (strcmp (self->from.path, self->to.path) == 0 && !self->new_headers &&
-        self->kind == CHECKSUM_NONE)
+        self->kind == CHECKSUM_NONE && !head_field (s3->head, CLASS_HEADER))
         return &FAILURE_COPY_TO_ITSELF;
     const int rc = store_copy (self, options, &err);
     return rc == 0 ? NULL

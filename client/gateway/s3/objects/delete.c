@@ -255,7 +255,11 @@ const failure_t *s3_delete_many (s3_t *s3)
     if (xml_read (text, len, read_element, batch) < 0 || batch->n == 0)
         failure = &FAILURE_MALFORMED_XML;
     else if (batch->conditional || batch->other_version)
-        failure = batch->conditional ? &FAILURE_NOT_IMPLEMENTED : &FAILURE_NO_VERSION;
+        failure = batch->conditional
+                      ? s3_refuse (s3, &FAILURE_NOT_IMPLEMENTED,
+                                   "dfs does not implement the conditions Size and "
+                                   "LastModifiedTime. Use ETag.")
+                      : &FAILURE_NO_VERSION;
     else
         failure = remove_batch (s3, batch);
     clear_batch (batch);

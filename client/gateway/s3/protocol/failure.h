@@ -128,7 +128,8 @@
        "The server side encryption configuration was not found")                       \
     X (NOT_ENCRYPTED, "NotImplemented", 501,                                           \
        "Server-side encryption is available only with AES256, and only in a "          \
-       "directory that was created with 'dfs-client mkdir --encrypt managed'.")        \
+       "directory with a managed key. Use PutBucketEncryption, or 'dfs-client mkdir "  \
+       "--encrypt managed'.")                                                          \
     X (NO_KEY, "NoSuchKey", 404, "The specified key does not exist.")                  \
     X (NO_LIFECYCLE, "NoSuchLifecycleConfiguration", 404,                              \
        "The lifecycle configuration does not exist")                                   \

@@ -4,6 +4,8 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,4 +55,15 @@ void s3_drop_headers (s3_t *self)
     for (size_t i = 0; i < request_head (self->request)->n_fields; i++)
         /* the old name is borrowed, so do not free it */
         self->head->fields[i].name = none;
+}
+
+const failure_t *s3_refuse (s3_t *self, const failure_t *kind, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start (arguments, format);
+    vsnprintf (self->refusal_text, sizeof self->refusal_text, format, arguments);
+    va_end (arguments);
+    self->refusal = (failure_t){kind->code, kind->status, self->refusal_text};
+    return &self->refusal;
 }

@@ -32,6 +32,8 @@ typedef struct s3 {
     bool signs_no_body; /* the signature is that of an empty body */
     bool anonymous;     /* the access key is that of a public grant (acl.h) */
     char *grant;        /* anonymous: the grant of the object, or NULL */
+    failure_t refusal;  /* the result of s3_refuse */
+    char refusal_text[640];
 } s3_t;
 
 /* Returns the query parameter NAME, "" if it has no value, or NULL if it is missing. */
@@ -45,6 +47,11 @@ bool s3_is_read (const s3_t *self);
 void s3_add_header (s3_t *self, const char *name, const char *value);
 /* Hides all headers that the client sent. */
 void s3_drop_headers (s3_t *self);
+
+/* Returns a failure with the code and status of KIND, and a message of its own. It is
+ * valid until the next call. */
+const failure_t *s3_refuse (s3_t *self, const failure_t *kind, const char *format, ...)
+    __attribute__ ((format (printf, 3, 4)));
 
 /* An S3 operation returns NULL after it has replied, or else the failure for the router
  * to send. */

@@ -9,6 +9,8 @@
 
 #define ENCRYPTION_HEADER    "x-amz-server-side-encryption"
 #define ENCRYPTION_ALGORITHM "AES256"
+/* Marks a bucket that an S3 client has encrypted, and may therefore also delete. */
+#define ENCRYPTION_XATTR "setting.s3.encryption"
 
 /* Reports in the reply that the object is encrypted, if ENCRYPTED is true. */
 void encryption_add_header (const s3_t *s3, bool encrypted);

@@ -11,6 +11,7 @@
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/lib/dfs_fs.h"
+#include "common/memory.h"
 
 #define COUNT(a)    (sizeof (a) / sizeof (a)[0])
 #define USER_PREFIX "x-amz-meta-"
@@ -20,7 +21,7 @@
 #define READ_MAX    (METADATA_KINDS + 1) /* attributes read in one request */
 
 static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
-                                             CONTENT_XATTR};
+                                             CLASS_XATTR, CONTENT_XATTR};
 
 /* The standard headers that are stored. Each row has the name in a request, the name in
  * a reply, and the query parameter that overrides the stored value. */
@@ -129,12 +130,20 @@ void metadata_clear (metadata_t *self)
     *self = (metadata_t){0};
 }
 
+const char *metadata_class (bool reduced)
+{
+    return reduced ? CLASS_REDUCED : CLASS_STANDARD;
+}
+
 const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
 {
     const char *tags = head_field (s3->head, "x-amz-tagging");
+    const char *label = head_field (s3->head, CLASS_HEADER);
     const failure_t *failure;
 
     self->text[METADATA_GRANT] = acl_from_request (s3);
+    self->text[METADATA_CLASS] =
+        memory_strdup (label && strcmp (label, CLASS_REDUCED) == 0 ? label : "");
     self->text[METADATA_TAGS] = tags_from_header (tags ? tags : "", &failure);
     self->text[METADATA_HEADERS] = encode_headers (s3, &failure);
     return failure;
@@ -219,6 +228,8 @@ int metadata_store (dfs_upload_t *upload, const metadata_t *self,
 
     for (int kind = 0; rc == 0 && kind < METADATA_KINDS; kind++) {
         const char *text = self->text[kind] ? self->text[kind] : "";
+        if (kind == METADATA_CLASS && !*text) /* new content removes the old class */
+            continue;
         rc = dfs_upload_xattr (upload, xattrs[kind], *text ? text : NULL, strlen (text),
                                err);
     }
@@ -280,6 +291,8 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
             missing++;
         free (value);
     }
+    if (*self->text[METADATA_CLASS])
+        reply_field (s3->request, CLASS_HEADER, CLASS_REDUCED);
     if (tags > 0)
         reply_field (s3->request, "x-amz-tagging-count", "%zu", tags);
     if (missing > 0)

@@ -8,11 +8,18 @@
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/request/context.h"
 
+/* A storage class is only a label, because the policy decides the redundancy. */
+#define CLASS_HEADER   "x-amz-storage-class"
+#define CLASS_STANDARD "STANDARD"
+#define CLASS_REDUCED  "REDUCED_REDUNDANCY"
+#define CLASS_XATTR    "content.s3.class" /* listings return it with CONTENT_XATTR */
+
 enum metadata_kind {
     /* the content type, cache headers and x-amz-meta-*, as a query string */
     METADATA_HEADERS,
     METADATA_TAGS,  /* see tags.h */
     METADATA_GRANT, /* see acl.h */
+    METADATA_CLASS, /* CLASS_REDUCED, or "" */
     METADATA_KINDS
 };
 
@@ -21,6 +28,8 @@ typedef struct metadata {
 } metadata_t;
 
 void metadata_clear (metadata_t *self);
+/* Returns the name of a storage class. */
+const char *metadata_class (bool reduced);
 /* Reads the metadata of a new object from the request. The caller clears SELF, also
  * after an error. */
 const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self);

@@ -1,18 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The S3 settings that dfs does not have, such as versioning and lifecycle rules. A
  * read gets the reply of a bucket on which the setting was never made, and a delete
- * succeeds. No route sets them. Encryption cannot be set either, but it is reported if
- * the bucket has a managed key. The operations run on the request's thread. */
+ * succeeds. No route sets them. The operations run on the request's thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/s3/protocol/xml.h"
-#include "client/gateway/s3/request/path.h"
-#include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/subresources/operations.h"
-#include "client/lib/dfs_encryption.h"
 
 typedef struct setting {
     const char *name;           /* the query parameter */
@@ -61,31 +57,6 @@ const failure_t *s3_get_setting (s3_t *s3)
     xml_t *xml = xml_new ();
     xml_open (xml, setting->element, XML_S3_NAMESPACE);
     xml_put (xml, setting->text, strlen (setting->text));
-    xml_reply (s3->request, 200, &xml);
-    return NULL;
-}
-
-const failure_t *s3_get_encryption (s3_t *s3)
-{
-    static const char rule[] =
-        "<Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>" ENCRYPTION_ALGORITHM
-        "</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule>";
-    const failure_t *failure = object_check_exists (s3);
-    dfs_error_t err = {0};
-    dfs_key_info_t key;
-
-    if (failure)
-        return failure;
-    char *path = s3_path_join (s3, s3->bucket, NULL);
-    const int rc = dfs_key_info (s3->dfs, (dfs_at_t){0, path}, &key, &err);
-    free (path);
-    if (rc < 0)
-        return failure_from_error (&err, &FAILURE_NO_BUCKET);
-    if (key.kind != DFS_KEY_MANAGED)
-        return &FAILURE_NO_ENCRYPTION;
-    xml_t *xml = xml_new ();
-    xml_open (xml, "ServerSideEncryptionConfiguration", XML_S3_NAMESPACE);
-    xml_put (xml, rule, strlen (rule));
     xml_reply (s3->request, 200, &xml);
     return NULL;
 }
