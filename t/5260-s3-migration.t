@@ -15,7 +15,11 @@ cases () { # FILE [CASE…]
 
 test_expect_success OLD 'a new gateway runs with the broker of release 3' '
     release 3 cluster_up old --workers 1 --replicas 1 --gateways 1 && export DFS_CONFIG=$PWD/old/cluster.cfg &&
+    s3_key first && s3_curl -X PUT "$s3/before" && s3_curl -X POST "$s3/before/begun?uploads=" &&
     release 3 dfs-cluster stop old g1 && dfs-cluster start old g1 && s3_key all
+'
+test_expect_success OLD 'it lists the upload that the old gateway began' '
+    s3_curl "$s3/before?uploads=" | grep "<Key>begun<"
 '
 test_expect_success OLD,BOTO3 'it lists keys without the help of that broker' '
     cases cases.py case_odd_keys_are_kept_and_sorted

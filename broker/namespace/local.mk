@@ -63,6 +63,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \
 	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
+	broker/namespace/access/permissions_check.c \
 	broker/namespace/access/permissions_op.c \
 	broker/namespace/access/permissions_query.c \
 	broker/namespace/access/permissions_share.c \

@@ -2,7 +2,10 @@
 """What applications that come from MinIO rely on: migration.py ENDPOINT [CASE...]
 
 The cases run as those of cases.py do."""
+import json
 import random
+
+import boto3
 
 from cases import LONG, keys_of, main, model, refused
 from features import dfs, read, signed
@@ -97,6 +100,37 @@ def case_extensions_are_refused_by_name(s3, bucket):
         assert status == 501 and header.encode() in body
     assert b"event notifications" in signed(s3, "GET", f"{bucket}?events=b&events=a")[2]
     assert read(s3, bucket, "k") == b"old"
+
+
+def new_key(s3, name, *options, owner="s3-user"):
+    key = json.loads(dfs("key", "add", "--s3", "--json", "--owner", owner, *options, name))
+    return boto3.client("s3", endpoint_url=s3.meta.endpoint_url, config=s3.meta.config,
+                        aws_access_key_id=key["id"], aws_secret_access_key=key["secret"])
+
+
+def case_uploads_are_listed_in_pages(s3, bucket):
+    keys = ["a", "a", "a-b", "a/1", "a/2", "b/c/d", "b/e", "c"] + [f"z/{n:03}" for n in range(300 * LONG)]
+    for key in reversed(keys):
+        start(s3, bucket, key)
+    for prefix, delimiter, size in ("", "", 1), ("", "/", 1), ("", "/", 9), ("b/", "/", 2):
+        found = s3.get_paginator("list_multipart_uploads").paginate(
+            Bucket=bucket, Prefix=prefix, Delimiter=delimiter, PaginationConfig={"PageSize": size}).build_full_result()
+        assert ([u["Key"] for u in found["Uploads"]], [p["Prefix"] for p in found.get("CommonPrefixes", [])]) == model(keys, prefix, delimiter)
+    refused(404, "NoSuchBucket", s3.list_multipart_uploads, Bucket="missing")
+
+
+def case_an_upload_survives_the_rotation_of_its_key(s3, bucket):
+    dfs("admin", "user", "add", "anna", "--here", "--write", f"/{bucket}")
+    first, second = (new_key(s3, name, "--dir", f"/{bucket}") for name in ("first", "second"))
+    other = new_key(s3, "annas", "--dir", f"/{bucket}", owner="anna")
+    kept, dropped = start(first, bucket, "kept"), start(first, bucket, "dropped")
+    dfs("key", "remove", "first")
+    assert "Uploads" not in other.list_multipart_uploads(Bucket=bucket)
+    refused(403, "AccessDenied", other.abort_multipart_upload, **kept)
+    assert len(second.list_multipart_uploads(Bucket=bucket)["Uploads"]) == 2
+    complete(second, kept)
+    second.abort_multipart_upload(**dropped)
+    assert read(s3, bucket, "kept") == b"part" and "Uploads" not in second.list_multipart_uploads(Bucket=bucket)
 
 
 if __name__ == "__main__":

@@ -5,7 +5,9 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
 #include "common/units.h"
@@ -35,6 +37,24 @@ int multipart_find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_
     return 1;
 }
 
+/* Returns 1 if USER may continue an upload of CREATOR, else 0 or a negative code. The
+ * creator may have been removed, so that an upload survives the rotation of a key. */
+static int may_continue (view_t *view, arena_t *arena, uint32_t user, uint32_t creator,
+                         dfs_error_t *err)
+{
+    const Dfs__User *key = principal_program_key (view->catalog, user);
+    const Dfs__User *first = principal_program_key (view->catalog, creator);
+
+    if (user == creator)
+        return 1;
+    if (view->level < FEATURE_SHARED_UPLOADS || !key || !first || !key->access ||
+        key->owner != first->owner || key->most < DFS__RIGHT__RIGHT_WRITE)
+        return 0;
+    return key->dir == ROOT_INODE
+               ? 1
+               : permissions_is_below (view, arena, first->dir, key->dir, err);
+}
+
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
                           int *right, dfs_error_t *err)
 {
@@ -51,8 +71,11 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
         rc = inode_read (view, arena, dir, &rec, err);
         if (rc <= 0)
             return rc;
-        granted = rec->by == program ? DFS__RIGHT__RIGHT_WRITE : 0;
         dir = rec->parent;
+        rc = dir == top ? may_continue (view, arena, program, rec->by, err) : 0;
+        if (rc < 0)
+            return rc;
+        granted = rc ? DFS__RIGHT__RIGHT_WRITE : 0;
     }
     *right = granted > *right ? granted : *right;
     return 0;
@@ -102,5 +125,7 @@ int multipart_may_remove (view_t *view, arena_t *arena, uint32_t user,
     if (rc <= 0 || at->parent != top)
         return rc < 0 ? rc : 0;
     rc = inode_read (view, arena, at->inode, &rec, err);
-    return rc <= 0 ? rc : rec->by == user || rec->ctime_ns + WEEK < now;
+    if (rc <= 0 || rec->ctime_ns + WEEK < now)
+        return rc;
+    return may_continue (view, arena, user, rec->by, err);
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Grants the implicit permissions for S3 multipart uploads. Each upload is a directory
- * in PATH_PARTS, which belongs to no user. An access key may start an upload there, and
- * no other key gains a permission on that upload. The functions change nothing, and run
- * on the thread that owns the view. */
+ * in PATH_PARTS, which belongs to no user. An access key may start an upload there. The
+ * upload is also open to the other access keys of the same user that may write in the
+ * entire directory of that key. The functions change nothing, and run on the thread
+ * that owns the view. */
 #ifndef BROKER_NAMESPACE_ACCESS_MULTIPART_H
 #define BROKER_NAMESPACE_ACCESS_MULTIPART_H
 
@@ -14,7 +15,7 @@ bool multipart_is_root (const ProtobufCBinaryData *path, uint64_t base);
  * code. */
 int multipart_find_root (view_t *view, arena_t *arena, uint64_t *top, dfs_error_t *err);
 /* Raises *RIGHT to the implicit permission of the access key PROGRAM on DIR: add on
- * PATH_PARTS itself, and write within the key's own uploads. */
+ * PATH_PARTS itself, and write within the uploads that are open to the key. */
 int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64_t dir,
                           int *right, dfs_error_t *err);
 /* Lowers *RIGHT, a permission that is granted on the root, for a directory DEPTH levels

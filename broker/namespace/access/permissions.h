@@ -96,6 +96,9 @@ bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int ri
 int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
                               uint64_t **out, size_t *n, dfs_error_t *err);
 bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
+/* Returns 1 if DIR is ABOVE or lies below ABOVE, else 0 or a negative code. */
+int permissions_is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
+                          dfs_error_t *err);
 
 enum { SHARES_MAX = 256 }; /* users and groups on one directory */
 /* Records that a user has lost a permission, so that open files must be opened

@@ -40,10 +40,11 @@ static char *format_target (const s3_t *s3, const multipart_target_t *target)
 {
     char *key = url_encode (s3->key, false), *text = NULL;
     const char *checksum = checksum_element (target->kind);
-    if (asprintf (&text, "bucket=%s&key=%s&mtime=%" PRIu64 "%s%s%s", s3->bucket, key,
+    if (asprintf (&text, "bucket=%s&key=%s&mtime=%" PRIu64 "%s%s%s%s", s3->bucket, key,
                   target->mtime_ns, checksum ? "&checksum=" : "",
                   checksum ? checksum + strlen ("Checksum") : "",
-                  target->composite ? "&composite" : "") < 0)
+                  target->composite ? "&composite" : "",
+                  target->reduced ? "&reduced" : "") < 0)
         abort ();
     free (key);
     return text;
@@ -64,6 +65,7 @@ bool multipart_parse_target (const char *link_text, multipart_target_t *target)
             .key = strdup (key),
             .mtime_ns = strtoull (mtime, NULL, 10),
             .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
+            .reduced = field_find (fields, (size_t)n, "reduced"),
             .composite = field_find (fields, (size_t)n, "composite")};
         assert (target->bucket && target->key);
     }
@@ -77,6 +79,13 @@ void multipart_clear_target (multipart_target_t *target)
     free (target->bucket);
     free (target->key);
     *target = (multipart_target_t){0};
+}
+
+void multipart_id_prefix (const char *bucket, char prefix[UPLOAD_ID_SIZE])
+{
+    uint8_t hash[DIGEST_LEN];
+    digest_sha256 (bucket, strlen (bucket), hash);
+    digest_hex (hash, 3, stpcpy (prefix, MULTIPART_GROUPED));
 }
 
 static char *path_of (const char *id, const char *name)
@@ -111,6 +120,7 @@ char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
     if (out)
         *out = (multipart_target_t){.mtime_ns = target.mtime_ns,
                                     .kind = target.kind,
+                                    .reduced = target.reduced,
                                     .composite = target.composite};
     multipart_clear_target (&target);
     dfs_stat_clear (&st);
@@ -256,7 +266,9 @@ const failure_t *s3_create_multipart (s3_t *s3)
     }
     sweep (dfs);
     rng_secret (raw, sizeof raw);
-    digest_hex (raw, sizeof raw, id);
+    multipart_id_prefix (s3->bucket, id);
+    digest_hex (raw, sizeof raw - strlen (id) / 2, id + strlen (id));
+    target.reduced = *metadata.text[METADATA_CLASS];
     headers_read_mtime (s3->head, &options);
     char *dir = path_of (id, NULL);
     target.mtime_ns = options.mtime_ns;

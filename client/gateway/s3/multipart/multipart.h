@@ -4,9 +4,8 @@
  *
  * Each upload has a directory below MULTIPART_DIR. The directory holds one file for
  * each part, named by its number, and a symlink `to` whose text describes the target
- * object. These files belong to the owner of the access key that created the upload,
- * and only that key can access them. An upload that has been idle for a week is
- * removed. */
+ * object. These files belong to the owner of the access key that created the upload.
+ * An upload that has been idle for a week is removed. */
 #ifndef CLIENT_GATEWAY_S3_MULTIPART_MULTIPART_H
 #define CLIENT_GATEWAY_S3_MULTIPART_MULTIPART_H
 
@@ -16,6 +15,9 @@
 
 #define MULTIPART_DIR  PATH_PARTS
 #define MULTIPART_LINK "to"
+/* An upload ID begins with this text and a hash of the bucket's name, so that the
+ * uploads of a bucket are adjacent. The random IDs of older gateways sort before it. */
+#define MULTIPART_GROUPED "ffffff"
 
 /* The object that an upload will create. */
 typedef struct multipart_target {
@@ -23,7 +25,10 @@ typedef struct multipart_target {
     uint64_t mtime_ns;       /* UINT64_MAX: the time of completion */
     enum checksum_kind kind; /* the algorithm of the object's checksum */
     bool composite;          /* the checksum is computed over those of the parts */
+    bool reduced;            /* the storage class is CLASS_REDUCED */
 } multipart_target_t;
+/* Writes the text with which the IDs of the uploads to BUCKET begin. */
+void multipart_id_prefix (const char *bucket, char prefix[UPLOAD_ID_SIZE]);
 /* Parses the text of an upload's symlink. Returns false if the text is invalid. */
 bool multipart_parse_target (const char *link_text, multipart_target_t *target);
 void multipart_clear_target (multipart_target_t *target);

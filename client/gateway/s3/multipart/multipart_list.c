@@ -3,13 +3,17 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/gateway/s3/multipart/multipart.h"
 #include "client/gateway/s3/multipart/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/object.h"
+#include "common/memory.h"
 
 #define PAGE_MAX 1000 /* entries in one reply */
+#define BATCH    128  /* uploads in one request to the broker */
 
 /* --- the parts of an upload --- */
 
@@ -61,7 +65,7 @@ const failure_t *s3_list_parts (s3_t *s3)
         xml_text (list.xml, "UploadId", s3_query (s3, "uploadId"));
         xml_owner (list.xml, "Initiator");
         xml_owner (list.xml, "Owner");
-        xml_text (list.xml, "StorageClass", "STANDARD");
+        xml_text (list.xml, "StorageClass", metadata_class (target.reduced));
         xml_number (list.xml, "PartNumberMarker", (uint64_t)after);
         xml_number (list.xml, "MaxParts", (uint64_t)max);
         if (target.kind != CHECKSUM_NONE) {
@@ -88,38 +92,17 @@ const failure_t *s3_list_parts (s3_t *s3)
 
 typedef struct unfinished {
     char *key;
-    char id[UPLOAD_ID_SIZE];
+    char id[UPLOAD_ID_SIZE]; /* "": KEY is a common prefix */
     uint64_t initiated_ns;
+    bool reduced;
 } unfinished_t;
 
 typedef struct uploads {
     const s3_t *s3;
-    const char *prefix;
-    unfinished_t *all;
-    size_t n;
+    const char *prefix, *delimiter, *after_key, *after_id;
+    unfinished_t *page; /* the lowest MAX + 1 results so far, in order */
+    size_t n, max;
 } uploads_t;
-
-static int collect_upload (const char *path, const dfs_stat_t *st, void *arg)
-{
-    uploads_t *self = arg;
-    multipart_target_t target;
-    if (st->type != DFS_SYMLINK || !st->target || strlen (path) < UPLOAD_ID_SIZE ||
-        strcmp (path + UPLOAD_ID_SIZE, MULTIPART_LINK) != 0 ||
-        !multipart_parse_target (st->target, &target))
-        return 0;
-    if (strcmp (target.bucket, self->s3->bucket) != 0 ||
-        strncmp (target.key, self->prefix, strlen (self->prefix)) != 0) {
-        multipart_clear_target (&target);
-        return 0;
-    }
-    self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
-    assert (self->all);
-    unfinished_t *upload = &self->all[self->n++];
-    *upload = (unfinished_t){.key = target.key, .initiated_ns = st->ctime_ns};
-    snprintf (upload->id, sizeof upload->id, "%.*s", UPLOAD_ID_SIZE - 1, path);
-    free (target.bucket);
-    return 0;
-}
 
 static int compare (const char *key, const char *id, const unfinished_t *with)
 {
@@ -127,75 +110,168 @@ static int compare (const char *key, const char *id, const unfinished_t *with)
     return order ? order : strcmp (id, with->id);
 }
 
-static int by_key (const void *a, const void *b)
+/* Adds UPLOAD or its common prefix, if that belongs on the page. */
+static void add_upload (uploads_t *self, unfinished_t upload)
 {
-    const unfinished_t *x = a;
-    return compare (x->key, x->id, b);
+    size_t at = self->n;
+    int order = 1;
+
+    /* Without an upload ID, skip all uploads of the marker key: "g" sorts after every
+     * ID. */
+    if (strncmp (upload.key, self->prefix, strlen (self->prefix)) != 0 ||
+        compare (self->after_key, *self->after_id ? self->after_id : "g", &upload) >= 0)
+        return;
+    char *cut = *self->delimiter
+                    ? strstr (upload.key + strlen (self->prefix), self->delimiter)
+                    : NULL;
+    if (cut)
+        cut[strlen (self->delimiter)] = *upload.id = 0;
+    while (at > 0 && (order = compare (upload.key, upload.id, &self->page[at - 1])) < 0)
+        at--;
+    if (order == 0 || at > self->max ||
+        (cut && strcmp (upload.key, self->after_key) == 0))
+        return;
+    if (self->n > self->max)
+        free (self->page[--self->n].key);
+    memmove (self->page + at + 1, self->page + at, (self->n++ - at) * sizeof upload);
+    upload.key = memory_strdup (upload.key);
+    self->page[at] = upload;
 }
 
-static void write_uploads (const uploads_t *self, xml_t *xml, size_t max)
+/* Adds the N uploads whose links have the PATHS. It skips those that have ended or that
+ * belong to other users. */
+static int read_links (uploads_t *self, char **paths, size_t n, dfs_error_t *err)
 {
-    const char *key = s3_query (self->s3, "key-marker");
-    const char *id = s3_query (self->s3, "upload-id-marker");
-    const unfinished_t *last = NULL;
-    size_t n = 0;
-    for (size_t i = 0; i < self->n; i++) {
-        const unfinished_t *upload = &self->all[i];
-        /* Without an upload ID, skip all uploads of the marker key: "g" sorts after
-         * every ID. */
-        if (key && compare (key, id && *id ? id : "g", upload) >= 0)
-            continue;
-        if (n == max) {
-            xml_key (xml, "NextKeyMarker", last ? last->key : "");
-            xml_text (xml, "NextUploadIdMarker", last ? last->id : "");
-            xml_text (xml, "IsTruncated", "true");
-            return;
+    dfs_stat_t st[BATCH] = {0};
+    int codes[BATCH], rc = 0;
+
+    for (size_t i = 0; i < n; i++)
+        codes[i] = DFS_EUNAVAIL;
+    dfs_stat_many (self->s3->dfs, (const char *const *)paths, n, false, st, codes, err);
+    for (size_t i = 0; i < n; i++) {
+        multipart_target_t target = {0};
+        if (codes[i] < 0 && codes[i] != DFS_ENOENT && codes[i] != DFS_EPERM)
+            rc = fail (err, codes[i], "cannot read %s", paths[i]);
+        if (st[i].target && multipart_parse_target (st[i].target, &target) &&
+            strcmp (target.bucket, self->s3->bucket) == 0) {
+            unfinished_t upload = {.key = target.key,
+                                   .initiated_ns = st[i].ctime_ns,
+                                   .reduced = target.reduced};
+            memcpy (upload.id, paths[i] + sizeof MULTIPART_DIR, UPLOAD_ID_SIZE - 1);
+            add_upload (self, upload);
         }
-        xml_open (xml, "Upload", NULL);
-        xml_key (xml, "Key", upload->key);
-        xml_text (xml, "UploadId", upload->id);
-        xml_owner (xml, "Initiator");
-        xml_owner (xml, "Owner");
-        xml_text (xml, "StorageClass", "STANDARD");
-        xml_time (xml, "Initiated", upload->initiated_ns);
-        xml_close (xml, "Upload");
-        last = upload;
-        n++;
+        multipart_clear_target (&target);
+        dfs_stat_clear (&st[i]);
     }
-    xml_text (xml, "IsTruncated", "false");
+    return rc;
+}
+
+/* Adds the uploads whose IDs begin with PREFIX and sort before END. */
+static int collect_uploads (uploads_t *self, const char *prefix, const char *end,
+                            dfs_error_t *err)
+{
+    const dfs_dir_options_t options = {.prefix = prefix, .basic = true, .page = BATCH};
+    dfs_dir_t *dir =
+        dfs_dir_open (self->s3->dfs, (dfs_at_t){0, MULTIPART_DIR}, &options, err);
+    const dfs_entry_t *entry;
+    int rc = dir ? 1 : err->code;
+
+    while (rc > 0) {
+        char *paths[BATCH];
+        size_t n = 0;
+        while (n < BATCH && (rc = dfs_dir_read (dir, &entry, err)) > 0 &&
+               (rc = strcmp (entry->path, end) < 0))
+            if (S_ISDIR (entry->attr.mode) &&
+                strlen (entry->path) == UPLOAD_ID_SIZE - 1)
+                paths[n++] =
+                    memory_printf (MULTIPART_DIR "/%s/" MULTIPART_LINK, entry->path);
+        if (rc >= 0 && n > 0 && read_links (self, paths, n, err) < 0)
+            rc = err->code;
+        while (n > 0)
+            free (paths[--n]);
+    }
+    dfs_dir_close (&dir);
+    /* A key that may upload is denied only while the directory does not exist. */
+    return rc >= 0 || rc == DFS_ENOENT ||
+                   (rc == DFS_EPERM && !self->s3->access.read_only)
+               ? 0
+               : rc;
+}
+
+static void write_upload (xml_t *xml, const unfinished_t *upload)
+{
+    xml_open (xml, "Upload", NULL);
+    xml_key (xml, "Key", upload->key);
+    xml_text (xml, "UploadId", upload->id);
+    xml_owner (xml, "Initiator");
+    xml_owner (xml, "Owner");
+    xml_text (xml, "StorageClass", metadata_class (upload->reduced));
+    xml_time (xml, "Initiated", upload->initiated_ns);
+    xml_close (xml, "Upload");
+}
+
+static void reply_uploads (const uploads_t *self, uint64_t asked)
+{
+    const size_t n = self->n < self->max ? self->n : self->max;
+    xml_t *xml = xml_new ();
+
+    xml_open (xml, "ListMultipartUploadsResult", XML_S3_NAMESPACE);
+    xml_text (xml, "Bucket", self->s3->bucket);
+    xml_key (xml, "Prefix", self->prefix);
+    if (*self->delimiter)
+        xml_key (xml, "Delimiter", self->delimiter);
+    xml_number (xml, "MaxUploads", asked);
+    xml_text (xml, "IsTruncated", n < self->n ? "true" : "false");
+    if (n < self->n) {
+        xml_key (xml, "NextKeyMarker", n ? self->page[n - 1].key : "");
+        xml_text (xml, "NextUploadIdMarker", n ? self->page[n - 1].id : "");
+    }
+    for (size_t i = 0; i < n; i++)
+        if (*self->page[i].id)
+            write_upload (xml, &self->page[i]);
+    for (size_t i = 0; i < n; i++)
+        if (!*self->page[i].id) {
+            xml_open (xml, "CommonPrefixes", NULL);
+            xml_key (xml, "Prefix", self->page[i].key);
+            xml_close (xml, "CommonPrefixes");
+        }
+    xml_reply (self->s3->request, 200, &xml);
+}
+
+static const char *parameter (const s3_t *s3, const char *name)
+{
+    const char *value = s3_query (s3, name);
+    return value ? value : "";
 }
 
 const failure_t *s3_list_uploads (s3_t *s3)
 {
-    static const dfs_list_options_t options = {.recursive = true,
-                                               .pattern = MULTIPART_LINK};
-    const char *prefix = s3_query (s3, "prefix"),
-               *delimiter = s3_query (s3, "delimiter");
-    long max = s3_query_number (s3, "max-uploads", PAGE_MAX, INT32_MAX);
-    uploads_t uploads = {.s3 = s3, .prefix = prefix ? prefix : ""};
+    const long max = s3_query_number (s3, "max-uploads", PAGE_MAX, INT32_MAX);
+    uploads_t self = {.s3 = s3,
+                      .prefix = parameter (s3, "prefix"),
+                      .delimiter = parameter (s3, "delimiter"),
+                      .after_key = parameter (s3, "key-marker"),
+                      .after_id = parameter (s3, "upload-id-marker"),
+                      .max = max < PAGE_MAX ? (size_t)max : PAGE_MAX};
+    char ids[UPLOAD_ID_SIZE];
     dfs_error_t err = {0};
+
     if (max < 0)
         return &FAILURE_INVALID_ARGUMENT;
-    if (delimiter && *delimiter)
-        return &FAILURE_NOT_IMPLEMENTED;
-    if (!s3_prefix_in_scope (s3, s3->bucket, uploads.prefix))
-        return &FAILURE_ACCESS_DENIED;
-    dfs_t *dfs = s3->dfs;
-    int rc = dfs_list (dfs, MULTIPART_DIR, &options, collect_upload, &uploads, &err);
-    if (rc == 0 || rc == DFS_ENOENT) {
-        xml_t *xml = xml_new ();
-        if (uploads.n > 0)
-            qsort (uploads.all, uploads.n, sizeof *uploads.all, by_key);
-        xml_open (xml, "ListMultipartUploadsResult", XML_S3_NAMESPACE);
-        xml_text (xml, "Bucket", s3->bucket);
-        xml_key (xml, "Prefix", uploads.prefix);
-        xml_number (xml, "MaxUploads", (uint64_t)max);
-        write_uploads (&uploads, xml, max < PAGE_MAX ? (size_t)max : PAGE_MAX);
-        xml_reply (s3->request, 200, &xml);
-    }
-    for (size_t i = 0; i < uploads.n; i++)
-        free (uploads.all[i].key);
-    free (uploads.all);
-    return rc == 0 || rc == DFS_ENOENT ? NULL
-                                       : failure_from_error (&err, &FAILURE_INTERNAL);
+    const failure_t *failure = s3_prefix_in_scope (s3, s3->bucket, self.prefix)
+                                   ? object_check_bucket (s3, s3->dfs)
+                                   : &FAILURE_ACCESS_DENIED;
+    if (failure)
+        return failure;
+    self.page = memory_zalloc ((self.max + 1) * sizeof *self.page);
+    multipart_id_prefix (s3->bucket, ids);
+    if (collect_uploads (&self, ids, "g", &err) < 0 ||
+        collect_uploads (&self, NULL, MULTIPART_GROUPED, &err) < 0)
+        failure = failure_from_error (&err, &FAILURE_INTERNAL);
+    else
+        reply_uploads (&self, (uint64_t)max);
+    for (size_t i = 0; i < self.n; i++)
+        free (self.page[i].key);
+    free (self.page);
+    return failure;
 }

@@ -496,8 +496,9 @@ static int remove_tree (ns_fixture_t *fx, uint32_t gate, uint32_t who, const cha
     return apply_for (fx, gate, who, &op);
 }
 
-/* Multipart uploads are stored outside a key's directory. Each key can access only its
- * own uploads, but any key may remove an upload that has been idle for a week. */
+/* Multipart uploads are stored outside a key's directory. A key for another directory
+ * cannot access them, but any key may remove an upload that has been idle for a week.
+ */
 static void uploads_in_parts_are_their_programs (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -508,8 +509,13 @@ static void uploads_in_parts_are_their_programs (void **state)
     assert_ok (share (fx, 0, "/a", "anna", WRITE));
     uint32_t s3 =
         add_program (fx, anna, "s3", "DFS00000000000000000", "/a", ADD, DFS_OK);
+    assert_ok (ns_mkdir (fx, "/a/b"));
     uint32_t other =
-        add_program (fx, anna, "other", "DFS00000000000000001", "/a", WRITE, DFS_OK);
+        add_program (fx, anna, "other", "DFS00000000000000001", "/a/b", WRITE, DFS_OK);
+    uint32_t second =
+        add_program (fx, anna, "second", "DFS00000000000000002", "/a", WRITE, DFS_OK);
+    uint32_t adder =
+        add_program (fx, anna, "adder", "DFS00000000000000003", "/a", ADD, DFS_OK);
     uint32_t nas = add_program (fx, anna, "nas", NULL, "/a", WRITE, DFS_OK);
 
     assert_code (make_dir (fx, gate, s3, "/.dfs/uploads/1"), DFS_EPERM);
@@ -524,6 +530,8 @@ static void uploads_in_parts_are_their_programs (void **state)
     assert_ok (apply_for (fx, gate, s3, &op));
     assert_string_equal (ns_stat (fx, "/.dfs/uploads/1/00001")->owner, "anna");
     assert_ok (stat_as (fx, s3, "/.dfs/uploads/1/00001"));
+    assert_ok (stat_as (fx, second, "/.dfs/uploads/1/00001"));
+    assert_code (stat_as (fx, adder, "/.dfs/uploads/1/00001"), DFS_EPERM);
     assert_code (stat_as (fx, other, "/.dfs/uploads/1/00001"), DFS_EPERM);
     assert_code (remove_tree (fx, gate, other, "/.dfs/uploads/1"), DFS_EPERM);
     fx->time += 8 * 24 * 3600 * SECOND;
