@@ -407,6 +407,9 @@ const level_field_t level_fields[] = {
     /* S3. */
     {&dfs__rec_inode__descriptor, "written_ns", 4},
     {&dfs__list__descriptor, "objects", LEVEL_PROGRAM | 4},
+    {&dfs__user__descriptor, "secret", 4},
+    {&dfs__op_key_edit__descriptor, "secret", 4},
+    {&dfs__users_reply__descriptor, "identity", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

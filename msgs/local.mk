@@ -45,6 +45,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/config/cluster_schema.c msgs/config/cluster_schema.h msgs/config/cluster_schema_nodes.c \
 	msgs/auth/node_files.c msgs/auth/node_files.h \
 	msgs/config/cluster_settings.c msgs/config/cluster_settings.h \
+	msgs/auth/access_secret.c msgs/auth/access_secret.h \
 	msgs/auth/broker_list.c msgs/auth/broker_list.h \
 	msgs/auth/grant.c msgs/auth/grant.h \
 	msgs/auth/handle.c msgs/auth/handle.h \

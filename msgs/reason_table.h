@@ -340,6 +340,9 @@
        "{1:read|read|add} permission on the key's directory (choose the directory " \
        "with --dir; the default is /)", \
        "a key cannot do more there than its owner, who may only {1:read|read|add}") \
+    X (269, KEY_OWNER_NO_MANAGER, (), \
+       "the key's owner lacks the manage permission on the key's directory (choose " \
+       "the directory with --dir; the default is /)", NOT_FROZEN) \
     X (140, KEY_NAME_TAKEN, (), "a user, group or key with this name already exists", \
        "there is a user or key of this name") \
     X (141, EXPIRY_PASSED, (), "the expiry time has already passed", FROZEN) \
@@ -680,6 +683,9 @@
     X (10007, AUDIT_KEY_ADD, (TEXT, NUMBER, PATH, NUMBER, TEXT, NUMBER, NUMBER, TIME), \
        "key add {1}{2:| --s3} --dir {3}{4: --| --read| --add|}{5? --owner {5}}{6:| " \
        "--mount}{7:| --invite}{8? --expires {8:never|{8i}}}", FROZEN) \
+    X (10036, AUDIT_KEY_ADD_MANAGE, (TEXT, NUMBER, PATH, TEXT, NUMBER, NUMBER, TIME), \
+       "key add {1}{2:| --s3} --dir {3} --manage{4? --owner {4}}{5:| --mount}{6:| " \
+       "--invite}{7? --expires {7:never|{7i}}}", NOT_FROZEN) \
     X (10008, AUDIT_KEY_SET, (TEXT, TEXT, TIME), \
        "key set {1}{2? --owner {2}}{3? --expires {3:never|{3i}}}", FROZEN) \
     X (10009, AUDIT_KEY_REMOVE, (TEXT, NUMBER), "key remove {1}{2:| --s3}", FROZEN) \

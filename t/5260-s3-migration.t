@@ -24,6 +24,14 @@ test_expect_success OLD 'it lists the upload that the old gateway began' '
 test_expect_success OLD,BOTO3 'it lists keys without the help of that broker' '
     cases cases.py case_odd_keys_are_kept_and_sorted
 '
+test_expect_success OLD 'chosen and managing keys need format level 4' '
+    echo password >secret && test_must_fail dfs-client key add --s3 --id ABCDEFGHIJKLMNOPQRST app <secret &&
+    release 3 dfs-cluster stop old b1 w1 && dfs-cluster stop old && dfs-cluster start old &&
+    for option in --id=ABCDEFGHIJKLMNOPQRST --manage; do
+        test_must_fail dfs-client key add --s3 $option app <secret 2>err && grep "level 4" err || return 1
+    done &&
+    dfs-client admin upgrade && dfs-client key add --s3 --id ABCDEFGHIJKLMNOPQRST --manage app <secret
+'
 test_expect_success OLD 'that cluster stops' 'cluster_down old'
 
 test_expect_success 'a new cluster has the key of an ordinary user' '
@@ -31,6 +39,33 @@ test_expect_success 'a new cluster has the key of an ordinary user' '
 '
 
 test_expect_success BOTO3 'the cases of migration.py pass' 'cases migration.py'
+
+choose () { # ID NAME
+    dfs-client --user s3-user key add --s3 --id "$@"
+}
+signs () { # ID SECRET STATUS
+    test "$(AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=$2 s3_status "$s3/")" = "$3"
+}
+test_expect_success 'a chosen secret works however it was saved, and is not stored in plaintext' '
+    printf "\357\273\277a chosen secret\r\n" | choose my.app app >out && test_must_fail grep chosen out &&
+    signs my.app "a chosen secret" 200 && files_lack "a chosen secret" c &&
+    long=$(printf "%0128d" 1) && echo $long | iconv -t UTF-16 | choose $long long && signs $long $long 200 && signs $long ${long%1}2 403
+'
+test_expect_success 'an ID is unique, and can return with another secret' '
+    echo another-secret >secret && test_expect_code 4 choose my.app twin <secret && dfs-client key remove app &&
+    choose my.app app <secret && wait_until 60 signs my.app another-secret 200 && signs my.app "a chosen secret" 403
+'
+test_expect_success 'an invalid ID or secret is refused with its cause' '
+    ! choose a/b bad <secret 2>err && grep "ID must have" err && ! choose bad bad </dev/null 2>err && grep "but has 0" err &&
+    cat secret secret >two && ! choose bad bad <two 2>err && grep "one line" err
+'
+test_expect_success 'a key manages only with --manage, and only where its owner does' '
+    dfs-client mkdir -p /team/inner && dfs-client share /team s3-user --manage &&
+    test_expect_code 5 dfs-client --user s3-user key add --manage boss && dfs-client --user s3-user key add --dir /team plain &&
+    dfs-client --user s3-user key add --dir /team --manage boss && dfs-client admin audit | grep "key add boss.*--manage" &&
+    test_expect_code 5 dfs-client --user plain share /team/inner --private &&
+    dfs-client --user boss share /team/inner --private && dfs-client --user boss ls /team/inner
+'
 
 mc_refuses () { # TEXT ARGUMENT…
     mc_text=$1 && shift && { mc "$@" >out 2>&1; cat out; } && grep "does not implement $mc_text" out

@@ -26,7 +26,9 @@ static const tool_verb_t key_commands[] = {
          "owner of all files. --mount cannot be used with --s3.",
      .examples = "# Create a key for a machine that sends backups.\n"
                  "dfs-client key add --dir /backup --add --invite nightly\n"
-                 "dfs-client key add --s3 --dir /photos rclone\n"},
+                 "dfs-client key add --s3 --dir /photos rclone\n"
+                 "# Keep the credentials that an application already has.\n"
+                 "dfs-client key add --s3 --id gallery gallery <secret.txt\n"},
     {.name = "list",
      .args = "",
      .help = "list program keys and access keys",

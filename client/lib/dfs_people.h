@@ -188,9 +188,27 @@ int dfs_program_expiries (dfs_t *dfs,
  * DFS. Requires the owner of the key or an administrator. */
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err);
 /* Looks up the access key ID, for its owner, a gateway or an administrator. Returns
- * DFS_ENOENT if the key does not exist or is disabled. */
+ * DFS_ENOENT if the key does not exist or is disabled, and DFS_ETOOBIG if a chosen ID
+ * or secret does not fit. */
 int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access,
                      dfs_error_t *err);
+
+/* Creates an access key with a chosen ID of 3 to 128 letters, digits and the characters
+ * "-_.@", and a SECRET of 8 to 128 printable ASCII characters. Needs format level 4. */
+int dfs_access_import (dfs_t *dfs, const char *name,
+                       const dfs_program_options_t *options, const char *id,
+                       const char *secret, dfs_error_t *err);
+
+#define DFS_CREDENTIAL_SIZE 160 /* holds any ID, secret or identity */
+typedef struct dfs_credential {
+    char secret[DFS_CREDENTIAL_SIZE];
+    char identity[DFS_CREDENTIAL_SIZE]; /* for dfs_open_as; no later key has it */
+} dfs_credential_t;
+
+/* Works like dfs_access_find for an ID and a secret of any length. It leaves these two
+ * members of *ACCESS empty, and fills *CREDENTIAL instead. */
+int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
+                       dfs_credential_t *credential, dfs_error_t *err);
 
 /* --- gateways, which act for other users: dfs_people(3) --- */
 

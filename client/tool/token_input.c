@@ -37,6 +37,21 @@ char *token_input_read (const char *path, dfs_error_t *err)
     return NULL;
 }
 
+char *token_input_trim (char *text)
+{
+    const size_t total = strlen (text);
+    const size_t mark = strncmp (text, "\xef\xbb\xbf", 3) == 0 ? 3
+                        : strspn (text, "\xfe\xff") == 2       ? 2
+                                                               : 0;
+    size_t len = total - mark;
+
+    memmove (text, text + mark, len);
+    while (len > 0 && strchr ("\r\n", text[len - 1]))
+        len--;
+    memset (text + len, 0, total - len);
+    return text;
+}
+
 void token_input_free (char *text)
 {
     if (text)

@@ -11,6 +11,7 @@
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
 #include "broker/links/transport/reply.h"
+#include "msgs/auth/access_secret.h"
 #include "msgs/auth/names.h"
 #include "msgs/check.h"
 #include "msgs/features.h"
@@ -42,14 +43,35 @@ static int check_secure (const admission_t *self, dfs_error_t *err)
                        "none', so it does not authenticate clients");
 }
 
+/* Keeps a chosen secret out of the log and the backups. */
+static int encrypt_secret (const admission_t *self, Dfs__OpKeyEdit *edit,
+                           dfs_error_t *err)
+{
+    if (access_secret_check (edit->access ? edit->access : "", edit->secret.data,
+                             edit->secret.len, err) < 0)
+        return err->code;
+    uint8_t *stored = arena_need (self->job->out, ACCESS_ENCRYPTED_LEN);
+    access_secret_encrypt (self->links->config.handle_key, &edit->secret, stored);
+    edit->secret = (ProtobufCBinaryData){ACCESS_ENCRYPTED_LEN, stored};
+    return DFS_OK;
+}
+
 /* A new owner would revive the download link of a disabled user. */
-static int admit_key_edit (const admission_t *self, const Dfs__OpKeyEdit *edit,
+static int admit_key_edit (const admission_t *self, Dfs__OpKeyEdit *edit,
                            dfs_error_t *err)
 {
     const registry_t *registry = self->links->registry;
 
     if (edit->has_key && check_secure (self, err) < 0)
         return err->code;
+    if (edit->has_secret && encrypt_secret (self, edit, err) < 0)
+        return err->code;
+    if (edit->most == DFS__RIGHT__RIGHT_MANAGE &&
+        self->links->level < FEATURE_MANAGE_KEYS)
+        return fail (err, DFS_EVERSION,
+                     "a key with the manage permission needs format level %d: run "
+                     "'dfs-client admin upgrade'",
+                     FEATURE_MANAGE_KEYS);
     if (!edit->update || !edit->owner || !names_is_download_link (edit->name))
         return DFS_OK;
     const Dfs__User *key = registry_user (registry, edit->name);

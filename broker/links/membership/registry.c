@@ -210,10 +210,13 @@ const Dfs__User *registry_user_by_access_key (const registry_t *self, const char
 {
     const mail_directory_t *directory = self->directory;
 
-    for (size_t i = 0; i < directory->n_users; i++)
-        if (directory->users[i]->access &&
-            strcmp (directory->users[i]->access, id) == 0)
-            return directory->users[i];
+    const size_t len = strcspn (id, ":"); /* the number of the key may follow */
+
+    for (size_t i = 0; i < directory->n_users; i++) {
+        const Dfs__User *key = directory->users[i];
+        if (key->access && strncmp (key->access, id, len) == 0 && !key->access[len])
+            return !id[len] || strtoul (id + len + 1, NULL, 10) == key->id ? key : NULL;
+    }
     return NULL;
 }
 

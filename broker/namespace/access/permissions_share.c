@@ -131,10 +131,10 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
     bool keeps_manage = request->closed && !request->who &&
                         !principal_is_admin (&op->ns->catalog, op->user);
     if (keeps_manage) {
-        share.who = op->user;
+        share.who = principal_owner (&op->ns->catalog, op->user);
         size_t kept = 0;
         for (size_t i = 0; i < n; i++)
-            if (shares[i]->who != op->user)
+            if (shares[i]->who != share.who)
                 shares[kept++] = shares[i];
         n = kept;
     }

@@ -3,6 +3,7 @@
  * gateways' requests for access keys and settings. */
 #include "broker/namespace/access/program_keys.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "broker/namespace/access/permissions.h"
@@ -16,9 +17,11 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/xattrs.h"
+#include "msgs/auth/access_secret.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/names.h"
 #include "msgs/auth/token.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 enum {
@@ -36,6 +39,7 @@ static int write_removed (op_t *op, const Dfs__User *program, dfs_error_t *err)
     set_field (&user, removed, true);
     user.n_keys = 0;
     user.access = NULL;
+    user.has_secret = false;
     return catalog_write (op, T_USER, user.id, &user.base, err);
 }
 
@@ -113,9 +117,10 @@ static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *req
         return fail_reason (err, DFS_EINVAL, REASON_KEY_KIND);
     if (request->has_key)
         return users_check_key (catalog, &request->key, err);
-    if (strspn (request->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") !=
-            ACCESS_LEN ||
-        strlen (request->access) != ACCESS_LEN)
+    if (!request->has_secret && /* the leader has checked a chosen ID */
+        (strspn (request->access, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") !=
+             ACCESS_LEN ||
+         strlen (request->access) != ACCESS_LEN))
         return fail_reason (err, DFS_EINVAL, REASON_ACCESS_ID_INVALID, ACCESS_LEN);
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->access &&
@@ -129,11 +134,13 @@ static int check_credential (const catalog_t *catalog, const Dfs__OpKeyEdit *req
 static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
                      uint64_t *dir, dfs_error_t *err)
 {
+    const Dfs__Right highest = namespace_level (op->ns) >= FEATURE_MANAGE_KEYS
+                                   ? DFS__RIGHT__RIGHT_MANAGE
+                                   : DFS__RIGHT__RIGHT_WRITE;
     int right = 0;
     place_t at;
 
-    if (!request->has_path || !request->has_most ||
-        request->most > DFS__RIGHT__RIGHT_WRITE)
+    if (!request->has_path || !request->has_most || request->most > highest)
         return fail_reason (err, DFS_EINVAL, REASON_KEY_SCOPE_INVALID);
     int rc = permissions_check_at (op->view, op->scratch, owner, WHERE (request),
                                    WALK_FOLLOW, USE_READ, op->time, err);
@@ -147,6 +154,8 @@ static int find_dir (op_t *op, const Dfs__OpKeyEdit *request, uint32_t owner,
     if (rc == 0)
         rc = permissions_at (op->view, op->scratch, owner, at.inode, &right, err);
     *dir = at.inode;
+    if (rc == 0 && right == DFS__RIGHT__RIGHT_WRITE && (int)request->most > right)
+        return fail_reason (err, DFS_EPERM, REASON_KEY_OWNER_NO_MANAGER);
     return rc < 0 || right >= (int)request->most
                ? rc
                : fail_reason (err, DFS_EPERM, REASON_KEY_EXCEEDS_OWNER, right);
@@ -179,6 +188,8 @@ static int add_key (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     set_field (&user, dir, dir);
     set_field (&user, most, request->most);
     user.access = request->access;
+    user.has_secret = request->has_secret;
+    user.secret = request->secret;
     user.has_mount = user.mount = request->mount;
     key.key = request->key;
     key.kind = DFS__KEY_KIND__KEY_MACHINE;
@@ -344,6 +355,28 @@ static int describe_access_key (const Dfs__User *program, int right, arena_t *ar
     return 0;
 }
 
+/* A chosen ID can return as another key. Its identity therefore includes the key's
+ * number, so that no gateway combines the old secret with the new permissions. */
+static int describe_secret (const Dfs__User *program, const uint8_t key[32],
+                            arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
+{
+    char identity[ACCESS_TEXT_MAX + 16];
+
+    if (!(out->secret = arena_alloc (arena, ACCESS_TEXT_MAX + 1)))
+        return refuse (err, DFS_ENOMEM);
+    if (!program->has_secret) {
+        token_secret (key, program->access, out->secret);
+        return 0;
+    }
+    if (!access_secret_decrypt (key, &program->secret, out->secret))
+        return fail (err, DFS_ENOENT,
+                     "the secret of this access key was stored under another "
+                     "cluster-hmac key: create the access key again");
+    snprintf (identity, sizeof identity, "%s:%u", program->access, program->id);
+    out->identity = arena_dup (arena, identity, strlen (identity));
+    return out->identity ? 0 : refuse (err, DFS_ENOMEM);
+}
+
 int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
                       dfs_error_t *err)
@@ -388,11 +421,8 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     out->n_paths = out->paths != NULL;
     out->has_right = right > 0;
     out->right = (Dfs__Right)right;
-    out->secret = arena_alloc (arena, TOKEN_SECRET);
-    if (!out->paths || !out->secret)
-        return refuse (err, DFS_ENOMEM);
-    token_secret (key, id, out->secret);
-    return 0;
+    return out->paths ? describe_secret (program, key, arena, out, err)
+                      : refuse (err, DFS_ENOMEM);
 }
 
 int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,

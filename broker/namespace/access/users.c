@@ -238,7 +238,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
     case DFS__USER_STEP__USER_REMOVE:
         rc = check_last_admin (catalog, old, err);
         set_field (&user, removed, true);
-        user.has_key = 0;
+        user.has_key = user.has_secret = 0;
         user.n_keys = 0;
         user.access = NULL;
         if (rc == 0)
@@ -428,6 +428,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         if (user.id <= request->from || (!admin && user.removed))
             continue;
         user.n_logouts = 0;
+        user.has_secret = false;
         if (!admin && user.limit && !limit_concerns (catalog, &user, asker))
             user.limit = NULL;
         if (!admin && request->keys && !user.owner && !user.gateway)

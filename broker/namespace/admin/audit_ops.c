@@ -61,6 +61,9 @@ static int audit_key_edit (op_t *op, const Dfs__OpKeyEdit *key, dfs_error_t *err
         return RECORD (REASON_AUDIT_KEY_SET, key->name, key->owner, expires);
     if (key->remove)
         return RECORD (REASON_AUDIT_KEY_REMOVE, key->name, s3);
+    if (key->most == DFS__RIGHT__RIGHT_MANAGE)
+        return RECORD (REASON_AUDIT_KEY_ADD_MANAGE, key->name, s3, PATH (key),
+                       key->owner, key->mount, key->invite_ns != 0, expires);
     return RECORD (REASON_AUDIT_KEY_ADD, key->name, s3, PATH (key), key->most,
                    key->owner, key->mount, key->invite_ns != 0, expires);
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "client/cli/access/gateways.h"
 #include "client/cli/access/losses.h"
@@ -15,7 +16,9 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "client/tool/token_input.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
@@ -24,6 +27,8 @@ enum {
     KEY_DIR,
     KEY_READ,
     KEY_ADD,
+    KEY_MANAGE,
+    KEY_ID,
     KEY_OWNER,
     KEY_MOUNT,
     KEY_EXPIRES,
@@ -40,11 +45,14 @@ enum {
 
 const tool_option_t key_add_options[] = {
     {KEY_S3, "s3", NULL, "create an S3 access key, and print its ID and secret"},
+    {KEY_ID, "id", "ID",
+     "with --s3: use this access key ID, and read the secret from standard input"},
     {KEY_DIR, "dir", "DIR", "restrict the key to DIR, such as a bucket (default: /)"},
     {KEY_READ, "read", NULL, "allow the key only to read"},
     {KEY_ADD, "add", NULL,
      "allow the key only to read, to create files, and to change its own files for one "
      "day"},
+    {KEY_MANAGE, "manage", NULL, "also allow the key to share directories"},
     {KEY_OWNER, "owner", "USER", "create the key for USER (administrators only)"},
     {KEY_MOUNT, "mount", NULL,
      "create a key for a mount that all users of a machine share (administrators "
@@ -144,19 +152,20 @@ static char *find_gateway (void)
     return url;
 }
 
+/* SECRET is NULL if the user has chosen it. */
 static void show_access_key (const char *name, const dfs_program_options_t *options,
-                             const dfs_access_t *access)
+                             const char *id, const char *secret, const char *dir)
 {
     char *url = find_gateway ();
     if (tool_common.json)
-        out_json (json_pack ("{s:o, s:s, s:s, s:o, s:b, s:s?}", "name", out_text (name),
-                             "id", access->id, "secret", access->secret, "dir",
-                             out_text (access->dir), "read_only",
+        out_json (json_pack ("{s:o, s:s, s:s?, s:o, s:b, s:s?}", "name",
+                             out_text (name), "id", id, "secret", secret, "dir",
+                             out_text (dir), "read_only",
                              options->most == DFS_RIGHT_READ, "endpoint", url));
     else
         printf (
-            "access key id:     %s\nsecret access key: %s\nendpoint:          %s\n",
-            access->id, access->secret,
+            "access key id:     %s\nsecret access key: %s\nendpoint:          %s\n", id,
+            secret ? secret : "(as given)",
             url ? url
                 : "- (unknown; ask an administrator for the address of the gateway)");
     free (url);
@@ -170,7 +179,7 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
     if (rc < 0)
         return rc;
     if (options->access)
-        show_access_key (name, options, &access);
+        show_access_key (name, options, access.id, access.secret, access.dir);
     else if (tool_common.json)
         out_json (json_pack ("{s:o, s:o, s:s}", "name", out_text (name), "dir",
                              out_text (options->dir), "right",
@@ -182,6 +191,32 @@ static int add (dfs_t *dfs, const char *name, const dfs_program_options_t *optio
     explicit_bzero (access.secret, sizeof access.secret);
     free (access.dir);
     return 0;
+}
+
+static char *read_secret (dfs_error_t *err)
+{
+    char *typed = isatty (STDIN_FILENO) ? getpass ("secret access key: ") : NULL;
+
+    if (!typed)
+        return token_input_read ("-", err);
+    char *secret = memory_strdup (typed);
+    explicit_bzero (typed, strlen (typed));
+    return secret;
+}
+
+static int add_chosen (dfs_t *dfs, const char *name,
+                       const dfs_program_options_t *options, const char *id,
+                       dfs_error_t *err)
+{
+    char *secret = read_secret (err);
+    const int rc = secret ? dfs_access_import (dfs, name, options, id,
+                                               token_input_trim (secret), err)
+                          : err->code;
+
+    token_input_free (secret);
+    if (rc == 0)
+        show_access_key (name, options, id, NULL, options->dir);
+    return rc;
 }
 
 static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *options,
@@ -204,7 +239,7 @@ int verb_key (int argc, char **argv)
     dfs_program_options_t options = {.most = DFS_RIGHT_WRITE};
     char dir[PATH_MAX_LEN + 1];
     dfs_error_t err = {0};
-    const char *value, *given = "/";
+    const char *value, *given = "/", *id = NULL;
     bool invites = false, dry_run = false;
     uint64_t new_expiry = UINT64_MAX;
     int key;
@@ -219,10 +254,14 @@ int verb_key (int argc, char **argv)
             options.expires_ns = new_expiry = parse_expiry (value);
         else if (key == KEY_MOUNT)
             options.mount = true;
-        else if (key == KEY_READ || key == KEY_ADD) {
+        else if (key == KEY_ID)
+            id = value;
+        else if (key == KEY_READ || key == KEY_ADD || key == KEY_MANAGE) {
             if (options.most != DFS_RIGHT_WRITE)
-                tool_usage ("give only one of --read and --add");
-            options.most = key == KEY_READ ? DFS_RIGHT_READ : DFS_RIGHT_ADD;
+                tool_usage ("give only one of --read, --add and --manage");
+            options.most = key == KEY_READ  ? DFS_RIGHT_READ
+                           : key == KEY_ADD ? DFS_RIGHT_ADD
+                                            : DFS_RIGHT_MANAGE;
         } else if (key == KEY_OWNER)
             options.owner = value;
         else
@@ -236,12 +275,15 @@ int verb_key (int argc, char **argv)
     const char *subcommand = argv[optind], *name = argv[optind + 1];
     bool list = strcmp (subcommand, "list") == 0,
          adds = strcmp (subcommand, "add") == 0;
+    if (id && !options.access)
+        tool_usage ("--id needs --s3");
     if (options.access && options.mount)
         tool_usage ("--s3 and --mount cannot be used together");
     dfs_t *dfs = tool_open ();
     int rc = invites ? invite (dfs, name, &options, &err)
              : strcmp (subcommand, "set") == 0
                  ? dfs_program_set (dfs, name, options.owner, new_expiry, &err)
+             : id      ? add_chosen (dfs, name, &options, id, &err)
              : adds    ? add (dfs, name, &options, &err)
              : list    ? list_keys (dfs, &err)
              : dry_run ? losses_of_key (dfs, name, &err)

@@ -16,7 +16,9 @@
 #define MAX_AGE SEC
 
 typedef struct cached_key {
+    char id[DFS_CREDENTIAL_SIZE];
     dfs_access_t access;
+    dfs_credential_t credential;
     uint64_t fetched;
 } cached_key_t;
 
@@ -122,7 +124,7 @@ static bool find_legacy (keyring_t *self, const char *id, uint64_t began,
 static cached_key_t *cache_slot (keyring_t *self, const char *id)
 {
     for (size_t i = 0; i < self->n_known; i++)
-        if (strcmp (self->known[i].access.id, id) == 0)
+        if (strcmp (self->known[i].id, id) == 0)
             return &self->known[i];
     self->known = realloc (self->known, (self->n_known + 1) * sizeof *self->known);
     assert (self->known);
@@ -132,13 +134,15 @@ static cached_key_t *cache_slot (keyring_t *self, const char *id)
 
 static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
 {
-    dfs_access_t access = {0};
+    cached_key_t key = {0};
+    snprintf (key.id, sizeof key.id, "%s", id);
     dfs_t *dfs = backend_dfs (self->backend, err);
-    int rc = dfs ? dfs_access_find (dfs, id, &access, err) : err->code;
+    int rc = dfs ? dfs_access_lookup (dfs, id, &key.access, &key.credential, err)
+                 : err->code;
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
-    if (rc == 0 && access.dir_right == DFS_RIGHT_NONE) {
-        free (access.dir);
+    if (rc == 0 && key.access.dir_right == DFS_RIGHT_NONE) {
+        free (key.access.dir);
         rc = fail (
             err, DFS_EPERM,
             "the owner of the access key has no permission on the key's directory");
@@ -146,10 +150,10 @@ static int fetch_key (keyring_t *self, const char *id, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     cached_key_t *known = cache_slot (self, id);
     free (known->access.dir);
-    *known = rc == 0 ? (cached_key_t){access, clock_mono ()}
-                     : self->known[--self->n_known]; /* the key was revoked */
+    key.fetched = clock_mono ();
+    *known = rc == 0 ? key : self->known[--self->n_known]; /* the key was revoked */
     pthread_mutex_unlock (&self->lock);
-    explicit_bzero (access.secret, sizeof access.secret);
+    explicit_bzero (&key, sizeof key);
     return rc;
 }
 
@@ -161,16 +165,15 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
     pthread_mutex_lock (&self->lock);
     for (size_t i = 0; i < self->n_known && !found; i++) {
         const cached_key_t *known = &self->known[i];
-        found = strcmp (known->access.id, id) == 0 && known->fetched + MAX_AGE > began;
+        found = strcmp (known->id, id) == 0 && known->fetched + MAX_AGE > began;
         if (!found)
             continue;
-        snprintf (key->secret, sizeof key->secret, "%.*s", TOKEN_SECRET - 1,
-                  known->access.secret);
+        strcpy (key->secret, known->credential.secret);
         key->dir = strdup (known->access.dir);
         assert (key->dir);
         key->read_only = known->access.dir_right < DFS_RIGHT_ADD;
         key->owner = (uint32_t)known->access.owner;
-        key->impersonate = true;
+        strcpy (key->identity, known->credential.identity);
     }
     pthread_mutex_unlock (&self->lock);
     return found;

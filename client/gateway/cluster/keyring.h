@@ -14,11 +14,11 @@
 typedef struct keyring keyring_t;
 
 typedef struct keyring_key {
-    char secret[TOKEN_SECRET];
+    char secret[DFS_CREDENTIAL_SIZE];
     char *dir; /* the key's directory; the caller frees it */
     uint32_t owner; /* a user ID; 0 if it is not known, as for a legacy key */
     bool read_only;
-    bool impersonate; /* the ID is valid for dfs_open_as; false for a legacy key */
+    char identity[DFS_CREDENTIAL_SIZE]; /* for dfs_open_as; "" for a legacy key */
 } keyring_key_t;
 
 /* Borrows BACKEND and MASTER, from which the secrets of legacy keys are derived. */

@@ -26,9 +26,9 @@ static const failure_t *find_key (s3_t *s3, const char *id)
 
 static const failure_t *use_key (s3_t *s3)
 {
-    if (s3->access.impersonate)
+    if (*s3->access.identity)
         s3->gateway->backend =
-            backend_pool_acquire (s3->gateway->backend_pool, s3->key_id);
+            backend_pool_acquire (s3->gateway->backend_pool, s3->access.identity);
     return NULL;
 }
 

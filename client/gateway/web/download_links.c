@@ -129,7 +129,7 @@ int download_links_create (api_call_t *call)
 
 static int check_link (const gateway_t *gateway, const char *id, const char *token,
                        const char *path, uint64_t inode, uint32_t *owner,
-                       dfs_error_t *err)
+                       char identity[DFS_CREDENTIAL_SIZE], dfs_error_t *err)
 {
     char purpose[PURPOSE_MAX];
     keyring_key_t found = {0};
@@ -141,9 +141,10 @@ static int check_link (const gateway_t *gateway, const char *id, const char *tok
         return rc;
     free (found.dir);
     *owner = found.owner;
+    strcpy (identity, found.identity);
     derive_key (found.secret, path, key);
     format_purpose (inode, purpose);
-    return found.impersonate &&
+    return *found.identity &&
                    token_check (key, purpose, token, clock_wall () / SEC, &token_id)
                ? 0
                : DFS_ENOENT;
@@ -170,14 +171,15 @@ void download_links_serve (const gateway_t *gateway, request_t *request,
     uint64_t inode = strtoull (number, NULL, 10);
     dfs_error_t err = {0};
     uint32_t owner = 0;
-    int rc = check_link (gateway, id, token, path, inode, &owner, &err);
+    char identity[DFS_CREDENTIAL_SIZE];
+    int rc = check_link (gateway, id, token, path, inode, &owner, identity, &err);
 
     if (rc < 0)
         reply_failure (request, rc == DFS_ENOENT ? DFS_EPERM : rc);
     else if (!request_take_slot (request, owner))
         reply_busy (request);
     else {
-        backend_t *backend = backend_pool_acquire (gateway->backend_pool, id);
+        backend_t *backend = backend_pool_acquire (gateway->backend_pool, identity);
         dfs_t *dfs = backend_dfs (backend, &err);
         dfs_file_t *file = dfs ? open_regular (dfs, path, &inode, &err) : NULL;
         if (file)

@@ -12,6 +12,7 @@
 #include "client/lib/dfs_people.h"
 #include "client/lib/session/client.h"
 #include "common/rng.h"
+#include "msgs/auth/access_secret.h"
 #include "msgs/auth/keys.h"
 
 enum { ID_LEN = 20 };
@@ -119,6 +120,22 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
                   : 0;
 }
 
+int dfs_access_import (dfs_t *dfs, const char *name,
+                       const dfs_program_options_t *options, const char *id,
+                       const char *secret, dfs_error_t *err)
+{
+    Dfs__OpKeyEdit body = describe_key (name, options ? options : &none);
+    bool unsure;
+    int rc = keys_validate_user (name, err);
+
+    if (rc == 0)
+        rc = access_secret_check (id, secret, strlen (secret), err);
+    body.access = (char *)(uintptr_t)id;
+    body.has_secret = true;
+    body.secret = (ProtobufCBinaryData){strlen (secret), (uint8_t *)(uintptr_t)secret};
+    return rc < 0 ? rc : change (dfs, &body, &unsure, err);
+}
+
 int dfs_program_invite (dfs_t *dfs, const char *name,
                         const dfs_program_options_t *options, char **invitation,
                         dfs_error_t *err)
@@ -179,7 +196,8 @@ int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
     return rc;
 }
 
-int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error_t *err)
+int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
+                       dfs_credential_t *credential, dfs_error_t *err)
 {
     Dfs__Users body = DFS__USERS__INIT;
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
@@ -194,8 +212,9 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
         rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
     if (rc == 0) {
         const Dfs__UsersReply *result = reply->users_reply;
-        snprintf (access->id, sizeof access->id, "%s", id);
-        snprintf (access->secret, sizeof access->secret, "%s", result->secret);
+        snprintf (credential->identity, sizeof credential->identity, "%s",
+                  result->identity ? result->identity : id);
+        snprintf (credential->secret, sizeof credential->secret, "%s", result->secret);
         access->dir =
             strndup ((const char *)result->paths[0].data, result->paths[0].len);
         access->right =
@@ -208,6 +227,23 @@ int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error
     }
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_access_find (dfs_t *dfs, const char *id, dfs_access_t *access, dfs_error_t *err)
+{
+    dfs_credential_t credential;
+    int rc = dfs_access_lookup (dfs, id, access, &credential, err);
+
+    if (rc == 0 &&
+        (!memccpy (access->id, id, 0, sizeof access->id) ||
+         !memccpy (access->secret, credential.secret, 0, sizeof access->secret))) {
+        free (access->dir);
+        explicit_bzero (access, sizeof *access);
+        rc = fail (err, DFS_ETOOBIG,
+                   "the ID or secret of this access key needs dfs_access_lookup");
+    }
+    explicit_bzero (&credential, sizeof credential);
     return rc;
 }
 

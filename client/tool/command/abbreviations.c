@@ -21,6 +21,8 @@ static const struct {
     {"dfs-client", "df", "help", "h"},
     {"dfs-client", "du", "help", "h"},
     {"dfs-client", "key", "dir", "d"},
+    {"dfs-client", "key", "invite", "i"},
+    {"dfs-client", "key", "mount", "m"},
     {"dfs-client", "ls", "config", "c"},
     {"dfs-client", "ls", "directory", "d"},
     {"dfs-client", "ls", "help", "h"},

@@ -392,6 +392,17 @@ int dfs_program_add (dfs_t *dfs, const char *name, const dfs_program_options_t *
     return 0;
 }
 
+int dfs_access_import (dfs_t *dfs, const char *name,
+                       const dfs_program_options_t *options, const char *id,
+                       const char *secret, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)secret;
+    (void)err;
+    fake_trace ("key add %s %s %s", name, options->dir, id);
+    return 0;
+}
+
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     (void)dfs;
