@@ -48,6 +48,15 @@ fails () {
 serves () { as "$1" dfs-node --ready; }
 until_time () { date -u -d "$1" +%Y-%m-%dT%H:%M; }
 
+: without a configuration, the container is an S3 server
+as single DFS_ACCESS_KEY_ID=app DFS_SECRET_ACCESS_KEY=app-secret sh -c 'echo $$ >pid && exec dfs-node' >single.log 2>&1 &
+wait_until 60 serves single
+as single dfs-node --alive
+curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user app:app-secret -X PUT http://127.0.0.1:9080/bucket
+as single dfs-node dfs-client stat /bucket
+kill "$(cat containers/single/pid)"
+wait $!
+
 as init dfs-node $init
 printf '%s\n' gateways '    g1' '        host = g1' '        port = 9080' >>image/config/cluster.cfg
 for n in $nodes; do

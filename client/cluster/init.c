@@ -402,6 +402,19 @@ static int make_all (const cluster_t *cluster, const char *text, dfs_error_t *er
     return rc;
 }
 
+int init_from_text (const char *dir, const char *text, dfs_error_t *err)
+{
+    char *path = node_path (dir, "cluster", ".cfg");
+    cluster_t *cluster =
+        make_path (dir, err) < 0 ? NULL : seed_try (path, text, NULL, err);
+    int rc = cluster ? seed_check_unused (cluster, err) : err->code;
+    if (rc == 0)
+        rc = make_all (cluster, text, err);
+    cluster_destroy (&cluster);
+    free (path);
+    return rc;
+}
+
 static void say_made (const cluster_t *cluster, const char *dir)
 {
     char *quoted = tool_quoted (dir);

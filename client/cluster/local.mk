@@ -13,6 +13,7 @@ client_cluster_libcluster_a_SOURCES = \
 	client/cluster/remote.c client/cluster/remote.h \
 	client/cluster/rolling.c \
 	client/cluster/seed.c client/cluster/seed.h \
+	client/cluster/serve.c \
 	client/cluster/serving.c \
 	client/cluster/start.c \
 	client/cluster/status.c \

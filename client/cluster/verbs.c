@@ -37,6 +37,25 @@ static const tool_verb_t setup_verbs[] = {
                  "dfs-cluster init /srv/dfs --gateways 1\n"
                  "# A broker and a worker on each of three hosts.\n"
                  "dfs-cluster init ~/office --hosts s1,s2,s3\n"},
+    {.name = "serve",
+     .args = "DIR",
+     .help = "run an S3 server on this machine, in the foreground",
+     .options = serve_options,
+     .run = verb_serve,
+     .description =
+         "Run the cluster in DIR until SIGTERM or SIGINT. The first run creates it, "
+         "with one broker, one worker and one gateway. It keeps one replica of the "
+         "data.\n\n"
+         "The environment variables DFS_ACCESS_KEY_ID and DFS_SECRET_ACCESS_KEY set "
+         "the access key named 'serve', which may manage all buckets. New values "
+         "replace that key at the next start.",
+     .details = "The first run stores the options in DIR/cluster.cfg, and sets "
+                "'s3-public = yes'. To change a setting, edit that file and run the "
+                "command again. The logs are in DIR/logs.\n\n"
+                "If a node exits, the command stops the others and fails, so that a "
+                "service manager can restart it. To grow the cluster, end the command, "
+                "and run 'dfs-cluster start' and 'dfs-cluster host add'.",
+     .examples = "dfs-cluster serve --plain --port 9000 /srv/s3\n"},
     {.name = "deploy",
      .args = "DIR [HOST…]",
      .help = "copy the configuration and keys to the hosts over ssh",

@@ -403,6 +403,15 @@ int dfs_access_import (dfs_t *dfs, const char *name,
     return 0;
 }
 
+int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
+                       dfs_credential_t *credential, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)access;
+    (void)credential;
+    return fail (err, DFS_ENOENT, "no access key %s", id);
+}
+
 int dfs_program_remove (dfs_t *dfs, const char *name, dfs_error_t *err)
 {
     (void)dfs;
