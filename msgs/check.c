@@ -3,8 +3,10 @@
 
 #include "msgs/check.h"
 #include "msgs/chunk_cipher.h"
+#include "msgs/key_path.h"
 #include "msgs/operation.h"
 #include "msgs/path.h"
+#include "msgs/public_grant.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
 #define FILE_MAX     (1ULL << 60)
@@ -301,6 +303,25 @@ static int check_restore (const Dfs__OpRestore *r, dfs_error_t *err)
 static int check_key_edit (const Dfs__OpKeyEdit *edit, dfs_error_t *err)
 {
     return edit->remove || edit->update ? DFS_OK : check_one_path (edit, err);
+}
+
+static int check_publish (const Dfs__OpPublish *request, dfs_error_t *err)
+{
+    const Dfs__PublicPolicy *policy = request->policy;
+    if (policy && (policy->n_grants == 0 || policy->n_grants > PUBLIC_GRANTS_MAX ||
+                   policy->document.len > PUBLIC_DOCUMENT_MAX))
+        return fail (
+            err, DFS_EINVAL,
+            "a bucket policy needs 1 to %d grants, and at most %d bytes of text",
+            PUBLIC_GRANTS_MAX, PUBLIC_DOCUMENT_MAX);
+    for (size_t i = 0; policy && i < policy->n_grants; i++)
+        if (policy->grants[i]->actions > PUBLIC_ALL ||
+            policy->grants[i]->key.len > OBJECT_KEY_MAX)
+            return fail (
+                err, DFS_EINVAL,
+                "public grant %zu has an unknown action, or its key is too long",
+                i + 1);
+    return check_one_path (request, err);
 }
 
 static int check_lock (const Dfs__OpLock *request, dfs_error_t *err)

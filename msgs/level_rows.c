@@ -410,6 +410,12 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "secret", 4},
     {&dfs__op_key_edit__descriptor, "secret", 4},
     {&dfs__users_reply__descriptor, "identity", LEVEL_FIRST},
+    {&dfs__user__descriptor, "anonymous", 4},
+    {&dfs__rec_acl__descriptor, "anonymous", 4},
+    {&dfs__users__descriptor, "anonymous", LEVEL_PROGRAM | 4},
+    {&dfs__rights__descriptor, "policy", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "publisher", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "policy", LEVEL_FIRST},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 

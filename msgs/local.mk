@@ -28,6 +28,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/usage.h \
 	msgs/rate_limit.h msgs/test_chunk.h \
 	msgs/key_path.c msgs/key_path.h \
+	msgs/public_grant.h \
 	msgs/path.c msgs/path.h \
 	msgs/reason.c msgs/reason.h msgs/reason_arguments.h msgs/reason_table.h \
 	msgs/reason_text.c \

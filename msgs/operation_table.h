@@ -117,6 +117,9 @@
     X (SHARE, share, 2, BY_CLIENT, check_one_path, admit_all, \
        content_none, cost_request, need_share, LOCKS_RETIRE, \
        CATALOG_CHANGES, op_share, audit_share) \
+    X (PUBLISH, publish, 4, BY_CLIENT, check_publish, admit_all, \
+       content_none, cost_request, need_share, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_publish, audit_publish) \
     X (LIMIT_SET, limit_set, 3, BY_CLIENT, check_nothing, admit_all, \
        content_none, cost_exempt, need_admin, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_limit_set, audit_limit_set) \

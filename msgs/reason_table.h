@@ -662,7 +662,11 @@
        NOT_FROZEN) \
     X (266, TOO_MANY_MUTES, (NUMBER), \
        "the cluster already has {1} mutes: remove some with 'dfs-client admin " \
-       "health unmute'", NOT_FROZEN)
+       "health unmute'", NOT_FROZEN) \
+    /* Public grants. */ \
+    X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
+       NOT_FROZEN) \
+    X (268, PUBLIC_ROOT, (), "the root directory cannot be published", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
@@ -744,7 +748,10 @@
     X (10033, AUDIT_MUTE, (TEXT, TEXT, DURATION), \
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \
-       "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN)
+       "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN) \
+    X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \
+       "bucket policy of {1} {2:removed|set, with 1 public grant|set, with {2} public " \
+       "grants}", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

@@ -21,6 +21,10 @@ test_expect_success OLD 'a new gateway runs with the broker of release 3' '
 test_expect_success OLD 'it lists the upload that the old gateway began' '
     s3_curl "$s3/before?uploads=" | grep "<Key>begun<"
 '
+test_expect_success OLD 'it deletes a missing bucket policy, and sets none without s3-public' '
+    echo "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"*\",\"Resource\":\"arn:aws:s3:::before\"}}" >policy &&
+    s3_curl -X DELETE "$s3/before?policy=" && ! s3_curl -T policy "$s3/before?policy=" >out && grep s3-public out
+'
 test_expect_success OLD,BOTO3 'it lists keys without the help of that broker' '
     cases cases.py case_odd_keys_are_kept_and_sorted
 '
@@ -35,7 +39,8 @@ test_expect_success OLD 'chosen and managing keys need format level 4' '
 test_expect_success OLD 'that cluster stops' 'cluster_down old'
 
 test_expect_success 'a new cluster has the key of an ordinary user' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 --master-key && s3_restricted_key all
+    cluster_make c --workers 1 --replicas 1 --gateways 1 --master-key && patient c/cluster.cfg &&
+    sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && dfs-cluster start "$PWD/c" && s3_restricted_key all
 '
 
 test_expect_success BOTO3 'the cases of migration.py pass' 'cases migration.py'
@@ -76,6 +81,21 @@ test_expect_success MC 'mc works, or names the feature that is missing' '
     mc_refuses "object lock" mb --with-lock dfs/locked && mc_refuses lifecycle ilm rule add --expire-days 1 dfs/tools &&
     mc_refuses "MinIO.s administration" admin info dfs && mc_refuses "MinIO.s extensions" rm --force --purge dfs/tools/d &&
     test "$(mc cat dfs/tools/d/x)" = x && mc rb --force dfs/tools && test_must_fail dfs-client stat /tools
+'
+
+test_expect_success 'the user may manage all buckets' 'dfs-client share / s3-user --manage && s3_key manager --manage'
+test_expect_success BOTO3 'the cases of policies.py pass' 'cases policies.py'
+
+mode () { # MODE PREFIX GET LIST PUT DELETE
+    mc anonymous set "$1" "dfs/site/$2" && mc anonymous get "dfs/site/$2" | grep "is .$1" && unsigned "$3" "$s3/site/d/x" &&
+        unsigned "$4" "$s3/site?prefix=$2" && unsigned "$5" -T tree/d/x "$s3/site/d/y" && unsigned "$6" -X DELETE "$s3/site/d/y"
+}
+test_expect_success MC 'each mode of mc anonymous works on a bucket and on a prefix' '
+    dfs-client put -p tree/d/x /site/d/x &&
+    for prefix in "" d/; do
+        mode download "$prefix" 200 200 403 403 && test "$(mc cat anon/site/d/x)" = x && mode upload "$prefix" 403 403 200 204 &&
+        mode public "$prefix" 200 200 200 204 && mode private "$prefix" 403 403 403 403 || return 1
+    done
 '
 
 probes () { # LIVE READY CLUSTER READ

@@ -4,6 +4,7 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/program_keys.h"
+#include "broker/namespace/access/public.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/admin/audit.h"

@@ -65,6 +65,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/access/permissions.c broker/namespace/access/permissions.h \
 	broker/namespace/access/permissions_check.c \
 	broker/namespace/access/permissions_op.c \
+	broker/namespace/access/public.c broker/namespace/access/public.h \
 	broker/namespace/access/permissions_query.c \
 	broker/namespace/access/permissions_share.c \
 	broker/namespace/access/program_keys.c broker/namespace/access/program_keys.h \

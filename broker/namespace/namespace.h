@@ -294,6 +294,11 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                       uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
                       dfs_error_t *err);
 
+/* Returns to a gateway the identity under which it may run an unauthenticated REQUEST,
+ * or DFS_EPERM if no public grant allows that request. */
+int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,
+                      uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
+                      dfs_error_t *err);
 /* Returns the settings (path_xattr_is_setting) of PATH to a gateway, which needs them
  * for requests that have no access key. A missing path has none. */
 int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,

@@ -87,7 +87,8 @@ const tool_verb_t access_verbs[] = {
      .run = verb_unshare,
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "
-                    "a group or a parent directory. With --private, WHO is optional.",
+                    "a group or a parent directory. With --private or --anonymous, WHO "
+                    "is optional.",
      .details =
          "--dry-run lists the permissions and the download links that would end. Only "
          "an administrator sees the links of other users.",

@@ -19,6 +19,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/metrics/storage_metrics.c client/gateway/metrics/storage_metrics.h \
 	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/gateway.h \
+	client/gateway/s3/protocol/bucket_policy.c client/gateway/s3/protocol/bucket_policy.h \
 	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/failure.c client/gateway/s3/protocol/failure.h \
@@ -47,6 +48,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/subresources/cors.c client/gateway/s3/subresources/cors.h \
 	client/gateway/s3/subresources/encryption_ops.c \
 	client/gateway/s3/subresources/operations.h \
+	client/gateway/s3/subresources/policy_ops.c \
 	client/gateway/s3/subresources/tagging.c \
 	client/gateway/s3/subresources/unsupported.c \
 	client/gateway/s3/buckets/buckets.c \
@@ -136,4 +138,4 @@ SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-f
 	t/5240-small-reads.t t/5250-s3-safety.t t/5260-s3-migration.t t/5270-serve.t t/5300-web.t t/5310-web-safety.t t/5320-web-admin.t \
 	t/5330-revocation.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
-	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/tsconfig.json
+	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/tsconfig.json

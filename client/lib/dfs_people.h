@@ -270,6 +270,7 @@ typedef struct dfs_rights {
     enum dfs_right right; /* the effective permission, including inherited ones */
     bool admin;           /* the user is an administrator, with all permissions */
     bool is_private;
+    bool is_public; /* the directory itself has public grants */
     uint64_t reserved[8];
 } dfs_rights_t;
 /* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
@@ -277,6 +278,51 @@ typedef struct dfs_rights {
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err);
+/* --- public grants: dfs_people(3) --- */
+
+enum dfs_public_action {
+    DFS_PUBLIC_GET = 1,
+    DFS_PUBLIC_PUT = 2, /* includes multipart uploads */
+    DFS_PUBLIC_DELETE = 4,
+    DFS_PUBLIC_LIST = 8,
+    DFS_PUBLIC_LIST_UPLOADS = 16,
+    DFS_PUBLIC_LIST_PARTS = 32,
+    DFS_PUBLIC_ABORT = 64,
+    DFS_PUBLIC_LOCATE = 128 /* GetBucketLocation */
+};
+
+/* Allows S3 requests without authentication. */
+typedef struct dfs_public_grant {
+    char *key;        /* of an object, or the prefix of a listing */
+    uint32_t actions; /* a set of enum dfs_public_action */
+    bool prefix;      /* it also covers everything that begins with KEY */
+} dfs_public_grant_t;
+
+typedef struct dfs_public {
+    dfs_public_grant_t *grants;
+    size_t n_grants; /* at most 100 */
+    char *document;  /* the bucket policy from which they come; at most 20 KiB */
+    char *by;        /* the author, which dfs_public_get sets */
+    uint64_t reserved[4];
+} dfs_public_t;
+
+/* Replaces the public grants of the directory PATH, or removes them if POLICY is NULL.
+ * They apply within the permissions and the quota of the calling user. Requires the
+ * manage permission and format level 4. */
+int dfs_public_set (dfs_t *dfs, const char *path, const dfs_public_t *policy,
+                    dfs_error_t *err);
+/* Reads the public grants of PATH. *POLICY is zeroed if there are none. */
+int dfs_public_get (dfs_t *dfs, const char *path, dfs_public_t *policy,
+                    dfs_error_t *err);
+/* Frees the members of POLICY. */
+void dfs_public_clear (dfs_public_t *policy);
+/* Lets a gateway ask whether a grant of the directory BUCKET allows ACTION on KEY, or
+ * on any key if KEY is NULL. Fills *CREDENTIAL with the identity for that one request
+ * and with no secret, or returns DFS_EPERM. */
+int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action action,
+                        const char *key, dfs_credential_t *credential,
+                        dfs_error_t *err);
+
 /* --- audit log: dfs_people(3) --- */
 
 /* An entry of the audit log: a change of users, permissions, quotas, cluster members,

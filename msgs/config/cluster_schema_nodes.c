@@ -178,9 +178,10 @@ static const schema_key_t gateway_keys[] = {
              "client can address a bucket as 'BUCKET.s3.example.org'. By default, the "
              "gateway accepts only path-style requests."},
     {"s3-public", SCHEMA_BOOL, FIELD (gateway.s3_public), "no", .choices = "no|yes",
-     .help = "Whether S3 clients may set the ACLs 'public-read' and "
-             "'public-read-write', and whether the gateway serves the anonymous "
-             "requests that those ACLs allow."},
+     .help =
+         "Whether S3 clients may set bucket policies and the ACLs 'public-read' and "
+         "'public-read-write', and whether the gateway serves the anonymous "
+         "requests that those allow."},
 };
 
 const schema_section_t cluster_gateway_section = {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Fuzzes the gateway's parsers for unauthenticated input and for request bodies: URLs,
  * queries, ranges, signatures, login links, encoded words in headers, signed and
- * unsigned chunked bodies, XML, keys, forms and their policies, tags and CORS rules.
+ * unsigned chunked bodies, XML, keys, forms and their policies, tags, CORS rules and
+ * bucket policies.
  * With libFuzzer, the program runs a guided search. Otherwise it mutates N valid inputs
  * (default 20000) and reports how often each parser accepted one. */
 #include <assert.h>
@@ -12,6 +13,7 @@
 
 #include "client/gateway/http/range.h"
 #include "client/gateway/s3/multipart/multipart.h"
+#include "client/gateway/s3/protocol/bucket_policy.h"
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/mime.h"
@@ -24,6 +26,7 @@
 #include "common/rng.h"
 #include "msgs/auth/token.h"
 #include "msgs/key_path.h"
+#include "msgs/public_grant.h"
 #include "t/fuzz/good.h"
 
 #define NOW     1369353600
@@ -49,12 +52,13 @@ enum {
     POLICY,
     TAGS,
     CORS,
+    BUCKET_POLICY,
     KINDS
 };
 static const char *const kinds[KINDS] = {
     "URL",      "query", "range",  "signature", "pieces", "signed pieces",
     "XML",      "key",   "upload", "content",   "words",  "link",
-    "key text", "form",  "policy", "tags",      "CORS"};
+    "key text", "form",  "policy", "tags",      "CORS",   "bucket policy"};
 static uint64_t taken[KINDS];
 
 /* TEXT has the form "METHOD PATH QUERY\nname:value\n…". */
@@ -318,6 +322,22 @@ static void try_content (const char *text)
     content_clear (&content);
 }
 
+/* The brokers accept each compiled policy, and each refusal has a message. */
+static void try_bucket_policy (const uint8_t *data, size_t size)
+{
+    dfs_error_t err = {0};
+    dfs_public_t policy;
+    const int rc = bucket_policy_compile ((const char *)data, size, "b", &policy, &err);
+
+    assert (rc < 0 ? *err.text != 0
+                   : policy.n_grants > 0 && policy.n_grants <= PUBLIC_GRANTS_MAX);
+    for (size_t i = 0; i < policy.n_grants; i++)
+        assert (policy.grants[i].actions && policy.grants[i].actions <= PUBLIC_ALL &&
+                strlen (policy.grants[i].key) <= OBJECT_KEY_MAX);
+    taken[BUCKET_POLICY] += rc == 0;
+    dfs_public_clear (&policy);
+}
+
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
     if (size < 2)
@@ -365,6 +385,9 @@ int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
         break;
     case POLICY:
         try_policy (text);
+        break;
+    case BUCKET_POLICY:
+        try_bucket_policy (data + 1, size - 1);
         break;
     case TAGS:
     case CORS:
@@ -431,6 +454,12 @@ static const struct {
            "&amp;</Value></Tag></TagSet></Tagging>"},
     {CORS, "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod>"
            "<AllowedOrigin>*</AllowedOrigin></CORSRule></CORSConfiguration>"},
+    {BUCKET_POLICY, "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\","
+                    "\"Principal\":{\"AWS\":[\"*\"]},\"Action\":[\"s3:*\"],"
+                    "\"Resource\":[\"arn:aws:s3:::b\",\"arn:aws:s3:::b/a*\"]}]}"},
+    {BUCKET_POLICY, "{\"Statement\":{\"Effect\":\"Allow\",\"Principal\":\"*\","
+                    "\"Action\":\"s3:ListBucket\",\"Resource\":\"arn:aws:s3:::b\","
+                    "\"Condition\":{\"StringLike\":{\"s3:prefix\":[\"a/*\",\"\"]}}}}"},
     {KEY, "a//b/%~x/../%+/c/"},
     {CONTENT, "etag=0123456789abcdef0123456789abcdef-3&upload=a&crc32=AAAAAA==&"
               "composite&parts=5*3,5&sums=a,b,c,d"},

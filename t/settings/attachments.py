@@ -6,6 +6,7 @@ import re
 import subprocess
 
 from cell import HOME, LARGE, client, query, run, wait_for
+from operations import python
 
 
 class Attachment:
@@ -51,6 +52,19 @@ class Permissions(Attachment):
     def observe(self):
         names = {share["who"] for share in self.cell.query("share", self.dir)["shares"]}
         return outcome(names & {"anna", "bob"}, {"anna"}, {"bob"})
+
+
+class BucketPolicy(Attachment):
+    """The directory is no bucket of the gateway, so libdfs sets the grant. The column `rename` moves its parent."""
+
+    def set_current(self):
+        python("from ctypes import *; import os, struct; lib = CDLL(os.environ['DFS_LIBRARY']); lib.dfs_open.restype = c_void_p; "
+               "grant = create_string_buffer(struct.pack('PI?', 0, 1, True)); "
+               "policy = create_string_buffer(struct.pack('PN', addressof(grant), 1), 64); "
+               f"assert lib.dfs_public_set(c_void_p(lib.dfs_open(None, None)), {self.cell.dir.encode()}, policy, None) == 0")
+
+    def observe(self):
+        return kept_if("public" in self.cell.query("share", self.dir))
 
 
 class Private(Attachment):
@@ -318,7 +332,7 @@ class Key(Attachment):
 
 
 ATTACHMENTS = {
-    "permissions": Permissions, "private": Private, "revocation": Revocation, "quota": Quota, "policy": Policy,
+    "permissions": Permissions, "private": Private, "revocation": Revocation, "bucket-policy": BucketPolicy, "quota": Quota, "policy": Policy,
     "access-key": AccessKey, "rate-limit": RateLimit,
     "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,

@@ -19,6 +19,7 @@ TABLE = """
 permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept
 private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept
 revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept
+bucket-policy   kept     kept      none      none        kept    none  none     none   kept       kept         none    kept
 quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept
 policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept
 access-key      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept

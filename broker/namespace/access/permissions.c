@@ -15,7 +15,7 @@
 #include "common/memory.h"
 #include "msgs/features.h"
 
-#define CACHED_DIRS_MAX 512  /* a longer list is not cached */
+#define CACHED_DIRS_MAX 512 /* a longer list is not cached */
 
 enum { READ = DFS__RIGHT__RIGHT_READ, ADD, WRITE, MANAGE };
 
@@ -107,6 +107,21 @@ static int user_permission (view_t *view, arena_t *arena, uint32_t user, uint64_
     return 0;
 }
 
+int permissions_find_published (view_t *view, arena_t *arena, uint32_t key,
+                                uint64_t *dir, dfs_error_t *err)
+{
+    for (unsigned depth = 0; *dir && depth < DEPTH_MAX; depth++) {
+        Dfs__RecAcl *acl;
+        int rc = read_acl (view, arena, *dir, &acl, err);
+
+        if (rc > 0 && (acl->anonymous == key || acl->closed))
+            return acl->anonymous == key;
+        if (rc < 0 || (rc = to_parent (view, arena, dir, err)) < 0)
+            return rc;
+    }
+    return 0;
+}
+
 int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                     int *right, dfs_error_t *err)
 {
@@ -115,11 +130,14 @@ int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
     *right = 0;
     if (!program)
         return user_permission (view, arena, user, dir, right, err);
-    int rc = permissions_is_below (view, arena, dir, program->dir, err);
+    const int most = program->anonymous ? READ : (int)program->most;
+    int rc = program->anonymous
+                 ? permissions_find_published (view, arena, user, &(uint64_t){dir}, err)
+                 : permissions_is_below (view, arena, dir, program->dir, err);
     if (rc > 0)
         rc = user_permission (view, arena, program->owner, dir, right, err);
-    if (*right > (int)program->most)
-        *right = (int)program->most;
+    if (*right > most)
+        *right = most;
     return rc < 0 || !program->access || (int)program->most < ADD || *right >= WRITE
                ? rc
                : multipart_permission (view, arena, user, dir, right, err);
@@ -192,6 +210,8 @@ static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
     *out = NULL;
     *n = 0;
     const Dfs__User *program = principal_program_key (view->catalog, user);
+    if (program && program->anonymous)
+        return 0;
     if (program) {
         int right;
         uint64_t top = program->dir;

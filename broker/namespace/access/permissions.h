@@ -96,6 +96,11 @@ bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int ri
 int permissions_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
                               uint64_t **out, size_t *n, dfs_error_t *err);
 bool permissions_dirs_contain (const uint64_t *dirs, size_t n, uint64_t dir);
+/* Replaces *DIR by the nearest directory, itself or above, whose public grants run as
+ * KEY. Returns 1, 0 if a private directory or the root comes first, or a negative code.
+ */
+int permissions_find_published (view_t *view, arena_t *arena, uint32_t key,
+                                uint64_t *dir, dfs_error_t *err);
 /* Returns 1 if DIR is ABOVE or lies below ABOVE, else 0 or a negative code. */
 int permissions_is_below (view_t *view, arena_t *arena, uint64_t dir, uint64_t above,
                           dfs_error_t *err);

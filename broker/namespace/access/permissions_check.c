@@ -4,6 +4,7 @@
 
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/public.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
@@ -173,6 +174,12 @@ int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
         return 0;
     if (use == USE_ADMIN)
         return fail_reason (err, DFS_EPERM, REASON_ADMIN_ONLY);
+    if (principal_is_anonymous (view->catalog, user)) {
+        const int granted = public_check (view, arena, user, where, flags, use, err);
+        if (granted < 0)
+            return granted;
+        user = granted ? principal_owner (view->catalog, user) : user;
+    }
     if (use < USE_MANAGE &&
         permissions_everywhere (view, arena, user, use <= USE_HISTORY ? READ : WRITE))
         return 0;

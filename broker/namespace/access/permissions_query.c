@@ -111,7 +111,7 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
 
 static uint64_t hash_shares (const Dfs__RecAcl *acl)
 {
-    uint64_t hash = 0;
+    uint64_t hash = acl->anonymous;
 
     for (size_t i = 0; i < acl->n_shares; i++)
         hash = map_hash (hash +

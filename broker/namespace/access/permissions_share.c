@@ -6,6 +6,7 @@
 
 #include "broker/namespace/access/mirror.h"
 #include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/public.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
@@ -42,7 +43,7 @@ static int find_nearest_acl (op_t *op, uint64_t *dir, bool *closed, dfs_error_t 
         Dfs__RecAcl acl;
         rc = acl_read (op, *dir, &acl, err);
         *closed = rc > 0 && acl.closed;
-        if (rc < 0 || *closed || acl.n_shares > 0)
+        if (rc < 0 || *closed || acl.n_shares > 0 || acl.anonymous)
             return rc < 0 ? rc : 0;
         rc = to_parent (op, dir, err);
         if (depth == DEPTH_MAX)
@@ -207,6 +208,9 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
     if (rc == 0)
         return 0;
     set_field (out, closed, acl->closed);
+    rc = public_describe (&self->view, at.inode, acl, request->policy, arena, out, err);
+    if (rc < 0)
+        return rc;
     out->rows = arena_alloc (arena, (acl->n_shares + 1) * sizeof *out->rows);
     for (size_t i = 0; out->rows && i < acl->n_shares; i++) {
         const Dfs__Share *share = acl->shares[i];

@@ -245,7 +245,7 @@ int op_key_edit (op_t *op, const Dfs__OpKeyEdit *request, dfs_error_t *err)
     if (!request->remove && !request->update)
         return add_key (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
-    if (!old || !old->owner ||
+    if (!old || !old->owner || old->anonymous ||
         (old->owner != op->user && !principal_is_admin (catalog, op->user)))
         return fail_reason (err, DFS_ENOENT, REASON_NO_KEY);
     if (request->update)
@@ -388,7 +388,7 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     int right = 0, dir_right = 0;
 
     dfs__users_reply__init (out);
-    if (!may_read_secret (catalog, program, asker))
+    if (!may_read_secret (catalog, program, asker) || program->anonymous)
         return fail (err, DFS_ENOENT, "no such access key");
     uint64_t dir = program->dir;
     int rc = state_begin (self, err);

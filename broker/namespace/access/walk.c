@@ -220,6 +220,8 @@ int walk (view_t *view, arena_t *arena, const where_t *where, unsigned flags,
         out->type = dentry->type;
         if (out->type == DFS__FILE_TYPE__FILE_SYMLINK &&
             (p < end || flags & WALK_FOLLOW)) {
+            if (flags & WALK_PUBLIC)
+                return fail_reason (err, DFS_ELOOP, REASON_PUBLIC_SYMLINK);
             if (++links > SYMLINKS_MAX)
                 return refuse (err, DFS_ELOOP);
             rc = permissions_check_symlink (view, arena, dir, err);

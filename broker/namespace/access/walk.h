@@ -12,6 +12,7 @@ enum walk_flags {
     WALK_FOLLOW = 1,  /* also follow a symbolic link in the last component */
     WALK_PARENTS = 2, /* stop without an error at a missing parent directory */
     WALK_LIFT = 4,    /* with WALK_PARENTS: also stop at a parent that is a file */
+    WALK_PUBLIC = 8,  /* fail with DFS_ELOOP instead of following a symbolic link */
 };
 
 /* Resolves WHERE, and follows symbolic links in its parents. If only the last component

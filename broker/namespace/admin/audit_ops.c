@@ -83,6 +83,13 @@ static int audit_share (op_t *op, const Dfs__OpShare *share, dfs_error_t *err)
                    share->has_closed, share->home);
 }
 
+static int audit_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
+{
+    const uint64_t n = request->policy ? request->policy->n_grants : 0;
+
+    return RECORD (REASON_AUDIT_PUBLISH, PATH (request), n);
+}
+
 static int audit_quota_set (op_t *op, const Dfs__OpQuotaSet *quota, dfs_error_t *err)
 {
     return RECORD (REASON_AUDIT_QUOTA, quota->who, PATH (quota),

@@ -11,7 +11,7 @@ const uint32_t format_level_tables[T_COUNT] = {
     [T_WHOLE] = 2,       [T_SNAPSHOT] = 2,     [T_KEPT] = 2,      [T_DIRSTAT] = 2,
     [T_LINK] = 2,        [T_ACL] = 2,          [T_AUDIT] = 2,     [T_QUOTA] = 2,
     [T_USAGE] = 2,       [T_COPIED] = 2,       [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
-    [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,
+    [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,   [T_PUBLIC] = 4,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {

@@ -67,6 +67,13 @@ const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user)
     return found && found->owner ? found : NULL;
 }
 
+bool principal_is_anonymous (const catalog_t *catalog, uint32_t user)
+{
+    const Dfs__User *program = principal_program_key (catalog, user);
+
+    return program && program->anonymous;
+}
+
 uint32_t principal_owner (const catalog_t *catalog, uint32_t user)
 {
     const Dfs__User *program = principal_program_key (catalog, user);

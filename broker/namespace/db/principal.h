@@ -25,6 +25,8 @@ bool principal_is_gateway (const catalog_t *catalog, uint32_t user);
 
 /* Returns the record of USER if it is a program key, else NULL. */
 const Dfs__User *principal_program_key (const catalog_t *catalog, uint32_t user);
+/* Returns true if USER is the key that runs the public grants of its owner. */
+bool principal_is_anonymous (const catalog_t *catalog, uint32_t user);
 /* Returns the owner of USER if it is a program key, else USER. */
 uint32_t principal_owner (const catalog_t *catalog, uint32_t user);
 /* Returns true if USER may change the uid and gid of files. Administrators, the broker

@@ -58,11 +58,12 @@ enum table {
     T_QUOTA,    /* inode of a directory that has one */
     T_USAGE,    /* user u32 */
     T_COPIED,   /* root of a tree that is restored, inode of then */
-    T_SUCCESSOR,   /* inode of a directory */
-    T_DIRKEY,      /* ID of a directory key */
-    T_INLINE_DATA, /* slot */
+    T_SUCCESSOR,    /* inode of a directory */
+    T_DIRKEY,       /* ID of a directory key */
+    T_INLINE_DATA,  /* slot */
     T_POLICY_BELOW, /* inode of a directory, policy u32 */
-    T_ERASURE, /* job */
+    T_ERASURE,      /* job */
+    T_PUBLIC,       /* inode of a directory */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];

@@ -11,13 +11,13 @@
 #include "msgs/operation.h"
 
 const char *const table_names[T_COUNT] = {
-    "meta",      "inode",   "dentry",      "page",     "page_refs",  "reap",
-    "chunk",     "inline",  "policy",      "member",   "user",       "upload",
-    "staged",    "session", "request",     "job",      "past_inode", "past_dentry",
-    "past_log",  "free",    "condemned",   "drop",     "held",       "lock",
-    "moment",    "due",     "whole",       "snapshot", "kept",       "dirstat",
-    "link",      "acl",     "audit",       "quota",    "usage",      "copied",
-    "successor", "dirkey",  "inline_data", "policy_below", "erasure",
+    "meta",      "inode",   "dentry",      "page",         "page_refs",  "reap",
+    "chunk",     "inline",  "policy",      "member",       "user",       "upload",
+    "staged",    "session", "request",     "job",          "past_inode", "past_dentry",
+    "past_log",  "free",    "condemned",   "drop",         "held",       "lock",
+    "moment",    "due",     "whole",       "snapshot",     "kept",       "dirstat",
+    "link",      "acl",     "audit",       "quota",        "usage",      "copied",
+    "successor", "dirkey",  "inline_data", "policy_below", "erasure",    "public",
 };
 
 uint8_t *put32 (uint8_t *p, uint32_t v)

@@ -35,6 +35,7 @@ static const ProtobufCMessageDescriptor *const types[T_COUNT] = {
     [T_KEPT] = &dfs__rec_past__descriptor,
     [T_SNAPSHOT] = &dfs__rec_snapshot__descriptor,
     [T_ERASURE] = &dfs__erase_report__descriptor,
+    [T_PUBLIC] = &dfs__public_policy__descriptor,
 };
 
 static void print_text (FILE *file, const void *text, size_t len)

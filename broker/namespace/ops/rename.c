@@ -4,6 +4,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -100,6 +101,8 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
         rc = touch_directory (op, from.parent, NULL, -subdirs, err);
     if (rc == 0 && subdirs)
         rc = permissions_note_move (op, from.parent, to.parent, err);
+    if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */
+        rc = acl_unpublish (op, from.inode, err);
     if (rc == 0)
         rc = subdirs
                  ? dirstat_move (op, from.inode, from.parent, to.parent, err)

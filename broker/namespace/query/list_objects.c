@@ -12,6 +12,7 @@
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/query/list_private.h"
@@ -281,9 +282,9 @@ static int is_folder_key (lister_t *l, uint64_t dir, const Dfs__RecAcl *acl)
     if ((rc = inode_must (l->view, l->scratch, rec->parent, &parent, l->err)) < 0 ||
         (rc = dirstat_read (l->view, dir, &row, l->err)) < 0)
         return rc;
-    return !(acl && (acl->closed || acl->n_shares)) && !row.n[D_QUOTA_BYTES] &&
-           !row.n[D_QUOTA_FILES] && rec->policy == parent->policy &&
-           rec->key_id == parent->key_id;
+    return !(acl && (acl->closed || acl->n_shares || acl->anonymous)) &&
+           !row.n[D_QUOTA_BYTES] && !row.n[D_QUOTA_FILES] &&
+           rec->policy == parent->policy && rec->key_id == parent->key_id;
 }
 
 static int report_folder (merge_t *self, const step_t *step, const Dfs__RecAcl *acl)
@@ -316,6 +317,9 @@ static int enter (merge_t *self, step_t *step)
         !readable &&
         !permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs, step->inode);
 
+    if (acl && acl->closed && step->dir &&
+        principal_is_anonymous (l->view->catalog, l->asker))
+        return 0;
     if (denied && !step->readable)
         return 0;
     if (!passed && strcmp (self->delimiter, "/") == 0 &&

@@ -34,7 +34,24 @@ int acl_delete (op_t *op, uint64_t dir, dfs_error_t *err)
     if (rc <= 0)
         return rc;
     rc = table_del (op, T_ACL, key, key_id (key, dir), err);
+    if (rc == 0 && acl.anonymous)
+        rc = table_del (op, T_PUBLIC, key, key_id (key, dir), err);
     return rc < 0 || !acl.closed ? rc : acl_update_totals (op, -1, false, err);
+}
+
+int acl_unpublish (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl acl;
+    int rc = acl_read (op, dir, &acl, err);
+
+    if (rc < 0 || !acl.anonymous)
+        return rc < 0 ? rc : 0;
+    acl.has_anonymous = false;
+    rc = acl_write (op, dir, &acl, err);
+    if (rc == 0)
+        rc = table_del (op, T_PUBLIC, key, key_id (key, dir), err);
+    return rc < 0 ? rc : acl_update_totals (op, 0, true, err);
 }
 
 int acl_update_totals (op_t *op, int by, bool lost, dfs_error_t *err)

@@ -209,7 +209,7 @@ int dir_settings_copy (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)
     if (rc <= 0)
         return rc;
     acl.home = NULL;
-    acl.has_keeper = false;
+    acl.has_keeper = acl.has_anonymous = false;
     rc = activate (op, to, &acl, err);
     return rc < 0 || !acl.closed ? rc : acl_update_totals (op, 1, false, err);
 }

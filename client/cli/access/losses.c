@@ -48,6 +48,11 @@ static void show (const char *holder, const char *kind, const char *name,
     free (shown_detail);
 }
 
+void losses_of_policy (const char *path)
+{
+    show ("anonymous", "permission", path, "bucket policy");
+}
+
 void losses_end (void)
 {
     if (tool_common.json)

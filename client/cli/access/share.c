@@ -17,7 +17,16 @@
 #include "client/tool/table.h"
 #include "common/memory.h"
 
-enum { KEY_ADD = 256, KEY_WRITE, KEY_MANAGE, KEY_PRIVATE, KEY_WHY, KEY_ALL, KEY_REACH };
+enum {
+    KEY_ADD = 256,
+    KEY_WRITE,
+    KEY_MANAGE,
+    KEY_PRIVATE,
+    KEY_WHY,
+    KEY_ALL,
+    KEY_REACH,
+    KEY_ANONYMOUS
+};
 
 const tool_option_t share_options[] = {
     {KEY_ADD, "add", NULL,
@@ -38,6 +47,7 @@ const tool_option_t share_options[] = {
 const tool_option_t unshare_options[] = {
     {KEY_PRIVATE, "private", NULL,
      "make PATH inherit permissions from its parents again"},
+    {KEY_ANONYMOUS, "anonymous", NULL, "remove the S3 bucket policy of PATH"},
     PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
@@ -49,6 +59,7 @@ typedef struct listing {
     const char *why; /* the user or group of --why, or NULL to show all */
     table_t *table;
     json_t *rows;
+    json_t *public_grants; /* NULL until one is found */
 } listing_t;
 
 static void begin_table (listing_t *listing)
@@ -85,6 +96,56 @@ static int show (const dfs_grant_t *grant, void *arg)
     return 0;
 }
 
+static void show_public_grant (listing_t *listing, const dfs_public_grant_t *grant,
+                               const char *by)
+{
+    static const char *const names[] = {"get",   "put",          "delete",
+                                        "list",  "list-uploads", "list-parts",
+                                        "abort", "locate"};
+    json_t *actions = json_array ();
+    char text[80] = "", *end = text;
+
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+        if (grant->actions & 1U << i) {
+            json_array_append_new (actions, json_string (names[i]));
+            end = stpcpy (stpcpy (end, *text ? "," : ""), names[i]);
+        }
+    begin_table (listing);
+    if (listing->rows)
+        json_array_append_new (
+            listing->public_grants,
+            json_pack ("{s:o, s:o, s:b, s:O, s:o}", "path", out_text (listing->path),
+                       "key", out_text (grant->key), "prefix", grant->prefix, "actions",
+                       actions, "by", out_text (by)));
+    else {
+        char *pattern = memory_printf ("%s/%s%s", listing->path, grant->key,
+                                       grant->prefix ? "*" : ""),
+             *shown = tool_shown (pattern);
+        table_row (listing->table, "(anonymous)", text, shown, by, "-", NULL);
+        free (shown);
+        free (pattern);
+    }
+    json_decref (actions);
+}
+
+/* Shows the permissions and the public grants that are set on listing->path. */
+static int show_grants (dfs_t *dfs, listing_t *listing, dfs_rights_t *rights,
+                        dfs_error_t *err)
+{
+    dfs_public_t policy;
+    int rc = dfs_rights (dfs, listing->path, listing->why, rights, show, listing, err);
+
+    if (rc < 0 || !rights->is_public)
+        return rc;
+    if (!listing->public_grants)
+        listing->public_grants = json_array ();
+    rc = dfs_public_get (dfs, listing->path, &policy, err);
+    for (size_t i = 0; i < policy.n_grants; i++)
+        show_public_grant (listing, &policy.grants[i], policy.by);
+    dfs_public_clear (&policy);
+    return rc;
+}
+
 /* Truncates PATH to its parent directory. Returns false if PATH is the root. */
 static bool ascend (char *path)
 {
@@ -108,7 +169,7 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
     if (tool_common.json)
         listing.rows = json_array ();
     do {
-        rc = dfs_rights (dfs, path, why, &here, show, &listing, err);
+        rc = show_grants (dfs, &listing, &here, err);
         if (rc == DFS_EPERM && up) { /* the user may not see this ancestor */
             rc = 0;
             break;
@@ -121,11 +182,13 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         begin_table (&listing);
     table_destroy (&listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:o, s:s, s:b, s:b}", "shares", listing.rows, "right",
-                             permission_names[first.right], "admin", first.admin,
-                             "private", first.is_private));
+        out_json (json_pack ("{s:o, s:s, s:b, s:b, s:O*}", "shares", listing.rows,
+                             "right", permission_names[first.right], "admin",
+                             first.admin, "private", first.is_private, "public",
+                             listing.public_grants));
     else
         json_decref (listing.rows);
+    json_decref (listing.public_grants);
     if (rc == 0 && here.is_private && !tool_common.json) {
         char *shown = tool_shown (path);
         printf (
@@ -156,7 +219,7 @@ static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t 
     dfs_rights_t rights = {0};
 
     self->listing.path = path;
-    int rc = dfs_rights (dfs, path, NULL, &rights, show, &self->listing, err);
+    int rc = show_grants (dfs, &self->listing, &rights, err);
     if (rights.is_private)
         json_array_append_new (self->private_dirs, out_text (path));
     return rc;
@@ -172,13 +235,15 @@ static int show_all (dfs_t *dfs, const char *top, dfs_error_t *err)
         begin_table (&self.listing);
     table_destroy (&self.listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:O, s:O}", "shares", self.listing.rows,
-                             "private_directories", self.private_dirs));
+        out_json (json_pack ("{s:O, s:O, s:O*}", "shares", self.listing.rows,
+                             "private_directories", self.private_dirs, "public",
+                             self.listing.public_grants));
     for (size_t i = 0; !tool_common.json && i < json_array_size (self.private_dirs);
          i++)
         printf ("%s is private\n",
                 json_string_value (json_array_get (self.private_dirs, i)));
     json_decref (self.listing.rows);
+    json_decref (self.listing.public_grants);
     json_decref (self.private_dirs);
     return rc;
 }
@@ -354,21 +419,39 @@ static int revoke_all (dfs_t *dfs, const char *path, char **names, bool inherit,
     return rc;
 }
 
+static int unpublish (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    const int rc = dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err);
+
+    if (rc < 0 || !rights.is_public)
+        return rc < 0 ? rc
+                      : fail (err, DFS_ENOENT,
+                              "this directory has no bucket policy of its own");
+    if (dry_run)
+        losses_of_policy (path);
+    return dry_run ? 0 : dfs_public_set (dfs, path, NULL, err);
+}
+
 int verb_unshare (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    bool inherit = false, dry_run = false;
+    bool inherit = false, anonymous = false, dry_run = false;
     int key;
 
     while ((key = tool_next (argc, argv, NULL)) != -1)
         if (key == PREVIEW_KEY)
             dry_run = true;
+        else if (key == KEY_ANONYMOUS)
+            anonymous = true;
         else
             inherit = true;
-    tool_operands (argc, inherit ? 1 : 2, INT32_MAX);
+    tool_operands (argc, inherit || anonymous ? 1 : 2, INT32_MAX);
     char *path = path_remote (argv[optind]), **names = argv + optind + 1;
     dfs_t *dfs = tool_open ();
-    int rc = dry_run ? losses_of_unshare (dfs, path, names, inherit, &err)
+    int rc = anonymous ? unpublish (dfs, path, dry_run, &err) : 0;
+    if (rc == 0)
+        rc = dry_run ? losses_of_unshare (dfs, path, names, inherit, &err)
                      : revoke_all (dfs, path, names, inherit, &err);
     if (dry_run)
         losses_end ();

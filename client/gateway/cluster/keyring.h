@@ -15,7 +15,7 @@ typedef struct keyring keyring_t;
 
 typedef struct keyring_key {
     char secret[DFS_CREDENTIAL_SIZE];
-    char *dir; /* the key's directory; the caller frees it */
+    char *dir;      /* the key's directory; the caller frees it */
     uint32_t owner; /* a user ID; 0 if it is not known, as for a legacy key */
     bool read_only;
     char identity[DFS_CREDENTIAL_SIZE]; /* for dfs_open_as; "" for a legacy key */

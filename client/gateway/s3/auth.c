@@ -14,6 +14,9 @@
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 
+/* The requests under all bucket policies share the request slots of one user. */
+#define ANONYMOUS_USER UINT32_MAX
+
 static const failure_t *find_key (s3_t *s3, const char *id)
 {
     dfs_error_t err = {0};
@@ -114,22 +117,69 @@ static const failure_t *use_object_grant (s3_t *s3)
     return failure;
 }
 
+const failure_t *auth_by_policy (s3_t *s3, const char *key)
+{
+    dfs_error_t err = {0};
+    dfs_credential_t credential;
+    char *bucket = s3_path_join (s3, s3->bucket, NULL);
+    dfs_t *dfs = backend_dfs (s3->own_backend, &err);
+    const bool approved = dfs && dfs_public_approve (dfs, bucket, s3->route->action,
+                                                     key, &credential, &err) == 0;
+
+    free (bucket);
+    if (!approved)
+        return failure_from_error (&err, &FAILURE_ACCESS_DENIED);
+    strcpy (s3->access.identity, credential.identity);
+    return NULL;
+}
+
+/* A policy does not allow public ACLs, which would outlast it. */
+static const failure_t *use_policy (s3_t *s3)
+{
+    const char *prefix = s3_query (s3, "prefix");
+    const char *key = s3->route->action != DFS_PUBLIC_LIST ? s3->key
+                      : prefix                             ? prefix
+                                                           : "";
+    const failure_t *failure = acl_canned_level (s3) > ACL_PRIVATE
+                                   ? &FAILURE_ACCESS_DENIED
+                                   : auth_by_policy (s3, key);
+
+    if (failure)
+        return failure;
+    s3->by_policy = true;
+    s3->access.dir = s3_path_join (s3, s3->bucket, NULL);
+    s3->access.owner = ANONYMOUS_USER;
+    return use_key (s3);
+}
+
+static void drop_key (s3_t *s3)
+{
+    if (s3->gateway->backend != s3->own_backend)
+        backend_pool_release (s3->gateway->backend_pool, &s3->gateway->backend);
+    s3->gateway->backend = s3->own_backend;
+    free (s3->access.dir);
+    explicit_bzero (&s3->access, sizeof s3->access);
+    s3->anonymous = true;
+}
+
 const failure_t *auth_anonymous (s3_t *s3)
 {
     const enum route_public kind = s3->route->public;
-    const failure_t *failure = &FAILURE_ACCESS_DENIED;
     char *grant;
-
-    if (kind == PUBLIC_NEVER || !s3->gateway->node->gateway.s3_public)
+    if (!s3->route->action || !s3->gateway->node->gateway.s3_public)
+        return &FAILURE_ACCESS_DENIED;
+    drop_key (s3);
+    const failure_t *failure = use_policy (s3);
+    if (failure != &FAILURE_ACCESS_DENIED || kind == BY_ACL_NEVER)
         return failure;
-    if (kind == PUBLIC_READ &&
+    if (kind == BY_ACL_READ &&
         (failure = use_object_grant (s3)) != &FAILURE_ACCESS_DENIED)
         return failure;
     /* A public listing also reveals that a key is missing. s3_get refuses objects that
      * exist but are private. */
     char *path = s3_path_join (s3, s3->bucket, NULL);
     failure =
-        use_grant (s3, path, path, kind == PUBLIC_WRITE ? ACL_WRITE : ACL_READ, &grant);
+        use_grant (s3, path, path, kind == BY_ACL_WRITE ? ACL_WRITE : ACL_READ, &grant);
     free (grant);
     free (path);
     return failure;

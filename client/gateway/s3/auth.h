@@ -11,7 +11,11 @@
 const failure_t *auth_request (s3_t *s3, bool by_host);
 /* Like auth_request, but checks the signature over the policy of a POST form. */
 const failure_t *auth_form (s3_t *s3);
-/* Admits an anonymous request if a public grant covers its route. */
+/* Admits the request if a bucket policy or a public ACL covers it. A signed request
+ * gives up its access key for that. */
 const failure_t *auth_anonymous (s3_t *s3);
+/* Asks the brokers whether the bucket's policy allows the request's action on KEY, or
+ * on any key if KEY is NULL. */
+const failure_t *auth_by_policy (s3_t *s3, const char *key);
 
 #endif

@@ -83,6 +83,34 @@ static const failure_t *check_permission (const s3_t *s3)
     return s3_key_in_scope (s3, s3->bucket, s3->key) ? NULL : &FAILURE_ACCESS_DENIED;
 }
 
+static const failure_t *run (s3_t *s3)
+{
+    dfs_error_t err = {0};
+    s3->dfs = backend_dfs (s3->gateway->backend, &err);
+    const failure_t *failure = s3->dfs ? encryption_check_request (s3)
+                                       : failure_from_error (&err, &FAILURE_INTERNAL);
+    return failure ? failure : s3->route->run (s3);
+}
+
+/* Public access also applies to a signed request that its access key does not allow. */
+static const failure_t *try_public (s3_t *s3)
+{
+    const failure_t *failure =
+        s3->anonymous ? &FAILURE_ACCESS_DENIED : auth_anonymous (s3);
+    return failure ? failure : check_permission (s3);
+}
+
+/* Only a read can run twice, because it has no body. A key that reaches the listed
+ * prefix keeps its error, because the public listing would omit private directories. */
+static bool may_repeat (const s3_t *s3)
+{
+    const char *prefix = s3_query (s3, "prefix");
+    if (!s3_is_read (s3) || reply_status (s3->request))
+        return false;
+    return s3->route->action != DFS_PUBLIC_LIST ||
+           !s3_prefix_in_scope (s3, s3->bucket, prefix ? prefix : "");
+}
+
 static const failure_t *serve (s3_t *s3)
 {
     int n = url_parse_query (s3->head->query, QUERY_MAX, true, &s3->query);
@@ -110,18 +138,18 @@ static const failure_t *serve (s3_t *s3)
         failure = failure ? &FAILURE_ACCESS_DENIED : auth_anonymous (s3);
     if (!failure)
         failure = route_check (s3);
-    if (!failure)
-        failure = check_permission (s3);
+    if (!failure && check_permission (s3))
+        failure = try_public (s3);
     if (failure)
         return failure;
     request_set_operation (s3->request, s3->route->operation);
     if (!request_take_slot (s3->request, s3->access.owner))
         return &FAILURE_SLOW_DOWN;
-    dfs_error_t err = {0};
-    s3->dfs = backend_dfs (s3->gateway->backend, &err);
-    failure = s3->dfs ? encryption_check_request (s3)
-                      : failure_from_error (&err, &FAILURE_INTERNAL);
-    return failure ? failure : s3->route->run (s3);
+    failure = run (s3);
+    if (failure == &FAILURE_ACCESS_DENIED && may_repeat (s3) &&
+        !(failure = try_public (s3)))
+        failure = run (s3);
+    return failure;
 }
 
 size_t s3_prefetch (const head_t *head)
@@ -135,7 +163,10 @@ void s3_serve (void *arg, request_t *request)
     const head_t *sent = request_head (request);
     gateway_t scoped = *gateway;
     head_t head = *sent;
-    s3_t s3 = {.gateway = &scoped, .request = request, .head = &head};
+    s3_t s3 = {.gateway = &scoped,
+               .own_backend = gateway->backend,
+               .request = request,
+               .head = &head};
 
     head.fields =
         calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);

@@ -62,6 +62,7 @@ int folder_settings_get (api_call_t *call)
                                        out_number (usage.bytes), "quota_bytes",
                                        out_number (usage.quota_bytes), "quota_files",
                                        out_number (usage.quota_files)));
+    json_object_set_new (call->reply, "public", json_boolean (rights.is_public));
     return rights.is_private ? 0 : add_inherited (call, path, grants.list);
 }
 

@@ -7,7 +7,7 @@ import {count, size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
-/** @typedef {{shares: Share[], private: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quota_files: number}} Settings */
+/** @typedef {{shares: Share[], private: boolean, public: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quota_files: number}} Settings */
 /** @typedef {(route: string, parameters: string) => Promise<void>} Change */
 
 /** @type {Record<string, string>} */
@@ -25,8 +25,8 @@ function inlineForm(submit, ...controls) {
 
 /** @param {Settings} settings @param {Change} change */
 function permissions(settings, change) {
-    const list = settings.shares.length === 0 ? make("p", {class: "note"}, "This folder is not shared.")
-        : make("ul", {class: "keys"}, ...settings.shares.map(({who, right, inherited_from: from}) =>
+    const list = settings.shares.length === 0 && !settings.public ? make("p", {class: "note"}, "This folder is not shared.")
+        : make("ul", {class: "keys"}, settings.public ? item("Anonymous S3 clients", ["As the bucket policy allows"], null) : null, ...settings.shares.map(({who, right, inherited_from: from}) =>
             item(who, [PERMISSIONS[right] ?? right, from && `Inherited from ${from}`],
                 settings.may_manage && !from ? actionButton("Revoke", () => change("share", `who=${encode(who)}&right=nothing`)) : null)));
     if (!settings.may_manage)

@@ -2,11 +2,14 @@
 /* Sets and queries permissions, edits groups, and reads the audit log. Any thread may
  * call these functions, and the callbacks run in that thread. */
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/dfs_people.h"
+#include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 
 static int change (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
 {
@@ -75,7 +78,8 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
         *rights = (dfs_rights_t){
             .right = result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE,
             .admin = result->admin,
-            .is_private = result->closed};
+            .is_private = result->closed,
+            .is_public = result->publisher != NULL};
     for (size_t i = 0; result && each && rc == 0 && i < result->n_rows; i++) {
         const Dfs__RightsRow *row = result->rows[i];
         const dfs_grant_t grant = {.who = row->who,
@@ -85,6 +89,117 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
                                    .counts = row->counts};
         rc = each (&grant, arg);
     }
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+static ProtobufCBinaryData bytes_of (const char *text)
+{
+    return at_path ((dfs_at_t){0, text});
+}
+
+static char *text_of (ProtobufCBinaryData bytes)
+{
+    return memory_printf ("%.*s", (int)bytes.len,
+                          bytes.len ? (const char *)bytes.data : "");
+}
+
+int dfs_public_set (dfs_t *dfs, const char *path, const dfs_public_t *policy,
+                    dfs_error_t *err)
+{
+    const size_t n = policy ? policy->n_grants : 0;
+    Dfs__PublicGrant *grants = memory_zalloc ((n + 1) * sizeof *grants);
+    Dfs__PublicPolicy stored = DFS__PUBLIC_POLICY__INIT;
+    Dfs__OpPublish body = DFS__OP_PUBLISH__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    stored.grants = memory_zalloc ((n + 1) * sizeof (Dfs__PublicGrant *));
+    for (size_t i = 0; i < n; i++) {
+        dfs__public_grant__init (&grants[i]);
+        grants[i].actions = policy->grants[i].actions;
+        grants[i].key = bytes_of (policy->grants[i].key);
+        grants[i].has_prefix = grants[i].prefix = policy->grants[i].prefix;
+        stored.grants[stored.n_grants++] = &grants[i];
+    }
+    if (policy) {
+        stored.document = bytes_of (policy->document);
+        body.policy = &stored;
+    }
+    body.path = bytes_of (path);
+    op.op_case = DFS__OP__OP_PUBLISH;
+    op.publish = &body;
+    const int rc = change (dfs, &op, err);
+    free (stored.grants);
+    free (grants);
+    return rc;
+}
+
+int dfs_public_get (dfs_t *dfs, const char *path, dfs_public_t *policy,
+                    dfs_error_t *err)
+{
+    Dfs__Rights body = DFS__RIGHTS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+
+    *policy = (dfs_public_t){0};
+    body.path = bytes_of (path);
+    body.has_policy = body.policy = true;
+    env.body_case = DFS__ENVELOPE__BODY_RIGHTS;
+    env.rights = &body;
+    int rc = client_query (dfs, &env, &reply, err);
+    if (rc == 0 && reply->body_case != DFS__ENVELOPE__BODY_RIGHTS_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc == 0 && reply->rights_reply->policy && reply->rights_reply->publisher) {
+        const Dfs__PublicPolicy *stored = reply->rights_reply->policy;
+        policy->by = memory_strdup (reply->rights_reply->publisher);
+        policy->document = text_of (stored->document);
+        policy->grants =
+            memory_zalloc ((stored->n_grants + 1) * sizeof *policy->grants);
+        for (size_t i = 0; i < stored->n_grants; i++) {
+            const Dfs__PublicGrant *grant = stored->grants[i];
+            policy->grants[policy->n_grants++] = (dfs_public_grant_t){
+                text_of (grant->key), grant->actions, grant->prefix};
+        }
+    }
+    if (reply)
+        dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+void dfs_public_clear (dfs_public_t *policy)
+{
+    for (size_t i = 0; i < policy->n_grants; i++)
+        free (policy->grants[i].key);
+    free (policy->grants);
+    free (policy->document);
+    free (policy->by);
+    *policy = (dfs_public_t){0};
+}
+
+int dfs_public_approve (dfs_t *dfs, const char *bucket, enum dfs_public_action action,
+                        const char *key, dfs_credential_t *credential, dfs_error_t *err)
+{
+    Dfs__PublicRequest request = DFS__PUBLIC_REQUEST__INIT;
+    Dfs__Users body = DFS__USERS__INIT;
+    Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
+
+    memset (credential, 0, sizeof *credential);
+    request.bucket = bytes_of (bucket);
+    request.action = action;
+    request.has_key = key != NULL;
+    request.key = bytes_of (key);
+    body.anonymous = &request;
+    env.body_case = DFS__ENVELOPE__BODY_USERS;
+    env.users = &body;
+    int rc = client_query (dfs, &env, &reply, err);
+    if (rc == DFS_EVERSION)
+        rc = fail (err, DFS_EPERM, "the broker does not support public grants");
+    if (rc == 0 && (reply->body_case != DFS__ENVELOPE__BODY_USERS_REPLY ||
+                    !reply->users_reply->identity))
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc == 0)
+        snprintf (credential->identity, sizeof credential->identity, "%s",
+                  reply->users_reply->identity);
     if (reply)
         dfs__envelope__free_unpacked (reply, NULL);
     return rc;

@@ -458,6 +458,29 @@ int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_
 }
 
 /* "family" may read /photos, and nothing is private. */
+int dfs_public_set (dfs_t *dfs, const char *path, const dfs_public_t *policy,
+                    dfs_error_t *err)
+{
+    (void)dfs;
+    (void)policy;
+    return fail (err, DFS_EVERSION, "cannot publish %s", path);
+}
+
+int dfs_public_get (dfs_t *dfs, const char *path, dfs_public_t *policy,
+                    dfs_error_t *err)
+{
+    (void)dfs;
+    (void)path;
+    (void)err;
+    dfs_public_clear (policy);
+    return 0;
+}
+
+void dfs_public_clear (dfs_public_t *policy)
+{
+    *policy = (dfs_public_t){0};
+}
+
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/s3/auth.h"
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "client/gateway/s3/protocol/xml.h"
@@ -108,7 +109,7 @@ static void remove_empty_folder (const s3_t *s3, const char *key, dfs_error_t *r
 }
 
 /* Sends all deletes to the brokers in one pipelined batch. */
-static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t n)
+static void remove_all (s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t n)
 {
     dfs_change_t *changes = calloc (n, sizeof *changes);
     delete_item_t **owners = calloc (n, sizeof *owners);
@@ -118,7 +119,9 @@ static void remove_all (const s3_t *s3, dfs_t *dfs, delete_item_t *items, size_t
         uint64_t version = 0;
         if (!s3_key_in_scope (s3, s3->bucket, items[i].key))
             items[i].failure = &FAILURE_ACCESS_DENIED;
-        else if (items[i].etag)
+        else if (s3->by_policy && !s3->key)
+            items[i].failure = auth_by_policy (s3, items[i].key);
+        if (!items[i].failure && items[i].etag)
             version = find_version (s3, dfs, &items[i]);
         if (items[i].failure || items[i].missing ||
             (is_folder (&items[i]) && !prepare_folder (s3, &items[i], version)))

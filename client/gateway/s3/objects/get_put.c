@@ -46,7 +46,7 @@ const failure_t *s3_get (s3_t *s3)
     const failure_t *failure = object_read (s3, dfs, &object, reads ? &file : NULL);
     bool has_bytes = object.st.type == DFS_FILE;
     /* The object may have been replaced by a private one since its grant was read. */
-    if (!failure && s3->anonymous &&
+    if (!failure && s3->anonymous && !s3->by_policy &&
         (!s3->grant || strcmp (s3->grant, object.metadata.text[METADATA_GRANT]) != 0))
         failure = &FAILURE_ACCESS_DENIED;
     if (!failure)

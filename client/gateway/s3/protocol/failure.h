@@ -109,6 +109,7 @@
     X (MALFORMED_FORM, "MalformedPOSTRequest", 400,                                    \
        "The body of your POST request is not well-formed multipart/form-data, or it "  \
        "repeats a field.")                                                             \
+    X (MALFORMED_POLICY, "MalformedPolicy", 400, "The bucket policy is not valid.")    \
     X (MALFORMED_XML, "MalformedXML", 400,                                             \
        "The XML you provided was not well-formed or did not validate against our "     \
        "published schema")                                                             \

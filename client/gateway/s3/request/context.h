@@ -13,8 +13,9 @@
 typedef struct route route_t;
 
 typedef struct s3 {
-    gateway_t *gateway; /* a copy, whose backend is that of the access key */
-    dfs_t *dfs;         /* that backend's handle, while the operation runs */
+    gateway_t *gateway;     /* a copy, whose backend is that of the access key */
+    backend_t *own_backend; /* that of the gateway itself */
+    dfs_t *dfs;             /* that backend's handle, while the operation runs */
     request_t *request;
     /* The request's headers, and the query parameters or form fields that stand for
      * headers. */
@@ -30,8 +31,9 @@ typedef struct s3 {
     keyring_key_t access; /* the access key; its directory bounds the request */
     signature_chain_t chain;
     bool signs_no_body; /* the signature is that of an empty body */
-    bool anonymous;     /* the access key is that of a public grant (acl.h) */
-    char *grant;        /* anonymous: the grant of the object, or NULL */
+    bool anonymous;     /* it runs under a bucket policy or a public ACL */
+    bool by_policy;     /* anonymous: the brokers have approved it */
+    char *grant;        /* anonymous: the public ACL of the object (acl.h), or NULL */
     failure_t refusal;  /* the result of s3_refuse */
     char refusal_text[640];
 } s3_t;
@@ -59,8 +61,8 @@ typedef const failure_t *(s3_operation_f)(s3_t *self);
 
 enum route_subject { ROUTE_SERVICE, ROUTE_BUCKET, ROUTE_OBJECT };
 
-/* The public grant (acl.h) under which a request needs no signature. */
-enum route_public { PUBLIC_NEVER, PUBLIC_LIST, PUBLIC_READ, PUBLIC_WRITE };
+/* The public ACL (acl.h) under which a request needs no signature. */
+enum route_public { BY_ACL_NEVER, BY_ACL_LIST, BY_ACL_READ, BY_ACL_WRITE };
 
 /* An entry of the table in routes.c. */
 struct route {
@@ -73,6 +75,7 @@ struct route {
     /* Both are lists of words, or NULL. A word that ends in '-' is a prefix. */
     const char *parameters, *headers;
     enum route_public public;
+    enum dfs_public_action action; /* in a bucket policy; 0: never public */
 };
 
 #endif

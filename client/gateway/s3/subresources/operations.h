@@ -9,6 +9,7 @@
 s3_operation_f s3_get_tags, s3_put_tags, s3_delete_tags;
 s3_operation_f s3_get_cors, s3_put_cors, s3_delete_cors;
 s3_operation_f s3_get_encryption, s3_put_encryption;
+s3_operation_f s3_get_policy, s3_get_policy_status, s3_put_policy, s3_delete_policy;
 s3_operation_f s3_get_acl, s3_put_acl, s3_get_setting, s3_delete_setting;
 
 #endif

@@ -27,8 +27,6 @@ static const setting_t settings[] = {
     {"object-lock", &FAILURE_NO_LOCK, NULL, NULL},
     {"ownershipControls", NULL, "OwnershipControls",
      "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>"},
-    {"policy", &FAILURE_NO_POLICY, NULL, NULL},
-    {"policyStatus", &FAILURE_NO_POLICY, NULL, NULL},
     {"publicAccessBlock", &FAILURE_NO_ACCESS_BLOCK, NULL, NULL},
     {"replication", &FAILURE_NO_REPLICATION, NULL, NULL},
     {"requestPayment", NULL, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},

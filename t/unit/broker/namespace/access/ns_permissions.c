@@ -11,6 +11,7 @@
 #include "broker/namespace/db/state.h"
 #include "common/rng.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/public_grant.h"
 #include "t/unit/broker/namespace/ns_users.h"
 
 enum { USERS = 3, GROUPS = 2, PEOPLE = USERS + GROUPS + 1, DIRS = 24, ROUNDS = 400 };
@@ -496,6 +497,61 @@ static int remove_tree (ns_fixture_t *fx, uint32_t gate, uint32_t who, const cha
     return apply_for (fx, gate, who, &op);
 }
 
+static int put_object (ns_fixture_t *fx, uint32_t gate, uint32_t who, const char *path)
+{
+    Dfs__Op op = DFS__OP__INIT;
+
+    op.op_case = DFS__OP__OP_COMMIT;
+    op.commit = ns_commit_op (fx, "ci", path, "1");
+    set (op.commit, object, true);
+    return apply_for (fx, gate, who, &op);
+}
+
+/* These requests skip the approval, as if the namespace had changed after it. */
+static void public_grants_bind_each_change (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint32_t gate = add_gateway (fx, "gate"), anna = add_user (fx, "anna"),
+                   anonymous = anna + 1;
+    Dfs__PublicGrant grant = DFS__PUBLIC_GRANT__INIT, *grants = &grant;
+    Dfs__PublicPolicy policy = DFS__PUBLIC_POLICY__INIT;
+    Dfs__OpPublish body = DFS__OP_PUBLISH__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+
+    assert_ok (ns_mkdir (fx, "/a"));
+    assert_ok (ns_mkdir (fx, "/b"));
+    assert_ok (share (fx, 0, "/", "anna", MANAGE));
+    grant.actions = PUBLIC_PUT;
+    ns_text (&grant.key, "in/");
+    set (&grant, prefix, true);
+    policy.grants = &grants;
+    policy.n_grants = 1;
+    ns_text (&policy.document, "{}");
+    ns_text (&body.path, "/a");
+    body.policy = &policy;
+    op.op_case = DFS__OP__OP_PUBLISH;
+    op.publish = &body;
+    assert_ok (apply_as (fx, anna, &op));
+    assert_code (apply_for (fx, gate, anonymous, &op), DFS_EPERM);
+
+    assert_ok (put_object (fx, gate, anonymous, "/a//in/1"));
+    assert_code (put_object (fx, gate, anonymous, "/a//out"), DFS_EPERM);
+    assert_code (put_object (fx, gate, anonymous, "/a//in/%="), DFS_EPERM);
+    assert_code (put_object (fx, gate, anonymous, "/b//in/1"), DFS_EPERM);
+    assert_code (remove_tree (fx, gate, anonymous, "/a//in/1"), DFS_EPERM);
+    assert_code (stat_as (fx, anonymous, "/b"), DFS_EPERM);
+    assert_ok (ns_symlink (fx, "..", "/a/in/up"));
+    assert_code (put_object (fx, gate, anonymous, "/a//in/up/out"), DFS_EPERM);
+    assert_code (stat_as (fx, anonymous, "/a//in/up/in"), DFS_EPERM);
+
+    assert_ok (share (fx, 0, "/", "anna", READ));
+    assert_code (put_object (fx, gate, anonymous, "/a//in/2"), DFS_EPERM);
+    assert_ok (stat_as (fx, anonymous, "/a//in/1"));
+    body.policy = NULL;
+    assert_ok (apply_as (fx, 0, &op));
+    assert_code (stat_as (fx, anonymous, "/a//in/1"), DFS_EPERM);
+}
+
 /* Multipart uploads are stored outside a key's directory. A key for another directory
  * cannot access them, but any key may remove an upload that has been idle for a week.
  */
@@ -688,6 +744,8 @@ int main (void)
         cmocka_unit_test_setup_teardown (gateways_may_nothing_by_themselves, ns_setup,
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (uploads_in_parts_are_their_programs, ns_setup,
+                                         ns_teardown),
+        cmocka_unit_test_setup_teardown (public_grants_bind_each_change, ns_setup,
                                          ns_teardown),
         cmocka_unit_test_setup_teardown (all_readers_are_found_at_once, ns_setup,
                                          ns_teardown),

@@ -46,6 +46,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_RESTORE:
         return WRITE;
     case DFS__OP__OP_SHARE:
+    case DFS__OP__OP_PUBLISH:
         at->path = "/d";
         return MANAGE;
     case DFS__OP__OP_QUOTA_SET:

@@ -1,0 +1,264 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The grants have their own table, because every permission check decodes the acl rows
+ * of its path. A row there names only the anonymous key. */
+#include "broker/namespace/access/public.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/acl.h"
+#include "msgs/key_path.h"
+#include "msgs/path.h"
+#include "msgs/public_grant.h"
+
+/* --- storing grants --- */
+
+/* Finds or creates the anonymous key of OWNER. No user can choose its name or its ID.
+ * Its add permission applies only to multipart uploads. */
+static int ensure_key (op_t *op, uint32_t owner, uint32_t *id, dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    Dfs__User user = DFS__USER__INIT;
+    char name[32], access[32];
+
+    snprintf (name, sizeof name, "anonymous:%u", owner);
+    snprintf (access, sizeof access, "anonymous/%u", owner);
+    const Dfs__User *found = principal_find (catalog, name);
+    *id = found ? found->id : catalog->users[catalog->n_users - 1]->id + 1;
+    if (found)
+        return 0;
+    if (catalog->n_users >= USERS_MAX)
+        return fail_reason (err, DFS_ETOOBIG, REASON_USER_LIMIT);
+    user.id = *id;
+    user.name = name;
+    user.access = access;
+    set_field (&user, owner, owner);
+    set_field (&user, most, DFS__RIGHT__RIGHT_ADD);
+    set_field (&user, anonymous, true);
+    const int rc = catalog_write (op, T_USER, user.id, &user.base, err);
+    return rc < 0 ? rc : catalog_reload_user (op, user.id, err);
+}
+
+int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
+{
+    const uint32_t owner = principal_owner (&op->ns->catalog, op->user);
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl acl;
+    place_t at;
+    int rc =
+        walk_existing (op->view, op->scratch, WHERE (request),
+                       WALK_FOLLOW | (request->policy ? WALK_PUBLIC : 0), &at, err);
+
+    if (rc < 0 || at.type != DFS__FILE_TYPE__FILE_DIRECTORY)
+        return rc < 0 ? rc : refuse (err, DFS_ENOTDIR);
+    if (!request->policy)
+        return acl_unpublish (op, at.inode, err);
+    if (at.inode == ROOT_INODE)
+        return fail_reason (err, DFS_EINVAL, REASON_PUBLIC_ROOT);
+    if (!owner) /* a broker has no key */
+        return refuse (err, DFS_EINVAL);
+    if ((rc = acl_read (op, at.inode, &acl, err)) < 0 ||
+        (rc = ensure_key (op, owner, &acl.anonymous, err)) < 0)
+        return rc;
+    acl.has_anonymous = true;
+    rc = acl_write (op, at.inode, &acl, err);
+    return rc < 0 ? rc
+                  : table_write (op, T_PUBLIC, key, key_id (key, at.inode),
+                                 &request->policy->base, PUT_ANY, err);
+}
+
+static int read_policy (view_t *view, arena_t *arena, uint64_t dir,
+                        Dfs__PublicPolicy **out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+
+    return table_read (view, T_PUBLIC, key, key_id (key, dir),
+                       &dfs__public_policy__descriptor, arena, out, err);
+}
+
+/* Returns NULL if ACL has no grants, or if their author was removed. */
+static const Dfs__User *key_of (const view_t *view, const Dfs__RecAcl *acl)
+{
+    const Dfs__User *key = principal_program_key (view->catalog, acl->anonymous);
+
+    return key && !key->removed ? key : NULL;
+}
+
+int public_describe (view_t *view, uint64_t dir, const Dfs__RecAcl *acl, bool full,
+                     arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err)
+{
+    const Dfs__User *key = key_of (view, acl);
+
+    if (!key)
+        return 0;
+    const char *name = principal_name (view->catalog, key->owner);
+    if (!(out->publisher = arena_dup (arena, name, strlen (name))))
+        return refuse (err, DFS_ENOMEM);
+    return full ? read_policy (view, arena, dir, &out->policy, err) : 0;
+}
+
+/* --- matching --- */
+
+typedef struct bucket {
+    uint64_t inode;
+    const Dfs__User *key;
+    Dfs__PublicPolicy *policy;
+} bucket_t;
+
+/* Returns 1 if WHERE is a published directory, else 0 or a negative code. */
+static int find_bucket (view_t *view, arena_t *arena, const where_t *where,
+                        bucket_t *out, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *acl;
+    place_t at;
+    int rc = walk_existing (view, arena, where, WALK_FOLLOW | WALK_PUBLIC, &at, err);
+
+    if (rc < 0)
+        return view->broken || rc == DFS_EAGAIN ? rc : 0;
+    out->inode = at.inode;
+    rc = table_read (view, T_ACL, key, key_id (key, at.inode),
+                     &dfs__rec_acl__descriptor, arena, &acl, err);
+    if (rc <= 0)
+        return rc;
+    out->key = key_of (view, acl);
+    return out->key ? read_policy (view, arena, at.inode, &out->policy, err) : 0;
+}
+
+/* A NULL KEY matches every grant. */
+static bool is_granted (const bucket_t *bucket, uint32_t action, const char *key)
+{
+    const size_t len = key ? strlen (key) : 0;
+
+    for (size_t i = 0; i < bucket->policy->n_grants; i++) {
+        const Dfs__PublicGrant *grant = bucket->policy->grants[i];
+        const size_t n = grant->key.len;
+        const bool fits = grant->prefix ? n <= len : n == len;
+        if (grant->actions & action &&
+            (!key || (fits && (n == 0 || memcmp (grant->key.data, key, n) == 0))))
+            return true;
+    }
+    return false;
+}
+
+/* Returns 1 if PATH in BUCKET passes no symbolic link and no private directory, else 0
+ * or a negative code. *DIR is its deepest existing directory. */
+static int stays_inside (view_t *view, arena_t *arena, const bucket_t *bucket,
+                         const char *path, uint64_t *dir, dfs_error_t *err)
+{
+    place_t at;
+    int rc = walk (view, arena, &(where_t){bucket->inode, path, strlen (path)},
+                   WALK_FOLLOW | WALK_PUBLIC | WALK_PARENTS | WALK_LIFT, &at, err);
+
+    if (rc < 0)
+        return view->broken || rc == DFS_EAGAIN ? rc : 0;
+    uint64_t top = *dir =
+        at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent;
+    rc = permissions_find_published (view, arena, bucket->key->id, &top, err);
+    return rc <= 0 ? rc : top == bucket->inode;
+}
+
+/* Converts PATH to its key, in place. Returns false if no key has that path. */
+static bool decode_key (char *path)
+{
+    char *to = path;
+    bool continues = false;
+
+    for (char *rest = path, *name; (name = strsep (&rest, "/"));) {
+        const char *part = key_path_decode_name (name, &continues);
+        if (!part || (!*name && rest))
+            return false;
+        const size_t len = strlen (part);
+        to = (char *)memmove (to, part, len) + len;
+        if (rest && !continues)
+            *to++ = '/';
+    }
+    *to = 0;
+    return !continues && *path;
+}
+
+int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                  unsigned flags, enum use use, dfs_error_t *err)
+{
+    const uint32_t action = use == USE_REMOVE ? PUBLIC_DELETE
+                            : use == USE_ADD || use == USE_PUT || use == USE_CHANGE
+                                ? PUBLIC_PUT
+                                : 0;
+    const char *split = where->len ? memmem (where->path, where->len, "//", 2) : NULL;
+    bucket_t bucket;
+    uint64_t dir;
+    place_t at;
+
+    if (walk (view, arena, where, flags | WALK_PARENTS | WALK_PUBLIC, &at, err) ==
+        DFS_ELOOP)
+        return refuse (err, DFS_EPERM);
+    if (!action || !split)
+        return 0;
+    const where_t top = {where->base, where->path,
+                         (size_t)(split - (const char *)where->path)};
+    int rc = find_bucket (view, arena, &top, &bucket, err);
+    if (rc <= 0 || bucket.key->id != user)
+        return rc < 0 ? rc : 0;
+    char *path = arena_dup (arena, split + 2, where->len - top.len - 2);
+    rc = path ? stays_inside (view, arena, &bucket, path, &dir, err)
+              : refuse (err, DFS_ENOMEM);
+    return rc <= 0 ? rc : decode_key (path) && is_granted (&bucket, action, path);
+}
+
+/* --- requests of gateways --- */
+
+/* Returns 1 if BUCKET allows REQUEST, else 0 or a negative code. */
+static int allows (view_t *view, arena_t *arena, const bucket_t *bucket,
+                   const Dfs__PublicRequest *request, dfs_error_t *err)
+{
+    const Dfs__User *owner = catalog_user (view->catalog, bucket->key->owner);
+    const bool changes = request->action & (PUBLIC_PUT | PUBLIC_DELETE);
+    char key[OBJECT_KEY_MAX + 1] = "";
+    uint64_t dir = 0;
+    bool folder;
+    int right;
+
+    if (!owner || owner->disabled || request->key.len > OBJECT_KEY_MAX)
+        return 0;
+    if (request->key.len > 0)
+        memcpy (key, request->key.data, request->key.len);
+    if (!is_granted (bucket, request->action, request->has_key ? key : NULL))
+        return 0;
+    if (request->action & (PUBLIC_LIST | PUBLIC_LIST_UPLOADS))
+        *(strchr (key, '/') ? strrchr (key, '/') + 1 : key) = 0;
+    char *path = key_path_encode (key, &folder);
+    int rc = stays_inside (view, arena, bucket, path, &dir, err);
+    free (path);
+    if (rc <= 0 || (rc = permissions_at (view, arena, owner->id, dir, &right, err)) < 0)
+        return rc;
+    return right >= (changes ? DFS__RIGHT__RIGHT_ADD : DFS__RIGHT__RIGHT_READ);
+}
+
+int namespace_public (namespace_t *self, const Dfs__PublicRequest *request,
+                      uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
+                      dfs_error_t *err)
+{
+    const where_t where = {0, request->bucket.data, request->bucket.len};
+    bucket_t bucket = {0};
+
+    dfs__users_reply__init (out);
+    if (!principal_is_gateway (&self->catalog, asker) &&
+        !principal_is_admin (&self->catalog, asker))
+        return fail (err, DFS_EPERM, "only a gateway may serve public requests");
+    int rc = state_begin (self, err);
+    if (rc < 0)
+        return rc;
+    arena_reset (self->scratch);
+    rc = find_bucket (&self->view, self->scratch, &where, &bucket, err);
+    if (rc > 0)
+        rc = allows (&self->view, self->scratch, &bucket, request, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : refuse (err, DFS_EPERM);
+    out->identity = arena_dup (arena, bucket.key->access, strlen (bucket.key->access));
+    return out->identity ? 0 : refuse (err, DFS_ENOMEM);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Stores and enforces the public grants of buckets. The functions run on the thread
+ * that owns the view.
+ *
+ * A gateway has each unauthenticated request approved by namespace_public, and runs it
+ * as the anonymous key of the grants' author. That key never exceeds its owner, follows
+ * no symbolic link, and reads only in published directories, down to the private ones.
+ * Each of its changes is matched against the grants again when it is applied. */
+#ifndef BROKER_NAMESPACE_ACCESS_PUBLIC_H
+#define BROKER_NAMESPACE_ACCESS_PUBLIC_H
+
+#include "broker/namespace/access/permissions.h"
+
+int op_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err);
+/* Examines a path that the anonymous key USER uses. Returns 1 if a grant covers a
+ * change, so that the owner's permissions decide, 0 if the key's own permissions
+ * decide, or a negative code. */
+int public_check (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                  unsigned flags, enum use use, dfs_error_t *err);
+/* Adds the publisher of DIR, whose row is ACL, to OUT, and with FULL also the grants.
+ */
+int public_describe (view_t *view, uint64_t dir, const Dfs__RecAcl *acl, bool full,
+                     arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err);
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The actions and limits of public grants. dfs_people.h exports the same values. */
+#ifndef MSGS_PUBLIC_GRANT_H
+#define MSGS_PUBLIC_GRANT_H
+
+enum public_action {
+    PUBLIC_GET = 1,
+    PUBLIC_PUT = 2,
+    PUBLIC_DELETE = 4,
+    PUBLIC_LIST = 8,
+    PUBLIC_LIST_UPLOADS = 16,
+    PUBLIC_LIST_PARTS = 32,
+    PUBLIC_ABORT = 64,
+    PUBLIC_LOCATE = 128,
+    PUBLIC_ALL = 255,
+};
+
+enum { PUBLIC_GRANTS_MAX = 100, PUBLIC_DOCUMENT_MAX = 20 * 1024 };
+
+#endif
