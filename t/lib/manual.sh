@@ -10,9 +10,10 @@ case "$srcdir/ $builddir/ $PWD/" in
 esac
 
 # The prerequisites that a page can name in <!-- needs: A,B -->.
-for tool in aws rclone restic s3cmd; do
+for tool in aws rclone restic s3cmd nginx; do
     command -v $tool >/dev/null && test_set_prereq $tool
 done
+test -x "$srcdir/build-tools/minio/bin/mc" && test_set_prereq MC
 test -x "$builddir/client/dfs-mount" && test -w /dev/fuse && test_set_prereq FUSE
 if test -f "$srcdir/build-tools/python/installed"; then
     export DFS_LIBRARY="$builddir/client/.libs/libdfs.so.0" PYTHONPATH="$srcdir/client/python"

@@ -5,51 +5,58 @@ The others are left out by marker or name (with * and ?), for the first reason t
 """
 from __future__ import annotations
 
+import os
 from collections import Counter
 from fnmatch import fnmatch
 
 import pytest
 
-# Marked as failing on Amazon, which has conditions on writing and deleting since.
-BY_NOW = "test_put_object_if* test_atomic_conditional_write_1mb test_delete_object_if_match test_delete_objects_if_match"
+# These pass, although a pattern below matches them.
+PASSING = (
+    "*_enc?unencrypted-unencrypted-* *_sse_c_no_key *_sse_c_no_md5 *_sse_kms_no_key test_get_bucket_encryption_s3"
+    " test_put_bucket_encryption_s3 *_sse_s3_default_*upload* *_sse_s3_default_post_* *_get_obj_lock_invalid_bucket"
+    " test_bucket_policy test_bucketv2_policy *_allow_notprincipal *_undefined_public_block *_on_a_bucket_with_policy"
+    " test_post_object_*policy* test_set_get_del_bucket_policy test_put_bucket_acl_grant_group_read"
+)
+
 LEFT_OUT: dict[str, tuple[str, str]] = {
     # reason: (markers, names)
-    "Amazon answers otherwise": ("fails_on_aws", ""),
-    "versions": (
-        "versioning delete_marker",
-        "*versioned* *versioning* *_version_* *delete_marker* *current_if_match* *current_if_none_match*"
-        " *put_current_object_if_*",
-    ),
-    "lifecycle, storage classes, other clouds": (
-        "lifecycle lifecycle_expiration lifecycle_transition cloud_transition cloud_restore storage_class",
+    "access logging": ("bucket_logging bucket_logging_cleanup", "*logging*"),
+    "lifecycle rules": (
+        "lifecycle lifecycle_expiration lifecycle_transition cloud_transition cloud_restore",
         "*lifecycle* test_restore_* test_read_through",
     ),
-    "logging and notifications": ("bucket_logging bucket_logging_cleanup sns", "*logging*"),
-    "encryption by the server": ("encryption bucket_encryption sse_s3", "*encrypt* *sse_* *_enc *_enc_*"),
     "object lock": ("object_lock", "*object_lock*"),
-    "policies": ("bucket_policy", "*policy* *public_block* *block_public* *public_acls* *ignore_public*"),
-    "access lists, and who is not logged in": (
+    "versioning": (
+        "versioning delete_marker",
+        "*versioned* *versioning* *_version_* *delete_marker* *current_if_match* *current_if_none_match*"
+        " *put_current_object_if_* test_object_put_acl_mtime",
+    ),
+    "other kinds of encryption": ("encryption bucket_encryption sse_s3", "*encrypt* *_sse_* *_enc *_enc_*"),
+    "other policies, and public access blocks": ("bucket_policy", "*policy* *public_block* *block_public* *ignore_public*"),
+    "other ACLs, and ownership": (
         "object_ownership",
-        "*_acl* test_access_bucket_* *anonymous* *_anon_* test_object_raw_* test_bucket_recreate_new_acl"
-        " test_expected_bucket_owner test_100_continue *_not_owned_bucket *_exists_nonowner"
-        " test_list_multipart_upload_owner test_object_delete_key_bucket_gone",
+        "*_acl_grant* *_authenticatedread *_acl_revoke_all *_acl_canned_bucketowner* *_acl_full_control_* test_object_acl_read*"
+        " test_object_acl_write* test_bucket_recreate_*_acl *ownership* *_not_owned_* *_nonowner *_multipart_upload_owner",
     ),
-    "Amazon returns other characters than ASCII as encoded words": ("", "test_object_set_get_unicode_metadata"),
-    "the key is one like any other": ("", "test_object_read_unreadable"),
-    "torrents": ("", "test_get_object_torrent"),
-    "boto3 puts back what the case takes away, or does not send it": (
-        "", "*_bad_authorization_empty *_bad_authorization_none *_bad_contentlength_none *_bad_expect_mismatch",
+    "Ceph's extensions, torrents, and deletes by size or time": (
+        "", "*_usage *_head_extended *_unordered *_torrent *_if_match_size *_if_match_last_modified_time",
     ),
-    "signature 2, accounts, groups, websites": (
-        "auth_aws2 iam_account iam_user iam_role iam_tenant group abac_test s3website appendobject", "*_tenant*"),
+    "other replies to invalid or anonymous requests, and encoded metadata": (
+        "",
+        "*_bad_authorization_* test_object_create_bad_contentlength_none *_mismatch_below_aws2 *_date_before_epoch_aws2"
+        " *_date_empty_aws2 *_date_invalid_aws2 *_date_none_aws2 *_x_amz_expires_out_* *_raw_put_authenticated_expired"
+        " *_raw_get_bucket_gone *_delete_key_bucket_gone test_list_buckets_anonymous test_object_read_unreadable"
+        " test_object_set_get_unicode_metadata",
+    ),
 }
 
 
 def reason_for(item: pytest.Item) -> str | None:
     """Why ITEM is left out; None: it runs."""
     markers = {mark.name for mark in item.iter_markers()}
-    if any(fnmatch(item.name, name) for name in BY_NOW.split()):
-        markers.discard("fails_on_aws")
+    if os.environ.get("DFS_S3_ALL") or any(fnmatch(item.name, name) for name in PASSING.split()):
+        return None
     for reason, (left_markers, names) in LEFT_OUT.items():
         if markers & set(left_markers.split()) or any(fnmatch(item.name, name) for name in names.split()):
             return reason
