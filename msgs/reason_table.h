@@ -331,7 +331,8 @@
     X (136, KEY_SCOPE_INVALID, (), \
        "a key needs a directory and one of the permissions read, add or write", \
        "a program may read, add or write in a directory") \
-    X (137, KEY_DIRECTORY_MISSING, (), "the directory for the key does not exist", \
+    X (137, KEY_DIRECTORY_MISSING, (), \
+       "the directory for the key does not exist; create it with 'dfs-client mkdir'", \
        "the directory that it is to reach is not there") \
     X (138, KEY_NOT_DIRECTORY, (), "the path for a key must be a directory", \
        "a key reaches a directory") \
@@ -593,7 +594,9 @@
        "it becomes private, because its restored content was private") \
     X (239, RESTORE_IN_PROGRESS, (), "a restore is in progress", FROZEN) \
     X (240, RESTORE_PATH_EXISTS, (), \
-       "the path exists; name a point in time to restore it to", FROZEN) \
+       "the path exists; choose a point in time with --at " \
+       "(see 'dfs-client history')", \
+       "the path exists; name a point in time to restore it to") \
     X (241, RESTORE_OVER_ROOT, (), \
        "the root cannot be replaced by another file or directory", FROZEN) \
     X (242, RESTORE_PATH_CHANGED, (), \
@@ -617,7 +620,8 @@
        "the directory now has an encryption key that its old content did not have: " \
        "restore to another path, and copy the files", FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
-       "the path exists; name a point in time to restore it to", \
+       "the path exists; choose a point in time with --at " \
+       "(see 'dfs-client history')", \
        "is there; name a moment to go back to") \
     X (252, RESTORE2_OVER_ROOT, (), \
        "the root directory cannot be replaced: restore its entries by name", \
@@ -758,8 +762,8 @@
     X (20001, PAUSE_UNDO, (), "an administrator ran 'dfs-client admin reclaim pause'", \
        "undone by an operator") \
     X (20002, PAUSE_RESTORED, (), \
-       "the metadata was restored from a backup, so no file refers to chunks " \
-       "written after that backup", \
+       "the metadata was restored from a backup or from one broker, so no file " \
+       "refers to the chunks of later changes", \
        "names were restored from a backup: newer chunks have none") \
     X (20003, PAUSE_NEWER_REPLICAS, (TEXT, NUMBER), \
        "{1.40} has {2} replicas that are newer than the metadata", \

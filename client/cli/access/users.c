@@ -181,7 +181,7 @@ void users_show_invitation (const char *name, const char *token, uint64_t for_ns
     fflush (stdout);
     if (!tool_common.quiet)
         fprintf (stderr,
-                 "Send this command to %s, to run on their machine. The invitation "
+                 "Run this command on the machine that joins as %s. The invitation "
                  "token works once and expires in %s. Keep it secret: anyone who has "
                  "it can join as this user.\n",
                  name,
