@@ -7,8 +7,8 @@ dist_man_MANS += doc/man/dfs-client.1 doc/man/dfs-client-access.1 doc/man/dfs-cl
 dist_doc_DATA = doc/README.md doc/NEWS.md doc/architecture.md doc/hacking.md doc/testing.md doc/writing.md
 EXTRA_DIST += doc/admin doc/design doc/format doc/guide doc/images doc/intro doc/protocol doc/reference \
 	doc/start scripts/screenshots
-manual_files = admin/*.md design/*.md examples/*.c format/*.md guide/*.md images/*.png intro/*.md \
-	protocol/*.md reference/*.md start/*.md
+manual_files = admin/*.md design/*.md examples/*.c format/*.md guide/*.md images/*.png images/*.svg \
+	intro/*.md protocol/*.md reference/*.md start/*.md
 
 .PHONY: install-manual uninstall-manual
 install-data-local: install-manual

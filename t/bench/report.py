@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 """Measures the figures of the performance page, and writes its tables, its charts and the table in the README.
 
-The run needs root, an idle machine and about 50 minutes. The output of each benchmark is kept in BUILD/report, and a benchmark
+The run needs root, an idle machine and about 35 minutes. The output of each benchmark is kept in BUILD/report, and a benchmark
 whose output exists there does not run again. Remove that directory to repeat all measurements.
 """
 from __future__ import annotations
@@ -27,7 +27,6 @@ TARGETS = ["t/bench/broker_bench", "t/bench/rack/disk", "t/bench/read_latency", 
 COMMANDS = {
     "office-hdd": "rack/three-servers dfs hdd",
     "office-ssd": "rack/three-servers dfs ssd",
-    "office-moosefs-sync": "rack/three-servers moosefs-sync ssd",
     "office-moosefs": "rack/three-servers moosefs ssd",
     "faults": "rack/bad-network",
     "scale-3": "rack/scale-out 3",

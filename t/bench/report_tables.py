@@ -62,8 +62,8 @@ def table(head: list[str], rows: list[list[str]]) -> str:
 
 
 def office(outputs: dict[str, str]) -> str:
-    runs = [outputs[f"office-{name}"] for name in ("hdd", "ssd", "moosefs-sync", "moosefs")]
-    return table(["Through the mount", "dfs, all on hard disks", "dfs", "MooseFS, syncing", "MooseFS, not syncing"],
+    runs = [outputs[f"office-{name}"] for name in ("hdd", "ssd", "moosefs")]
+    return table(["Through the mount", "dfs, all on hard disks", "dfs, metadata on SSDs", "MooseFS, without syncs"],
                  [[title, *(number(find(run, f"{key} +#")[0]) for run in runs)] for key, title in OFFICE_ROWS.items()])
 
 
