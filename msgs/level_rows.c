@@ -410,6 +410,7 @@ const level_field_t level_fields[] = {
     {&dfs__user__descriptor, "secret", 4},
     {&dfs__op_key_edit__descriptor, "secret", 4},
     {&dfs__users_reply__descriptor, "identity", LEVEL_FIRST},
+    {&dfs__users_reply__descriptor, "acl_secret", LEVEL_FIRST},
     {&dfs__user__descriptor, "anonymous", 4},
     {&dfs__rec_acl__descriptor, "anonymous", 4},
     {&dfs__users__descriptor, "anonymous", LEVEL_PROGRAM | 4},

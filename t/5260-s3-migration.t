@@ -12,6 +12,9 @@ cases () { # FILE [CASE…]
         { "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/$cases_file" "$s3" "$@" >cases.out || ! cat cases.out; } &&
         grep ^ok cases.out
 }
+signs () { # ID SECRET STATUS
+    test "$(AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=$2 s3_status "$s3/")" = "$3"
+}
 
 test_expect_success OLD 'a new gateway runs with the broker of release 3' '
     release 3 cluster_up old --workers 1 --replicas 1 --gateways 1 && export DFS_CONFIG=$PWD/old/cluster.cfg &&
@@ -36,6 +39,10 @@ test_expect_success OLD 'chosen and managing keys need format level 4' '
     done &&
     dfs-client admin upgrade && dfs-client key add --s3 --id ABCDEFGHIJKLMNOPQRST --manage app <secret
 '
+test_expect_success OLD 'an old gateway, which would truncate IDs, serves only generated keys' '
+    s3_key last && signs ABCDEFGHIJKLMNOPQRST password 200 && dfs-cluster stop old g1 && release 3 dfs-cluster start old g1 &&
+    s3_key again && s3_curl "$s3/" && signs ABCDEFGHIJKLMNOPQRST password 403 && release 3 dfs-cluster stop old g1
+'
 test_expect_success OLD 'that cluster stops' 'cluster_down old'
 
 test_expect_success 'a new cluster has the key of an ordinary user' '
@@ -48,9 +55,6 @@ test_expect_success BOTO3 'the cases of migration.py pass' 'cases migration.py'
 choose () { # ID NAME
     dfs-client --user s3-user key add --s3 --id "$@"
 }
-signs () { # ID SECRET STATUS
-    test "$(AWS_ACCESS_KEY_ID=$1 AWS_SECRET_ACCESS_KEY=$2 s3_status "$s3/")" = "$3"
-}
 test_expect_success 'a chosen secret works however it was saved, and is not stored in plaintext' '
     printf "\357\273\277a chosen secret\r\n" | choose my.app app >out && test_must_fail grep chosen out &&
     signs my.app "a chosen secret" 200 && files_lack "a chosen secret" c &&
@@ -59,6 +63,15 @@ test_expect_success 'a chosen secret works however it was saved, and is not stor
 test_expect_success 'an ID is unique, and can return with another secret' '
     echo another-secret >secret && test_expect_code 4 choose my.app twin <secret && dfs-client key remove app &&
     choose my.app app <secret && wait_until 60 signs my.app another-secret 200 && signs my.app "a chosen secret" 403
+'
+anonymous_gets () { # PATH STATUS
+    test "$(curl -s -o /dev/null -w "%{http_code}" "$s3/$1")" = "$2"
+}
+test_expect_success 'a public ACL is not signed with the chosen secret, so it ends with its key' '
+    s3_curl -X PUT "$s3/signed" && choose acl.app signer <secret &&
+    AWS_ACCESS_KEY_ID=acl.app AWS_SECRET_ACCESS_KEY=another-secret s3_curl -H "x-amz-acl: public-read" -T secret "$s3/signed/f" &&
+    anonymous_gets signed/f 200 && dfs-client key remove signer && wait_until 60 signs acl.app another-secret 403 &&
+    choose acl.app signer <secret && wait_until 60 signs acl.app another-secret 200 && anonymous_gets signed/f 403
 '
 test_expect_success 'an invalid ID or secret is refused with its cause' '
     ! choose a/b bad <secret 2>err && grep "ID must have" err && ! choose bad bad </dev/null 2>err && grep "but has 0" err &&

@@ -289,10 +289,11 @@ void namespace_people_for_old_client (Dfs__UsersReply *reply);
 
 /* What a gateway must know of the program with key of access ID: the directory that it
  * reaches, the right that holds in all of that, and its secret, which follows from KEY.
- * DFS_ENOENT: there is none, or not for ASKER. */
+ * DFS_ENOENT: there is none, or not for ASKER.
+ * LEVEL is the highest format level that the asker's program knows. */
 int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
-                      uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
-                      dfs_error_t *err);
+                      uint32_t asker, uint32_t level, arena_t *arena,
+                      Dfs__UsersReply *out, dfs_error_t *err);
 
 /* Returns to a gateway the identity under which it may run an unauthenticated REQUEST,
  * or DFS_EPERM if no public grant allows that request. */

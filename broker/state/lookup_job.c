@@ -421,7 +421,7 @@ static int do_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 
     if (ask->access)
         return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
-                                 job->out, out, err);
+                                 job->client_level, job->out, out, err);
     if (ask->anonymous)
         return namespace_public (tables->ns, ask->anonymous, job->user, job->out, out,
                                  err);

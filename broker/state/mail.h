@@ -135,6 +135,7 @@ typedef struct job {
     uint64_t index;    /* a listing must see this */
     bool stale;        /* whatever this broker has applied will do */
     bool on_follower;  /* a linearizable read that a follower serves */
+    uint32_t client_level; /* the highest format level that its program knows */
     bool old_client;   /* the client predates encryption */
     Dfs__Envelope answer;
     /* Verify: the chunks of the page asked for, and where the next one starts; 0: there

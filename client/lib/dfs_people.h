@@ -202,7 +202,9 @@ int dfs_access_import (dfs_t *dfs, const char *name,
 #define DFS_CREDENTIAL_SIZE 160 /* holds any ID, secret or identity */
 typedef struct dfs_credential {
     char secret[DFS_CREDENTIAL_SIZE];
-    char identity[DFS_CREDENTIAL_SIZE]; /* for dfs_open_as; no later key has it */
+    char identity[DFS_CREDENTIAL_SIZE];   /* for dfs_open_as; no later key has it */
+    char acl_secret[DFS_CREDENTIAL_SIZE]; /* signs public ACLs; it is never weak */
+    uint64_t reserved[8];
 } dfs_credential_t;
 
 /* Works like dfs_access_find for an ID and a secret of any length. It leaves these two
@@ -270,14 +272,15 @@ typedef struct dfs_rights {
     enum dfs_right right; /* the effective permission, including inherited ones */
     bool admin;           /* the user is an administrator, with all permissions */
     bool is_private;
-    bool is_public; /* the directory itself has public grants */
-    uint64_t reserved[8];
+    uint64_t is_public; /* 1: the directory itself has public grants */
+    uint64_t reserved[7];
 } dfs_rights_t;
 /* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
  * NULL) for every permission that is set on the directory itself. */
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err);
+
 /* --- public grants: dfs_people(3) --- */
 
 enum dfs_public_action {

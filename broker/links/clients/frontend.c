@@ -150,6 +150,7 @@ static int check_request (links_t *self, conn_t *conn, job_t *job,
         job->expires = clock_mono () + job->env->time_left_ms * MS;
     job->stale = session->stale;
     job->on_follower = session->on_follower;
+    job->client_level = session->level;
     job->old_client = session->level < FEATURE_CHANGE_OWNER;
     job->session = session->id;
     job->user = session->acts_for ? session->acts_for : session->user;

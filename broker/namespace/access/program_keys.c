@@ -355,12 +355,23 @@ static int describe_access_key (const Dfs__User *program, int right, arena_t *ar
     return 0;
 }
 
-/* A chosen ID can return as another key. Its identity therefore includes the key's
- * number, so that no gateway combines the old secret with the new permissions. */
+/* Any ID can return as the chosen ID of another key. An identity therefore includes the
+ * key's number, so that no gateway combines the old secret with the new permissions. */
+static int describe_identity (const Dfs__User *program, arena_t *arena,
+                              Dfs__UsersReply *out, dfs_error_t *err)
+{
+    char identity[ACCESS_TEXT_MAX + 16];
+
+    snprintf (identity, sizeof identity, "%s:%u", program->access, program->id);
+    out->identity = arena_dup (arena, identity, strlen (identity));
+    return out->identity ? 0 : refuse (err, DFS_ENOMEM);
+}
+
+/* A chosen secret may be weak, so it must not sign ACLs, which other users can read. */
 static int describe_secret (const Dfs__User *program, const uint8_t key[32],
                             arena_t *arena, Dfs__UsersReply *out, dfs_error_t *err)
 {
-    char identity[ACCESS_TEXT_MAX + 16];
+    char name[32];
 
     if (!(out->secret = arena_alloc (arena, ACCESS_TEXT_MAX + 1)))
         return refuse (err, DFS_ENOMEM);
@@ -372,14 +383,16 @@ static int describe_secret (const Dfs__User *program, const uint8_t key[32],
         return fail (err, DFS_ENOENT,
                      "the secret of this access key was stored under another "
                      "cluster-hmac key: create the access key again");
-    snprintf (identity, sizeof identity, "%s:%u", program->access, program->id);
-    out->identity = arena_dup (arena, identity, strlen (identity));
-    return out->identity ? 0 : refuse (err, DFS_ENOMEM);
+    if (!(out->acl_secret = arena_alloc (arena, TOKEN_SECRET)))
+        return refuse (err, DFS_ENOMEM);
+    snprintf (name, sizeof name, "acl:%u", program->id);
+    token_secret (key, name, out->acl_secret);
+    return 0;
 }
 
 int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
-                      uint32_t asker, arena_t *arena, Dfs__UsersReply *out,
-                      dfs_error_t *err)
+                      uint32_t asker, uint32_t level, arena_t *arena,
+                      Dfs__UsersReply *out, dfs_error_t *err)
 {
     const catalog_t *catalog = &self->catalog;
     const Dfs__User *program = find_access_key (catalog, id);
@@ -390,6 +403,8 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
     dfs__users_reply__init (out);
     if (!may_read_secret (catalog, program, asker) || program->anonymous)
         return fail (err, DFS_ENOENT, "no such access key");
+    if (program->has_secret && level < FEATURE_CHOSEN_KEYS) /* it truncates IDs */
+        return fail (err, DFS_ENOENT, "this access key needs dfs 0.4.0 or later");
     uint64_t dir = program->dir;
     int rc = state_begin (self, err);
     if (rc == 0)
@@ -415,6 +430,8 @@ int namespace_access (namespace_t *self, const char *id, const uint8_t key[32],
                              err);
     if (rc == 0)
         rc = describe_access_key (program, dir_right, arena, out, err);
+    if (rc == 0 && self->view.level >= FEATURE_CHOSEN_KEYS)
+        rc = describe_identity (program, arena, out, err);
     if (rc < 0)
         return rc;
     out->paths = arena_dup (arena, &path, sizeof path);

@@ -113,6 +113,7 @@ static bool find_legacy (keyring_t *self, const char *id, uint64_t began,
         assert (key->dir);
         key->read_only = found->most < DFS_RIGHT_WRITE;
         token_secret (self->master, id, key->secret);
+        strcpy (key->acl_secret, key->secret);
     }
     pthread_mutex_unlock (&self->lock);
     return found;
@@ -169,6 +170,7 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
         if (!found)
             continue;
         strcpy (key->secret, known->credential.secret);
+        strcpy (key->acl_secret, known->credential.acl_secret);
         key->dir = strdup (known->access.dir);
         assert (key->dir);
         key->read_only = known->access.dir_right < DFS_RIGHT_ADD;

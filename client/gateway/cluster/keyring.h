@@ -14,7 +14,7 @@
 typedef struct keyring keyring_t;
 
 typedef struct keyring_key {
-    char secret[DFS_CREDENTIAL_SIZE];
+    char secret[DFS_CREDENTIAL_SIZE], acl_secret[DFS_CREDENTIAL_SIZE];
     char *dir;      /* the key's directory; the caller frees it */
     uint32_t owner; /* a user ID; 0 if it is not known, as for a legacy key */
     bool read_only;

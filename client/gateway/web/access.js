@@ -53,7 +53,7 @@ export async function showAccess(main) {
         endpoint = `${location.protocol}//${location.hostname}:${port}`;
         list.replaceChildren(...keys.map((/** @type {Key} */ key) => make("li", {class: "card"}, icon("key"),
             make("div", {}, make("strong", {}, key.name),
-                make("p", {class: "note"}, `${key.read_only ? "Read-only" : key.adds ? "Read and add" : "Read and write"} · ${key.dir === "/" ? "All folders" : key.dir} · ${key.id}${expiry(key.expires)}`)),
+                make("p", {class: "note"}, `${key.read_only ? "Read-only" : key.adds ? "Read and add" : key.manages ? "Read, write and share" : "Read and write"} · ${key.dir === "/" ? "All folders" : key.dir} · ${key.id}${expiry(key.expires)}`)),
             make("button", {type: "button", class: "danger", onclick: () => {
                 remove(key).catch(complain);
             }}, "Delete"))));

@@ -13,9 +13,10 @@
 static json_t *key_json (const char *name, const char *id, const char *dir,
                          enum dfs_right most, uint64_t expires_ns)
 {
-    return json_pack ("{s:o, s:s, s:o, s:b, s:b, s:o}", "name", out_text (name), "id",
-                      id, "dir", out_text (dir), "read_only", most < DFS_RIGHT_ADD,
-                      "adds", most == DFS_RIGHT_ADD, "expires",
+    return json_pack ("{s:o, s:s, s:o, s:b, s:b, s:b, s:o}", "name", out_text (name),
+                      "id", id, "dir", out_text (dir), "read_only",
+                      most < DFS_RIGHT_ADD, "adds", most == DFS_RIGHT_ADD, "manages",
+                      most == DFS_RIGHT_MANAGE, "expires",
                       out_optional_time (expires_ns));
 }
 

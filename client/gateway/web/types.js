@@ -43,7 +43,7 @@
  *   single_copy_policies: string[]}} Loss
  *
  * A key of access; its secret is there only when it was made just now.
- * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean,
+ * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean, manages: boolean,
  *   expires: string | null, secret?: string}} Key
  *
  * @typedef {{at: number, written: number, read: number}} Speed

@@ -215,6 +215,8 @@ int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
         snprintf (credential->identity, sizeof credential->identity, "%s",
                   result->identity ? result->identity : id);
         snprintf (credential->secret, sizeof credential->secret, "%s", result->secret);
+        snprintf (credential->acl_secret, sizeof credential->acl_secret, "%s",
+                  result->acl_secret ? result->acl_secret : result->secret);
         access->dir =
             strndup ((const char *)result->paths[0].data, result->paths[0].len);
         access->right =

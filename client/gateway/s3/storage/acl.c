@@ -67,7 +67,7 @@ char *acl_grant (const s3_t *s3, int level)
     if (level <= ACL_PRIVATE)
         return key_path_concat ("", "", "");
     char *subject = acl_subject (s3);
-    char *grant = make_grant (level, s3->key_id, s3->access.secret, subject);
+    char *grant = make_grant (level, s3->key_id, s3->access.acl_secret, subject);
     free (subject);
     return grant;
 }
@@ -89,7 +89,7 @@ int acl_verify (const s3_t *s3, const char *grant, const char *subject,
     const int rc = keyring_find (s3->gateway->keyring, id, key, &err);
     if (rc < 0)
         return rc == DFS_ENOENT || rc == DFS_EPERM ? ACL_PRIVATE : -1;
-    char *expected = make_grant (level, id, key->secret, subject);
+    char *expected = make_grant (level, id, key->acl_secret, subject);
     const bool good = strlen (grant) == strlen (expected) &&
                       CRYPTO_memcmp (grant, expected, strlen (grant)) == 0;
     free (expected);

@@ -52,6 +52,7 @@ const failure_t *s3_get_acl (s3_t *s3)
     if (!failure)
         reply_acl (s3, (enum acl_level)level);
     explicit_bzero (key.secret, sizeof key.secret);
+    explicit_bzero (key.acl_secret, sizeof key.acl_secret);
     free (key.dir);
     free (subject);
     object_clear (&object);

@@ -295,8 +295,8 @@ static int access_right (ns_fixture_t *fx, uint32_t gate)
     static const uint8_t key[32];
     Dfs__UsersReply reply;
 
-    assert_ok (namespace_access (fx->ns, "DFS00000000000000000", key, gate, fx->arena,
-                                 &reply, NULL));
+    assert_ok (namespace_access (fx->ns, "DFS00000000000000000", key, gate, 4,
+                                 fx->arena, &reply, NULL));
     return reply.has_right ? (int)reply.right : 0;
 }
 
