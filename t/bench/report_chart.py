@@ -21,7 +21,7 @@ def draw(title: str, series: list[str], rows: dict[str, list[float]]) -> str:
     scale = BARS / max(value for values in rows.values() for value in values)
     parts = [text(10, 22, title, 'font-weight="bold" font-size="14"')]
     for i, name in enumerate(series):
-        x = LABELS + i * BARS / len(series)
+        x = LABELS + i * (WIDTH - LABELS) / len(series)
         parts += [bar(x, 34, BAR - 2, i), text(x + BAR + 2, 44, name)]
     y = 60
     for label, values in rows.items():
