@@ -11,6 +11,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_past.h"
 #include "msgs/auth/keys.h"
@@ -154,6 +155,15 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
  * since, and has not changed at DEST. */
 int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
                         dfs_t *base, const char *base_path, dfs_error_t *err);
+
+/* --- importing versions --- */
+
+/* Makes the commit of UPLOAD store the version that INFO describes, with its ID and its
+ * lock, and with the time WRITTEN_NS. No default retention applies. If INFO is a delete
+ * marker, the upload must be empty. An empty ID imports only the time. The commit
+ * returns DFS_EEXIST if the key already has a version with this ID. */
+void upload_import_version (dfs_upload_t *upload, const dfs_version_info_t *info,
+                            uint64_t written_ns);
 
 /* --- directory keys --- */
 
