@@ -286,6 +286,17 @@ static void dump_node (const cluster_node_t *node, bool worker, FILE *file)
     free (capacity);
 }
 
+/* Older releases refuse these sections, so a dump has them only if they are in use. */
+static bool is_omitted (const cluster_t *self, const char *section)
+{
+    const uint64_t day = 24 * 3600 * SEC;
+
+    if (strcmp (section, "objects") == 0)
+        return self->compliance_lock_max_ns == 3653 * day &&
+               self->lifecycle_day_ns == day;
+    return strcmp (section, "alarm") == 0 && !self->alarm_command;
+}
+
 void cluster_dump (const cluster_t *self, void *stdio_file)
 {
     FILE *file = stdio_file;
@@ -300,8 +311,8 @@ void cluster_dump (const cluster_t *self, void *stdio_file)
     if (self->master_key_timeout_ns)
         schema_print (cluster_section.keys + always + 1, 1, &draft, 4, file);
     for (const schema_section_t *s = cluster_setting_sections; s->name; s++) {
-        if (strcmp (s->name, "alarm") == 0 && !self->alarm_command)
-            continue; /* older releases refuse this section */
+        if (is_omitted (self, s->name))
+            continue;
         fprintf (file, "%s\n", s->name);
         schema_print (s->keys, s->n, self, 4, file);
     }

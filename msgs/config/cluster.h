@@ -93,6 +93,8 @@ typedef struct cluster {
     bool memory_durability;    /* durability = memory */
     char *alarm_command;       /* NULL: none */
     uint64_t alarm_delay_ns;
+    uint64_t compliance_lock_max_ns;
+    uint64_t lifecycle_day_ns;
     cluster_node_t *brokers;
     size_t n_brokers;
     cluster_node_t *workers;

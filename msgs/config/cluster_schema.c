@@ -202,6 +202,21 @@ static const schema_key_t alarm_keys[] = {
      .help = "The time that a change must last before it is reported."},
 };
 
+static const schema_key_t object_keys[] = {
+    {"max-compliance-lock", SCHEMA_DURATION, FIELD (compliance_lock_max_ns), "3653d",
+     .max = 24 * 3600 * SEC * 36525,
+     .help = "The longest period for which a request or a new default retention may "
+             "lock a version in compliance mode. Nobody can shorten such a lock, so "
+             "the limit guards against a mistyped date. The default is ten years.\n"
+             "The limit does not affect existing locks and default retentions. It also "
+             "applies to imported and mirrored versions."},
+    {"lifecycle-day", SCHEMA_DURATION, FIELD (lifecycle_day_ns), "24h", .min = SEC,
+     .max = 24 * 3600 * SEC,
+     .help = "The length of a day in lifecycle rules. Shorten it only in tests. Rules "
+             "keep the value that was in effect when they were set. Object locks "
+             "always count real days."},
+};
+
 const schema_section_t cluster_setting_sections[] = {
     {"policy", SCHEMA_KEYS (policy_keys),
      "The keys from 'replicas' to 'compress' define the policy named 'default' when "
@@ -218,5 +233,7 @@ const schema_section_t cluster_setting_sections[] = {
     {"log", SCHEMA_KEYS (log_keys), "Nodes log to standard error."},
     {"alarm", SCHEMA_KEYS (alarm_keys),
      "A broker can run a command when the health of the cluster changes."},
+    {"objects", SCHEMA_KEYS (object_keys),
+     "This section applies to object locks and lifecycle rules."},
     {0},
 };
