@@ -1,4 +1,21 @@
-# Everything of dfs-gateway but its main (), for tests.
+# The parsers and encodings of S3 that need no HTTP server. `dfs-client import` uses them too.
+noinst_LIBRARIES += client/gateway/libs3protocol.a
+client_gateway_libs3protocol_a_SOURCES = \
+	client/gateway/http/url.c client/gateway/http/url.h \
+	client/gateway/s3/protocol/bucket_policy.c client/gateway/s3/protocol/bucket_policy.h \
+	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
+	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
+	client/gateway/s3/protocol/cors_rules.c client/gateway/s3/protocol/cors_rules.h \
+	client/gateway/s3/protocol/failure_table.c \
+	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
+	client/gateway/s3/protocol/md5.c client/gateway/s3/protocol/md5.h \
+	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
+	client/gateway/s3/protocol/stored_headers.c client/gateway/s3/protocol/stored_headers.h \
+	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
+	client/gateway/s3/protocol/xml_read.c
+client_gateway_libs3protocol_a_CFLAGS = $(AM_CFLAGS) $(EXPAT_CFLAGS)
+
+# The rest of dfs-gateway but its main (), for tests.
 noinst_LIBRARIES += client/gateway/libgateway.a
 client_gateway_libgateway_a_SOURCES = \
 	client/gateway/cluster/backend.c client/gateway/cluster/backend.h \
@@ -14,20 +31,12 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/server.c client/gateway/http/server.h \
 	client/gateway/http/slots.c client/gateway/http/slots.h \
 	client/gateway/http/tls.c client/gateway/http/tls.h \
-	client/gateway/http/url.c client/gateway/http/url.h \
 	client/gateway/metrics/exporter.c client/gateway/metrics/exporter.h \
 	client/gateway/metrics/storage_metrics.c client/gateway/metrics/storage_metrics.h \
 	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/gateway.h \
-	client/gateway/s3/protocol/bucket_policy.c client/gateway/s3/protocol/bucket_policy.h \
-	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
-	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/failure.c client/gateway/s3/protocol/failure.h \
 	client/gateway/s3/protocol/form.c client/gateway/s3/protocol/form.h \
-	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
-	client/gateway/s3/protocol/md5.c client/gateway/s3/protocol/md5.h \
-	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
-	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
 	client/gateway/s3/protocol/xml.c client/gateway/s3/protocol/xml.h \
 	client/gateway/s3/signature/form_policy.c client/gateway/s3/signature/form_policy.h \
 	client/gateway/s3/signature/signature.c client/gateway/s3/signature/signature.h \
@@ -108,7 +117,7 @@ bin_PROGRAMS += client/dfs-gateway
 client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
-gateway_libs = client/gateway/libgateway.a client/tool/libdfstool.a \
+gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http

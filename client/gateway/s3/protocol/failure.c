@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Defines the failures, and maps libdfs errors to them by way of their HTTP status. */
+/* Sends failures, and maps libdfs errors to them by way of their HTTP status. */
 #include "client/gateway/s3/protocol/failure.h"
 
 #include <stdlib.h>
@@ -8,11 +8,6 @@
 #include "client/gateway/http/errors.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "common/log.h"
-
-#define S3_DEFINE(name, code, status, text)                                            \
-    const failure_t FAILURE_##name = {code, status, text};
-S3_FAILURES (S3_DEFINE)
-#undef S3_DEFINE
 
 void failure_reply (request_t *request, const failure_t *failure)
 {

@@ -2,7 +2,6 @@
 /* Builds the reply headers for an object, and evaluates the If-* conditions. */
 #include "client/gateway/s3/storage/headers.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,26 +20,10 @@ void headers_format_time (uint64_t ns, char out[40])
         strcpy (out, "Thu, 01 Jan 1970 00:00:00 GMT");
 }
 
-/* Parses seconds since 1970 with an optional fraction, the form in which rclone and
- * s3fs store an mtime. Returns UINT64_MAX if TEXT is invalid. */
-static uint64_t read_mtime (const char *text)
-{
-    char *end;
-    struct timespec time = {0};
-    errno = 0;
-    time.tv_sec = strtoll (text, &end, 10);
-    if (errno || end == text)
-        return UINT64_MAX;
-    if (*end == '.')
-        for (long unit = 100000000; *++end >= '0' && *end <= '9'; unit /= 10)
-            time.tv_nsec += unit * (*end - '0');
-    return *end ? UINT64_MAX : filetime_pack (time);
-}
-
 void headers_read_mtime (const head_t *head, backend_put_options_t *options)
 {
     const char *mtime = head_field (head, "x-amz-meta-mtime");
-    options->mtime_ns = mtime ? read_mtime (mtime) : UINT64_MAX;
+    options->mtime_ns = mtime ? stored_headers_mtime (mtime) : UINT64_MAX;
 }
 
 /* Adds x-amz-meta-mtime. The client's own text is returned unless the file's mtime has
@@ -51,7 +34,7 @@ static void add_mtime (s3_t *s3, const object_t *object)
     uint64_t mtime_ns = object->st.mtime_ns;
     struct timespec mtime = filetime_unpack (mtime_ns);
     char *stored = metadata_mtime (&object->metadata);
-    uint64_t stored_ns = stored ? read_mtime (stored) : UINT64_MAX;
+    uint64_t stored_ns = stored ? stored_headers_mtime (stored) : UINT64_MAX;
     if (stored && (stored_ns == mtime_ns || stored_ns == UINT64_MAX))
         reply_field (s3->request, "x-amz-meta-mtime", "%s", stored);
     else if (stored || !object->content.known)

@@ -13,115 +13,10 @@
 #include "client/lib/dfs_fs.h"
 #include "common/memory.h"
 
-#define COUNT(a)    (sizeof (a) / sizeof (a)[0])
-#define USER_PREFIX "x-amz-meta-"
-#define MTIME       USER_PREFIX "mtime" /* also stored as the file's mtime */
-#define FIELDS_MAX  40
-#define BYTES_MAX   (8 * 1024)           /* Amazon's limit for names plus values */
-#define READ_MAX    (METADATA_KINDS + 1) /* attributes read in one request */
+#define READ_MAX (METADATA_KINDS + 1) /* attributes read in one request */
 
-static const char *const xattrs[READ_MAX] = {"user.s3", TAGS_XATTR, ACL_XATTR,
+static const char *const xattrs[READ_MAX] = {HEADERS_XATTR, TAGS_XATTR, ACL_XATTR,
                                              CLASS_XATTR, CONTENT_XATTR};
-
-/* The standard headers that are stored. Each row has the name in a request, the name in
- * a reply, and the query parameter that overrides the stored value. */
-static const char *const stored_headers[][3] = {
-    {"content-type", "Content-Type", "response-content-type"},
-    {"content-disposition", "Content-Disposition", "response-content-disposition"},
-    {"content-encoding", "Content-Encoding", "response-content-encoding"},
-    {"content-language", "Content-Language", "response-content-language"},
-    {"cache-control", "Cache-Control", "response-cache-control"},
-    {"expires", "Expires", "response-expires"},
-};
-
-static const char *type_of (const char *key)
-{
-    static const char *const types[][2] = {
-        {".css", "text/css"},          {".csv", "text/csv"},
-        {".gif", "image/gif"},         {".gz", "application/gzip"},
-        {".html", "text/html"},        {".jpeg", "image/jpeg"},
-        {".jpg", "image/jpeg"},        {".js", "text/javascript"},
-        {".json", "application/json"}, {".md", "text/markdown"},
-        {".mp3", "audio/mpeg"},        {".mp4", "video/mp4"},
-        {".pdf", "application/pdf"},   {".png", "image/png"},
-        {".svg", "image/svg+xml"},     {".tar", "application/x-tar"},
-        {".txt", "text/plain"},        {".webp", "image/webp"},
-        {".xml", "application/xml"},   {".zip", "application/zip"},
-    };
-    const char *dot = strrchr (key, '.');
-    for (size_t i = 0; dot && i < COUNT (types); i++)
-        if (strcasecmp (dot, types[i][0]) == 0)
-            return types[i][1];
-    return "binary/octet-stream";
-}
-
-static bool is_user_metadata (const char *name)
-{
-    return strncmp (name, USER_PREFIX, strlen (USER_PREFIX)) == 0;
-}
-
-/* Returns the encodings in LIST without `aws-chunked`, which describes only the
- * request. The caller frees the result. */
-static char *stored_encodings (const char *list)
-{
-    char *out = calloc (1, strlen (list) + 1);
-    assert (out);
-    for (const char *p = list; *p;) {
-        p += strspn (p, ", ");
-        size_t n = strcspn (p, ",");
-        if (n > 0 && strncasecmp (p, "aws-chunked", 11) != 0) {
-            strcat (out, *out ? ", " : "");
-            strncat (out, p, n);
-        }
-        p += n;
-    }
-    return out;
-}
-
-/* Returns true if FIELD must be stored. A content type is omitted if the key's
- * extension implies it. */
-static bool is_stored (const field_t *field, const char *key)
-{
-    if (strcmp (field->name, "content-type") == 0)
-        return strcmp (field->value, type_of (key)) != 0;
-    for (size_t i = 0; i < COUNT (stored_headers); i++)
-        if (strcmp (field->name, stored_headers[i][0]) == 0)
-            return true;
-    return is_user_metadata (field->name);
-}
-
-static char *encode_headers (const s3_t *s3, const failure_t **failure)
-{
-    const char *key = s3->key;
-    size_t len, bytes = 0, n = 0;
-    char *text = NULL;
-    FILE *file = open_memstream (&text, &len);
-    assert (file);
-    for (size_t i = 0; i < s3->head->n_fields; i++) {
-        const field_t *field = &s3->head->fields[i];
-        if (!is_stored (field, key))
-            continue;
-        bool coding = strcmp (field->name, "content-encoding") == 0;
-        char *decoded = coding ? stored_encodings (field->value)
-                        : is_user_metadata (field->name) ? mime_decode (field->value)
-                                                         : strdup (field->value);
-        assert (decoded);
-        char *name = url_encode (field->name, true),
-             *value = url_encode (decoded, true);
-        if (*decoded || !coding)
-            fprintf (file, "%s%s=%s", n++ > 0 ? "&" : "", name, value);
-        bytes += strlen (field->name) + strlen (field->value);
-        free (decoded);
-        free (name);
-        free (value);
-    }
-    fclose (file);
-    if (bytes <= BYTES_MAX && n <= FIELDS_MAX)
-        return text;
-    free (text);
-    *failure = &FAILURE_METADATA_TOO_LARGE;
-    return NULL;
-}
 
 void metadata_clear (metadata_t *self)
 {
@@ -145,8 +40,9 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
     self->text[METADATA_CLASS] =
         memory_strdup (label && strcmp (label, CLASS_REDUCED) == 0 ? label : "");
     self->text[METADATA_TAGS] = tags_from_header (tags ? tags : "", &failure);
-    self->text[METADATA_HEADERS] = encode_headers (s3, &failure);
-    return failure;
+    self->text[METADATA_HEADERS] =
+        stored_headers_encode (s3->head->fields, s3->head->n_fields, s3->key);
+    return self->text[METADATA_HEADERS] ? failure : &FAILURE_METADATA_TOO_LARGE;
 }
 
 static char *take_text (const dfs_xattr_t *xattr)
@@ -241,8 +137,8 @@ char *metadata_mtime (const metadata_t *self)
 {
     const char *text = self->text[METADATA_HEADERS];
     field_t *fields = NULL;
-    int n = url_parse_query (text, FIELDS_MAX, false, &fields);
-    const char *value = n > 0 ? field_find (fields, (size_t)n, MTIME) : NULL;
+    int n = url_parse_query (text, STORED_FIELDS_MAX, false, &fields);
+    const char *value = n > 0 ? field_find (fields, (size_t)n, STORED_MTIME) : NULL;
     char *copy = value ? strdup (value) : NULL;
     assert (copy || !value);
     if (n >= 0)
@@ -264,14 +160,14 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
     const char *key = s3->key, *text = self->text[METADATA_HEADERS];
     const size_t tags = tags_count (self->text[METADATA_TAGS]);
     field_t *fields = NULL;
-    int n = url_parse_query (text, FIELDS_MAX, false, &fields);
+    int n = url_parse_query (text, STORED_FIELDS_MAX, false, &fields);
     size_t count = n > 0 ? (size_t)n : 0;
-    for (size_t i = 0; i < COUNT (stored_headers); i++) {
+    for (size_t i = 0; i < STORED_HEADERS; i++) {
         const char *value = s3_query (s3, stored_headers[i][2]);
         if (!value)
             value = field_find (fields, count, stored_headers[i][0]);
         if (!value && i == 0)
-            value = type_of (key);
+            value = stored_headers_type (key);
         if (i == 0)
             add_sandbox_headers (s3, value);
         if (value)
@@ -279,7 +175,8 @@ void metadata_add_headers (s3_t *s3, const metadata_t *self)
     }
     size_t missing = 0;
     for (size_t i = 0; i < count; i++) {
-        if (!is_user_metadata (fields[i].name) || strcmp (fields[i].name, MTIME) == 0)
+        if (!stored_headers_is_user (fields[i].name) ||
+            strcmp (fields[i].name, STORED_MTIME) == 0)
             continue;
         char *value = mime_encode (fields[i].value);
         /* Other interfaces can write the attribute too, so the name may be invalid in a

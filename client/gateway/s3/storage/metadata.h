@@ -6,13 +6,8 @@
 #define CLIENT_GATEWAY_S3_STORAGE_METADATA_H
 
 #include "client/gateway/s3/protocol/content.h"
+#include "client/gateway/s3/protocol/stored_headers.h"
 #include "client/gateway/s3/request/context.h"
-
-/* A storage class is only a label, because the policy decides the redundancy. */
-#define CLASS_HEADER   "x-amz-storage-class"
-#define CLASS_STANDARD "STANDARD"
-#define CLASS_REDUCED  "REDUCED_REDUNDANCY"
-#define CLASS_XATTR    "content.s3.class" /* listings return it with CONTENT_XATTR */
 
 enum metadata_kind {
     /* the content type, cache headers and x-amz-meta-*, as a query string */

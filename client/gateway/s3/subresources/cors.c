@@ -15,13 +15,6 @@
 #include "client/gateway/s3/subresources/operations.h"
 
 #define BODY_MAX (64 * 1024)
-enum { RULES_MAX = 100, FIELDS_MAX = 512 };
-
-/* The elements of a rule. They are also the names of its stored fields. */
-enum { ID, HEADER, METHOD, ORIGIN, EXPOSE, MAX_AGE, ELEMENTS };
-static const char *const elements[ELEMENTS] = {
-    "ID",           "AllowedHeader", "AllowedMethod", "AllowedOrigin",
-    "ExposeHeader", "MaxAgeSeconds"};
 
 typedef struct cors_rule {
     field_t *fields;
@@ -36,8 +29,9 @@ static bool next_rule (char **text, cors_rule_t *rule)
 
     fields_free (rule->fields, rule->n);
     *rule = (cors_rule_t){0};
-    const int n =
-        line && *line ? url_parse_query (line, FIELDS_MAX, false, &rule->fields) : -1;
+    const int n = line && *line
+                      ? url_parse_query (line, CORS_FIELDS_MAX, false, &rule->fields)
+                      : -1;
     rule->n = n > 0 ? (size_t)n : 0;
     return n >= 0;
 }
@@ -61,7 +55,7 @@ static const char *find_match (const cors_rule_t *rule, int element, const char 
                                size_t len)
 {
     for (size_t i = 0; i < rule->n; i++)
-        if (strcmp (rule->fields[i].name, elements[element]) == 0 &&
+        if (strcmp (rule->fields[i].name, cors_elements[element]) == 0 &&
             matches (rule->fields[i].value, text, len))
             return rule->fields[i].value;
     return NULL;
@@ -71,7 +65,7 @@ static bool allows_headers (const cors_rule_t *rule, const char *names)
 {
     for (const char *p = names; p && *(p += strspn (p, ", \t"));) {
         const size_t len = strcspn (p, ", \t");
-        if (!find_match (rule, HEADER, p, len))
+        if (!find_match (rule, CORS_HEADER, p, len))
             return false;
         p += len;
     }
@@ -88,7 +82,7 @@ static void reply_list (request_t *request, const char *name, const cors_rule_t 
 
     assert (file);
     for (size_t i = 0; i < rule->n; i++)
-        if (strcmp (rule->fields[i].name, elements[element]) == 0)
+        if (strcmp (rule->fields[i].name, cors_elements[element]) == 0)
             fprintf (file, "%s%s", n++ ? ", " : "", rule->fields[i].value);
     fclose (file);
     if (n > 0)
@@ -100,11 +94,11 @@ static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *ori
 {
     const char *method = head_field (s3->head, "access-control-request-method");
     const char *headers = head_field (s3->head, "access-control-request-headers");
-    const char *pattern = find_match (rule, ORIGIN, origin, strlen (origin));
+    const char *pattern = find_match (rule, CORS_ORIGIN, origin, strlen (origin));
     request_t *request = s3->request;
 
     method = method ? method : s3->head->method;
-    if (!pattern || !find_match (rule, METHOD, method, strlen (method)) ||
+    if (!pattern || !find_match (rule, CORS_METHOD, method, strlen (method)) ||
         !allows_headers (rule, headers))
         return false;
     const bool any = strcmp (pattern, "*") == 0;
@@ -113,9 +107,9 @@ static bool apply_rule (const s3_t *s3, const cors_rule_t *rule, const char *ori
         reply_field (request, "Access-Control-Allow-Credentials", "true");
     if (headers && *headers)
         reply_field (request, "Access-Control-Allow-Headers", "%s", headers);
-    reply_list (request, "Access-Control-Allow-Methods", rule, METHOD);
-    reply_list (request, "Access-Control-Expose-Headers", rule, EXPOSE);
-    reply_list (request, "Access-Control-Max-Age", rule, MAX_AGE);
+    reply_list (request, "Access-Control-Allow-Methods", rule, CORS_METHOD);
+    reply_list (request, "Access-Control-Expose-Headers", rule, CORS_EXPOSE);
+    reply_list (request, "Access-Control-Max-Age", rule, CORS_MAX_AGE);
     return true;
 }
 
@@ -162,77 +156,6 @@ const failure_t *cors_preflight (s3_t *s3)
 
 /* --- the configuration --- */
 
-typedef struct cors_reader {
-    FILE *file;
-    size_t rules, fields;
-    bool seen[ELEMENTS], invalid;
-} cors_reader_t;
-
-static bool is_valid (int element, const char *text)
-{
-    static const char *const methods[] = {"GET", "HEAD", "PUT", "POST", "DELETE"};
-    const char *star = strchr (text, '*');
-
-    if (element == MAX_AGE)
-        return *text && strlen (text) < 10 && !text[strspn (text, "0123456789")];
-    if (element != METHOD)
-        return element == ID ||
-               (*text && (!star || (element != EXPOSE && !strchr (star + 1, '*'))));
-    for (size_t i = 0; i < sizeof methods / sizeof *methods; i++)
-        if (strcmp (text, methods[i]) == 0)
-            return true;
-    return false;
-}
-
-static int read_element (const char *path, const char *text, void *arg)
-{
-    static const char rule[] = "CORSConfiguration/CORSRule";
-    cors_reader_t *self = arg;
-
-    if (strncmp (path, rule, strlen (rule)) != 0)
-        return strcmp (path, "CORSConfiguration") != 0;
-    path += strlen (rule);
-    if (!*path) {
-        self->invalid |= ++self->rules > RULES_MAX || self->fields > FIELDS_MAX ||
-                         !self->seen[METHOD] || !self->seen[ORIGIN];
-        memset (self->seen, 0, sizeof self->seen);
-        self->fields = 0;
-        fputc ('\n', self->file);
-        return 0;
-    }
-    for (int i = 0; i < ELEMENTS && text && *path == '/'; i++)
-        if (strcmp (path + 1, elements[i]) == 0) {
-            char *value = url_encode (text, true);
-            self->invalid |=
-                !is_valid (i, text) || (self->seen[i] && (i == ID || i == MAX_AGE));
-            self->seen[i] = true;
-            fprintf (self->file, "%s%s=%s", self->fields++ ? "&" : "", elements[i],
-                     value);
-            free (value);
-            return 0;
-        }
-    return -1;
-}
-
-char *cors_from_document (const char *text, size_t len, const failure_t **failure)
-{
-    char *stored = NULL;
-    size_t size;
-    cors_reader_t reader = {.file = open_memstream (&stored, &size)};
-
-    assert (reader.file);
-    const bool parsed =
-        xml_read (text, len, read_element, &reader) == 0 && reader.rules > 0;
-    fclose (reader.file);
-    *failure = !parsed          ? &FAILURE_MALFORMED_XML
-               : reader.invalid ? &FAILURE_INVALID_CORS
-                                : NULL;
-    if (!*failure)
-        return stored;
-    free (stored);
-    return NULL;
-}
-
 const failure_t *s3_put_cors (s3_t *s3)
 {
     const failure_t *failure;
@@ -260,10 +183,10 @@ static void reply_rules (s3_t *s3, char *text)
     xml_open (xml, "CORSConfiguration", XML_S3_NAMESPACE);
     while (next_rule (&text, &rule)) {
         xml_open (xml, "CORSRule", NULL);
-        for (int element = 0; element < ELEMENTS; element++)
+        for (int element = 0; element < CORS_ELEMENTS; element++)
             for (size_t i = 0; i < rule.n; i++)
-                if (strcmp (rule.fields[i].name, elements[element]) == 0)
-                    xml_text (xml, elements[element], rule.fields[i].value);
+                if (strcmp (rule.fields[i].name, cors_elements[element]) == 0)
+                    xml_text (xml, cors_elements[element], rule.fields[i].value);
         xml_close (xml, "CORSRule");
     }
     xml_reply (s3->request, 200, &xml);
