@@ -417,6 +417,34 @@ const level_field_t level_fields[] = {
     {&dfs__rights__descriptor, "policy", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "publisher", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "policy", LEVEL_FIRST},
+
+    /* Object versions. Below level 4 no bucket has any, so a draft is a plain write. */
+    {&dfs__op_commit__descriptor, "lock", 4},
+    {&dfs__op_commit__descriptor, "imported", 4},
+    {&dfs__op_commit__descriptor, "draft", LEVEL_FIRST},
+    {&dfs__op_write__descriptor, "draft", LEVEL_FIRST},
+    {&dfs__op_make__descriptor, "draft", LEVEL_FIRST},
+    {&dfs__op_release__descriptor, "drafts", 4},
+    {&dfs__op_clone__descriptor, "lock", 4},
+    {&dfs__op_clone__descriptor, "imported", 4},
+    {&dfs__op_setattr__descriptor, "version_id", 4},
+    {&dfs__op_result__descriptor, "object", 4},
+    {&dfs__rec_inode__descriptor, "bucket", 4},
+    {&dfs__rec_inode__descriptor, "name", 4},
+    {&dfs__rec_inode__descriptor, "hidden", 4},
+    {&dfs__rec_inode__descriptor, "number", 4},
+    {&dfs__rec_inode__descriptor, "alias", 4},
+    {&dfs__rec_inode__descriptor, "marker", 4},
+    {&dfs__rec_inode__descriptor, "noncurrent_ns", 4},
+    {&dfs__rec_inode__descriptor, "draft", 4},
+    {&dfs__rec_inode__descriptor, "lock", 4},
+    {&dfs__rec_inode__descriptor, "version_tree", 4},
+    {&dfs__rec_inode__descriptor, "expiry_ns", 4},
+    {&dfs__rec_job__descriptor, "split", 4},
+    {&dfs__stat__descriptor, "version_id", LEVEL_PROGRAM | 4},
+    {&dfs__stat__descriptor, "bucket", LEVEL_FIRST},
+    {&dfs__stat__descriptor, "changed_versions", LEVEL_PROGRAM | 4},
+    {&dfs__open__descriptor, "version_id", LEVEL_PROGRAM | 4},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
 
@@ -432,5 +460,7 @@ const level_value_t level_values[] = {
     {&dfs__job_kind__descriptor, "JOB_COUNT", 2},
     {&dfs__job_kind__descriptor, "JOB_ROLLBACK", 3},
     {&dfs__job_kind__descriptor, "JOB_RECOUNT", 3},
+    {&dfs__job_kind__descriptor, "JOB_LABEL", 4},
+    {&dfs__job_kind__descriptor, "JOB_EXPIRY_SCAN", 4},
 };
 const size_t level_n_values = sizeof level_values / sizeof level_values[0];

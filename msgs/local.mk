@@ -27,6 +27,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/operation.c msgs/operation.h msgs/operation_table.h \
 	msgs/usage.h \
 	msgs/rate_limit.h msgs/test_chunk.h \
+	msgs/version_id.c msgs/version_id.h \
 	msgs/key_path.c msgs/key_path.h \
 	msgs/public_grant.h \
 	msgs/path.c msgs/path.h \

@@ -76,6 +76,19 @@
     X (DIR_KEY, dir_key, 3, BY_CLIENT, check_dir_key, admit_dir_key, \
        content_none, cost_request, need_dir_key, LOCKS_RETIRE | LOCKS_DELETE, \
        CATALOG_STAYS, op_dir_key, audit_dir_key) \
+    /* Tracked buckets and object versions. */ \
+    X (BUCKET, bucket, 4, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_request, need_share, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_bucket, audit_bucket) \
+    X (VERSION_DELETE, version_delete, 4, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_removal, need_remove, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_version_delete, not_audited) \
+    X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_one_path, admit_all, \
+       content_none, cost_request, need_write, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_object_lock, not_audited) \
+    X (EXPIRE, expire, 4, BY_LEADER, check_nothing, admit_all, \
+       content_none, cost_request, need_admin, LOCKS_RETIRE, \
+       CATALOG_STAYS, op_expire, not_audited) \
     /* The history. */ \
     X (RESTORE, restore, 2, BY_CLIENT, check_restore, admit_all, \
        content_none, cost_request, need_restore, LOCKS_RETIRE | LOCKS_REWRITE, \

@@ -670,7 +670,54 @@
     /* Public grants. */ \
     X (267, PUBLIC_SYMLINK, (), "public access does not follow symbolic links", \
        NOT_FROZEN) \
-    X (268, PUBLIC_ROOT, (), "the root directory cannot be published", NOT_FROZEN)
+    X (268, PUBLIC_ROOT, (), "the root directory cannot be published", NOT_FROZEN) \
+    /* Tracked buckets and object versions. */ \
+    X (270, BUCKET_NESTED, (), \
+       "a directory with versioning or lifecycle rules cannot lie inside another", \
+       NOT_FROZEN) \
+    X (271, BUCKET_RESERVED, (), \
+       "the root directory and /.dfs cannot have versioning or lifecycle rules", \
+       NOT_FROZEN) \
+    X (272, VERSIONING_STAYS, (), \
+       "versioning cannot be switched off once it was enabled; suspend it instead", \
+       NOT_FROZEN) \
+    X (273, BUCKET_LABELING, (), \
+       "the existing files of the bucket are still being prepared for versioning", \
+       NOT_FROZEN) \
+    X (274, NAME_WITHOUT_KEY, (), \
+       "in a bucket with versioning or lifecycle rules, a path must map to an object " \
+       "key of at most 1024 bytes; names that begin with %=, %+ or %~ are reserved", \
+       NOT_FROZEN) \
+    X (275, BUCKET_LINK, (), \
+       "a bucket with versioning or lifecycle rules cannot contain hard links", \
+       NOT_FROZEN) \
+    X (276, BUCKET_MOVE_TREE, (), \
+       "a non-empty directory cannot move within, into or out of a bucket with " \
+       "versioning or lifecycle rules; copy it instead", NOT_FROZEN) \
+    X (277, BUCKET_REMOVE_TREE, (), \
+       "the tree overlaps a bucket with versioning or lifecycle rules, so its names " \
+       "must be removed one by one", NOT_FROZEN) \
+    X (278, BUCKET_HAS_VERSIONS, (), \
+       "the bucket still has versions or delete markers", NOT_FROZEN) \
+    X (279, DIRECTORY_GUARDS_VERSIONS, (), \
+       "the directory is private or has its own encryption key, and versions of " \
+       "objects still lie below it", NOT_FROZEN) \
+    X (280, BUCKET_KEY_ROOT, (), \
+       "a directory inside a bucket with versioning or lifecycle rules cannot have " \
+       "its own encryption key", NOT_FROZEN) \
+    X (281, NO_VERSION, (), "no such version", NOT_FROZEN) \
+    X (282, VERSION_EXISTS, (), "the key already has a version with this ID", \
+       NOT_FROZEN) \
+    X (283, VERSION_BLOCKED, (), \
+       "the version cannot become current, because a symbolic link or special file " \
+       "occupies its path", NOT_FROZEN) \
+    X (284, IMPORT_UNVERSIONED, (), \
+       "only a bucket with versioning accepts version IDs and delete markers", \
+       NOT_FROZEN) \
+    X (285, IMPORT_DENIED, (), "importing a version needs the manage permission", \
+       NOT_FROZEN) \
+    X (286, VERSION_READ_ONLY, (), "a noncurrent version cannot be changed", \
+       NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
@@ -755,7 +802,12 @@
        "admin maintenance {2?start|end} {1}{2? --for {2}}", NOT_FROZEN) \
     X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \
        "bucket policy of {1} {2:removed|set, with 1 public grant|set, with {2} public " \
-       "grants}", NOT_FROZEN)
+       "grants}", NOT_FROZEN) \
+    X (10036, AUDIT_BUCKET, (PATH, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER), \
+       "bucket settings of {1}{2?, versioning {2:off|enabled|suspended}}" \
+       "{3?, object lock{3:| in governance mode| in compliance mode}}" \
+       "{4? for {4} days}{5? for {5} years}{6?, {6} lifecycle rule{6:s||s}}" \
+       "{7:|, splitting hard links}", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

@@ -23,6 +23,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/requests.h"
 #include "broker/namespace/ops/upload.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirstat.h"

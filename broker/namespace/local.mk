@@ -35,6 +35,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/content/tree.c broker/namespace/content/tree.h \
 	broker/namespace/history/history_view.c broker/namespace/history/history_view.h \
 	broker/namespace/history/lock.c broker/namespace/history/lock.h \
+	broker/namespace/history/object_lock.c broker/namespace/history/object_lock.h \
 	broker/namespace/history/past.c broker/namespace/history/past.h \
 	broker/namespace/history/past_record.c broker/namespace/history/past_record.h \
 	broker/namespace/history/policies_below.c broker/namespace/history/policies_below.h \
@@ -58,6 +59,10 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/recount.c broker/namespace/records/recount.h \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
+	broker/namespace/versions/bucket.c broker/namespace/versions/bucket.h \
+	broker/namespace/versions/version.h \
+	broker/namespace/versions/version_key.h \
+	broker/namespace/versions/version_save.h \
 	broker/namespace/access/logout.c \
 	broker/namespace/access/rate_limit.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
@@ -83,9 +88,11 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
 	broker/namespace/retention/snapshot_retain.c \
 	broker/namespace/ops/attr.c \
+	broker/namespace/ops/bucket_ops.c broker/namespace/ops/version_ops.h \
 	broker/namespace/ops/clone.c \
 	broker/namespace/ops/file.c \
 	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h \
+	broker/namespace/ops/lock_ops.c \
 	broker/namespace/ops/make.c \
 	broker/namespace/ops/names.c \
 	broker/namespace/ops/object.c \

@@ -83,6 +83,20 @@ static int audit_share (op_t *op, const Dfs__OpShare *share, dfs_error_t *err)
                    share->has_closed, share->home);
 }
 
+static int audit_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
+{
+    const Dfs__DefaultRetention *retention = request->retention;
+    const Dfs__Lifecycle *lifecycle = request->lifecycle;
+
+    return RECORD (REASON_AUDIT_BUCKET, PATH (request),
+                   reason_if (request->has_versioning, request->versioning),
+                   reason_if (request->has_object_lock, retention ? retention->mode : 0),
+                   reason_if (retention && retention->days, retention ? retention->days : 0),
+                   reason_if (retention && retention->years, retention ? retention->years : 0),
+                   reason_if (lifecycle != NULL, lifecycle ? lifecycle->n_rules : 0),
+                   request->split_links);
+}
+
 static int audit_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)
 {
     const uint64_t n = request->policy ? request->policy->n_grants : 0;

@@ -12,10 +12,11 @@ const uint32_t format_level_tables[T_COUNT] = {
     [T_LINK] = 2,        [T_ACL] = 2,          [T_AUDIT] = 2,     [T_QUOTA] = 2,
     [T_USAGE] = 2,       [T_COPIED] = 2,       [T_SUCCESSOR] = 3, [T_DIRKEY] = 3,
     [T_INLINE_DATA] = 3, [T_POLICY_BELOW] = 4, [T_ERASURE] = 4,   [T_PUBLIC] = 4,
+    [T_BUCKET] = 4,      [T_ALIAS] = 4,        [T_LOCKED] = 4,    [T_EXPIRY] = 4,
 };
 
 const uint32_t format_level_counters[C_COUNT] = {
     [C_RUNNING] = 2,      [C_THINNED] = 2,       [C_COUNTING] = 2,
     [C_QUOTAS] = 2,       [C_HISTORY_BYTES] = 2, [C_KEPT_BYTES] = 2,
     [C_RESTORE_JOB] = 3,  [C_RESTORE_ROOT] = 3,  [C_RESTORE_INDEX] = 3,
-    [C_FIRST_TRACKED] = 4};
+    [C_FIRST_TRACKED] = 4, [C_VERSION_NUMBER] = 4};

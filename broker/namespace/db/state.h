@@ -64,6 +64,10 @@ enum table {
     T_POLICY_BELOW, /* inode of a directory, policy u32 */
     T_ERASURE,      /* job */
     T_PUBLIC,       /* inode of a directory */
+    T_BUCKET,       /* inode of a directory */
+    T_ALIAS,        /* inode of a hidden directory, alias of a version in it */
+    T_LOCKED,       /* an index of the versions that carry a lock */
+    T_EXPIRY,       /* due time, inode */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -100,6 +104,7 @@ enum counter {
     C_RESTORE_ROOT,  /* the inode whose tree it blocks, or 0 */
     C_RESTORE_INDEX, /* the log index of its first change, or 0 */
     C_FIRST_TRACKED, /* older directories have no rows in policy_below */
+    C_VERSION_NUMBER, /* the last one that was generated */
     C_COUNT,
 };
 

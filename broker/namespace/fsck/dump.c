@@ -36,6 +36,7 @@ static const ProtobufCMessageDescriptor *const types[T_COUNT] = {
     [T_SNAPSHOT] = &dfs__rec_snapshot__descriptor,
     [T_ERASURE] = &dfs__erase_report__descriptor,
     [T_PUBLIC] = &dfs__public_policy__descriptor,
+    [T_BUCKET] = &dfs__rec_bucket__descriptor,
 };
 
 static void print_text (FILE *file, const void *text, size_t len)

@@ -45,8 +45,9 @@ static void descend (count_t *c, uint64_t dir)
 /* Compares the `dirstat` row of DIR with the totals that the walk has FOUND. */
 static void compare (fsck_t *f, uint64_t dir, const sums_t *found)
 {
-    static const char *const names[D_SUMS] = {"bytes", "chunks", "files", "directories",
-                                              "other entries"};
+    static const char *const names[D_SUMS] = {
+        "bytes",         "chunks",   "files",   "directories", "other entries",
+        "version bytes", "versions", "markers", "buckets",     "locked buckets"};
     uint8_t key[KEY_MAX];
     dirstat_t row;
     int rc = dirstat_read (&f->view, dir, &row, NULL);

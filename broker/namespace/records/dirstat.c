@@ -10,10 +10,24 @@
 #include "broker/namespace/records/inode.h"
 #include "msgs/features.h"
 
+/* The order of the fields in a row. The row ends after SHORT_ROW fields if the others
+ * are 0, as they always are below format level 4. */
+static const enum dirstat_field stored[D_COUNT] = {
+    D_BYTES,       D_CHUNKS,      D_FILES,         D_DIRECTORIES, D_OTHERS,  D_PARENT,
+    D_QUOTA_BYTES, D_QUOTA_FILES, D_VERSION_BYTES, D_VERSIONS,    D_MARKERS, D_BUCKETS,
+    D_LOCKED_BUCKETS};
+enum { SHORT_ROW = 8 };
+
 sums_t sums_of (const Dfs__RecInode *rec)
 {
     sums_t out = {{0}};
 
+    if (rec->hidden) {
+        out.n[rec->marker ? D_MARKERS : D_VERSIONS] =
+            rec->type == DFS__FILE_TYPE__FILE_REGULAR;
+        out.n[D_VERSION_BYTES] = rec->size;
+        return out;
+    }
     switch (rec->type) {
     case DFS__FILE_TYPE__FILE_DIRECTORY:
         out.n[D_DIRECTORIES] = 1;
@@ -68,11 +82,11 @@ int dirstat_read (view_t *view, uint64_t dir, dirstat_t *out, dfs_error_t *err)
     memset (out, 0, sizeof *out);
     if (rc <= 0)
         return rc;
-    if (len != 8 * (size_t)D_COUNT)
+    if (len != 8 * (size_t)D_COUNT && len != 8 * (size_t)SHORT_ROW)
         return broken (view, err, DFS_EDAMAGED,
                        "the usage record of a directory is malformed", dir);
-    for (int i = 0; i < D_COUNT; i++)
-        out->n[i] = get_be64 ((const uint8_t *)value + (size_t)i * 8);
+    for (size_t i = 0; i < len / 8; i++)
+        out->n[stored[i]] = get_be64 ((const uint8_t *)value + i * 8);
     return 1;
 }
 
@@ -131,9 +145,13 @@ static int replace (op_t *op, uint64_t dir, bool existed, const dirstat_t *old,
     if (is_zero (&sums) && !has_quota (row) && !top)
         rc = existed ? table_del (op, T_DIRSTAT, key, len, err) : 0;
     else {
-        for (int i = 0; i < D_COUNT; i++)
-            p = put64 (p, row->n[i]);
-        rc = table_store (op, T_DIRSTAT, key, len, value, sizeof value,
+        size_t fields = SHORT_ROW;
+        for (int i = 0; i < D_COUNT; i++) {
+            p = put64 (p, row->n[stored[i]]);
+            if (i >= SHORT_ROW && row->n[stored[i]])
+                fields = D_COUNT;
+        }
+        rc = table_store (op, T_DIRSTAT, key, len, value, 8 * fields,
                           existed ? PUT_ANY : PUT_NEW, err);
     }
     /* These rows do not count, so the limit of an entry is independent of the depth. */

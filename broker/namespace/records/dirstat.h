@@ -15,6 +15,12 @@ enum dirstat_field {
     D_FILES,
     D_DIRECTORIES,
     D_OTHERS, /* symlinks, devices, sockets and pipes */
+    /* Format level 4. The fields above exclude the version trees. */
+    D_VERSION_BYTES,
+    D_VERSIONS, /* noncurrent versions, without delete markers */
+    D_MARKERS,
+    D_BUCKETS,        /* tracked buckets, including the directory itself */
+    D_LOCKED_BUCKETS, /* those with object lock */
     D_SUMS,
     D_PARENT = D_SUMS, /* 0 for the root and for the top of a tree without a name */
     D_QUOTA_BYTES,     /* 0: no quota */
