@@ -717,7 +717,40 @@
     X (285, IMPORT_DENIED, (), "importing a version needs the manage permission", \
        NOT_FROZEN) \
     X (286, VERSION_READ_ONLY, (), "a noncurrent version cannot be changed", \
-       NOT_FROZEN)
+       NOT_FROZEN) \
+    /* Object locks. */ \
+    X (320, OBJECT_LOCK_DISABLED, (), "the bucket does not have object lock", \
+       NOT_FROZEN) \
+    X (321, VERSION_HELD, (), "the version is under a legal hold", NOT_FROZEN) \
+    X (322, VERSION_RETAINED, (NUMBER, DURATION), \
+       "the version is locked in {1:?|governance|compliance} mode for another {2}", \
+       NOT_FROZEN) \
+    X (323, RETENTION_DATE_PASSED, (), "the retain-until date must be in the future", \
+       NOT_FROZEN) \
+    X (324, BYPASS_DENIED, (), \
+       "bypassing a lock in governance mode needs the manage permission", NOT_FROZEN) \
+    X (325, HOLD_RELEASE_DENIED, (), \
+       "releasing a legal hold needs the manage permission", NOT_FROZEN) \
+    X (326, MARKER_LOCK, (), "a delete marker cannot be locked", NOT_FROZEN) \
+    X (327, OBJECT_LOCK_STAYS, (), \
+       "a bucket with object lock can neither switch it off nor suspend versioning", \
+       NOT_FROZEN) \
+    X (328, OBJECT_LOCK_UNVERSIONED, (), "object lock needs enabled versioning", \
+       NOT_FROZEN) \
+    X (329, LOCKED_BUCKET_MOVE, (), \
+       "the directory is or contains a bucket with object lock, so it cannot move", \
+       NOT_FROZEN) \
+    X (330, SHRED_LOCKED_VERSIONS, (), \
+       "the key cannot be shredded while it encrypts locked object versions", \
+       NOT_FROZEN) \
+    X (331, REPLICAS_LOCKED_VERSIONS, (TEXT), \
+       "policy {1} has locked object versions, which must keep surviving the " \
+       "failure of a worker", NOT_FROZEN) \
+    X (332, ASSIGN_LOCKED_VERSION, (), \
+       "the version is locked, and would not survive the failure of a worker under " \
+       "that policy", NOT_FROZEN) \
+    X (333, MERGE_LOCKED_VERSION, (), \
+       "the version is locked, so its data cannot be rewritten", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \
@@ -807,7 +840,11 @@
        "bucket settings of {1}{2?, versioning {2:off|enabled|suspended}}" \
        "{3?, object lock{3:| in governance mode| in compliance mode}}" \
        "{4? for {4} days}{5? for {5} years}{6?, {6} lifecycle rule{6:s||s}}" \
-       "{7:|, splitting hard links}", NOT_FROZEN)
+       "{7:|, splitting hard links}", NOT_FROZEN) \
+    X (10040, AUDIT_BYPASS_DELETE, (PATH, TEXT), \
+       "version {2} of {1} deleted, bypassing its lock", NOT_FROZEN) \
+    X (10041, AUDIT_LOCK_WEAKENED, (PATH, TEXT, NUMBER, NUMBER), \
+       "version {2} of {1}{3:|, lock bypassed}{4:|, legal hold released}", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

@@ -409,6 +409,8 @@ uint64_t namespace_oldest_past (namespace_t *self);
  * looked at for a look-up. */
 bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
                           namespace_place_t *at);
+/* Returns true if an OpExpire at the log time NOW would have work. */
+bool namespace_expiry_due (namespace_t *self, uint64_t now);
 /* Some policy keeps its past for longer than history, while there is room. */
 bool namespace_keeps_more (const namespace_t *self);
 /* Longest content that is taken inline now; 0 when their budget is nearly used up. */

@@ -67,7 +67,7 @@ enum table {
     T_BUCKET,       /* inode of a directory */
     T_ALIAS,        /* inode of a hidden directory, alias of a version in it */
     T_LOCKED,       /* an index of the versions that carry a lock */
-    T_EXPIRY,       /* due time, inode */
+    T_EXPIRY,       /* when lifecycle rules apply to inodes */
     T_COUNT,
 };
 extern const char *const table_names[T_COUNT];
@@ -281,6 +281,9 @@ typedef struct op {
     uint32_t assigned; /* the policy that a commit gave to an existing file, or 0 */
     uint32_t generations; /* of the key of the extents; 0: they are not encrypted */
     bool proves;    /* who asks may not read all: what is there already is no content */
+    bool bypassed;  /* it has overridden a lock in governance mode */
+    bool released;  /* it has released a legal hold */
+    struct expiry_note *notes; /* what may change in `expiry` (expiry_table.h) */
 } op_t;
 
 /* Reads the identity that the seed entry left. */
