@@ -29,6 +29,7 @@ SHELL_TESTS =
 
 include common/local.mk
 include msgs/local.mk
+include msgs/s3/local.mk
 include broker/local.mk
 include worker/local.mk
 include client/local.mk

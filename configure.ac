@@ -40,6 +40,7 @@ DFS_LIBRARY([GNUTLS], [gnutls >= 3.6.3], [libgnutls28-dev])
 DFS_LIBRARY([ARCHIVE], [libarchive >= 3.4], [libarchive-dev])
 DFS_LIBRARY([EXPAT], [expat >= 2.4], [libexpat1-dev])
 DFS_LIBRARY([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
+AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 
 # Without it, chunks are written by threads (doc/design/workers.md).

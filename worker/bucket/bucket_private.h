@@ -10,7 +10,7 @@
 #include "common/thread/thread_pool.h"
 #include "worker/bucket/bucket.h"
 #include "worker/bucket/ledger.h"
-#include "worker/bucket/s3_xml.h"
+#include "msgs/s3/s3_xml.h"
 #include "worker/store/backend.h"
 
 #define BUCKET_LABEL "dfs-label"

@@ -1,4 +1,4 @@
-# The store in an S3 bucket. Of the installed programs, only dfs-worker links libcurl.
+# The store in an S3 bucket.
 noinst_LIBRARIES += worker/bucket/libbucket.a
 worker_bucket_libbucket_a_SOURCES = \
 	worker/bucket/bucket.c worker/bucket/bucket.h worker/bucket/bucket_private.h \
@@ -9,15 +9,10 @@ worker_bucket_libbucket_a_SOURCES = \
 	worker/bucket/object.c worker/bucket/object.h \
 	worker/bucket/owner.c \
 	worker/bucket/rows.c \
-	worker/bucket/s3_client.c worker/bucket/s3_client.h \
-	worker/bucket/s3_credentials.c worker/bucket/s3_credentials.h \
-	worker/bucket/s3_operations.c worker/bucket/s3_private.h \
-	worker/bucket/s3_xml.c worker/bucket/s3_xml.h \
 	worker/bucket/spool.c \
 	worker/bucket/stopped.c \
 	worker/bucket/upload.c
-worker_bucket_libbucket_a_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(EXPAT_CFLAGS)
-bucket_libs = worker/bucket/libbucket.a $(store_libs) $(CURL_LIBS) $(EXPAT_LIBS)
+bucket_libs = worker/bucket/libbucket.a msgs/s3/libs3.a $(store_libs) $(EXPAT_LIBS)
 
 bucket_fixture = t/unit/worker/bucket/bucket_fixture.c t/unit/worker/bucket/bucket_fixture.h \
 	t/lib/s3_server.c t/lib/s3_server.h $(store_test_common)

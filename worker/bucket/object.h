@@ -9,7 +9,7 @@
 #define WORKER_BUCKET_OBJECT_H
 
 #include "msgs/copykey.h"
-#include "worker/bucket/s3_client.h"
+#include "msgs/s3/s3_client.h"
 
 typedef struct object {
     copykey_t key;

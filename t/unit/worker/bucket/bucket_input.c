@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "worker/bucket/object.h"
-#include "worker/bucket/s3_xml.h"
+#include "msgs/s3/s3_xml.h"
 
 #define DIGEST "ab00000000000000000000000000000000000000000000000000000000000000"
 #define TAIL   "-0000cafe-0000000000000007.v1"

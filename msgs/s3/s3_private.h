@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state that s3_client.c and s3_operations.c share. A request belongs to the thread
+/* The state that the files of the S3 client share. A request belongs to the thread
  * that makes it. */
-#ifndef WORKER_BUCKET_S3_PRIVATE_H
-#define WORKER_BUCKET_S3_PRIVATE_H
+#ifndef MSGS_S3_S3_PRIVATE_H
+#define MSGS_S3_S3_PRIVATE_H
 
-#include <curl/curl.h>
 #include <pthread.h>
 
-#include "worker/bucket/s3_client.h"
+#include "msgs/s3/libcurl.h"
+#include "msgs/s3/s3_client.h"
 
 enum { IDLE_MAX = 24, ATTEMPTS = 3 };
 
@@ -16,7 +16,7 @@ struct s3_client {
     char *folder;       /* its URL, which ends with a slash */
     const char *path;   /* the part of FOLDER after the host */
     const char *prefix; /* the part after the bucket's name, in a path-style URL */
-    char *signature;
+    const s3_credentials_t *key; /* NULL: each attempt reads the credentials file */
     atomic_bool canceled;
     atomic_bool versioned; /* a reply has had a version ID */
     atomic_bool warned;    /* about versions that cannot be deleted */
@@ -35,6 +35,8 @@ typedef struct request {
     int fd;
     uint64_t len;
     char md5[25]; /* of the body, in Base64; may be empty */
+    bool checksums;
+    s3_reply_t *details; /* may be NULL */
 
     /* The state of one attempt. */
     CURL *curl;
@@ -47,5 +49,9 @@ typedef struct request {
 
 /* Sends REQUEST, repeats it after a temporary failure, and frees its URL. */
 int s3_perform (s3_client_t *self, request_t *request, dfs_error_t *err);
+/* Returns the headers of REQUEST, including its signature. The caller frees them. */
+struct curl_slist *s3_sign (const request_t *request, const s3_credentials_t *key);
+/* Percent-encodes TEXT as the signature requires. The caller frees the result. */
+char *s3_escape (const char *text, bool keep_slashes);
 
 #endif

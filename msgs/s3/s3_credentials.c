@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "common/io.h"
-#include "worker/bucket/s3_credentials.h"
+#include "msgs/s3/s3_credentials.h"
 
 enum { FILE_MAX = 16384 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads the file with the access key of a bucket. Any thread may call the function. No
  * error message contains text from the file. */
-#ifndef WORKER_BUCKET_S3_CREDENTIALS_H
-#define WORKER_BUCKET_S3_CREDENTIALS_H
+#ifndef MSGS_S3_S3_CREDENTIALS_H
+#define MSGS_S3_S3_CREDENTIALS_H
 
 #include "common/error.h"
 

@@ -11,32 +11,31 @@
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/units.h"
-#include "worker/bucket/s3_credentials.h"
-#include "worker/bucket/s3_private.h"
-#include "worker/bucket/s3_xml.h"
+#include "msgs/s3/s3_credentials.h"
+#include "msgs/s3/s3_private.h"
+#include "msgs/s3/s3_xml.h"
 
 enum {
     MIN_SPEED = 1024,        /* bytes/s; a slower transfer makes no progress */
     IGNORED_MAX = 64 * 1024, /* of a body that no sink takes */
 };
 
-static void start_curl (void)
+s3_client_t *s3_client_new_reader (const cluster_bucket_t *config,
+                                   const s3_credentials_t *key)
 {
-    CURLcode rc = curl_global_init (CURL_GLOBAL_DEFAULT);
-    assert (rc == CURLE_OK);
+    s3_client_t *self = memory_zalloc (sizeof *self);
+
+    pthread_mutex_init (&self->lock, NULL);
+    self->config = config;
+    self->key = key;
+    return self;
 }
 
 s3_client_t *s3_client_new (const cluster_bucket_t *config, const char *folder)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    s3_client_t *self = memory_zalloc (sizeof *self);
+    s3_client_t *self = s3_client_new_reader (config, NULL);
 
-    pthread_once (&once, start_curl);
-    pthread_mutex_init (&self->lock, NULL);
-    self->config = config;
-    if (asprintf (&self->folder, "%s/%s/", config->url, folder) < 0 ||
-        asprintf (&self->signature, "aws:amz:%s:s3", config->region) < 0)
-        abort ();
+    self->folder = memory_printf ("%s/%s/", config->url, folder);
     self->path = strchr (strstr (self->folder, "://") + 3, '/') + 1;
     bool has_path = self->path < self->folder + strlen (config->url);
     self->prefix = has_path ? strchr (self->path, '/') + 1 : self->path;
@@ -50,10 +49,9 @@ void s3_client_destroy (s3_client_t **self_p)
     if (!self)
         return;
     while (self->n_idle)
-        curl_easy_cleanup (self->idle[--self->n_idle]);
+        libcurl.easy_cleanup (self->idle[--self->n_idle]);
     pthread_mutex_destroy (&self->lock);
     free (self->folder);
-    free (self->signature);
     free (self);
     *self_p = NULL;
 }
@@ -71,8 +69,10 @@ const char *s3_client_prefix (const s3_client_t *self)
 int s3_client_check (const cluster_bucket_t *config, dfs_error_t *err)
 {
     s3_credentials_t credentials;
-    int rc = s3_credentials_read (config->credentials, &credentials, err);
+    int rc = libcurl_load (err);
 
+    if (rc == DFS_OK && config->credentials)
+        rc = s3_credentials_read (config->credentials, &credentials, err);
     explicit_bzero (&credentials, sizeof credentials);
     if (rc == DFS_OK && config->ca && access (config->ca, R_OK) < 0)
         rc = fail (err, DFS_ECONFIG, "cannot read the CA file %s: %m", config->ca);
@@ -85,8 +85,13 @@ static long status_of (const request_t *request)
 {
     long status = 0;
 
-    curl_easy_getinfo (request->curl, CURLINFO_RESPONSE_CODE, &status);
+    libcurl.easy_getinfo (request->curl, CURLINFO_RESPONSE_CODE, &status);
     return status;
+}
+
+static bool is_head (const request_t *request)
+{
+    return strcmp (request->method, "HEAD") == 0;
 }
 
 static bool succeeded (const request_t *request)
@@ -95,7 +100,8 @@ static bool succeeded (const request_t *request)
 
     if (*request->range)
         return status == 206;
-    return status == 200 || (status == 204 && !request->sink);
+    return status == 200 || (status == 204 && !request->sink) ||
+           (status == 206 && is_head (request)); /* the reply for a part */
 }
 
 static bool is_canceled (const request_t *request)
@@ -119,6 +125,16 @@ static size_t on_data (char *data, size_t size, size_t n, void *arg)
                 len < sizeof request->reply - at ? len : sizeof request->reply - at);
     request->reply_len += len;
     return request->reply_len > IGNORED_MAX ? CURL_WRITEFUNC_ERROR : len;
+}
+
+static size_t on_header (char *line, size_t size, size_t n, void *arg)
+{
+    request_t *request = arg;
+
+    if (s3_reply_add (request->details, line, size * n))
+        return size * n;
+    fail (&request->failure, DFS_EUNAVAIL, "the headers of the reply are too large");
+    return CURL_WRITEFUNC_ERROR;
 }
 
 static size_t on_send (char *data, size_t size, size_t n, void *arg)
@@ -158,45 +174,15 @@ static int on_progress (void *arg, curl_off_t down_total, curl_off_t down,
 
 /* --- requests --- */
 
-/* Adds nothing if VALUE is empty. */
-static void add_header (struct curl_slist **headers, const char *name,
-                        const char *value)
-{
-    char *line;
-
-    if (!*value)
-        return;
-    if (asprintf (&line, "%s: %s", name, value) < 0 ||
-        !(*headers = curl_slist_append (*headers, line)))
-        abort ();
-    free (line);
-}
-
-static struct curl_slist *make_headers (const request_t *request,
-                                        const s3_credentials_t *credentials)
-{
-    struct curl_slist *headers = NULL;
-    uint8_t empty[DIGEST_LEN];
-    char sum[2 * DIGEST_LEN + 1];
-
-    digest_sha256 ("", 0, empty);
-    digest_hex (request->sum ? request->sum : empty, DIGEST_LEN, sum);
-    add_header (&headers, "content-md5", request->md5);
-    add_header (&headers, "x-amz-content-sha256", sum);
-    add_header (&headers, "x-amz-security-token", credentials->token);
-    return headers;
-}
-
 /* Returns false if this libcurl rejects an option. */
-static bool configure (request_t *request, const s3_credentials_t *credentials,
-                       struct curl_slist *headers, char *message)
+static bool configure (request_t *request, struct curl_slist *headers, char *message)
 {
     const cluster_bucket_t *config = request->client->config;
     long seconds = (long)((config->timeout_ns + SEC - 1) / SEC);
     bool ok = true;
 
 #define SET(option, value)                                                             \
-    (ok &= curl_easy_setopt (request->curl, CURLOPT_##option, value) == CURLE_OK)
+    (ok &= libcurl.easy_setopt (request->curl, CURLOPT_##option, value) == CURLE_OK)
     SET (URL, request->url);
     SET (PROTOCOLS_STR, "http,https");
     SET (HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
@@ -204,9 +190,7 @@ static bool configure (request_t *request, const s3_credentials_t *credentials,
     SET (FOLLOWLOCATION, 0L);
     SET (NETRC, (long)CURL_NETRC_IGNORED);
     SET (NOSIGNAL, 1L);
-    SET (AWS_SIGV4, request->client->signature);
-    SET (USERNAME, credentials->id);
-    SET (PASSWORD, credentials->secret);
+    SET (PATH_AS_IS, 1L); /* a key may contain "/../" */
     SET (HTTPHEADER, headers);
     SET (CONNECTTIMEOUT, seconds);
     SET (LOW_SPEED_TIME, seconds);
@@ -224,6 +208,10 @@ static bool configure (request_t *request, const s3_credentials_t *credentials,
     }
     if (*request->range)
         SET (RANGE, request->range);
+    if (request->details) {
+        SET (HEADERFUNCTION, on_header);
+        SET (HEADERDATA, request);
+    }
     if (request->sum) {
         SET (UPLOAD, 1L);
         SET (INFILESIZE_LARGE, (curl_off_t)request->len);
@@ -231,7 +219,9 @@ static bool configure (request_t *request, const s3_credentials_t *credentials,
         SET (READDATA, request);
         SET (SEEKFUNCTION, on_seek);
         SET (SEEKDATA, request);
-    } else if (!request->sink)
+    } else if (is_head (request))
+        SET (NOBODY, 1L);
+    else if (!request->sink)
         SET (CUSTOMREQUEST, request->method);
 #undef SET
     return ok;
@@ -241,7 +231,7 @@ static const char *reply_header (const request_t *request, const char *name)
 {
     struct curl_header *header;
 
-    return curl_easy_header (request->curl, name, 0, CURLH_HEADER, -1, &header) ==
+    return libcurl.easy_header (request->curl, name, 0, CURLH_HEADER, -1, &header) ==
                    CURLHE_OK
                ? header->value
                : "";
@@ -271,14 +261,17 @@ static int explain (const request_t *request, s3_error_t *error, dfs_error_t *er
     bool elsewhere = *error->region &&
                      strcmp (error->region, request->client->config->region) != 0 &&
                      (status == 400 || status / 100 == 3);
+    if (request->details)
+        strcpy (request->details->code, error->code);
     return fail (err,
                  status == 404 && strcmp (error->code, "NoSuchKey") == 0 ? DFS_ENOENT
                  : status == 416 && *request->range                      ? DFS_EDAMAGED
                                                                          : DFS_EUNAVAIL,
                  "%s failed with HTTP status %ld%s%s%s%s%s%s", request->method, status,
                  *error->code ? " " : "", error->code,
-                 elsewhere ? ": set the host and 'bucket-region' for "
-                           : hint_for (status, error->code),
+                 !elsewhere         ? hint_for (status, error->code)
+                 : request->details ? ": set the host and --region for "
+                                    : ": set the host and 'bucket-region' for ",
                  elsewhere ? error->region : "",
                  *error->message ? "; the server says: " : "", error->message);
 }
@@ -299,7 +292,7 @@ static int conclude (request_t *request, CURLcode result, const char *message,
     if (result != CURLE_OK && request->reply_len <= IGNORED_MAX) {
         *again = true;
         return fail (err, DFS_EUNAVAIL, "%s failed: %s", request->method,
-                     *message ? message : curl_easy_strerror (result));
+                     *message ? message : libcurl.easy_strerror (result));
     }
     /* A server may report an error in the body of a reply with status 200. */
     s3_error_t error =
@@ -307,7 +300,7 @@ static int conclude (request_t *request, CURLcode result, const char *message,
                                           ? request->reply_len
                                           : sizeof request->reply);
     if (!succeeded (request) || *error.code) {
-        *again = status >= 500 || status == 429 || status == 408 ||
+        *again = (status >= 500 && status != 501) || status == 429 || status == 408 ||
                  succeeded (request) || strcmp (error.code, "RequestTimeout") == 0;
         return explain (request, &error, err);
     }
@@ -328,20 +321,24 @@ static int attempt (request_t *request, bool *again, dfs_error_t *err)
     *again = false;
     if (is_canceled (request))
         return fail (err, DFS_ECANCELED, "the request was canceled");
-    if (s3_credentials_read (request->client->config->credentials, &credentials, &why) <
-        0)
+    if (request->client->key)
+        credentials = *request->client->key;
+    else if (s3_credentials_read (request->client->config->credentials, &credentials,
+                                  &why) < 0)
         return fail (err, DFS_EUNAVAIL, "%s", why.text);
     request->sent = request->reply_len = 0;
+    if (request->details)
+        request->details->n_headers = request->details->used = 0;
     request->failure.code = DFS_OK;
     if (request->sink)
         request->sink->start (request->sink->arg);
-    struct curl_slist *headers = make_headers (request, &credentials);
-    int rc =
-        configure (request, &credentials, headers, message)
-            ? conclude (request, curl_easy_perform (request->curl), message, again, err)
-            : fail (err, DFS_EUNAVAIL, "libcurl lacks a required feature");
-    curl_easy_reset (request->curl);
-    curl_slist_free_all (headers);
+    struct curl_slist *headers = s3_sign (request, &credentials);
+    int rc = configure (request, headers, message)
+                 ? conclude (request, libcurl.easy_perform (request->curl), message,
+                             again, err)
+                 : fail (err, DFS_EUNAVAIL, "libcurl lacks a required feature");
+    libcurl.easy_reset (request->curl);
+    libcurl.slist_free_all (headers);
     explicit_bzero (&credentials, sizeof credentials);
     return rc;
 }
@@ -351,9 +348,13 @@ int s3_perform (s3_client_t *self, request_t *request, dfs_error_t *err)
     bool again = true;
     int rc = DFS_OK;
 
+    if (libcurl_load (err) < 0) {
+        free (request->url);
+        return DFS_ECONFIG;
+    }
     request->client = self;
     pthread_mutex_lock (&self->lock);
-    request->curl = self->n_idle ? self->idle[--self->n_idle] : curl_easy_init ();
+    request->curl = self->n_idle ? self->idle[--self->n_idle] : libcurl.easy_init ();
     pthread_mutex_unlock (&self->lock);
     assert (request->curl);
     for (long i = 0; again && i < ATTEMPTS; i++) {
@@ -367,7 +368,7 @@ int s3_perform (s3_client_t *self, request_t *request, dfs_error_t *err)
         self->idle[self->n_idle++] = request->curl;
     pthread_mutex_unlock (&self->lock);
     if (!kept)
-        curl_easy_cleanup (request->curl);
+        libcurl.easy_cleanup (request->curl);
     free (request->url);
     return rc;
 }

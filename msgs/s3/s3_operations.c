@@ -3,10 +3,11 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/io.h"
 #include "common/log.h"
-#include "worker/bucket/s3_private.h"
+#include "msgs/s3/s3_private.h"
 
 enum { VERSIONS_MAX = 2 * ATTEMPTS }; /* each attempt of an upload may create one */
 
@@ -77,11 +78,11 @@ static request_t version_deletion (const s3_client_t *self, const char *name,
                                    const char *version)
 {
     request_t request = {.method = "DELETE"};
-    char *id = curl_easy_escape (NULL, version, 0);
+    char *id = s3_escape (version, false);
 
-    if (!id || asprintf (&request.url, "%s%s?versionId=%s", self->folder, name, id) < 0)
+    if (asprintf (&request.url, "%s%s?versionId=%s", self->folder, name, id) < 0)
         abort ();
-    curl_free (id);
+    free (id);
     return request;
 }
 
@@ -154,26 +155,24 @@ int s3_client_delete (s3_client_t *self, const char *name, dfs_error_t *err)
 
 /* --- listing --- */
 
-/* PREFIX points into the folder's URL, after the part that names the bucket. libcurl
- * before version 8.3 signs the query as it is, so the parameters are sorted and escaped
- * here. Version 8.14 signs a plus sign wrongly, and continuation tokens contain them.
+/* PREFIX points into the folder's URL, after the part that names the bucket. The
+ * signature covers the query as it is, so the parameters are sorted and escaped here.
  */
 static request_t listing (const s3_client_t *self, const char *prefix,
                           const s3_cursor_t *from, unsigned max, const s3_sink_t *sink)
 {
     request_t request = {.method = "LIST", .sink = sink};
-    char *folder = curl_easy_escape (NULL, prefix, 0);
-    char *token = curl_easy_escape (NULL, *from->after ? "" : from->token, 0);
+    char *folder = s3_escape (prefix, false);
+    char *token = s3_escape (*from->after ? "" : from->token, false);
 
-    if (!folder || !token ||
-        asprintf (&request.url, "%.*s?%s%s%slist-type=2&max-keys=%u&prefix=%s%s%s%s",
+    if (asprintf (&request.url, "%.*s?%s%s%slist-type=2&max-keys=%u&prefix=%s%s%s%s",
                   (int)(prefix - self->folder) - (prefix != self->path), self->folder,
                   *token ? "continuation-token=" : "", token, *token ? "&" : "", max,
                   folder, *from->after ? "&start-after=" : "",
                   *from->after ? folder : "", from->after) < 0)
         abort ();
-    curl_free (folder);
-    curl_free (token);
+    free (folder);
+    free (token);
     return request;
 }
 

@@ -2,10 +2,10 @@
 /* Parses the XML replies of an S3 server with Expat. The input is untrusted: document
  * type declarations are refused, and all lengths are bounded. Any thread may call these
  * functions. */
-#ifndef WORKER_BUCKET_S3_XML_H
-#define WORKER_BUCKET_S3_XML_H
+#ifndef MSGS_S3_S3_XML_H
+#define MSGS_S3_S3_XML_H
 
-#include "worker/bucket/s3_client.h"
+#include "msgs/s3/s3_client.h"
 
 #define S3_PAGE 1000
 

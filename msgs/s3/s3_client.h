@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A client for the four S3 requests that a bucket worker needs, on libcurl with
+/* An S3 client for bucket workers and for `dfs-client import`, on libcurl with
  * signature version 4.
  *
  * Any thread may make a request, which blocks until it ends or has made no progress for
  * the configured timeout. The client contacts only the configured host: it follows no
- * redirect, uses no proxy, and takes credentials only from the configured file. A
+ * redirect, uses no proxy, and looks for no other credentials. A
  * request that fails returns DFS_EUNAVAIL, unless its comment names another code. */
-#ifndef WORKER_BUCKET_S3_CLIENT_H
-#define WORKER_BUCKET_S3_CLIENT_H
+#ifndef MSGS_S3_S3_CLIENT_H
+#define MSGS_S3_S3_CLIENT_H
 
 #include <stdatomic.h>
 
 #include "common/hash/digest.h"
 #include "msgs/config/cluster.h"
+#include "msgs/s3/s3_credentials.h"
 
 #define S3_NAME_MAX    256 /* of an object's name within the folder, with its NUL */
 #define S3_VERSION_MAX 1025
@@ -38,10 +39,14 @@ typedef struct s3_sink {
 /* The client works on the objects in FOLDER below the prefix of CONFIG, which it
  * borrows. */
 s3_client_t *s3_client_new (const cluster_bucket_t *config, const char *folder);
+/* Creates a client for s3_client_read. The URL of CONFIG has no path. The client signs
+ * with KEY, or with the credentials file if KEY is NULL, and borrows both arguments. */
+s3_client_t *s3_client_new_reader (const cluster_bucket_t *config,
+                                   const s3_credentials_t *key);
 void s3_client_destroy (s3_client_t **self_p);
 /* Ends all present and future requests with DFS_ECANCELED, within about a second. */
 void s3_client_cancel (s3_client_t *self);
-/* Returns DFS_ECONFIG unless the credentials and the CA file are usable. */
+/* Returns DFS_ECONFIG unless libcurl and the files that CONFIG names are usable. */
 int s3_client_check (const cluster_bucket_t *config, dfs_error_t *err);
 
 /* Reads LEN bytes at OFFSET, or the whole object if LEN is 0. Returns DFS_ENOENT if the
@@ -64,5 +69,39 @@ int s3_client_list (s3_client_t *self, const s3_cursor_t *from, unsigned max,
 /* Returns the path of the folder without the first component of the URL's path;
  * borrowed. */
 const char *s3_client_prefix (const s3_client_t *self);
+
+/* --- reading any resource --- */
+
+enum { S3_PARAMETERS = 6, S3_HEADERS_MAX = 256 };
+
+typedef struct s3_pair {
+    const char *name, *value;
+} s3_pair_t;
+
+typedef struct s3_read {
+    const char *bucket; /* needs no escaping; NULL for the list of buckets */
+    const char *key;    /* NULL for the bucket itself */
+    /* The names must be sorted. A parameter whose value is NULL is omitted. */
+    s3_pair_t query[S3_PARAMETERS];
+    bool first_byte; /* requests only that range */
+    bool checksums;  /* requests the x-amz-checksum-* headers */
+} s3_read_t;
+
+typedef struct s3_reply {
+    long status;                       /* 0 if the server did not reply */
+    char code[48];                     /* of an error, such as NoSuchKey */
+    s3_pair_t headers[S3_HEADERS_MAX]; /* the names are in lower case */
+    size_t n_headers, used;
+    char text[32 * 1024]; /* holds the headers */
+} s3_reply_t;
+
+/* Sends a GET request, or a HEAD request if SINK is NULL. The headers in REPLY are
+ * complete before the sink receives data. */
+int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *sink,
+                    s3_reply_t *reply, dfs_error_t *err);
+/* Returns the value of the header NAME, or "". */
+const char *s3_reply_header (const s3_reply_t *self, const char *name);
+/* Adds a line of the reply's head. Returns false if it does not fit. */
+bool s3_reply_add (s3_reply_t *self, const char *line, size_t len);
 
 #endif

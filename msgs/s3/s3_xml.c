@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "worker/bucket/s3_xml.h"
+#include "msgs/s3/s3_xml.h"
 
 typedef struct parser parser_t;
 
