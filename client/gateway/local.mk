@@ -2,14 +2,18 @@
 noinst_LIBRARIES += client/gateway/libs3protocol.a
 client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/http/url.c client/gateway/http/url.h \
+	client/gateway/s3/protocol/bucket_documents.c client/gateway/s3/protocol/bucket_documents.h \
 	client/gateway/s3/protocol/bucket_policy.c client/gateway/s3/protocol/bucket_policy.h \
 	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/cors_rules.c client/gateway/s3/protocol/cors_rules.h \
 	client/gateway/s3/protocol/failure_table.c \
+	client/gateway/s3/protocol/iso_time.c client/gateway/s3/protocol/iso_time.h \
 	client/gateway/s3/protocol/key_escape.c client/gateway/s3/protocol/key_escape.h \
+	client/gateway/s3/protocol/lifecycle_document.c \
 	client/gateway/s3/protocol/md5.c client/gateway/s3/protocol/md5.h \
 	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
+	client/gateway/s3/protocol/schema.c client/gateway/s3/protocol/schema.h \
 	client/gateway/s3/protocol/stored_headers.c client/gateway/s3/protocol/stored_headers.h \
 	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
 	client/gateway/s3/protocol/xml_read.c
@@ -35,6 +39,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/metrics/storage_metrics.c client/gateway/metrics/storage_metrics.h \
 	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/gateway.h \
+	client/gateway/s3/protocol/bucket_replies.c client/gateway/s3/protocol/bucket_replies.h \
 	client/gateway/s3/protocol/failure.c client/gateway/s3/protocol/failure.h \
 	client/gateway/s3/protocol/form.c client/gateway/s3/protocol/form.h \
 	client/gateway/s3/protocol/xml.c client/gateway/s3/protocol/xml.h \

@@ -33,6 +33,11 @@
        "The bucket name is not available, because a file with that name exists.")      \
     X (BUCKET_NOT_EMPTY, "BucketNotEmpty", 409,                                        \
        "The bucket you tried to delete is not empty")                                  \
+    X (BUCKET_OWNED, "BucketAlreadyOwnedByYou", 409, \
+       "The bucket already exists without object lock. Enable versioning, and then " \
+       "use PutObjectLockConfiguration.") \
+    X (BUCKET_STATE, "InvalidBucketState", 409, \
+       "The request is not valid with the current state of the bucket.") \
     X (CHANGED, "ServiceUnavailable", 503,                                             \
        "The object or its storage policy changed during the request. Please try "      \
        "again.")                                                                       \
@@ -103,6 +108,8 @@
        "The object is encrypted, and the cluster cannot supply its key. The "          \
        "administrator can find the reason with 'dfs-client status'.")                  \
     X (KEY_TOO_LONG, "KeyTooLongError", 400, "Your key is too long")                   \
+    X (LOCK_DISABLED, "InvalidRequest", 400, \
+       "Bucket is missing Object Lock Configuration") \
     X (LOST, "InternalError", 500,                                                     \
        "No intact replica of the object's data is available. Contact the cluster "     \
        "administrator.")                                                               \
@@ -181,6 +188,8 @@
        "bucket, or on a parent directory.")                                            \
     X (RANGE_OF_PART, "InvalidRequest", 400,                                           \
        "Cannot specify both Range header and partNumber query parameter")              \
+    X (RETENTION_PERIOD, "InvalidRetentionPeriod", 400, \
+       "The default retention period is not valid.") \
     X (SIGNATURE, "SignatureDoesNotMatch", 403,                                        \
        "The request signature we calculated does not match the signature you "         \
        "provided. Check your key and signing method.")                                 \

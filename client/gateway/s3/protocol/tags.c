@@ -19,6 +19,11 @@ static bool fits (const char *text, size_t most)
     return true;
 }
 
+bool tags_is_valid (const char *key, const char *value)
+{
+    return *key && fits (key, KEY_CHARACTERS) && fits (value, VALUE_CHARACTERS);
+}
+
 static int by_key (const void *a, const void *b)
 {
     return strcmp (((const field_t *)a)->name, ((const field_t *)b)->name);
@@ -35,8 +40,7 @@ static char *encode (field_t *tags, size_t n, const failure_t **failure)
     *failure = NULL;
     qsort (tags, n, sizeof *tags, by_key);
     for (size_t i = 0; i < n; i++) {
-        if (!*tags[i].name || !fits (tags[i].name, KEY_CHARACTERS) ||
-            !fits (tags[i].value, VALUE_CHARACTERS) ||
+        if (!tags_is_valid (tags[i].name, tags[i].value) ||
             (i > 0 && by_key (&tags[i - 1], &tags[i]) == 0))
             *failure = &FAILURE_INVALID_TAG;
         char *key = url_encode (tags[i].name, true),

@@ -16,6 +16,7 @@ char *tags_from_header (const char *value, const failure_t **failure);
 /* Reads at most MAX elements with the path TAG, such as "Tagging/TagSet/Tag". */
 char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
                           const failure_t **failure);
+bool tags_is_valid (const char *key, const char *value);
 size_t tags_count (const char *tags);
 
 #endif

@@ -208,17 +208,26 @@ void xml_time (xml_t *self, const char *name, uint64_t ns)
     put_tag (self, "</", name);
 }
 
-void xml_reply (request_t *request, unsigned status, xml_t **self_p)
+char *xml_finish (xml_t **self_p, size_t *len)
 {
     xml_t *self = *self_p;
-    size_t first = strlen (XML_DECLARATION);
     while (self->depth)
         xml_close (self, self->open[self->depth - 1]);
-    if (reply_status (request))
-        reply_write (request, self->text + first, self->len - first);
-    else {
-        reply_send_owned (request, status, "application/xml", self->text, self->len);
-        self->text = NULL;
-    }
+    *len = self->len;
+    xml_put (self, "", 1);
+    char *text = self->text;
+    self->text = NULL;
     xml_destroy (self_p);
+    return text;
+}
+
+void xml_reply (request_t *request, unsigned status, xml_t **self_p)
+{
+    size_t len, first = strlen (XML_DECLARATION);
+    char *text = xml_finish (self_p, &len);
+    if (reply_status (request)) {
+        reply_write (request, text + first, len - first);
+        free (text);
+    } else
+        reply_send_owned (request, status, "application/xml", text, len);
 }

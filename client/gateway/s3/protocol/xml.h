@@ -41,6 +41,9 @@ void xml_put_text (xml_t *self, const char *text);
 void xml_put_number (xml_t *self, uint64_t number);
 void xml_put_time (xml_t *self, uint64_t ns);
 
+/* Closes all open elements, and frees the writer. Returns the document, which the
+ * caller frees. It has *LEN bytes and a terminating NUL. */
+char *xml_finish (xml_t **self_p, size_t *len);
 /* Closes all open elements, sends the document and frees it. If the reply has already
  * begun, the caller must have sent XML_DECLARATION, and only the rest is written. */
 void xml_reply (request_t *request, unsigned status, xml_t **self_p);
