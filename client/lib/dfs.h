@@ -347,7 +347,9 @@ typedef struct dfs_usage {
     uint64_t others;      /* symlinks, devices, sockets, pipes */
     uint64_t quota_bytes; /* that may be there; 0: no limit */
     uint64_t quota_files; /* files, directories and others */
-    uint64_t reserved[8];
+    /* Noncurrent versions and delete markers. Only a quota includes them above. */
+    uint64_t versions, version_bytes, markers;
+    uint64_t reserved[5];
 } dfs_usage_t;
 /* DFS_EVERSION, DFS_EAGAIN: the brokers do not keep it, or not yet; a listing tells. */
 int dfs_usage (dfs_t *dfs, dfs_at_t at, dfs_usage_t *usage, dfs_error_t *err);

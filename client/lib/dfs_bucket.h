@@ -67,8 +67,7 @@ typedef struct dfs_bucket {
     /* dfs_bucket_get sets the remaining members. */
     uint64_t inode; /* of the bucket; 0: no bucket with settings contains the path */
     bool labeling;  /* the brokers are still applying the settings to existing files */
-    /* noncurrent versions and delete markers, and their size */
-    uint64_t versions, version_bytes;
+    uint64_t day_ns; /* the length of a day in RULES */
     uint64_t reserved[8];
 } dfs_bucket_t;
 
@@ -147,10 +146,16 @@ void dfs_dir_version (const dfs_dir_t *dir, dfs_version_info_t *info);
 
 /* --- changing versions: dfs_bucket(3) --- */
 
+/* All commits of a file from dfs_file_open_at form one version, which becomes final and
+ * gets its default retention when FILE is closed. This function ends that version
+ * earlier. It does not commit buffered writes. */
+int dfs_file_end_version (dfs_file_t *file, dfs_error_t *err);
+
 /* Gives the new version a lock. Without a mode, the default retention applies. Call it
  * before the commit. The commit fails if the bucket has no object lock. */
 void dfs_upload_lock (dfs_upload_t *upload, const dfs_object_lock_t *lock);
-/* Works like dfs_upload_commit_key, and describes the new version in INFO. */
+/* Works like dfs_upload_commit_key, and describes the new version in INFO. KEY_ID and
+ * INFO may be NULL. */
 int dfs_upload_commit_version (dfs_upload_t **upload_p, dfs_put_item_t *result,
                                uint64_t *key_id, dfs_version_info_t *info,
                                dfs_error_t *err);

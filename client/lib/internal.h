@@ -25,6 +25,7 @@ typedef struct list_extra {
     uint64_t xattrs;
     bool implicit;           /* as in dfs_attr_t */
     uint64_t key_id;         /* as in dfs_attr_t */
+    bool in_bucket;          /* the file is in a bucket with settings */
     bool remote_link;        /* the symlink leads to another cluster */
     uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
     /* The current settings of a directory. Brokers of release 2 send none. */

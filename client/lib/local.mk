@@ -26,6 +26,8 @@ libdfs_sources = \
 	client/lib/admin/statfs.c \
 	client/lib/admin/storage.c client/lib/admin/storage.h \
 	client/lib/admin/upgrade.c \
+	client/lib/bucket/bucket_settings.c \
+	client/lib/bucket/versions.c \
 	client/lib/file/file.c client/lib/file/file.h \
 	client/lib/file/file_append_check.c \
 	client/lib/file/file_commit.c \
@@ -38,6 +40,7 @@ libdfs_sources = \
 	client/lib/file/file_read.c \
 	client/lib/file/file_store.c \
 	client/lib/file/file_unlink.c \
+	client/lib/file/file_version.c \
 	client/lib/file/file_write.c \
 	client/lib/file/lock.c client/lib/file/lock.h \
 	client/lib/file/overlay.c client/lib/file/overlay.h \
@@ -69,7 +72,7 @@ libdfs_sources = \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \
 	client/lib/namespace/list.c \
-	client/lib/namespace/names.c \
+	client/lib/namespace/names.c client/lib/namespace/names.h \
 	client/lib/namespace/object.c \
 	client/lib/namespace/quota.c client/lib/namespace/quota.h \
 	client/lib/namespace/stat.c client/lib/namespace/stat.h \
@@ -137,6 +140,7 @@ libdfs_sources = \
 	client/lib/util/pool.c client/lib/util/pool.h \
 	client/lib/util/slice.c client/lib/util/slice.h \
 	client/lib/util/stream_pipe.c client/lib/util/stream_pipe.h \
+	client/lib/util/version_info.c client/lib/util/version_info.h \
 	client/lib/util/trace.c client/lib/util/trace.h
 # Everything, for tests; the library itself shows only dfs_….
 noinst_LTLIBRARIES += client/libdfs-internal.la
@@ -240,7 +244,7 @@ t_unit_client_lib_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += $(api_man_pages)
-api_man_pages = doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
+api_man_pages = doc/man/dfs_bucket.3 doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \

@@ -12,6 +12,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
 #include "client/lib/util/attr.h"
+#include "client/lib/util/version_info.h"
 #include "common/thread/thread.h"
 
 static uint64_t least (uint64_t a, uint64_t b)
@@ -61,6 +62,9 @@ static int take_open (void *arg, const Dfs__OpenResult *result, dfs_error_t *err
         if (self->sending.append && !overlay_is_empty (&self->sending))
             self->size_before_append = file_base_size (self);
         attr_take (result->attr, &self->attr);
+        version_info_of_attr (result->attr, &self->object);
+        if (result->attr->object && result->attr->object->draft)
+            self->has_draft = true;
         memcpy (self->handle, result->handle.data, result->handle.len);
         self->handle_len = result->handle.len;
         extents_t before = self->extents;

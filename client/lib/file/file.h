@@ -58,6 +58,8 @@ struct dfs_file {
     uint64_t chunk_size;      /* runs of written data end at multiples of this size */
     atomic_bool locks_lost;   /* the file must be reopened before it can be written */
     atomic_bool key_outdated; /* the last open lacked the newest key generation */
+    atomic_bool has_draft;    /* the current version may be a draft of this session */
+    atomic_bool wrote_draft;  /* this open file has made that draft */
     /* The lock of the file table guards these members. */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
     unsigned refs;
@@ -65,6 +67,7 @@ struct dfs_file {
 
     pthread_mutex_t lock; /* guards the remaining members */
     dfs_attr_t attr;      /* of the newest known version */
+    dfs_version_info_t object; /* as of the last load */
     uint8_t handle[256];  /* authorizes reads of that version */
     size_t handle_len;    /* 0 if the handle is missing or outdated */
     extents_t extents;    /* a cache, filled by the last read that missed it */
@@ -162,6 +165,13 @@ void file_release (dfs_t *dfs, uint64_t inode);
 /* Records that the session now keeps INODE. If the reply was lost, INODE is 0, which
  * marks all open files. */
 void file_mark_kept (dfs_t *dfs, uint64_t inode);
+
+/* file_version.c */
+/* Returns true if a change should ask for a draft. The caller does not hold the lock.
+ */
+bool file_wants_draft (dfs_file_t *self);
+/* Records that a change has made a draft. */
+void file_note_draft (dfs_file_t *self);
 
 /* file_append_check.c: Returns 1 if the newest version contains the N extents WANTED in
  * sequence, anywhere after offset FROM. Otherwise it returns 0 or an error. */

@@ -47,6 +47,8 @@ static void apply_result (file_commit_t *self)
     dfs_file_t *file = self->file;
     dfs_attr_t attr = self->entry.pending.attr;
 
+    if (self->entry.body.draft && self->entry.pending.versioned)
+        file_note_draft (file);
     /* If the first reply was lost, the repeated reply has no attributes. */
     bool known = attr.inode != 0 || dfs_at_stat (file->dfs, (dfs_at_t){file->inode, ""},
                                                  false, &attr, NULL) == 0;

@@ -117,6 +117,8 @@ void file_entry_build (file_commit_t *self)
     entry->body.has_expected_version = self->if_version != 0;
     entry->body.expected_version = self->if_version;
     entry->body.has_merge = entry->body.merge = self->merge;
+    entry->body.has_draft = entry->body.draft =
+        self->if_version == 0 && file_wants_draft (self->file);
     /* Bytes at an offset would corrupt content that has replaced the file meanwhile. */
     entry->rewrites = overlay_rewrites (runs);
     entry->body.has_expected_generation = !runs->append && !entry->rewrites;

@@ -130,6 +130,7 @@ void file_unref (dfs_file_t **self_p)
 {
     dfs_file_t *self = *self_p, *other;
     dfs_t *dfs = self->dfs;
+    dfs_error_t err;
 
     *self_p = NULL;
     pthread_mutex_lock (&dfs->files->lock);
@@ -147,6 +148,9 @@ void file_unref (dfs_file_t **self_p)
         return;
     if (self->kept && only_instance)
         file_release (dfs, self->inode);
+    else if (self->wrote_draft && dfs_file_end_version (self, &err) < 0)
+        client_log (dfs, LOG_WARN, "release inode=%llu err=\"%s\"",
+                    (unsigned long long)self->inode, err.text);
     file_free (&self);
 }
 
@@ -162,8 +166,12 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
     dfs_attr_t wanted = attr ? *attr : defaults;
 
     wanted.mode = S_IFREG | (wanted.mode & 07777);
-    return at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
-                    err);
+    const int rc =
+        at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
+                 file_wants_draft (self) ? &self->object : NULL, err);
+    if (rc == 0 && *self->object.id)
+        file_note_draft (self);
+    return rc;
 }
 
 /* Gets the key of a file that was just created. Without the key, the file could never

@@ -88,7 +88,8 @@ static void make_type (uint32_t mode, Dfs__OpMake *make)
 }
 
 int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
-             bool exclusive, dfs_attr_t *after, dfs_error_t *err)
+             bool exclusive, dfs_attr_t *after, dfs_version_info_t *draft,
+             dfs_error_t *err)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpMake make = DFS__OP_MAKE__INIT;
@@ -106,15 +107,16 @@ int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target
     if (target)
         make.target = at_path ((dfs_at_t){0, target});
     make.set = &set;
+    make.has_draft = make.draft = draft != NULL;
     op.op_case = DFS__OP__OP_MAKE;
     op.make = &make;
-    return at_change (dfs, &op, at, after, err);
+    return at_change_version (dfs, &op, at, after, draft, err);
 }
 
 int dfs_at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target,
                  dfs_attr_t *after, dfs_error_t *err)
 {
-    return at_make (dfs, at, attr, target, true, after, err);
+    return at_make (dfs, at, attr, target, true, after, NULL, err);
 }
 
 int dfs_at_link (dfs_t *dfs, dfs_at_t from, dfs_at_t to, dfs_attr_t *after,

@@ -12,6 +12,7 @@
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "client/lib/util/version_info.h"
 #include "common/units.h"
 #include "msgs/key_path.h"
 #include "msgs/listing_entry.h"
@@ -184,6 +185,31 @@ dfs_dir_t *dfs_objects_open (dfs_t *dfs, const char *bucket,
     return self;
 }
 
+dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
+                              const dfs_objects_options_t *options,
+                              const char *after_id, dfs_error_t *err)
+{
+    dfs_dir_t *self = dfs_objects_open (dfs, bucket, options, err);
+
+    if (!self)
+        return NULL;
+    /* The directories of a deleted key need not exist, so the path is the bucket. */
+    free ((char *)(uintptr_t)self->at.path);
+    self->at.path = copy_of (bucket);
+    self->options.basic = false;
+    self->objects.has_versions = self->objects.versions = true;
+    self->objects.has_after_version = after_id != NULL;
+    self->objects.after_version = bytes_of (after_id);
+    return self;
+}
+
+void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
+{
+    *info = (dfs_version_info_t){0};
+    if (self->next > 0 && !self->page->has_rows)
+        version_info_of_attr (self->page->entries[self->next - 1]->attr, info);
+}
+
 void dfs_dir_close (dfs_dir_t **self_p)
 {
     dfs_dir_t *self = self_p ? *self_p : NULL;
@@ -202,6 +228,7 @@ void dfs_dir_close (dfs_dir_t **self_p)
     free (self->objects.prefix.data);
     free (self->objects.delimiter.data);
     free (self->objects.after.data);
+    free (self->objects.after_version.data);
     free (self->cursor);
     free (self);
     *self_p = NULL;

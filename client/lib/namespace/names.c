@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Calls that change names: one, or many in flight. */
+#include "client/lib/namespace/names.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -44,7 +46,7 @@ static ProtobufCBinaryData bytes_of (const char *text)
     op->op_case = DFS__OP__OP_##KIND;                                                  \
     op->kind = body
 
-static void build_remove (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
+void names_build_remove (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
 {
     bool object = what->kind == DFS_CHANGE_REMOVE_OBJECT;
     const char *slash = object ? strrchr (what->path, '/') : NULL;
@@ -133,7 +135,7 @@ static void many_build (change_t *change, arena_t *arena, Dfs__Op *op)
     case DFS_CHANGE_RMDIR:
     case DFS_CHANGE_UNLINK:
     case DFS_CHANGE_REMOVE_OBJECT:
-        build_remove (what, arena, op);
+        names_build_remove (what, arena, op);
         break;
     case DFS_CHANGE_RENAME:
         build_rename (what, arena, op);

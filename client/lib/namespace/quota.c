@@ -122,6 +122,9 @@ static void copy_usage (const Dfs__Below *from, dfs_usage_t *to)
     to->others = from->others;
     to->quota_bytes = from->quota_bytes;
     to->quota_files = from->quota_files;
+    to->versions = from->versions;
+    to->version_bytes = from->version_bytes;
+    to->markers = from->markers;
 }
 
 typedef struct usage {

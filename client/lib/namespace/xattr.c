@@ -13,6 +13,7 @@
 #include "client/lib/namespace/xattr.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "client/lib/util/version_info.h"
 #include "msgs/path.h"
 
 #define KEY_LOADS_MAX 3 /* while the file keeps being replaced */
@@ -46,15 +47,16 @@ static int use_decrypted (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 }
 
 /* Passes the attributes of AT to USE, without those that cannot be decrypted. */
-static int lookup_xattrs (dfs_t *dfs, dfs_at_t at, at_lookup_f *use, void *arg,
-                          dfs_error_t *err)
+static int lookup_xattrs (dfs_t *dfs, dfs_at_t at, const char *version_id,
+                          at_lookup_f *use, void *arg, dfs_error_t *err)
 {
+    const stat_options_t options = {.xattrs = true, .version_id = version_id};
     decryption_t self = {.dfs = dfs, .use = use, .arg = arg, .may_load_key = true};
 
     for (int loads = 1;; loads++) {
         dfs_error_t why = {0};
         self.needs_key = false;
-        int rc = at_lookup (dfs, at, false, true, use_decrypted, &self, err);
+        int rc = at_lookup_with (dfs, at, options, use_decrypted, &self, err);
         if (rc < 0 || !self.needs_key)
             return rc;
         rc = plain_xattrs_load_key (dfs, &self.file, &why);
@@ -105,7 +107,7 @@ ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
                        size_t size, dfs_error_t *err)
 {
     output_t output = {name, value, size, 0};
-    int rc = lookup_xattrs (dfs, at, use_xattrs, &output, err);
+    int rc = lookup_xattrs (dfs, at, NULL, use_xattrs, &output, err);
 
     return rc < 0 ? rc : output.len;
 }
@@ -114,7 +116,7 @@ ssize_t dfs_xattr_list (dfs_t *dfs, dfs_at_t at, char *names, size_t size,
                         dfs_error_t *err)
 {
     output_t output = {NULL, names, size, 0};
-    int rc = lookup_xattrs (dfs, at, use_xattrs, &output, err);
+    int rc = lookup_xattrs (dfs, at, NULL, use_xattrs, &output, err);
 
     return rc < 0 ? rc : output.len;
 }
@@ -123,6 +125,7 @@ typedef struct query {
     dfs_xattr_t *xattrs;
     size_t n;
     dfs_attr_t *attr;
+    dfs_version_info_t *info;
 } query_t;
 
 static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
@@ -132,6 +135,8 @@ static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
     (void)err;
     if (query->attr)
         attr_take (attr, query->attr);
+    if (query->info)
+        version_info_of_attr (attr, query->info);
     for (size_t i = 0; i < query->n; i++) {
         dfs_xattr_t *to = &query->xattrs[i];
         const Dfs__Xattr *from = NULL;
@@ -154,22 +159,47 @@ static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 void xattr_copy_values (dfs_t *dfs, const Dfs__Attr *attr, dfs_xattr_t *xattrs,
                         size_t n)
 {
-    query_t query = {xattrs, n, NULL};
+    query_t query = {xattrs, n, NULL, NULL};
     decryption_t decryption = {.dfs = dfs, .use = copy_xattrs, .arg = &query};
 
     use_decrypted (&decryption, attr, NULL);
 }
 
+static int run_query (dfs_t *dfs, dfs_at_t at, const char *version_id, query_t *query,
+                      dfs_error_t *err)
+{
+    for (size_t i = 0; i < query->n; i++) {
+        query->xattrs[i].value = NULL;
+        query->xattrs[i].size = 0;
+    }
+    if (version_id && strlen (version_id) > DFS_VERSION_ID_MAX)
+        return fail (err, DFS_ENOENT, "no such version");
+    return query->n > 0
+               ? lookup_xattrs (dfs, at, version_id, copy_xattrs, query, err)
+               : at_lookup_with (dfs, at, (stat_options_t){.version_id = version_id},
+                                 copy_xattrs, query, err);
+}
+
 int dfs_xattr_many (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
                     dfs_attr_t *attr, dfs_error_t *err)
 {
-    query_t query = {xattrs, n, attr};
+    return dfs_at_version (dfs, at, xattrs, n, attr, NULL, err);
+}
 
-    for (size_t i = 0; i < n; i++) {
-        xattrs[i].value = NULL;
-        xattrs[i].size = 0;
-    }
-    return lookup_xattrs (dfs, at, copy_xattrs, &query, err);
+int dfs_at_version (dfs_t *dfs, dfs_at_t at, dfs_xattr_t *xattrs, size_t n,
+                    dfs_attr_t *attr, dfs_version_info_t *info, dfs_error_t *err)
+{
+    return run_query (dfs, at, NULL, &(query_t){xattrs, n, attr, info}, err);
+}
+
+int dfs_version_stat (dfs_t *dfs, const char *path, const char *id, dfs_xattr_t *xattrs,
+                      size_t n, dfs_attr_t *attr, dfs_version_info_t *info,
+                      dfs_error_t *err)
+{
+    if (id && !*id)
+        return fail (err, DFS_EINVAL, "the version ID is empty");
+    return run_query (dfs, (dfs_at_t){0, path}, id ? id : "",
+                      &(query_t){xattrs, n, attr, info}, err);
 }
 
 /* Sets *OUT to the owned value to store for XATTR of the file AT. */
@@ -216,5 +246,41 @@ int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
     if (rc == DFS_ENOENT && xattr.if_present &&
         dfs_at_stat (dfs, at, false, &attr, NULL) == 0)
         rc = fail (err, DFS_ENOATTR, "no extended attribute named %s", name);
+    return rc;
+}
+
+int dfs_version_set_xattr (dfs_t *dfs, const char *path, const char *id,
+                           const char *name, const void *value, size_t size,
+                           dfs_version_info_t *info, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpSetattr body = DFS__OP_SETATTR__INIT;
+    Dfs__Xattr xattr = DFS__XATTR__INIT, *list = &xattr;
+    dfs_version_info_t found;
+    dfs_attr_t attr;
+    int rc = dfs_version_stat (dfs, path, id, NULL, 0, &attr, &found, err);
+
+    if (rc < 0)
+        return rc;
+    if (info)
+        *info = found;
+    if (found.marker)
+        return fail (err, DFS_ENOENT, "this version is a delete marker");
+    const dfs_at_t file = {attr.inode, ""}, at = *found.id ? (dfs_at_t){0, path} : file;
+    xattr.name = at_path ((dfs_at_t){0, name});
+    xattr.has_value = value != NULL;
+    xattr.value = (ProtobufCBinaryData){value ? size : 0, (uint8_t *)(uintptr_t)value};
+    AT_PUT (body, path, at);
+    body.has_version_id = *found.id != 0;
+    body.version_id = at_path ((dfs_at_t){0, found.id});
+    body.xattrs = &list;
+    body.n_xattrs = 1;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = &body;
+    rc = encrypt_value (dfs, file, &xattr, &xattr.value, err);
+    if (rc < 0)
+        return rc;
+    rc = at_change (dfs, &op, at, NULL, err);
+    free (xattr.value.data);
     return rc;
 }

@@ -137,6 +137,7 @@ typedef struct put_task {
     Dfs__OpSetattr *attributes;
     bool plain_attributes;
     const write_key_t *fixed_key;
+    put_version_t *version;
 
     int code;
     dfs_error_t *error; /* borrowed; may hold a warning if CODE is 0 */

@@ -7,6 +7,7 @@
 
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/put/put.h"
+#include "client/lib/util/version_info.h"
 #include "common/rng.h"
 
 static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op);
@@ -145,6 +146,10 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
     commit->upload = file->upload;
     commit->has_placed_policy = file->policy.id != 0;
     commit->placed_policy = file->policy.id;
+    if (task->version) {
+        commit->lock = task->version->lock;
+        commit->imported = task->version->imported;
+    }
     const Dfs__OpSetattr *set = task->attributes;
     if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid))
         commit->set = task->plain_attributes
@@ -252,6 +257,12 @@ static void drop_done (change_t *change, int code, const Dfs__OpResult *result,
     put_file_step (file);
 }
 
+/* The broker accepts a wrong guess that has enough replicas, so each run checks one. */
+static bool checks_policy (const put_file_t *file)
+{
+    return file->task->guessed && file->task == file->put->tasks[0];
+}
+
 static void commit_done (change_t *change, int code, const Dfs__OpResult *result,
                          const dfs_error_t *err)
 {
@@ -266,9 +277,11 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
                                        ? file->copies
                                        : conn_facts (file->put->dfs->conn)->replicas;
         file->task->item->wanted = file->policy.replicas;
+        if (file->task->version)
+            version_info_of_result (result, &file->task->version->info);
         file->finished = true;
         file->upload = 0;
-        if (result->attr &&
+        if (result->attr && checks_policy (file) &&
             result->attr->policy != conn_facts (file->put->dfs->conn)->policy)
             client_ask_policies (file->put->dfs);
     } else if (!page || !recover (page, code, result))
@@ -289,8 +302,7 @@ static void commit (put_file_t *file)
         return;
     }
     file->committing = true;
-    /* The broker accepts a wrong guess that has enough replicas, so each run checks one. */
-    file->change.attr = file->task->guessed && file->task == file->put->tasks[0];
+    file->change.attr = checks_policy (file) || file->task->version;
     file->change.build = commit_build;
     file->change.done = commit_done;
     changes_add (file->put->dfs->changes, &file->put->op, &file->change);

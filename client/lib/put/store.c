@@ -171,6 +171,7 @@ int put_commit_files (dfs_t *dfs, const put_request_t *requests, size_t n,
                                 .attributes = requests[i].attributes,
                                 .plain_attributes = requests[i].plain_attributes,
                                 .fixed_key = requests[i].key,
+                                .version = requests[i].version,
                                 .error = &requests[i].item->error};
         list[i] = &tasks[i];
         requests[i].item->code = 0;

@@ -12,7 +12,7 @@
 #ifndef CLIENT_LIB_PUT_STORE_H
 #define CLIENT_LIB_PUT_STORE_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/dfs_bucket.h"
 #include "client/lib/keys/dirkeys.h"
 #include "client/lib/put/split.h"
 #include "client/lib/session/conn.h"
@@ -135,6 +135,13 @@ int put_store_chunks (dfs_t *dfs, put_content_t *contents, size_t n,
 
 #define PUT_PAGE 512 /* extents in one staged page of a long file */
 
+/* What a commit says about its version in a bucket, and what it learns about it. */
+typedef struct put_version {
+    Dfs__ObjectLock *lock;        /* borrowed, or NULL */
+    Dfs__VersionImport *imported; /* borrowed, or NULL */
+    dfs_version_info_t info;      /* the result */
+} put_version_t;
+
 typedef struct put_request {
     put_source_t source;
     /* Names the destination and its attributes, and receives the result. The engine
@@ -147,6 +154,8 @@ typedef struct put_request {
     /* The only key under which the file may be stored, or NULL if the engine is to look
      * it up. For a verbatim source (source_known_t), the key has no generation. */
     const write_key_t *key;
+    put_version_t
+        *version; /* may be NULL; it is not read before the source has ended */
 } put_request_t;
 
 /* Stores and commits N files, as dfs_put describes. OPTIONS may be NULL. */

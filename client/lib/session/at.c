@@ -6,6 +6,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/lookup_batch.h"
 #include "client/lib/util/attr.h"
+#include "client/lib/util/version_info.h"
 #include "msgs/features.h"
 
 ProtobufCBinaryData at_path (dfs_at_t at)
@@ -39,12 +40,19 @@ int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err)
 int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
                void *arg, dfs_error_t *err)
 {
+    return at_lookup_with (
+        dfs, at, (stat_options_t){.follow = follow, .xattrs = xattrs}, use, arg, err);
+}
+
+int at_lookup_with (dfs_t *dfs, dfs_at_t at, stat_options_t options, at_lookup_f *use,
+                    void *arg, dfs_error_t *err)
+{
     call_t call;
     int rc = at_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = lookup_batch_stat (&call, at, follow, xattrs, use, arg, err);
+    rc = lookup_batch_stat (&call, at, options, use, arg, err);
     call_end (&call);
     return rc;
 }
@@ -80,6 +88,7 @@ int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
 typedef struct result_attr {
     dfs_attr_t attr;
     bool known;
+    dfs_version_info_t *info;
 } result_attr_t;
 
 static void save_result_attr (void *arg, const Dfs__OpResult *result)
@@ -89,18 +98,27 @@ static void save_result_attr (void *arg, const Dfs__OpResult *result)
     result_attr->known = result->attr != NULL;
     if (result_attr->known)
         attr_take (result->attr, &result_attr->attr);
+    if (result_attr->info)
+        version_info_of_result (result, result_attr->info);
 }
 
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                dfs_error_t *err)
 {
-    result_attr_t result_attr = {.known = false};
+    return at_change_version (dfs, op, at, attr, NULL, err);
+}
+
+int at_change_version (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
+                       dfs_version_info_t *info, dfs_error_t *err)
+{
+    result_attr_t result_attr = {.info = info};
     call_t call;
     int rc = at_begin (&call, dfs, err);
 
     if (rc < 0)
         return rc;
-    rc = call_change (&call, op, attr ? save_result_attr : NULL, &result_attr, err);
+    rc = call_change (&call, op, attr || info ? save_result_attr : NULL, &result_attr,
+                      err);
     call_end (&call);
     if (rc < 0 || !attr)
         return rc;

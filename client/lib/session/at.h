@@ -4,6 +4,7 @@
 #ifndef CLIENT_LIB_SESSION_AT_H
 #define CLIENT_LIB_SESSION_AT_H
 
+#include "client/lib/dfs_bucket.h"
 #include "client/lib/session/client.h"
 
 /* Returns the path of AT, without copying it. */
@@ -21,9 +22,20 @@ int at_begin (call_t *call, dfs_t *dfs, dfs_error_t *err);
 typedef int (at_lookup_f) (void *arg, const Dfs__Attr *attr, dfs_error_t *err);
 int at_lookup (dfs_t *dfs, dfs_at_t at, bool follow, bool xattrs, at_lookup_f *use,
                void *arg, dfs_error_t *err);
+typedef struct stat_options {
+    bool follow, xattrs;
+    bool bucket;            /* as in Stat */
+    const char *version_id; /* as in Stat; may be NULL */
+} stat_options_t;
+int at_lookup_with (dfs_t *dfs, dfs_at_t at, stat_options_t options, at_lookup_f *use,
+                    void *arg, dfs_error_t *err);
 /* Applies the change OP. If ATTR is not NULL, it receives the attributes of AT after
  * the change. */
 int at_change (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
                dfs_error_t *err);
+/* Works like at_change, and describes the version that OP has stored in INFO. ATTR and
+ * INFO may be NULL. */
+int at_change_version (dfs_t *dfs, const Dfs__Op *op, dfs_at_t at, dfs_attr_t *attr,
+                       dfs_version_info_t *info, dfs_error_t *err);
 
 #endif

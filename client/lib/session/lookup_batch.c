@@ -20,7 +20,8 @@ typedef struct bundle bundle_t;
 typedef struct lookup {
     op_t op;
     dfs_at_t at;
-    bool follow, xattrs;
+    bool follow, xattrs, bucket;
+    const char *version_id;
     at_lookup_f *stat; /* either STAT or OPEN receives the result */
     lookup_open_f *open;
     void *arg;
@@ -184,7 +185,11 @@ static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
     return !op_hops (&lookup->op) && !op_hops (&first->op) &&
            lookup->xattrs == first->xattrs && !lookup->prefetch == !first->prefetch &&
            lookup->follow == first->follow && !lookup->open == !first->open &&
-           !lookup->generation == !first->generation;
+           !lookup->generation == !first->generation &&
+           lookup->bucket == first->bucket &&
+           (lookup->version_id && first->version_id
+                ? strcmp (lookup->version_id, first->version_id) == 0
+                : lookup->version_id == first->version_id);
 }
 
 /* Moves lookups from the head of the queue into a new bundle, while they can share a
@@ -245,6 +250,9 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
     stat.has_follow = true;
     stat.follow = first->follow;
     stat.has_xattrs = stat.xattrs = open.has_xattrs = open.xattrs = first->xattrs;
+    stat.has_bucket = stat.bucket = first->bucket;
+    stat.has_version_id = first->version_id != NULL;
+    stat.version_id = at_path ((dfs_at_t){0, first->version_id});
     if (first->prefetch) {
         open.has_prefetch = open.has_cipher = true;
         open.prefetch = first->prefetch->piece;
@@ -362,11 +370,16 @@ static int run_lookup (call_t *call, lookup_t *lookup, dfs_error_t *err)
     return call_run (call, &lookup->op, &kind, err);
 }
 
-int lookup_batch_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs,
+int lookup_batch_stat (call_t *call, dfs_at_t at, stat_options_t options,
                        at_lookup_f *use, void *arg, dfs_error_t *err)
 {
-    lookup_t lookup = {
-        .at = at, .follow = follow, .xattrs = xattrs, .stat = use, .arg = arg};
+    lookup_t lookup = {.at = at,
+                       .follow = options.follow,
+                       .xattrs = options.xattrs,
+                       .bucket = options.bucket,
+                       .version_id = options.version_id,
+                       .stat = use,
+                       .arg = arg};
 
     return run_lookup (call, &lookup, err);
 }

@@ -18,7 +18,7 @@ uint64_t lookup_batch_flush (dfs_t *dfs, uint64_t now);
 
 /* Looks up AT as part of CALL, and waits. USE runs in the I/O thread and borrows the
  * attributes. Its result becomes the result of this function. */
-int lookup_batch_stat (call_t *call, dfs_at_t at, bool follow, bool xattrs,
+int lookup_batch_stat (call_t *call, dfs_at_t at, stat_options_t options,
                        at_lookup_f *use, void *arg, dfs_error_t *err);
 /* Works like lookup_batch_stat, and resolves OTHER in the same message; see
  * dfs_at_stat_two. */

@@ -173,12 +173,14 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
     body.has_placed_policy = true;
     body.placed_policy =
         self->composed.weakest.id ? self->composed.weakest.id : self->composed.target;
+    body.lock = self->version.lock;
+    body.imported = self->version.imported;
     arena_t *arena = arena_new (SIZE_MAX);
     if (self->set.n_xattrs > 0)
         body.set = plain_xattrs_encrypt (&self->set, &self->composed.secrets, arena);
     op.op_case = DFS__OP__OP_COMMIT;
     op.commit = &body;
-    int rc = at_change (self->dfs, &op, at, &attr, err);
+    int rc = at_change_version (self->dfs, &op, at, &attr, &self->version.info, err);
     arena_destroy (&arena);
     if (rc == DFS_EQUOTA)
         client_ask_quotas (self->dfs);

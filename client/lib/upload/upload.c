@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/lib/dfs_encryption.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
+#include "client/lib/util/version_info.h"
 #include "common/thread/thread.h"
+#include "msgs/version_id.h"
 
 #define BUFFER_SIZE STREAM_PIPE_BLOCK /* a longer upload starts a thread */
 
@@ -41,7 +43,8 @@ static void *store_thread (void *arg)
         .item = &self->item,
         .attributes = &self->set,
         .plain_attributes = true,
-        .key_id = &self->key_id};
+        .key_id = &self->key_id,
+        .version = &self->version};
 
     put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     stream_pipe_close_reader (self->stream);
@@ -121,6 +124,27 @@ int dfs_upload_xattr (dfs_upload_t *self, const char *name, const void *value,
     return 0;
 }
 
+void dfs_upload_lock (dfs_upload_t *self, const dfs_object_lock_t *lock)
+{
+    version_lock_describe (lock, &self->lock);
+    self->version.lock = self->lock.has_mode || self->lock.hold ? &self->lock : NULL;
+}
+
+void upload_import_version (dfs_upload_t *self, const dfs_version_info_t *info,
+                            uint64_t written_ns)
+{
+    Dfs__VersionImport *imported = self->version.imported = &self->imported;
+
+    dfs__version_import__init (imported);
+    memccpy (self->alias, *info->id ? info->id : VERSION_NULL, 0,
+             sizeof self->alias - 1);
+    imported->has_alias = true;
+    imported->alias = at_path ((dfs_at_t){0, self->alias});
+    imported->written_ns = written_ns;
+    imported->has_marker = imported->marker = info->marker;
+    dfs_upload_lock (self, &info->lock);
+}
+
 static void upload_free (dfs_upload_t **self_p)
 {
     dfs_upload_t *self = *self_p;
@@ -141,11 +165,18 @@ static void upload_free (dfs_upload_t **self_p)
 
 int dfs_upload_commit (dfs_upload_t **self_p, dfs_put_item_t *result, dfs_error_t *err)
 {
-    return dfs_upload_commit_key (self_p, result, &(uint64_t){0}, err);
+    return dfs_upload_commit_key (self_p, result, NULL, err);
 }
 
 int dfs_upload_commit_key (dfs_upload_t **self_p, dfs_put_item_t *result,
                            uint64_t *key_id, dfs_error_t *err)
+{
+    return dfs_upload_commit_version (self_p, result, key_id, NULL, err);
+}
+
+int dfs_upload_commit_version (dfs_upload_t **self_p, dfs_put_item_t *result,
+                               uint64_t *key_id, dfs_version_info_t *info,
+                               dfs_error_t *err)
 {
     dfs_upload_t *self = *self_p;
 
@@ -159,7 +190,8 @@ int dfs_upload_commit_key (dfs_upload_t **self_p, dfs_put_item_t *result,
             .item = &self->item,
             .attributes = &self->set,
             .plain_attributes = true,
-            .key_id = &self->key_id};
+            .key_id = &self->key_id,
+            .version = &self->version};
         put_commit_files (self->dfs, &request, 1, &self->options, NULL);
     }
     int rc = self->item.code;
@@ -170,7 +202,10 @@ int dfs_upload_commit_key (dfs_upload_t **self_p, dfs_put_item_t *result,
         *result = self->item;
         result->dest = dest;
     }
-    *key_id = rc < 0 ? 0 : self->key_id;
+    if (key_id)
+        *key_id = rc < 0 ? 0 : self->key_id;
+    if (info)
+        *info = rc < 0 ? (dfs_version_info_t){0} : self->version.info;
     upload_free (self_p);
     return rc;
 }

@@ -31,6 +31,10 @@ struct dfs_upload {
     uint64_t key_id;    /* of the committed file */
     bool compose;       /* the content is in COMPOSED */
     composed_t composed;
+    put_version_t version; /* borrows the following members */
+    Dfs__ObjectLock lock;
+    Dfs__VersionImport imported;
+    char alias[DFS_VERSION_ID_MAX + 1];
 };
 
 /* compose.c: Commits the file with the staged extents. */

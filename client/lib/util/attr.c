@@ -138,6 +138,7 @@ list_extra_t attr_to_extra (const Dfs__Attr *attr)
 {
     return (list_extra_t){.xattrs = attr->xattrs_hash,
                           .key_id = attr->key_id,
+                          .in_bucket = attr->bucket != 0 || attr->object,
                           .remote_link = attr->elsewhere,
                           .ownerless_bits = ownerless_bits (attr),
                           .implicit = is_implicit (attr),

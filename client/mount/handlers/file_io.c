@@ -3,6 +3,7 @@
  * buffer of libdfs until a writer closes, syncs or unlocks the file, until the buffer
  * is full, or for 30 seconds (background/writeback.h). close and fsync report an error
  * until the data is stored. */
+#include "client/lib/dfs_bucket.h"
 #include "client/mount/handlers/file_io.h"
 
 #include <errno.h>
@@ -131,6 +132,10 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         locks_release (&request, handle);
     else if (handle->wrote)
         commit_closed (&request, handle);
+    /* Readers must not keep the version open. After a failure, the last close retries.
+     */
+    if (handle->writable && !request.mount->close_behind)
+        dfs_file_end_version (handle->file->file, NULL);
     open_files_put (request.mount->open_files, handle->file);
     free (handle);
     request_end (&request);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "client/lib/dfs_bucket.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
@@ -107,11 +108,18 @@ static int open_path (request_t *request, open_file_t **file_p)
 
 /* Gives FI a handle that takes the reference to FILE. The kernel keeps its pages if
  * they are of the current version. */
-static int make_handle (request_t *request, open_file_t *file, bool truncate,
+static int make_handle (request_t *request, open_file_t *file, bool created,
                         struct fuse_file_info *fi)
 {
+    const bool truncate = !created && fi->flags & O_TRUNC;
     dfs_attr_t attr, reported;
 
+    /* The kernel does not wait for a release, so the last writer's may come later. */
+    if ((fi->flags & O_ACCMODE) != O_RDONLY && !created) {
+        int rc = dfs_file_end_version (file->file, &request->err);
+        if (rc < 0)
+            return rc;
+    }
     if (truncate) {
         file->written = file->rewriting = true;
         int rc = setid_clear (request, file);
@@ -158,7 +166,7 @@ static void do_open (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
     if (rc == 0)
         rc = vaults_check_file (&request, NULL, file->file);
     if (rc == 0)
-        rc = make_handle (&request, file, fi->flags & O_TRUNC, fi);
+        rc = make_handle (&request, file, false, fi);
     if (rc < 0 && file)
         open_files_put (mount->open_files, file);
     if (rc == DFS_ESTALE && !second_walk)
@@ -267,7 +275,7 @@ static void do_create (fuse_req_t req, fuse_ino_t parent, const char *name, mode
     int rc = create (&request, at_name (request.node, name), mode, fi->flags,
                      second_walk, &new);
     if (rc == 0)
-        rc = make_handle (&request, new.file, new.existed && fi->flags &O_TRUNC, fi);
+        rc = make_handle (&request, new.file, !new.existed, fi);
     if (rc < 0 && new.file)
         open_files_put (mount->open_files, new.file);
     if (rc == DFS_ESTALE && !second_walk)

@@ -11,6 +11,7 @@
 #include "client/mount/request/watchdog.h"
 #include "common/clock.h"
 #include "common/units.h"
+#include "msgs/reason.h"
 
 #define CANCEL_CHECK_INTERVAL (200 * MS)
 
@@ -65,7 +66,10 @@ int request_lock (const request_t *request, pthread_mutex_t *mutex)
 
 void request_reply (request_t *request, int code)
 {
-    int errnum = dfs_error_errno (code);
+    /* link(2) reports a file system without hard links as EPERM. */
+    int errnum = code == DFS_EPERM && error_reason (&request->err) == REASON_BUCKET_LINK
+                     ? EPERM
+                     : dfs_error_errno (code);
 
     request_end (request);
     request->mount->counters.failures += errnum == EIO;

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads and changes the settings of buckets. The brokers validate them. Any thread may
+ * call these functions. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/dfs_bucket.h"
+#include "client/lib/session/lookup_batch.h"
+#include "common/memory.h"
+#include "msgs/features.h"
+
+/* --- reading --- */
+
+static char *text_of (ProtobufCBinaryData bytes)
+{
+    char *text = memory_zalloc (bytes.len + 1);
+
+    return bytes.len > 0 ? memcpy (text, bytes.data, bytes.len) : text;
+}
+
+static void take_rule (const Dfs__LifecycleRule *from, dfs_rule_t *to)
+{
+    *to = (dfs_rule_t){.id = memory_strdup (from->id ? from->id : ""),
+                       .prefix = text_of (from->prefix),
+                       .tags = memory_zalloc ((from->n_tags + 1) * sizeof *to->tags),
+                       .n_tags = from->n_tags,
+                       .size_above = from->size_above,
+                       .size_below = from->size_below,
+                       .expire_date_ns = from->date_ns,
+                       .expire_days = from->days,
+                       .noncurrent_days = from->noncurrent_days,
+                       .keep_noncurrent = from->newer_noncurrent,
+                       .abort_upload_days = from->abort_days,
+                       .expire_markers = from->expired_markers,
+                       .has_size_above = from->has_size_above,
+                       .disabled = from->disabled,
+                       .plain_prefix = from->legacy_prefix};
+    for (size_t i = 0; i < from->n_tags; i++)
+        to->tags[i] =
+            (dfs_tag_t){text_of (from->tags[i]->key), text_of (from->tags[i]->value)};
+}
+
+static int take_bucket (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    dfs_bucket_t *to = arg;
+
+    if (!attr->tracked)
+        return 0;
+    const Dfs__BucketSettings *from = attr->tracked->settings;
+    if ((unsigned)from->versioning > DFS_VERSIONING_SUSPENDED ||
+        (from->retention && (unsigned)from->retention->mode > DFS_RETENTION_COMPLIANCE))
+        return fail (err, DFS_EPROTO, "the broker sent unknown settings of a bucket");
+    to->inode = attr->tracked->inode;
+    to->labeling = attr->tracked->labeling;
+    to->versioning = (enum dfs_versioning)from->versioning;
+    to->object_lock = from->object_lock;
+    if (from->retention) {
+        to->default_mode = (enum dfs_retention_mode)from->retention->mode;
+        to->default_days = from->retention->days;
+        to->default_years = from->retention->years;
+    }
+    if (!from->lifecycle)
+        return 0;
+    to->day_ns = from->lifecycle->day_ns;
+    to->n_rules = from->lifecycle->n_rules;
+    to->rules = memory_zalloc ((to->n_rules + 1) * sizeof *to->rules);
+    for (size_t i = 0; i < to->n_rules; i++)
+        take_rule (from->lifecycle->rules[i], &to->rules[i]);
+    return 0;
+}
+
+int dfs_bucket_get (dfs_t *dfs, dfs_at_t at, dfs_bucket_t *bucket, dfs_error_t *err)
+{
+    *bucket = (dfs_bucket_t){0};
+    const int rc = at_check (dfs, err);
+    if (rc < 0)
+        return rc;
+    const stat_options_t options = {
+        .follow = true, .bucket = client_facts (dfs).level_max >= FEATURE_VERSIONS};
+    return at_lookup_with (dfs, at, options, take_bucket, bucket, err);
+}
+
+void dfs_bucket_clear (dfs_bucket_t *bucket)
+{
+    for (size_t i = 0; i < bucket->n_rules; i++) {
+        dfs_rule_t *rule = &bucket->rules[i];
+        for (size_t k = 0; k < rule->n_tags; k++) {
+            free (rule->tags[k].key);
+            free (rule->tags[k].value);
+        }
+        free (rule->tags);
+        free (rule->prefix);
+        free (rule->id);
+    }
+    free (bucket->rules);
+    *bucket = (dfs_bucket_t){0};
+}
+
+/* --- changing --- */
+
+static ProtobufCBinaryData bytes_of (const char *text)
+{
+    return at_path ((dfs_at_t){0, text});
+}
+
+static Dfs__LifecycleRule *describe_rule (const dfs_rule_t *from, arena_t *arena)
+{
+    Dfs__LifecycleRule *to = arena_need (arena, sizeof *to);
+
+    dfs__lifecycle_rule__init (to);
+    to->id = from->id && *from->id ? from->id : NULL;
+    to->prefix = bytes_of (from->prefix);
+    to->has_prefix = to->prefix.len > 0;
+    to->n_tags = from->n_tags;
+    to->tags = arena_need (arena, (from->n_tags + 1) * sizeof *to->tags);
+    for (size_t i = 0; i < from->n_tags; i++) {
+        Dfs__LifecycleTag *tag = to->tags[i] = arena_need (arena, sizeof *tag);
+        dfs__lifecycle_tag__init (tag);
+        tag->key = bytes_of (from->tags[i].key);
+        tag->value = bytes_of (from->tags[i].value);
+    }
+    to->size_above = from->size_above;
+    to->has_size_above = from->has_size_above || from->size_above;
+    to->has_size_below = (to->size_below = from->size_below) != 0;
+    to->has_date_ns = (to->date_ns = from->expire_date_ns) != 0;
+    to->has_days = (to->days = from->expire_days) != 0;
+    to->has_noncurrent_days = (to->noncurrent_days = from->noncurrent_days) != 0;
+    to->has_newer_noncurrent = (to->newer_noncurrent = from->keep_noncurrent) != 0;
+    to->has_abort_days = (to->abort_days = from->abort_upload_days) != 0;
+    to->has_expired_markers = to->expired_markers = from->expire_markers;
+    to->has_disabled = to->disabled = from->disabled;
+    to->has_legacy_prefix = to->legacy_prefix = from->plain_prefix;
+    return to;
+}
+
+static Dfs__Lifecycle *describe_rules (const dfs_bucket_t *from, arena_t *arena)
+{
+    Dfs__Lifecycle *to = arena_need (arena, sizeof *to);
+
+    dfs__lifecycle__init (to);
+    to->n_rules = from->n_rules;
+    to->rules = arena_need (arena, (from->n_rules + 1) * sizeof *to->rules);
+    for (size_t i = 0; i < from->n_rules; i++)
+        to->rules[i] = describe_rule (&from->rules[i], arena);
+    return to;
+}
+
+int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
+                    int fields, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpBucket body = DFS__OP_BUCKET__INIT;
+    Dfs__DefaultRetention retention = DFS__DEFAULT_RETENTION__INIT;
+    arena_t *arena = arena_new (SIZE_MAX);
+
+    body.path = bytes_of (path);
+    body.has_versioning = (fields & DFS_BUCKET_VERSIONING) != 0;
+    body.versioning = (Dfs__Versioning)bucket->versioning;
+    body.has_object_lock = (fields & DFS_BUCKET_OBJECT_LOCK) != 0;
+    body.object_lock = bucket->object_lock;
+    retention.mode = (Dfs__RetentionMode)bucket->default_mode;
+    retention.has_days = (retention.days = bucket->default_days) != 0;
+    retention.has_years = (retention.years = bucket->default_years) != 0;
+    if (body.has_object_lock && bucket->default_mode != DFS_RETENTION_NONE)
+        body.retention = &retention;
+    if (fields & DFS_BUCKET_RULES)
+        body.lifecycle = describe_rules (bucket, arena);
+    body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
+    op.op_case = DFS__OP__OP_BUCKET;
+    op.bucket = &body;
+    const int rc = at_change (dfs, &op, (dfs_at_t){0, path}, NULL, err);
+    arena_destroy (&arena);
+    return rc;
+}
+
+/* --- hard links --- */
+
+typedef struct link_search {
+    int (*each) (const char *path, void *arg);
+    void *arg;
+} link_search_t;
+
+static int check_links (const char *path, const dfs_stat_t *st, void *arg)
+{
+    const link_search_t *search = arg;
+
+    return st->type != DFS_DIRECTORY && st->nlink > 1 ? search->each (path, search->arg)
+                                                      : 0;
+}
+
+int dfs_bucket_links (dfs_t *dfs, const char *path,
+                      int (*each) (const char *path, void *arg), void *arg,
+                      dfs_error_t *err)
+{
+    return dfs_list (dfs, path, &(dfs_list_options_t){.recursive = true}, check_links,
+                     &(link_search_t){each, arg}, err);
+}

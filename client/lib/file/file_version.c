@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Relates open files to the versions of a bucket. The creation and the commits of an
+ * open file are drafts, each of which replaces the previous one, so that they form one
+ * version. Any thread may call these functions. */
+#include <fcntl.h>
+
+#include "client/lib/dfs_encryption.h"
+#include "client/lib/file/file.h"
+#include "client/lib/session/at.h"
+#include "msgs/features.h"
+
+enum { OPEN_TRIES = 8 }; /* while the version keeps moving to another inode */
+
+bool file_wants_draft (dfs_file_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    /* The level of the handle may predate an upgrade. */
+    const bool versioned = *self->object.id;
+    pthread_mutex_unlock (&self->lock);
+    return versioned || client_facts (self->dfs).level >= FEATURE_VERSIONS;
+}
+
+void file_note_draft (dfs_file_t *self)
+{
+    self->has_draft = self->wrote_draft = true;
+    client_hold (self->dfs); /* the end of the session would make it final */
+}
+
+int dfs_file_end_version (dfs_file_t *self, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRelease body = DFS__OP_RELEASE__INIT;
+
+    if (!self->has_draft)
+        return 0;
+    const bool wrote = atomic_exchange (&self->wrote_draft, false);
+    body.inodes = &self->inode;
+    body.n_inodes = 1;
+    body.has_drafts = body.drafts = true;
+    op.op_case = DFS__OP__OP_RELEASE;
+    op.release = &body;
+    const int rc = at_change (self->dfs, &op, (dfs_at_t){self->inode, ""}, NULL, err);
+    if (rc < 0 && wrote)
+        self->wrote_draft = true;
+    else if (rc == 0)
+        self->has_draft = self->wrote_draft;
+    return rc;
+}
+
+void dfs_file_version (dfs_file_t *self, dfs_version_info_t *info)
+{
+    pthread_mutex_lock (&self->lock);
+    *info = self->object;
+    pthread_mutex_unlock (&self->lock);
+}
+
+/* A current version leaves its inode when it is replaced, so the open is verified. */
+dfs_file_t *dfs_version_open (dfs_t *dfs, const char *path, const char *id,
+                              dfs_error_t *err)
+{
+    for (int i = 0; i < OPEN_TRIES; i++) {
+        dfs_version_info_t info;
+        dfs_error_t why = {0};
+        dfs_attr_t attr;
+        if (dfs_version_stat (dfs, path, id, NULL, 0, &attr, &info, err) < 0)
+            return NULL;
+        if (info.marker) {
+            fail (err, DFS_ENOENT, "this version is a delete marker");
+            return NULL;
+        }
+        dfs_file_t *file =
+            dfs_file_open_at (dfs, (dfs_at_t){attr.inode, ""}, O_RDONLY, NULL, &why);
+        if (file && file->attr.version == attr.version) {
+            if (dfs_file_check_key (file, path, err) < 0)
+                dfs_file_close (&file);
+            return file;
+        }
+        if (!file && why.code != DFS_ESTALE) {
+            fail_from (err, why.code, &why);
+            return NULL;
+        }
+        dfs_file_close (&file);
+    }
+    fail (err, DFS_EAGAIN, "the object keeps changing");
+    return NULL;
+}
