@@ -1,6 +1,6 @@
 # The manual. Its pages link to each other, so it is installed with the same layout.
 dist_man_MANS += doc/man/dfs-client.1 doc/man/dfs-client-access.1 doc/man/dfs-client-admin.1 \
-	doc/man/dfs-client-encryption.1 \
+	doc/man/dfs-client-buckets.1 doc/man/dfs-client-encryption.1 \
 	doc/man/dfs-client-files.1 doc/man/dfs-client-history.1 doc/man/dfs-client-mirrors.1 \
 	doc/man/dfs-client-status.1 doc/man/dfs-cluster.1 doc/man/cluster.cfg.5 \
 	doc/man/dfs-gateway.8 doc/man/dfs-link.8

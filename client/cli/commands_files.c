@@ -203,7 +203,8 @@ const tool_verb_t file_verbs[] = {
      .description =
          "Show the total size and the number of files and directories at and below "
          "each PATH. The default PATH is the root directory. The size is the sum of "
-         "the file sizes: it does not include replicas or history.",
+         "the file sizes: it does not include replicas or history. Noncurrent versions "
+         "are shown separately, for a bucket and the directories above it.",
      .details =
          "The brokers maintain these totals, so the command needs only one lookup for "
          "a tree of any size. With --at, it must list the whole tree instead. A file "
@@ -262,9 +263,10 @@ const tool_verb_t file_verbs[] = {
      .description = "Rename SRC to DEST, or move each SRC into the directory DEST. "
                     "Each move is atomic, even for a directory tree, and replaces an "
                     "existing file of the same name.\n\n"
-                    "Between directories with different encryption keys, mv copies the "
-                    "data, and then deletes the unchanged files of SRC. Repeat the "
-                    "command to finish such a move after an interruption.",
+                    "Between directories with different encryption keys, and for a "
+                    "tree in a bucket with settings, mv copies the data, and then "
+                    "deletes the unchanged files of SRC. Repeat the command to finish "
+                    "such a move after an interruption.",
      .details =
          "A move between keys copies SRC to the temporary name '.dfs-mv-INODE' next "
          "to the destination, and renames the complete copy. If a file has changed in "
@@ -272,7 +274,8 @@ const tool_verb_t file_verbs[] = {
          "modes, times and extended attributes of the source, but not its "
          "permissions, quotas, policies, hard links and history. A directory that has "
          "its own key keeps it and is renamed, unless the destination is in a "
-         "vault.\n\n"
+         "vault. In a bucket with settings, the copy has its final name from the "
+         "start. Versions stay with their old names.\n\n"
          "Without --allow-plaintext, a move from an encrypted directory to an "
          "unencrypted one, or from a vault to a managed directory, fails with exit "
          "status 5.\n\n"
@@ -295,7 +298,11 @@ const tool_verb_t file_verbs[] = {
      .details =
          "With --purge, PATH can be a file that was deleted earlier. An interrupt "
          "does not stop the erasure. --json requires --purge, and prints the outcome "
-         "for each path. --purge is refused in a mirror and behind a remote link.",
+         "for each path. --purge is refused in a mirror and behind a remote link.\n\n"
+         "-r is atomic, unless the tree overlaps a bucket with settings. It then "
+         "deletes name by name, and a bucket stays while it has versions. --purge "
+         "deletes the unlocked versions too. If a locked version remains, the history "
+         "of PATH is not erased.",
      .examples = "dfs-client rm /docs/draft.pdf\n"
                  "dfs-client rm -r /tmp/build\n"},
     {.name = "mkdir",

@@ -18,6 +18,9 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/history/retention.c client/cli/history/retention.h \
 	client/cli/history/snapshot.c \
 	client/cli/history/snapshot_show.c \
+	client/cli/buckets/bucket.c \
+	client/cli/buckets/lock_options.c client/cli/buckets/lock_options.h \
+	client/cli/buckets/version.c \
 	client/cli/access/audit.c client/cli/access/audit.h \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
@@ -117,6 +120,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/util/code_tolerance.c client/cli/util/code_tolerance.h \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/commands_access.c \
+	client/cli/commands_buckets.c \
 	client/cli/commands_encryption.c \
 	client/cli/commands_files.c \
 	client/cli/commands_history.c \
@@ -127,7 +131,7 @@ client_cli_libverbs_a_SOURCES = \
 cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
 	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
 	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c \
-	t/unit/client/cli_fake_encryption.c
+	t/unit/client/cli_fake_buckets.c t/unit/client/cli_fake_encryption.c
 UNIT_TESTS += t/unit/client/cli/cli_verbs
 t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
 	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \

@@ -24,6 +24,7 @@ static const tool_verb_t admin_verbs[] = {
 static const tool_topic_t topics[] = {
     {"Files and directories", "dfs-client-files(1)", file_verbs},
     {"History and snapshots", "dfs-client-history(1)", history_verbs},
+    {"Buckets and versions", "dfs-client-buckets(1)", bucket_verbs},
     {"Permissions, quotas and keys", "dfs-client-access(1)", access_verbs},
     {"Encrypted directories", "dfs-client-encryption(1)", encryption_verbs},
     {"Cluster status", "dfs-client-status(1)", status_verbs},

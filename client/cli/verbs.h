@@ -14,10 +14,12 @@ extern const tool_option_t put_options[], update_options[], get_options[], ls_op
     share_options[], unshare_options[], rekey_options[], vault_forget_options[],
     sync_options[], key_set_options[], key_remove_options[], chmod_options[],
     chown_options[], rmdir_options[];
+extern const tool_option_t bucket_set_options[], bucket_rule_options[],
+    version_lock_options[], version_remove_options[];
 
 /* The command tables, by topic. They hold the help text, too. */
 extern const tool_verb_t file_verbs[], history_verbs[], access_verbs[], status_verbs[],
-    mirror_verbs[], encryption_verbs[];
+    mirror_verbs[], encryption_verbs[], bucket_verbs[];
 
 int verb_put (int argc, char **argv);
 int verb_update (int argc, char **argv);
@@ -38,6 +40,8 @@ int verb_history (int argc, char **argv);
 int verb_diff (int argc, char **argv);
 int verb_restore (int argc, char **argv);
 int verb_snapshot (int argc, char **argv);
+int verb_bucket (int argc, char **argv);
+int verb_version (int argc, char **argv);
 int verb_mkdir (int argc, char **argv);
 int verb_rmdir (int argc, char **argv);
 int verb_status (int argc, char **argv);

@@ -34,7 +34,7 @@ doc_generate_dump_cluster_LDADD = $(client_dfs_cluster_LDADD)
 EXTRA_DIST += doc/generate/commands.py
 # commands.py replaces only the marked regions of these files, and keeps the text around them.
 command_docs = doc/reference/aliases.md doc/reference/commands.md etc/completion/dfs-client etc/completion/_dfs \
-	doc/man/dfs-client.1 doc/man/dfs-client-access.1 doc/man/dfs-client-admin.1 doc/man/dfs-client-encryption.1 \
+	doc/man/dfs-client.1 doc/man/dfs-client-access.1 doc/man/dfs-client-admin.1 doc/man/dfs-client-buckets.1 doc/man/dfs-client-encryption.1 \
 	doc/man/dfs-client-files.1 doc/man/dfs-client-history.1 doc/man/dfs-client-mirrors.1 \
 	doc/man/dfs-client-status.1 doc/man/dfs-cluster.1
 generated_docs += $(command_docs)

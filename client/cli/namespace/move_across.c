@@ -2,7 +2,10 @@
 /* The copy uses the code of dfs-link, so it also resumes like a mirror. Until the
  * source of a tree is deleted, the copy has the attribute MARKER, which names the inode
  * and the version of the source. Key roots inside the tree keep their keys and are
- * renamed, unless the destination is a vault. */
+ * renamed, unless the destination is a vault.
+ *
+ * A bucket with settings allows no rename of a tree, so a copy into it starts under its
+ * final name. Its MARKER has the version COPYING until it is complete. */
 #include "client/cli/namespace/move_across.h"
 
 #include <inttypes.h>
@@ -20,7 +23,8 @@
 #include "common/error.h"
 #include "common/memory.h"
 
-#define MARKER "dfs.move"
+#define MARKER  "dfs.move"
+#define COPYING UINT64_MAX
 
 enum { BATCH = 128 };
 
@@ -37,6 +41,7 @@ typedef struct move {
     uint64_t key_id;  /* of FROM */
     bool keeps_roots; /* the destination can contain key roots */
     bool decrypt;
+    bool in_place; /* the copy has no temporary name */
     int status;
     bool unfinished;   /* a repetition could delete more of the source */
     char *root;        /* the last key root in the listing, relative to FROM */
@@ -102,7 +107,7 @@ static bool copy (move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
                   const char *temporary)
 {
     const link_tree_t from = {self->then, self->from}, to = {self->now, temporary};
-    const link_apply_options_t options = {.remove = true,
+    const link_apply_options_t options = {.remove = !self->in_place,
                                           .allow_plaintext = self->decrypt,
                                           .progress = copy_remote_progress,
                                           .failed = report,
@@ -124,8 +129,9 @@ static bool copy (move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
     link_plan_t plan = {0};
     link_progress_t done;
     dfs_error_t err = {0};
-    int rc = is_tree ? plan_tree (self, &from, &to, &plan, &err)
-                     : dfs_unlink (self->now, temporary, false, &err);
+    int rc = is_tree          ? plan_tree (self, &from, &to, &plan, &err)
+             : self->in_place ? 0
+                              : dfs_unlink (self->now, temporary, false, &err);
 
     progress_begin ("mv", tool_common.quiet);
     if (rc == 0 || (!is_tree && rc == DFS_ENOENT))
@@ -281,20 +287,64 @@ static void delete_source (move_t *self, const dfs_stat_t *st,
 
 /* --- a move --- */
 
+static int mark (const move_t *self, const char *path, uint64_t inode, uint64_t version,
+                 dfs_error_t *err)
+{
+    char marker[48];
+
+    snprintf (marker, sizeof marker, "%" PRIu64 " %" PRIu64, inode, version);
+    return dfs_xattr_set (self->now, (dfs_at_t){0, path}, MARKER, marker,
+                          strlen (marker), 0, err);
+}
+
+/* Applies the rules of a rename to the destination, and creates it for a tree. */
+static int claim (const move_t *self, const dfs_stat_t *st, bool no_replace,
+                  dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    int rc = dfs_at_stat (self->now, (dfs_at_t){0, self->to}, false, &attr, err);
+
+    if (rc == 0 && no_replace)
+        return fail (err, DFS_EEXIST, "already exists");
+    if (rc == 0 && st->type == DFS_DIRECTORY)
+        rc = dfs_rmdir (self->now, self->to, err);
+    if (rc < 0 && rc != DFS_ENOENT)
+        return rc;
+    if (st->type != DFS_DIRECTORY)
+        return 0;
+    rc = dfs_mkdir (self->now, self->to, st->mode, false, err);
+    return rc < 0 ? rc : mark (self, self->to, st->inode, COPYING, err);
+}
+
+/* Copies the source to its final name. Returns false after a failure. */
+static bool publish_in_place (move_t *self, const dfs_stat_t *st,
+                              const list_extra_t *extra, uint64_t version,
+                              bool no_replace, bool resumes)
+{
+    dfs_error_t err = {0};
+    int rc = resumes ? 0 : claim (self, st, no_replace, &err);
+
+    if (rc == 0 && !copy (self, st, extra, self->to))
+        return false;
+    if (rc == 0 && st->type == DFS_DIRECTORY)
+        rc = mark (self, self->to, st->inode, version, &err);
+    if (rc < 0)
+        self->status = error_path_report (self->now, NULL, self->to, &err);
+    return rc == 0;
+}
+
 /* Copies the source, and gives the copy its name. Returns false after a failure. */
 static bool publish (move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
                      uint64_t version, bool no_replace)
 {
-    char name[48], marker[48], *parent = path_above (self->to);
+    char name[48], *parent = path_above (self->to);
     dfs_error_t err = {0};
 
     snprintf (name, sizeof name, ".dfs-mv-%" PRIu64, st->inode);
-    snprintf (marker, sizeof marker, "%" PRIu64 " %" PRIu64, st->inode, version);
     char *temporary = path_join (parent, name);
     const bool is_tree = st->type == DFS_DIRECTORY;
     bool done = copy (self, st, extra, temporary);
-    if (done && ((is_tree && dfs_xattr_set (self->now, (dfs_at_t){0, temporary}, MARKER,
-                                            marker, strlen (marker), 0, &err) < 0) ||
+    if (done && ((is_tree && mark (self, temporary, st->inode, version, &err) < 0) ||
                  dfs_rename (self->now, temporary, self->to, no_replace, &err) < 0)) {
         self->status = error_path_report (self->now, NULL, self->to, &err);
         done = false;
@@ -325,19 +375,40 @@ static int check_protection (dfs_t *dfs, const char *from, enum dfs_key_kind kin
         source.kind == DFS_KEY_END_TO_END ? "end-to-end " : "");
 }
 
+/* Sets IN_PLACE for the destination's directory PARENT, and refuses to copy a bucket.
+ */
+static int check_buckets (move_t *self, const dfs_stat_t *st, const char *parent,
+                          dfs_error_t *err)
+{
+    dfs_bucket_t source = {0}, dest = {0};
+    int rc = dfs_bucket_get (self->now, (dfs_at_t){0, parent}, &dest, err);
+
+    if (rc == 0 && st->type == DFS_DIRECTORY)
+        rc = dfs_bucket_get (self->now, (dfs_at_t){0, self->from}, &source, err);
+    if (rc == 0 && source.inode == st->inode)
+        rc = fail (err, DFS_EXDEV,
+                   "cannot move a bucket with settings into another one, or to another "
+                   "encryption key: move its files instead");
+    self->in_place |= dest.inode != 0;
+    dfs_bucket_clear (&source);
+    dfs_bucket_clear (&dest);
+    return rc;
+}
+
 /* Moves FROM to TO, and returns the exit status. If VERSION is not 0, TO already is the
- * copy of FROM at that version. */
+ * copy of FROM at that version, or a partial copy for COPYING. */
 static int run (const move_across_t *handles, const char *from, const char *to,
                 uint64_t version, bool no_replace)
 {
     move_t *self = memory_zalloc (sizeof *self);
+    const bool resumes = version == COPYING, copied = version && !resumes;
     dfs_moment_t moment = {.version = version};
     char *parent = path_above (to);
     dfs_key_info_t key = {0};
     dfs_stat_t st = {0};
     list_extra_t extra = {0};
     dfs_error_t err = {0};
-    int code, rc = version ? 0 : dfs_moment (handles->now, "0s", &moment, &err);
+    int code, rc = copied ? 0 : dfs_moment (handles->now, "0s", &moment, &err);
 
     dfs_read_at (handles->then, moment.version);
     if (rc == 0)
@@ -347,15 +418,21 @@ static int run (const move_across_t *handles, const char *from, const char *to,
     if (rc == 0 && !version && !handles->decrypt && key.kind != DFS_KEY_END_TO_END)
         rc = check_protection (handles->now, from, key.kind, &err);
     self->decrypt = handles->decrypt;
+    self->in_place = resumes;
     self->now = handles->now;
     self->then = handles->then;
     self->from = from;
     self->to = to;
     self->key_id = extra.key_id;
     self->keeps_roots = key.kind != DFS_KEY_END_TO_END;
+    if (rc == 0)
+        rc = check_buckets (self, &st, parent, &err);
     if (rc < 0)
         report (from, &err, self);
-    else if (version || publish (self, &st, &extra, moment.version, no_replace))
+    else if (copied ||
+             (self->in_place ? publish_in_place (self, &st, &extra, moment.version,
+                                                 no_replace, resumes)
+                             : publish (self, &st, &extra, moment.version, no_replace)))
         delete_source (self, &st, &extra);
     dfs_read_at (handles->then, 0);
     dfs_stat_clear (&st);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Moves files and trees across a key boundary, on the main thread.
+/* Moves files and trees where a rename is refused with DFS_EXDEV, on the main thread.
  *
  * The source is copied as it was at one point in time, to a temporary name next to the
  * destination. The complete copy is renamed, and only then are the unchanged entries of

@@ -19,18 +19,20 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/bucket_remove.h"
 #include "client/tool/paths.h"
 #include "common/io.h"
 
-#define RM_BATCH 512
+#define RM_BATCH  512
+#define RM_PARTLY 1
 
 enum { KEY_PURGE = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
 
 const tool_option_t rm_options[] = {
-    {'r', "recursive", NULL, "delete directories and their contents atomically"},
+    {'r', "recursive", NULL, "delete directories and their contents"},
     {'f', "force", NULL, "ignore paths that do not exist"},
     {KEY_PURGE, "purge", NULL,
-     "also erase PATH from history and snapshots, permanently (administrators only)"},
+     "also erase the history, snapshots and versions of PATH (administrators only)"},
     PREVIEW_OPTION,
     {'R', "", NULL, NULL},
     {0, NULL, NULL, NULL},
@@ -65,7 +67,7 @@ const tool_option_t mkdir_options[] = {
 
 typedef struct rm {
     dfs_t *dfs;
-    bool force, dry_run;
+    bool force, dry_run, purge;
     int status;
     char *paths[RM_BATCH];
     size_t n;
@@ -112,17 +114,35 @@ static void rm_flush (rm_t *rm)
     rm->n = 0;
 }
 
-/* Deletes PATH, which the user wrote as OPERAND. */
+static void rm_failed (const char *path, const dfs_error_t *err, void *arg)
+{
+    rm_t *rm = arg;
+
+    tool_worst (&rm->status, tool_fail (path, err));
+}
+
+/* Deletes PATH, which the user wrote as OPERAND. Returns RM_PARTLY if a part of it has
+ * stayed, and the reason has been reported. */
 static int rm_one (rm_t *rm, const char *operand, const char *path, bool recursive,
                    dfs_error_t *err)
 {
     const preview_t preview = {.dfs = rm->dfs, .status = &rm->status};
+    remover_t remover = {
+        .dfs = rm->dfs, .purge = rm->purge, .failed = rm_failed, .arg = rm};
     int rc = path_check (rm->dfs, operand, path, false, err);
 
     if (rc < 0)
         return rc;
-    return rm->dry_run ? preview_unlink (&preview, path, recursive, err)
-                       : dfs_unlink (rm->dfs, path, recursive, err);
+    if (rm->dry_run)
+        return preview_unlink (&preview, path, recursive, err);
+    rc = dfs_unlink (rm->dfs, path, recursive, err);
+    if (rc < 0 && remover_is_needed (err)) {
+        remover_tree (&remover, path);
+        rc = 0;
+    }
+    if (rm->purge && remover.failures == 0 && (rc == 0 || rc == DFS_ENOENT))
+        remover_purge (&remover, path);
+    return remover.failures > 0 ? RM_PARTLY : rc;
 }
 
 static int rm_now_preview (dfs_t *dfs, const char *path, dfs_error_t *err)
@@ -182,6 +202,7 @@ int verb_rm (int argc, char **argv)
         tool_usage ("--json applies only with --purge, and not with --dry-run");
     rm->dfs = rm->erasures.dfs = tool_open ();
     rm->erasures.status = &rm->status;
+    rm->purge = now;
     if (erases)
         erasure_note_interrupts ();
     if (now) /* the erase would not reach the history of another cluster */

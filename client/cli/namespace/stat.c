@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/buckets/lock_options.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/tool/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
@@ -76,7 +78,8 @@ static void print_policy (const dfs_stat_t *st, const char *name)
 }
 
 static json_t *stat_json (const char *path, const dfs_stat_t *st,
-                          const char *encryption, const char *policy)
+                          const char *encryption, const char *policy,
+                          const dfs_version_info_t *info)
 {
     char time[64], hex[65], mode[16];
     json_t *o = out_stat_json (path, st);
@@ -97,11 +100,33 @@ static json_t *stat_json (const char *path, const dfs_stat_t *st,
     json_object_set_new (o, "policy", policy ? out_text (policy) : json_null ());
     if (encryption)
         json_object_set_new (o, "encryption", json_string (encryption));
+    if (*info->id) {
+        json_object_set_new (o, "version_id", out_text (info->id));
+        json_object_set_new (o, "lock", bucket_lock_json (&info->lock));
+    }
+    if (info->expires_ns)
+        json_object_set_new (o, "expires", out_optional_time (info->expires_ns));
     return o;
 }
 
+static void print_object (const dfs_version_info_t *info)
+{
+    char *id = tool_shown (info->id), *rule = tool_shown (info->expiry_rule);
+    char text[LOCK_TEXT];
+
+    if (*id)
+        printf ("  object    version ID %s\n", id);
+    if (info->lock.mode != DFS_RETENTION_NONE || info->lock.legal_hold)
+        printf ("  lock      %s\n", lock_describe (&info->lock, text));
+    if (info->expires_ns)
+        printf ("  expires   %s, by the rule %s\n",
+                out_time (info->expires_ns, text, sizeof text), rule);
+    free (rule);
+    free (id);
+}
+
 static void stat_text (const char *path, const dfs_stat_t *st, const char *encryption,
-                       const char *policy)
+                       const char *policy, const dfs_version_info_t *info)
 {
     char time[64], hex[65], mode[11], size[32];
     char *shown = tool_shown (path);
@@ -124,6 +149,7 @@ static void stat_text (const char *path, const dfs_stat_t *st, const char *encry
                 encryption);
     if (st->type != DFS_FILE)
         return;
+    print_object (info);
     printf ("  size      %" PRIu64, st->size);
     if (st->size >= 1024)
         printf (" (%s)", units_format_size (size, sizeof size, st->size));
@@ -159,7 +185,12 @@ int verb_stat (int argc, char **argv)
         const char *path = paths[i];
         dfs_stat_t st = {0};
         dfs_error_t err = {0};
-        const int rc = stat_batch_get (&lookups, (size_t)i, &st, &err);
+        dfs_version_info_t info = {0};
+        int rc = stat_batch_get (&lookups, (size_t)i, &st, &err);
+        if (rc == 0 && lookups.in_bucket && st.type == DFS_FILE &&
+            !(st.inode & INODE_TAG_MASK))
+            rc = dfs_at_version (dfs, (dfs_at_t){st.inode, ""}, NULL, 0, NULL, &info,
+                                 &err);
         const char *kind =
             rc < 0 ? NULL : key_kind (dfs, &kinds, path, &st, lookups.key_id);
         /* Behind a remote link, the ID belongs to another cluster. */
@@ -169,11 +200,11 @@ int verb_stat (int argc, char **argv)
         if (rc < 0)
             tool_worst (&status, tool_fail (path, &err));
         else if (!tool_common.json)
-            stat_text (path, &st, kind, policy);
+            stat_text (path, &st, kind, policy, &info);
         else if (n == 1)
-            out_json (stat_json (path, &st, kind, policy));
+            out_json (stat_json (path, &st, kind, policy, &info));
         else
-            out_array_add (&array, stat_json (path, &st, kind, policy));
+            out_array_add (&array, stat_json (path, &st, kind, policy, &info));
         dfs_stat_clear (&st);
     }
     stat_batch_clear (&lookups);
@@ -189,6 +220,7 @@ int verb_stat (int argc, char **argv)
 
 typedef struct sums {
     uint64_t files, directories, chunks, bytes;
+    uint64_t versions, version_bytes; /* noncurrent ones */
 } sums_t;
 
 static void add (sums_t *sums, const dfs_stat_t *st)
@@ -214,7 +246,8 @@ static bool look_up (dfs_t *dfs, const char *path, sums_t *sums)
     dfs_usage_t usage;
     if (tool_common.at || dfs_usage (dfs, (dfs_at_t){0, path}, &usage, NULL) < 0)
         return false;
-    *sums = (sums_t){usage.files, usage.directories + 1, usage.chunks, usage.bytes};
+    *sums = (sums_t){usage.files, usage.directories + 1, usage.chunks,
+                     usage.bytes, usage.versions,        usage.version_bytes};
     return true;
 }
 
@@ -245,6 +278,10 @@ static void du_show (const char *path, const sums_t *sums, table_t *table,
         json_object_set_new (o, "files", out_number (sums->files));
         json_object_set_new (o, "directories", out_number (sums->directories));
         json_object_set_new (o, "chunks", out_number (sums->chunks));
+        if (sums->versions > 0) {
+            json_object_set_new (o, "versions", out_number (sums->versions));
+            json_object_set_new (o, "version_bytes", out_number (sums->version_bytes));
+        }
         out_array_add (array, o);
         return;
     }
@@ -254,6 +291,14 @@ static void du_show (const char *path, const sums_t *sums, table_t *table,
     table_add (table, "%" PRIu64, sums->files);
     table_add (table, "%" PRIu64, sums->directories);
     table_add (table, "%s", shown);
+    if (sums->versions > 0) {
+        table_add (table, "%s",
+                   units_format_size (size, sizeof size, sums->version_bytes));
+        table_add (table, "%" PRIu64, sums->version_bytes);
+        table_add (table, "%" PRIu64, sums->versions);
+        table_add (table, "-");
+        table_add (table, "%s (noncurrent versions)", shown);
+    }
     free (shown);
 }
 

@@ -44,6 +44,7 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
     if (!directory && i < self->end && self->codes[i - self->first] == 0) {
         *st = self->st[i - self->first];
         self->key_id = self->extra[i - self->first].key_id;
+        self->in_bucket = self->extra[i - self->first].in_bucket;
         self->st[i - self->first].target = NULL;
         return 0;
     }
@@ -56,5 +57,6 @@ int stat_batch_get (stat_batch_t *self, size_t i, dfs_stat_t *st, dfs_error_t *e
         rc = stat_with_extra (self->dfs, (const char *const *)self->paths + i, 1,
                               self->follow || directory, st, &extra, &code, err);
     self->key_id = extra.key_id;
+    self->in_bucket = extra.in_bucket;
     return rc;
 }

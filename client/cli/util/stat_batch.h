@@ -18,6 +18,7 @@ typedef struct stat_batch {
     list_extra_t *extra;
     int *codes;
     uint64_t key_id; /* the directory key of the last result, or 0 */
+    bool in_bucket;  /* the last result is in a bucket with settings */
 } stat_batch_t;
 
 /* Stores the attributes of operand I in *ST, which the caller then owns. Returns

@@ -1,0 +1,279 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the subcommands of "version", on the main thread. */
+#include <getopt.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/buckets/lock_options.h"
+#include "client/cli/verbs.h"
+#include "client/tool/bucket_remove.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "client/tool/table.h"
+#include "common/clock.h"
+#include "common/memory.h"
+
+enum { KEY_RETENTION = 256, KEY_FOR, KEY_UNTIL, KEY_HOLD, KEY_BYPASS, KEY_ALL };
+
+#define BYPASS_HELP "override governance retention; requires the manage permission"
+
+const tool_option_t version_lock_options[] = {
+    {KEY_RETENTION, "retention", "MODE",
+     "set the retention MODE to governance, compliance or none"},
+    {KEY_FOR, "for", "DAYS", "end the retention after this time, such as 30d"},
+    {KEY_UNTIL, "until", "DATE", "end the retention at the start of DATE in UTC"},
+    {KEY_HOLD, "legal-hold", "on|off", "protect the version without an end date"},
+    {KEY_BYPASS, "bypass-governance", NULL, BYPASS_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+const tool_option_t version_remove_options[] = {
+    {KEY_ALL, "all", NULL,
+     "delete every version at and below PATH, including the current ones"},
+    {KEY_BYPASS, "bypass-governance", NULL, BYPASS_HELP},
+    {0, NULL, NULL, NULL},
+};
+
+typedef struct command {
+    dfs_t *dfs;
+    char *path;
+    bucket_path_t at;
+    char **ids;
+    int n_ids;
+    dfs_object_lock_t lock;
+    int fields; /* enum dfs_object_lock_fields */
+    bool all;
+    int status;
+    dfs_error_t err;
+    table_t *table;
+    out_array_t json;
+    uint64_t listed;
+} command_t;
+
+/* --- reading --- */
+
+static int print_version (const bucket_version_t *version, void *arg)
+{
+    command_t *self = arg;
+    const dfs_version_info_t *info = &version->info;
+    char time[64], size[32], lock[LOCK_TEXT];
+
+    self->listed++;
+    if (tool_common.json) {
+        out_array_add (&self->json, bucket_version_json (version));
+        return 0;
+    }
+    if (!self->table) {
+        self->table = table_new ("llrlll", stdout);
+        table_row (self->table, "ID", "WRITTEN", "SIZE", "STATE", "LOCK", "PATH", NULL);
+    }
+    char *id = tool_shown (info->id), *path = tool_shown (version->path);
+    table_row (
+        self->table, id, out_time (version->attr->written_ns, time, sizeof time),
+        info->marker ? "-" : units_format_size (size, sizeof size, version->attr->size),
+        info->marker   ? "marker"
+        : info->latest ? "current"
+                       : "noncurrent",
+        lock_describe (&info->lock, lock), path, NULL);
+    free (path);
+    free (id);
+    return 0;
+}
+
+static int list (command_t *self)
+{
+    dfs_attr_t attr;
+    int rc =
+        bucket_versions (self->dfs, &self->at, true, print_version, self, &self->err);
+
+    if (rc == 0 && self->listed == 0)
+        rc = dfs_at_stat (self->dfs, (dfs_at_t){0, self->path}, false, &attr,
+                          &self->err);
+    table_destroy (&self->table);
+    if (tool_common.json && (rc == 0 || self->listed > 0))
+        out_array_end (&self->json);
+    return rc;
+}
+
+static int write_out (const void *data, size_t len, void *arg)
+{
+    (void)arg;
+    return fwrite (data, 1, len, stdout) != len;
+}
+
+static int cat (command_t *self)
+{
+    dfs_file_t *file =
+        dfs_version_open (self->dfs, self->at.object, self->ids[0], &self->err);
+    int64_t rc = file ? dfs_file_pass (file, UINT64_MAX, 0, write_out, NULL, &self->err)
+                      : self->err.code;
+
+    if (fflush (stdout) != 0 || ferror (stdout))
+        rc = fail (&self->err, DFS_EIO, "cannot write to the standard output");
+    dfs_file_close (&file);
+    return rc < 0 ? (int)rc : 0;
+}
+
+/* Prints the version ID of the path, or its newest one, after a change. */
+static int print_result (command_t *self, const char *id)
+{
+    dfs_attr_t attr;
+    bucket_version_t version = {.key = self->at.key, .path = self->path, .attr = &attr};
+
+    if (tool_common.quiet && !tool_common.json)
+        return 0;
+    const int rc = dfs_version_stat (self->dfs, self->at.object, id, NULL, 0, &attr,
+                                     &version.info, &self->err);
+    if (rc == 0 && tool_common.json)
+        out_json (bucket_version_json (&version));
+    else if (rc == 0)
+        print_version (&version, self);
+    table_destroy (&self->table);
+    return rc;
+}
+
+/* --- changes --- */
+
+static int restore (command_t *self)
+{
+    dfs_version_info_t info;
+    dfs_attr_t attr;
+    int rc = dfs_version_stat (self->dfs, self->at.object, self->ids[0], NULL, 0, &attr,
+                               &info, &self->err);
+
+    if (rc == 0 && info.marker)
+        rc = fail (&self->err, DFS_EINVAL, "this version is a delete marker");
+    if (rc == 0 && !info.latest)
+        rc = dfs_object_clone (self->dfs, (dfs_at_t){attr.inode, ""}, attr.version,
+                               self->at.object, NULL, &self->err);
+    return rc < 0 ? rc : print_result (self, NULL);
+}
+
+static int lock (command_t *self)
+{
+    const char *id = self->n_ids > 0 ? self->ids[0] : NULL;
+    const int rc = dfs_version_set_lock (self->dfs, self->at.object, id, &self->lock,
+                                         self->fields, &self->err);
+
+    return rc < 0 ? rc : print_result (self, id);
+}
+
+static void report (const char *path, const dfs_error_t *err, void *arg)
+{
+    command_t *self = arg;
+
+    tool_worst (&self->status, tool_fail (path, err));
+}
+
+static void remove_ids (command_t *self, remover_t *remover)
+{
+    for (int i = 0; i < self->n_ids; i++) {
+        dfs_removal_t removal = {
+            .path = self->at.object, .id = self->ids[i], .bypass = remover->bypass};
+        dfs_error_t *err = &self->err;
+        if (dfs_versions_remove (self->dfs, &removal, 1, err) == 0) {
+            remover->deleted++;
+            continue;
+        }
+        char *id = tool_shown (removal.id);
+        wrap (err, "version %s", id);
+        free (id);
+        remover->failures++;
+        report (self->path, err, self);
+    }
+}
+
+static int remove_versions (command_t *self)
+{
+    remover_t remover = {.dfs = self->dfs,
+                         .bypass = self->fields & DFS_OBJECT_BYPASS,
+                         .failed = report,
+                         .arg = self};
+
+    if (self->all)
+        remover_versions (&remover, &self->at, true);
+    remove_ids (self, &remover);
+    if (tool_common.json)
+        out_json (json_pack ("{s:o, s:o, s:o}", "path", out_text (self->path),
+                             "deleted", out_number (remover.deleted), "failed",
+                             out_number (remover.failures)));
+    else
+        tool_say ("deleted %" PRIu64 " version%s\n", remover.deleted,
+                  remover.deleted == 1 ? "" : "s");
+    return 0;
+}
+
+/* --- options --- */
+
+static void parse_option (command_t *self, int key, const char *value)
+{
+    if (key == KEY_RETENTION) {
+        self->lock.mode = lock_parse_mode (value);
+        self->fields |= DFS_OBJECT_RETENTION;
+    } else if (key == KEY_FOR)
+        self->lock.until_ns =
+            clock_wall () + tool_duration ("--for", value, DAY_NS, DAYS_MAX);
+    else if (key == KEY_UNTIL)
+        self->lock.until_ns = lock_parse_date ("--until", value);
+    else if (key == KEY_HOLD) {
+        self->lock.legal_hold = strcmp (value, "on") == 0;
+        self->fields |= DFS_OBJECT_LEGAL_HOLD;
+        if (!self->lock.legal_hold && strcmp (value, "off") != 0)
+            tool_usage ("--legal-hold: '%s' is not on or off", value);
+    } else if (key == KEY_BYPASS)
+        self->fields |= DFS_OBJECT_BYPASS;
+    else
+        self->all = true;
+}
+
+static void check_options (const command_t *self, const char *name)
+{
+    if ((self->lock.mode != DFS_RETENTION_NONE) != (self->lock.until_ns != 0))
+        tool_usage (
+            "'--retention governance|compliance' and --for or --until need each "
+            "other");
+    if (strcmp (name, "lock") == 0 && !(self->fields & ~DFS_OBJECT_BYPASS))
+        tool_usage ("give --retention or --legal-hold");
+    if (strcmp (name, "remove") == 0 && self->all == (self->n_ids > 0))
+        tool_usage ("give either version IDs or --all");
+    if (strcmp (name, "cat") == 0 && tool_common.json)
+        tool_usage ("--json does not apply to 'version cat'");
+}
+
+int verb_version (int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        int (*run) (command_t *self);
+    } subcommands[] = {{"list", list},
+                       {"cat", cat},
+                       {"restore", restore},
+                       {"lock", lock},
+                       {"remove", remove_versions}};
+    command_t self = {0};
+    const char *value;
+    size_t i = 0;
+    int key;
+
+    while ((key = tool_next (argc, argv, &value)) != -1)
+        parse_option (&self, key, value);
+    tool_check (argc, argv);
+    while (strcmp (subcommands[i].name, argv[optind]) != 0)
+        i++;
+    self.ids = argv + optind + 2;
+    self.n_ids = argc - optind - 2;
+    check_options (&self, argv[optind]);
+    self.path = path_remote (argv[optind + 1]);
+    self.dfs = tool_open ();
+    int rc = bucket_find_versioned (self.dfs, self.path, &self.at, &self.err);
+    if (rc == 0 && !*self.at.key && subcommands[i].run != list && !self.all)
+        rc = fail (&self.err, DFS_EISDIR, "is the bucket itself: name a file in it");
+    if (rc < 0 || subcommands[i].run (&self) < 0)
+        report (self.path, &self.err, &self);
+    bucket_path_clear (&self.at);
+    dfs_close (&self.dfs);
+    free (self.path);
+    return self.status;
+}
