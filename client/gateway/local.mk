@@ -94,7 +94,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/login.c client/gateway/web/login.h \
 	client/gateway/web/download_links.c client/gateway/web/download_links.h \
 	client/gateway/web/folder_settings.c client/gateway/web/manage.h \
-	client/gateway/web/snapshots.c client/gateway/web/users.c \
+	client/gateway/web/snapshots.c client/gateway/web/users.c client/gateway/web/versions.c \
 	client/gateway/web/router.c client/gateway/web/router.h
 nodist_client_gateway_libgateway_a_SOURCES = client/gateway/web/assets.c
 client_gateway_libgateway_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS) $(GNUTLS_CFLAGS) $(ARCHIVE_CFLAGS) \
@@ -105,7 +105,7 @@ web_assets = \
 	client/gateway/web/index.html client/gateway/web/style.css client/gateway/web/icon.svg \
 	client/gateway/web/access.js client/gateway/web/api.js client/gateway/web/dom.js \
 	client/gateway/web/files.js client/gateway/web/icons.js \
-	client/gateway/web/main.js client/gateway/web/past.js \
+	client/gateway/web/buckets.js client/gateway/web/main.js client/gateway/web/past.js \
 	client/gateway/web/safety.js client/gateway/web/servers.js \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
@@ -152,4 +152,4 @@ SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-f
 	t/5240-small-reads.t t/5250-s3-safety.t t/5260-s3-migration.t t/5270-serve.t t/5300-web.t t/5310-web-safety.t t/5320-web-admin.t \
 	t/5330-revocation.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
-	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/tsconfig.json
+	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json

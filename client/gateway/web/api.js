@@ -69,7 +69,7 @@ export function lastName(ref) {
  * What is in the directory REF ("list"), or was ("removed"). The API doubles a backslash;
  * here names are as people write them, but for those that cannot be shown.
  * @param {"list" | "removed"} what @param {string} ref @param {string} [at] a snapshot
- * @returns {Promise<{entries: any[], more: boolean, encryption?: string}>}
+ * @returns {Promise<{entries: any[], more: boolean, encryption?: string, bucket?: any}>}
  */
 export async function names(what, ref, at) {
     const listing = await call("GET", `${what}?path=${query(ref)}${at ? `&at=${encode(at)}` : ""}`);

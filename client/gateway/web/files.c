@@ -11,6 +11,7 @@
 #include "client/gateway/http/send.h"
 #include "client/gateway/web/api.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 
 #define OWN_DIR ".dfs" /* the system directory, which holds no user files */
@@ -123,6 +124,10 @@ static void send_listing (dfs_t *dfs, request_t *request, const char *path)
         json_object_set_new (
             o, "encryption",
             json_string (key.kind == DFS_KEY_MANAGED ? "managed" : "end-to-end"));
+    bucket_path_t at;
+    if (bucket_find (dfs, path, &at, NULL) > 0)
+        json_object_set_new (o, "bucket", bucket_json (&at));
+    bucket_path_clear (&at);
     json_object_set_new (o, "entries", listing.entries);
     json_object_set_new (o, "more", json_boolean (listing.more));
     api_reply_json (request, 200, o);
@@ -265,11 +270,36 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
     if (rc == DFS_EXDEV)
-        fail (&err, rc,
-              "cannot move between folders that have different encryption keys: use "
-              "'dfs-client mv' or a mount, which copy the data");
+        fail (&err, rc, "%s: use 'dfs-client mv' or a mount, which copy the data",
+              bucket_refused_rename (&err)
+                  ? "cannot rename this item in one step, because of the settings of a "
+                    "bucket"
+                  : "cannot move between folders that have different encryption keys");
     api_reply_result (request, rc, &err);
     free (to);
+}
+
+static void keep_first_failure (const char *path, const dfs_error_t *err, void *arg)
+{
+    dfs_error_t *first = arg;
+
+    if (first->code == 0)
+        fail (first, err->code, "%.200s: %.300s", path, err->text);
+}
+
+/* Performs the recursive CHANGE that the brokers have refused because of a bucket. */
+static int remove_by_name (dfs_t *dfs, const dfs_change_t *change, dfs_error_t *err)
+{
+    remover_t remover = {.dfs = dfs, .failed = keep_first_failure, .arg = err};
+    dfs_attr_t attr;
+
+    *err = (dfs_error_t){0};
+    if (dfs_at_stat (dfs, (dfs_at_t){0, change->path}, false, &attr, err) < 0)
+        return err->code;
+    if (change->if_version && change->if_version != attr.version)
+        return DFS_ECONFLICT;
+    remover_tree (&remover, change->path);
+    return err->code;
 }
 
 /* With the query parameter "version", only the item that the user has seen is removed.
@@ -292,6 +322,8 @@ void files_remove (const gateway_t *gateway, request_t *request, const char *pat
     else
         dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_change_many (dfs, &change, 1, &err) : err.code;
+    if (rc < 0 && remover_is_needed (&err))
+        rc = remove_by_name (dfs, &change, &err);
     if (rc == DFS_ECONFLICT)
         fail (&err, rc,
               "nothing was deleted, because the item was changed or replaced after it "

@@ -32,6 +32,12 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
 void files_download_version (const gateway_t *gateway, request_t *request,
                              const char *path, const char *number);
 
+/* versions.c: these list the versions at and below PATH in a bucket with versioning,
+ * and send or delete the one that the query parameter "id" names. */
+void versions_list (const gateway_t *gateway, request_t *request, const char *path);
+void versions_download (const gateway_t *gateway, request_t *request, const char *path);
+void versions_remove (const gateway_t *gateway, request_t *request, const char *path);
+
 #define FILES_MAX_LISTED 10000 /* the most entries listed for one directory */
 /* Returns true for the system directory in the root, which listings omit. */
 bool files_is_hidden (const char *directory, const char *name);

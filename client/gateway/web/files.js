@@ -2,7 +2,8 @@
 // The view of a directory: what is in it, and what can be done with that.
 
 import {below, call, encode, lastName, names, parent, query} from "./api.js";
-import {ask, complain, make, rows, tell} from "./dom.js";
+import {bucketNote, showBucketVersions} from "./buckets.js";
+import {actionButton, ask, complain, make, rows, tell} from "./dom.js";
 import {icon} from "./icons.js";
 import {remove, removedRow, renew, showVersions} from "./past.js";
 import {createLink, showSharing} from "./sharing.js";
@@ -64,8 +65,8 @@ async function rename(entry) {
         : `Moved “${entry.name}” to ${folder}${name === entry.name ? "" : ` as “${name}”`}.`, () => move(to, entry.ref));
 }
 
-/** What can be done with ENTRY. @param {Entry} entry */
-function menu(entry) {
+/** What can be done with ENTRY. @param {Entry} entry @param {boolean} versioned */
+function menu(entry, versioned) {
     const folder = entry.type === "directory";
     /** @param {(entry: Entry) => Promise<void>} what */
     const act = (what) => () => {
@@ -78,6 +79,7 @@ function menu(entry) {
             make("a", {href: `api/1/${folder ? "archive" : "file"}?path=${query(entry.ref)}`, download: true},
                 folder ? "Download as .tar" : "Download"),
             entry.type === "file" ? make("button", {type: "button", onclick: act(showVersions)}, "Version history") : null,
+            versioned && (folder || entry.type === "file") ? make("button", {type: "button", onclick: act(showBucketVersions)}, "Bucket versions") : null,
             make("button", {type: "button", onclick: act(rename)}, "Rename or move"),
             entry.type === "file" ? make("button", {type: "button", onclick: act(createLink)}, "Share a link") : null,
             folder ? make("button", {type: "button", onclick: act(showSharing)}, "Sharing and quota") : null,
@@ -95,8 +97,8 @@ function menu(entry) {
     return details;
 }
 
-/** @param {Entry} entry */
-function row(entry) {
+/** @param {Entry} entry @param {boolean} versioned */
+function row(entry, versioned) {
     const folder = entry.type === "directory";
     const link = folder ? make("a", {href: `#/files${entry.ref}`}, entry.name)
         : entry.type === "file" ? make("a", {href: `api/1/file?path=${query(entry.ref)}`, download: true}, entry.name)
@@ -111,7 +113,7 @@ function row(entry) {
         make("td", {class: "name"}, make("div", {}, icon(entry.type), make("span", {}, link, make("small", {}, facts)), mark)),
         make("td", {class: "size"}, large),
         make("td", {class: "time"}, make("time", {datetime: entry.mtime, title: when.toLocaleString()}, moment(when))),
-        make("td", {class: "do"}, menu(entry)));
+        make("td", {class: "do"}, menu(entry, versioned)));
 }
 
 /**
@@ -171,9 +173,10 @@ async function makeFolder(ref) {
  * @returns {Promise<import("./main.js").View>}
  */
 export async function showFiles(main, ref) {
-    /** @type {{entries: Entry[], more: boolean, encryption?: string}} */
+    /** @type {{entries: Entry[], more: boolean, encryption?: string, bucket?: import("./buckets.js").Bucket}} */
     let listing = await names("list", ref);
-    const vault = listing.encryption === "end-to-end";
+    const vault = listing.encryption === "end-to-end", {bucket} = listing;
+    const versioned = bucket !== undefined && bucket.versioning !== "off";
     const search = make("input", {type: "search", placeholder: "Search this folder", "aria-label": "Search this folder"});
     const table = make("table", {class: "files"});
     const note = make("p", {class: "note"});
@@ -190,7 +193,7 @@ export async function showFiles(main, ref) {
         const found = (/** @type {Entry} */ e) => e.name.toLocaleLowerCase().includes(wanted);
         const shown = listing.entries.filter(found).sort(compare), gone = removed.entries.filter(found);
         const open = table.querySelector("details[open] > summary"), focused = open?.parentElement?.contains(document.activeElement);
-        table.replaceChildren(head(shown, draw), rows([...shown.map((e) => () => row(e)), ...gone.map((e) => () => removedRow(e))]));
+        table.replaceChildren(head(shown, draw), rows([...shown.map((e) => () => row(e, versioned)), ...gone.map((e) => () => removedRow(e))]));
         if (open)
             openAgain(table, open.ariaLabel, focused === true);
         table.hidden = shown.length + gone.length === 0;
@@ -215,11 +218,12 @@ export async function showFiles(main, ref) {
     };
     search.addEventListener("input", draw);
 
-    main.replaceChildren(trail(ref), ...listing.encryption ? [encryptionNote(listing.encryption)] : [], make("div", {class: "tools"},
+    main.replaceChildren(trail(ref), ...listing.encryption ? [encryptionNote(listing.encryption)] : [], ...bucket ? [bucketNote(bucket)] : [], make("div", {class: "tools"},
         ...vault ? [] : [...chooser("Upload files", false, ref), ...chooser("Upload folder", true, ref)],
         make("button", {type: "button", onclick: () => {
             makeFolder(ref).then((made) => made && reload()).catch(complain);
-        }}, "New folder"), deleted, search), table, note);
+        }}, "New folder"), deleted,
+        versioned ? actionButton("All versions", () => showBucketVersions({name: lastName(ref) || "/", ref})) : null, search), table, note);
     draw();
 
     const over = (/** @type {DragEvent} */ event) => {
