@@ -439,7 +439,6 @@ const level_field_t level_fields[] = {
     {&dfs__rec_inode__descriptor, "draft", 4},
     {&dfs__rec_inode__descriptor, "lock", 4},
     {&dfs__rec_inode__descriptor, "version_tree", 4},
-    {&dfs__rec_inode__descriptor, "expiry_ns", 4},
     {&dfs__rec_job__descriptor, "split", 4},
     {&dfs__stat__descriptor, "version_id", LEVEL_PROGRAM | 4},
     {&dfs__stat__descriptor, "bucket", LEVEL_FIRST},
