@@ -20,8 +20,8 @@ enum { KEY_RETENTION = 256, KEY_FOR, KEY_UNTIL, KEY_HOLD, KEY_BYPASS, KEY_ALL };
 #define BYPASS_HELP "override governance retention; requires the manage permission"
 
 const tool_option_t version_lock_options[] = {
-    {KEY_RETENTION, "retention", "MODE",
-     "set the retention MODE to governance, compliance or none"},
+    {KEY_RETENTION, "retention", "KIND",
+     "set the retention mode to governance, compliance or none"},
     {KEY_FOR, "for", "DAYS", "end the retention after this time, such as 30d"},
     {KEY_UNTIL, "until", "DATE", "end the retention at the start of DATE in UTC"},
     {KEY_HOLD, "legal-hold", "on|off", "protect the version without an end date"},

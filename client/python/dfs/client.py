@@ -345,13 +345,24 @@ class Client:
         self._call("dfs_rmdir", path)
 
     def rmtree(self, path: Path) -> None:
-        """Remove a directory and all of its contents atomically."""
-        self._call("dfs_unlink", path, True)
+        """Remove a directory and all of its contents.
+
+        The removal is atomic, unless the tree overlaps a bucket with versioning or lifecycle rules.
+        """
+        try:
+            self._call("dfs_unlink", path, True)
+        except OSError as error:
+            if error.errno != errno.EXDEV:
+                raise
+            for entry in self.scandir(path):
+                (self.rmtree if entry.type == "directory" else self.remove)(entry.path)
+            self.rmdir(path)
 
     def rename(self, source: Path, path: Path) -> None:
         """Rename `source` to `path`. An existing file at `path` is replaced.
 
-        Raise OSError with errno.EXDEV if the two paths have different encryption keys.
+        Raise OSError with errno.EXDEV if the two paths have different encryption keys, and for a
+        non-empty directory that moves within, into or out of a bucket with settings.
         """
         self._call("dfs_rename", source, _encode(path), False)
         if library.has_encryption():

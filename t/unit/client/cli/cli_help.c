@@ -180,11 +180,19 @@ static void families_list_their_subcommands (void **state)
 
 static const char *value_for (const tool_option_t *option)
 {
-    static const char *const values[][2] = {
-        {"N", "2"},        {"SIZE", "1MiB"},
-        {"RULES", "none"}, {"HOURS", "08:00-18:00"},
-        {"on|off", "on"},  {"K+M|off", "4+2"},
-        {"DIR", "/d"},     {"accept|refuse", "refuse"}};
+    static const char *const values[][2] = {{"N", "2"},
+                                            {"SIZE", "1MiB"},
+                                            {"RULES", "none"},
+                                            {"HOURS", "08:00-18:00"},
+                                            {"on|off", "on"},
+                                            {"K+M|off", "4+2"},
+                                            {"DIR", "/d"},
+                                            {"accept|refuse", "refuse"},
+                                            {"DAYS", "1d"},
+                                            {"enabled|suspended", "enabled"},
+                                            {"DATE", "2030-12-24"},
+                                            {"KEY=VALUE", "a=b"},
+                                            {"KIND", "none"}};
     for (size_t i = 0; option->value && i < sizeof values / sizeof *values; i++)
         if (strcmp (option->value, values[i][0]) == 0)
             return values[i][1];
