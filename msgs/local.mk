@@ -38,7 +38,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/health/mirror_summary.c msgs/health/mirror_summary.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
 	msgs/config/cluster_check.c \
-	msgs/config/cluster_bucket.c \
+	msgs/config/cluster_bucket.c msgs/config/cluster_bucket.h \
 	msgs/config/cluster_disks.c \
 	msgs/config/cluster_find.c \
 	msgs/config/cluster_gateway.c \

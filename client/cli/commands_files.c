@@ -134,6 +134,44 @@ const tool_verb_t file_verbs[] = {
      .examples = "dfs-client sync photos/ :/photos\n"
                  "# Preview a download that also deletes local files.\n"
                  "dfs-client sync -n --delete --exclude '*.tmp' :/photos/ photos\n"},
+    {.name = "import",
+     .args = "URL [DIR]",
+     .help = "copy buckets with their versions from an S3 server",
+     .options = import_options,
+     .json = true,
+     .run = verb_import,
+     .description =
+         "Copy the bucket at http[s]://HOST[:PORT]/BUCKET to DIR/BUCKET, or all buckets "
+         "if the URL names none. The default DIR is the root directory. The copy has the "
+         "source's versions, version IDs, delete markers, times, ETags, checksums, "
+         "metadata, tags, locks and bucket settings.\n\n"
+         "The source's access key comes from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY "
+         "and AWS_SESSION_TOKEN. Repeat the command to continue after an interruption, "
+         "or to copy later changes. It names everything that it could not copy, and then "
+         "exits with status 1.",
+     .details =
+         "The command needs the manage permission on DIR, and format level 4. It only "
+         "reads from the source. The file for --credentials has the lines 'access-key = "
+         "ID' and 'secret-key = SECRET', and may have 'session-token = TOKEN'.\n\n"
+         "A version is stored only if its data matches its size, its ETag and any "
+         "checksum of the entire object. The summary counts the versions whose ETag "
+         "cannot be verified, because they are encrypted or because the source does not "
+         "describe their parts. An empty object whose key ends in a slash becomes the "
+         "file %~ in that directory, so that it keeps its time.\n\n"
+         "The source's versioning state, object lock configuration, lifecycle rules, "
+         "policy, CORS rules and tags replace those of the bucket. The default retention "
+         "does not apply to imported versions. Lifecycle rules are removed while objects "
+         "change, and are set when no version is missing. ACLs, default encryption, "
+         "logging, notifications, replication and websites are reported, but not "
+         "copied. Unfinished multipart uploads, owners and storage classes other than "
+         "REDUCED_REDUNDANCY are ignored.\n\n"
+         "Each run asks the source for the tags and the lock of every version. Without "
+         "--delete, it keeps the objects that the source lacks, and those that are "
+         "newer in the cluster. With --verbose, it lists each change. A key with many "
+         "versions needs about 200 bytes for each of them in TMPDIR.",
+     .examples = "dfs-client import http://minio.example.org:9000\n"
+                 "# Preview the last run for one bucket.\n"
+                 "dfs-client import -n --delete https://s3.example.org/photos\n"},
     {.name = "cat",
      .args = "PATH…",
      .help = "write files to standard output",

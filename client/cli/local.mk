@@ -81,6 +81,17 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/scan.c \
 	client/cli/sync/spool.c client/cli/sync/spool.h \
 	client/cli/sync/sync.h \
+	client/cli/import/command.c client/cli/import/command.h \
+	client/cli/import/copy.c \
+	client/cli/import/extras.c \
+	client/cli/import/keys.c \
+	client/cli/import/replies.c client/cli/import/replies.h \
+	client/cli/import/report.c \
+	client/cli/import/run.c \
+	client/cli/import/settings.c \
+	client/cli/import/source.c \
+	client/cli/import/versions.c \
+	client/cli/import/import.h \
 	client/cli/owners/attributes.c client/cli/owners/attributes.h \
 	client/cli/owners/mode.c client/cli/owners/mode.h \
 	client/cli/owners/transfer.c \
@@ -168,5 +179,19 @@ t_unit_client_cli_cli_output_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).
 bin_PROGRAMS += client/dfs-client
 client_dfs_client_SOURCES = client/cli/main.c
-client_dfs_client_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a client/libdfs-internal.la \
-	msgs/libmsgs.la $(JANSSON_LIBS) -lm
+client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a msgs/s3/libs3.a \
+	client/link/liblink.a client/tool/libdfstool.a client/libdfs-internal.la \
+	msgs/libmsgs.la $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
+
+SHELL_TESTS += t/5290-import.t
+EXTRA_DIST += t/s3/import_cases.py t/s3/import_source.py
+UNIT_TESTS += t/fuzz/import
+t_fuzz_import_SOURCES = t/fuzz/import.c
+t_fuzz_import_LDADD = $(client_dfs_client_LDADD)
+if FUZZ
+noinst_PROGRAMS += t/fuzz/import_search
+t_fuzz_import_search_SOURCES = t/fuzz/import.c
+t_fuzz_import_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_import_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_import_search_LDADD = $(client_dfs_client_LDADD)
+endif

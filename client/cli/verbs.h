@@ -26,6 +26,8 @@ int verb_update (int argc, char **argv);
 int verb_append (int argc, char **argv);
 int verb_get (int argc, char **argv);
 int verb_sync (int argc, char **argv);
+extern const tool_option_t import_options[];
+int verb_import (int argc, char **argv);
 int verb_cat (int argc, char **argv);
 int verb_ls (int argc, char **argv);
 int verb_stat (int argc, char **argv);

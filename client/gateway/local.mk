@@ -4,6 +4,7 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/http/url.c client/gateway/http/url.h \
 	client/gateway/s3/protocol/bucket_documents.c client/gateway/s3/protocol/bucket_documents.h \
 	client/gateway/s3/protocol/bucket_policy.c client/gateway/s3/protocol/bucket_policy.h \
+	client/gateway/s3/protocol/bucket_name.c client/gateway/s3/protocol/bucket_name.h \
 	client/gateway/s3/protocol/checksum.c client/gateway/s3/protocol/checksum.h \
 	client/gateway/s3/protocol/content.c client/gateway/s3/protocol/content.h \
 	client/gateway/s3/protocol/cors_rules.c client/gateway/s3/protocol/cors_rules.h \

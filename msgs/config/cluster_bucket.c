@@ -2,6 +2,8 @@
 /* Checks the keys of a worker that stores its chunks in an S3 bucket. Any thread may
  * call these functions. An accepted URL has no user name, query or character that needs
  * escaping, so it can be logged and signed as it is. */
+#include "msgs/config/cluster_bucket.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +16,7 @@
 
 enum { URL_MAX = 400, REGION_MAX = 60 };
 
-/* Also removes a final slash from URL. */
-static bool url_is_valid (char *url)
+bool cluster_url_is_valid (char *url)
 {
     size_t len = strlen (url);
     const char *at = strncmp (url, "https://", 8) == 0  ? url + 8
@@ -37,6 +38,13 @@ static bool url_is_valid (char *url)
     return *at == 0;
 }
 
+bool cluster_region_is_valid (const char *region)
+{
+    size_t len = strspn (region, ALPHANUMERIC "-_");
+
+    return len > 0 && len <= REGION_MAX && !region[len];
+}
+
 static void make_absolute (const char *dir, char **path)
 {
     char *given = *path;
@@ -55,7 +63,7 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
                          "the keys that begin with 'bucket-' need the key 'bucket'");
         return DFS_OK;
     }
-    if (!url_is_valid (bucket->url))
+    if (!cluster_url_is_valid (bucket->url))
         return fail (
             err, DFS_EINVAL,
             "bucket: use the form https://HOST/NAME/PREFIX or https://NAME.HOST/PREFIX, "
@@ -71,8 +79,7 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
     if (!bucket->region)
         bucket->region = strdup ("us-east-1");
     assert (bucket->region);
-    size_t len = strspn (bucket->region, ALPHANUMERIC "-_");
-    if (len == 0 || len > REGION_MAX || bucket->region[len])
+    if (!cluster_region_is_valid (bucket->region))
         return fail (err, DFS_EINVAL, "bucket-region: '%.40s' is not a region name",
                      bucket->region);
     if (!bucket->timeout_ns)

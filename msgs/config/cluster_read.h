@@ -4,7 +4,7 @@
 #define MSGS_CONFIG_CLUSTER_READ_H
 
 #include "common/config/zpl.h"
-#include "msgs/config/cluster.h"
+#include "msgs/config/cluster_bucket.h"
 
 /* Absolute directory that holds PATH. Returns owned. */
 char *cluster_directory (const char *path, dfs_error_t *err);
@@ -27,7 +27,6 @@ int cluster_read_index (const char *dir, cluster_node_t *node, dfs_error_t *err)
 /* Checks the bucket keys of NODE, whose disks are read, and fills in their defaults.
  * Relative files start at DIR. */
 int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err);
-void cluster_clear_bucket (cluster_bucket_t *bucket);
 /* Returns the number of workers that store chunks on their own disks. */
 size_t cluster_disk_workers (const cluster_t *self);
 

@@ -11,9 +11,9 @@
 
 #define LIBCURL_FUNCTIONS(X)                                                           \
     X (global_init)                                                                    \
-    X (easy_init) X (easy_cleanup) X (easy_reset) X (easy_setopt) X (easy_getinfo)     \
-        X (easy_perform) X (easy_strerror) X (easy_header) X (slist_append)            \
-            X (slist_free_all)
+    X (easy_init)                                                                      \
+    X (easy_cleanup) X (easy_reset) X (easy_setopt) X (easy_getinfo) X (easy_perform)  \
+        X (easy_strerror) X (easy_header) X (slist_append) X (slist_free_all)
 
 typedef struct libcurl {
 #define LIBCURL_MEMBER(name) __typeof__ (curl_##name) *name;

@@ -88,9 +88,11 @@ typedef struct s3_read {
 } s3_read_t;
 
 typedef struct s3_reply {
-    long status;                       /* 0 if the server did not reply */
-    char code[48];                     /* of an error, such as NoSuchKey */
-    s3_pair_t headers[S3_HEADERS_MAX]; /* the names are in lower case */
+    long status;   /* 0 if the server did not reply */
+    char code[48]; /* of an error, such as NoSuchKey */
+    struct {
+        char *name, *value;
+    } headers[S3_HEADERS_MAX]; /* the names are in lower case */
     size_t n_headers, used;
     char text[32 * 1024]; /* holds the headers */
 } s3_reply_t;

@@ -82,7 +82,8 @@ bool s3_reply_add (s3_reply_t *self, const char *line, size_t len)
     *end = 0;
     for (char *p = name; *p; p++)
         *p = (char)tolower ((unsigned char)*p);
-    self->headers[self->n_headers++] = (s3_pair_t){name, value + strspn (value, " \t")};
+    self->headers[self->n_headers].name = name;
+    self->headers[self->n_headers++].value = value + strspn (value, " \t");
     return true;
 }
 

@@ -33,12 +33,13 @@ healthy () {
     dfs-client status --json | grep '"health": *"ok"' >/dev/null
 }
 
-# old_minio: starts a MinIO server with the public bucket "photos". mc knows it as "old".
+# old_minio: starts a MinIO server with the public, versioned bucket "photos". mc knows it as "old".
 old_minio () {
     export PATH="$srcdir/build-tools/minio/bin:$PATH" MC_HOST_old=http://minioadmin:minioadmin@127.0.0.1:9000
     MINIO_UPDATE=off MINIO_BROWSER=off minio server --address 127.0.0.1:9000 "$HOME/minio" >minio.log 2>&1 &
     echo cat >cat.jpg && wait_until 120 curl -fs http://127.0.0.1:9000/minio/health/cluster &&
-        mc mb old/photos && mc cp --quiet cat.jpg old/photos && mc anonymous set download old/photos
+        mc mb --with-versioning old/photos && echo kitten | mc pipe --quiet old/photos/cat.jpg &&
+        mc cp --quiet cat.jpg old/photos && mc anonymous set download old/photos
 }
 
 # start_nginx: runs nginx with the server block on standard input.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Provides the fake libdfs with stubs for mirrors, remote links and remote users. The
  * fake has only one cluster, so every call that needs a second one fails. */
+#include "client/cli/import/command.h"
 #include "client/lib/access/invitation.h"
 #include "client/lib/internal.h"
 #include "client/lib/route/routes.h"
@@ -238,4 +239,11 @@ int dfs_program_expiries (dfs_t *dfs,
     (void)arg;
     (void)err;
     return 0;
+}
+
+/* An import needs an S3 server, so t/5290-import.t tests it. */
+int import_run (const import_args_t *args)
+{
+    (void)args;
+    return 1;
 }

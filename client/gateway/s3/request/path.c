@@ -4,7 +4,6 @@
 #include "msgs/key_path.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,19 +16,6 @@ char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
                   name && *name ? "/" : "", name ? name : "") < 0)
         abort ();
     return path;
-}
-
-bool s3_is_bucket_name (const char *name)
-{
-    size_t len = strlen (name);
-    if (len < 3 || len > 63 || !isalnum ((unsigned char)name[len - 1]) ||
-        strstr (name, ".."))
-        return false;
-    for (const char *p = name; *p; p++)
-        if (!islower ((unsigned char)*p) && !isdigit ((unsigned char)*p) &&
-            (p == name || (*p != '.' && *p != '-')))
-            return false;
-    return true;
 }
 
 char *s3_object_path (const s3_t *self, const char *bucket, const char *key)

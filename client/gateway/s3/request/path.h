@@ -6,11 +6,11 @@
 #ifndef CLIENT_GATEWAY_S3_REQUEST_PATH_H
 #define CLIENT_GATEWAY_S3_REQUEST_PATH_H
 
+#include "client/gateway/s3/protocol/bucket_name.h"
 #include "client/gateway/s3/request/context.h"
 
 /* Returns "ROOT/BUCKET/NAME", which the caller frees. NAME may be NULL. */
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name);
-bool s3_is_bucket_name (const char *name);
 /* These two return true if the access key's directory contains PATH, or KEY in BUCKET.
  * A NULL key stands for the whole bucket. */
 bool s3_path_in_scope (const s3_t *self, const char *path);

@@ -1,0 +1,177 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Finds the versions that the cluster has and the source lacks.
+ *
+ * Servers differ in the order of their keys, so the two listings cannot be merged. A
+ * table of fixed size holds a fingerprint of each version that the source has listed.
+ * The source is asked about a version before it is deleted, and also if the table was
+ * too small. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/import/import.h"
+#include "client/gateway/s3/protocol/key_escape.h"
+#include "common/memory.h"
+
+enum { SLOTS = 1 << 22, SEEN_MAX = SLOTS / 4 * 3 }; /* 32 MiB */
+
+/* Returns the slot that has the version's *FINGERPRINT, or else an empty one. */
+static uint64_t *find_slot (import_bucket_t *bucket, const char *name, const char *id,
+                            uint64_t *fingerprint)
+{
+    uint8_t sum[DIGEST_LEN];
+    uint32_t slot;
+
+    digest_hmac (id, strlen (id), name, strlen (name), sum);
+    memcpy (fingerprint, sum, sizeof *fingerprint);
+    memcpy (&slot, sum + sizeof *fingerprint, sizeof slot);
+    *fingerprint |= 1;
+    if (!bucket->seen)
+        bucket->seen = memory_zalloc (SLOTS * sizeof *bucket->seen);
+    while (bucket->seen[slot %= SLOTS] && bucket->seen[slot] != *fingerprint)
+        slot++;
+    return &bucket->seen[slot];
+}
+
+void import_extras_note (import_key_t *key, const char *id)
+{
+    uint64_t fingerprint;
+
+    if (key->bucket->n_seen == SEEN_MAX)
+        return;
+    uint64_t *slot = find_slot (key->bucket, key->name, id, &fingerprint);
+    *slot = fingerprint;
+    key->bucket->n_seen++;
+}
+
+static void ignore_start (void *arg)
+{
+    (void)arg;
+}
+
+static int ignore_data (void *arg, const uint8_t *data, size_t len, dfs_error_t *err)
+{
+    (void)arg;
+    (void)data;
+    (void)len;
+    (void)err;
+    return 0;
+}
+
+/* Returns 1 if the source lacks the version, and 0 if it has it. The request is a GET,
+ * because only its reply tells a missing key from a missing bucket. */
+static int is_missing (import_key_t *key, const char *id, dfs_error_t *err)
+{
+    const import_bucket_t *bucket = key->bucket;
+    const s3_read_t read = {.bucket = bucket->name,
+                            .key = key->key,
+                            .query = {{"versionId", import_source_id (bucket, id)}},
+                            .first_byte = true};
+    const s3_sink_t sink = {.start = ignore_start, .write = ignore_data};
+    s3_reply_t reply;
+
+    if (!read.query[0].value && strcmp (id, NULL_ID) != 0)
+        return 1;
+    int rc = import_source_read (bucket->import, &read, &sink, &reply, err);
+    /* These are the replies for an object, an empty object and a delete marker. */
+    if (rc == 0 || reply.status == 200 || reply.status == 416 || reply.status == 405)
+        return 0;
+    /* An ID that dfs has generated is invalid for other servers. */
+    if (strcmp (reply.code, "InvalidArgument") == 0 && strcmp (id, NULL_ID) != 0)
+        return 1;
+    return rc == DFS_ENOENT && strcmp (reply.code, "NoSuchBucket") != 0 ? 1 : rc;
+}
+
+static int delete_version (import_key_t *key, const char *id, dfs_error_t *err)
+{
+    import_bucket_t *bucket = key->bucket;
+    dfs_removal_t removal = {.path = key->path, .id = id};
+    char *folder = NULL;
+
+    if (bucket->import->args->dry_run)
+        return 0;
+    if (bucket->dest.versioning == DFS_VERSIONING_OFF) {
+        removal.id = NULL;
+        if (key->name[strlen (key->name) - 1] == '/') /* it may be a directory */
+            removal.path = folder = memory_printf (
+                "%.*s", (int)(strrchr (key->path, '/') + 1 - key->path), key->path);
+    }
+    int rc = import_settings_pause (bucket, err);
+    if (rc == 0)
+        rc = dfs_versions_remove (bucket->import->dfs, &removal, 1, err);
+    free (folder);
+    return rc;
+}
+
+bool import_extras_remove (import_key_t *key, const char *id)
+{
+    dfs_error_t err = {0};
+    int rc = is_missing (key, id, &err);
+
+    if (rc == 0)
+        return false;
+    if (rc < 0 || delete_version (key, id, &err) < 0) {
+        import_report_failure (key->bucket, key->key, id, "the deletion", &err);
+        return false;
+    }
+    import_report (key->bucket, IMPORT_DELETED, key->key, id, 0);
+    return true;
+}
+
+static void examine (import_key_t *key)
+{
+    import_t *import = key->bucket->import;
+    const char *id = key->versions[0].id;
+    dfs_error_t err = {0};
+
+    if (import->args->delete_extra) {
+        import_extras_remove (key, id);
+        return;
+    }
+    int rc = is_missing (key, id, &err);
+    import->extra += rc > 0;
+    if (rc < 0)
+        import_report_failure (key->bucket, key->key, id, "the version", &err);
+}
+
+static void submit (import_bucket_t *bucket, const char *name, const char *id)
+{
+    char *escaped = key_escape_encode (name, false);
+    import_key_t *key = import_key_new (bucket, escaped ? escaped : name, examine);
+    listed_t version = {0};
+
+    strcpy (version.id, id);
+    import_key_add (key, &version, NULL); /* the first version needs no file */
+    import_key_submit (&key);
+    free (escaped);
+}
+
+void import_extras_find (import_bucket_t *bucket)
+{
+    import_t *import = bucket->import;
+    const bool versioned = bucket->dest.versioning != DFS_VERSIONING_OFF;
+    const dfs_objects_options_t options = {0};
+    const dfs_entry_t *entry;
+    dfs_error_t err = {0};
+    dfs_dir_t *dir =
+        versioned ? dfs_versions_open (import->dfs, bucket->path, &options, NULL, &err)
+                  : dfs_objects_open (import->dfs, bucket->path, &options, &err);
+    int rc = dir ? 1 : err.code;
+
+    while (rc > 0 && !import->stopped && (rc = dfs_dir_read (dir, &entry, &err)) > 0) {
+        dfs_version_info_t info = {.id = NULL_ID};
+        uint64_t fingerprint;
+
+        if (versioned)
+            dfs_dir_version (dir, &info);
+        if (*find_slot (bucket, entry->path, info.id, &fingerprint))
+            continue;
+        if (import->args->delete_extra || bucket->n_seen == SEEN_MAX)
+            submit (bucket, entry->path, info.id);
+        else
+            import->extra++;
+    }
+    dfs_dir_close (&dir);
+    import_wait (import, 0);
+    if (rc < 0 && !(rc == DFS_ENOENT && import->args->dry_run))
+        import_report_failure (bucket, NULL, NULL, "the deletions", &err);
+}

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Lists the buckets and the versions of the source, and drives the import on the main
+ * thread. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/cli/import/import.h"
+#include "client/gateway/s3/protocol/bucket_name.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/memory.h"
+#include "common/thread/thread.h"
+#include "msgs/key_path.h"
+
+enum { PAGE_BYTES_MAX = 8 * 1024 * 1024 };
+
+static bool same_marker (const char *a, const char *b)
+{
+    return strcmp (a ? a : "", b ? b : "") == 0;
+}
+
+/* Replaces PAGE by the page that follows it. BUCKET is NULL for the list of buckets. */
+static int next_page (import_t *self, const import_bucket_t *bucket, listing_t *page,
+                      dfs_error_t *err)
+{
+    const bool versions = bucket && bucket->source.versioning != DFS_VERSIONING_OFF;
+    s3_read_t read = {.query = {{"continuation-token", versions ? NULL : page->next}}};
+    import_document_t doc;
+    listing_t next = {0};
+
+    if (bucket) {
+        read.bucket = bucket->name;
+        read.query[1] = (s3_pair_t){"encoding-type", "url"};
+        read.query[2] = (s3_pair_t){"list-type", "2"};
+    }
+    if (versions) {
+        read.query[2] = (s3_pair_t){"key-marker", page->next};
+        read.query[3] = (s3_pair_t){"version-id-marker", page->next_id};
+        read.query[4] = (s3_pair_t){"versions", ""};
+    }
+    int rc = import_source_document (self, &read, PAGE_BYTES_MAX, &doc, err);
+    const char *text = doc.text ? doc.text : "";
+    if (rc == 0)
+        rc = bucket ? listing_parse (text, doc.len, versions, &next, err)
+                    : listing_parse_buckets (text, doc.len, &next, err);
+    if (rc == 0 && next.truncated && same_marker (next.next, page->next) &&
+        same_marker (next.next_id, page->next_id))
+        rc = fail (err, DFS_EPROTO, "the source repeats a page of its listing");
+    free (doc.text);
+    listing_clear (page);
+    *page = next;
+    return rc;
+}
+
+/* Adds ROW to *KEY, or submits that key if ROW begins another one. */
+static int take_row (import_bucket_t *bucket, const listing_row_t *row,
+                     import_key_t **key, dfs_error_t *err)
+{
+    if (row->invalid_key) {
+        fail (err, DFS_EINVAL, "its key has a NUL byte, or is longer than %d bytes",
+              OBJECT_KEY_MAX);
+        import_report_failure (bucket, row->key, row->version.id, "the object", err);
+        return 0;
+    }
+    if (*key && strcmp ((*key)->key, row->key) != 0)
+        import_key_submit (key);
+    if (!*key)
+        *key = import_key_new (bucket, row->key, import_versions);
+    import_extras_note (*key, row->version.id);
+    return import_key_add (*key, &row->version, err);
+}
+
+/* Returns true if the listing was complete. */
+static bool import_objects (import_bucket_t *bucket)
+{
+    import_t *self = bucket->import;
+    listing_t page = {.truncated = true};
+    import_key_t *key = NULL;
+    dfs_error_t err = {0};
+    int rc = 0;
+
+    while (rc == 0 && page.truncated && !self->stopped) {
+        rc = next_page (self, bucket, &page, &err);
+        for (size_t i = 0; rc == 0 && i < page.n; i++)
+            rc = take_row (bucket, &page.rows[i], &key, &err);
+        import_wait (self, SIZE_MAX);
+    }
+    if (rc == 0 && key)
+        import_key_submit (&key);
+    import_key_destroy (&key); /* its older versions may be missing */
+    listing_clear (&page);
+    import_wait (self, 0);
+    if (rc < 0) {
+        bucket->incomplete = true;
+        import_report_failure (bucket, NULL, NULL, "all objects", &err);
+    }
+    return rc == 0 && !self->stopped;
+}
+
+static void import_bucket (import_t *self, const char *name)
+{
+    import_bucket_t bucket = {.import = self,
+                              .name = name,
+                              .path = path_join (self->args->root, name),
+                              .lock = PTHREAD_MUTEX_INITIALIZER};
+    dfs_error_t err;
+
+    if (!s3_is_bucket_name (name)) {
+        fail (
+            &err, DFS_EINVAL,
+            "its name must have 3 to 63 lower-case letters, digits, dots and hyphens");
+        import_report_failure (&bucket, NULL, NULL, "the bucket", &err);
+    } else if (import_settings_begin (&bucket)) {
+        if (import_objects (&bucket))
+            import_extras_find (&bucket);
+        if (!self->stopped)
+            import_settings_end (&bucket);
+    }
+    dfs_bucket_clear (&bucket.source);
+    dfs_bucket_clear (&bucket.dest);
+    pthread_mutex_destroy (&bucket.lock);
+    free (bucket.seen);
+    free (bucket.path);
+}
+
+static int import_buckets (import_t *self)
+{
+    listing_t page = {0};
+    dfs_error_t err = {0};
+    int rc = self->args->bucket ? 0 : next_page (self, NULL, &page, &err);
+
+    if (rc < 0) {
+        listing_clear (&page);
+        return tool_fail (self->args->server.url, &err);
+    }
+    import_report_begin (self);
+    if (self->args->bucket)
+        import_bucket (self, self->args->bucket);
+    do
+        for (size_t i = 0; i < page.n && !self->stopped; i++)
+            import_bucket (self, page.rows[i].key);
+    while (page.truncated && !self->stopped &&
+           (rc = next_page (self, NULL, &page, &err)) == 0);
+    listing_clear (&page);
+    if (rc < 0) {
+        tool_fail (self->args->server.url, &err);
+        self->stopped = true;
+    }
+    return import_report_end (self);
+}
+
+static bool copy_variable (const char *name, char *out, size_t cap)
+{
+    const char *value = getenv (name);
+
+    return !value ||
+           (!strpbrk (value, "\r\n") && (size_t)snprintf (out, cap, "%s", value) < cap);
+}
+
+static int read_environment (s3_credentials_t *key, dfs_error_t *err)
+{
+    if (!copy_variable ("AWS_ACCESS_KEY_ID", key->id, sizeof key->id) ||
+        !copy_variable ("AWS_SECRET_ACCESS_KEY", key->secret, sizeof key->secret) ||
+        !copy_variable ("AWS_SESSION_TOKEN", key->token, sizeof key->token))
+        return fail (
+            err, DFS_ECONFIG,
+            "the access key in the environment is too long, or has a line break");
+    if (!*key->id || !*key->secret)
+        return fail (err, DFS_ECONFIG,
+                     "the source's access key is missing: set AWS_ACCESS_KEY_ID and "
+                     "AWS_SECRET_ACCESS_KEY, or use --credentials");
+    return 0;
+}
+
+int import_run (const import_args_t *args)
+{
+    import_t self = {.args = args, .lock = PTHREAD_MUTEX_INITIALIZER};
+    const thread_pool_config_t config = {.run = import_key_task,
+                                         .arg = &self,
+                                         .min_threads = 1,
+                                         .max_threads = args->jobs};
+    const bool has_file = args->server.credentials;
+    s3_credentials_t key = {0};
+    dfs_error_t err = {0};
+
+    if ((!has_file && read_environment (&key, &err) < 0) ||
+        s3_client_check (&args->server, &err) < 0)
+        return tool_fail (NULL, &err);
+    self.dfs = tool_open ();
+    self.source = s3_client_new_reader (&args->server, has_file ? NULL : &key);
+    self.pool = thread_pool_new (&config, &err);
+    thread_cond_init (&self.idle);
+    int status = self.pool ? import_buckets (&self) : tool_fail (NULL, &err);
+
+    thread_pool_destroy (&self.pool);
+    pthread_cond_destroy (&self.idle);
+    pthread_mutex_destroy (&self.lock);
+    s3_client_destroy (&self.source);
+    dfs_close (&self.dfs);
+    explicit_bzero (&key, sizeof key);
+    return status;
+}
