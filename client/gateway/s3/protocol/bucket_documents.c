@@ -74,7 +74,7 @@ const failure_t *documents_read_versioning (const char *text, size_t len,
     schema_reader_t reader = {"VersioningConfiguration", .elements = elements,
                               .each = on_versioning, .arg = out, .err = err};
 
-    return schema_read (&reader, text, len);
+    return schema_parse (&reader, text, len);
 }
 
 static bool on_object_lock (schema_reader_t *reader, int id, const char *text)
@@ -120,7 +120,7 @@ const failure_t *documents_read_object_lock (const char *text, size_t len,
     schema_reader_t reader = {"ObjectLockConfiguration", .elements = elements,
                               .each = on_object_lock, .arg = out, .err = err};
 
-    return schema_read (&reader, text, len);
+    return schema_parse (&reader, text, len);
 }
 
 static bool on_lock (schema_reader_t *reader, int id, const char *text)
@@ -143,7 +143,7 @@ const failure_t *documents_read_retention (const char *text, size_t len,
         {"Mode", .id = MODE}, {"RetainUntilDate", .id = UNTIL}, {0}};
     schema_reader_t reader = {"Retention", "ObjectLockRetention", elements,
                               on_lock,     .arg = out,            .err = err};
-    const failure_t *failure = schema_read (&reader, text, len);
+    const failure_t *failure = schema_parse (&reader, text, len);
 
     if (failure || !out->mode == !out->until_ns)
         return failure;
@@ -160,5 +160,5 @@ const failure_t *documents_read_legal_hold (const char *text, size_t len,
     schema_reader_t reader = {"LegalHold", "ObjectLockLegalHold", elements,
                               on_lock,     .arg = out,            .err = err};
 
-    return schema_read (&reader, text, len);
+    return schema_parse (&reader, text, len);
 }

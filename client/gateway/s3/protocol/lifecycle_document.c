@@ -259,7 +259,7 @@ const failure_t *documents_read_lifecycle (const char *text, size_t len,
                               .err = err};
 
     out->rules = memory_zalloc (DFS_RULES_MAX * sizeof *out->rules);
-    const failure_t *failure = schema_read (&reader, text, len);
+    const failure_t *failure = schema_parse (&reader, text, len);
     free (rules.tag.key);
     free (rules.tag.value);
     if (!failure)

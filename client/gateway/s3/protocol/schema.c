@@ -124,7 +124,7 @@ static int on_element (const char *full_path, const char *text, void *arg)
     return !schema_refuse (self, &FAILURE_MALFORMED_XML, "is unknown");
 }
 
-const failure_t *schema_read (schema_reader_t *self, const char *text, size_t len)
+const failure_t *schema_parse (schema_reader_t *self, const char *text, size_t len)
 {
     if (xml_read (text, len, on_element, self) == 0 || self->failure)
         return self->failure;

@@ -38,7 +38,7 @@ struct schema_reader {
 };
 
 /* Returns NULL, or the kind of failure. self->err then has the message. */
-const failure_t *schema_read (schema_reader_t *self, const char *text, size_t len);
+const failure_t *schema_parse (schema_reader_t *self, const char *text, size_t len);
 /* Refuses the current element. The message continues a sentence that begins with the
  * element's name. Returns false. */
 bool schema_refuse (schema_reader_t *self, const failure_t *kind, const char *format,
