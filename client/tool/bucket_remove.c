@@ -67,12 +67,12 @@ static void queue_removal (sweep_t *self, const bucket_version_t *version)
                                                 .bypass = self->remover->bypass};
 }
 
-static int remove_unless_newest_marker (const bucket_version_t *version, void *arg)
+static int remove_version (const bucket_version_t *version, void *arg)
 {
     sweep_t *self = arg;
 
     self->saw_marker |= version->info.marker;
-    if (!version->info.marker || !version->info.latest)
+    if (!version->info.latest || (!version->info.marker && !self->remover->purge))
         queue_removal (self, version);
     return 0;
 }
@@ -95,8 +95,7 @@ void remover_versions (remover_t *self, const bucket_path_t *at, bool recursive)
     dfs_error_t err = {0};
 
     sweep->remover = self;
-    int rc = bucket_versions (self->dfs, at, recursive, remove_unless_newest_marker,
-                              sweep, &err);
+    int rc = bucket_versions (self->dfs, at, recursive, remove_version, sweep, &err);
     flush_removals (sweep);
     if (rc == 0 && sweep->saw_marker)
         rc =
@@ -109,7 +108,7 @@ void remover_versions (remover_t *self, const bucket_path_t *at, bool recursive)
     free (sweep);
 }
 
-void remover_purge (remover_t *self, const char *path)
+void remover_purge (remover_t *self, const char *path, bool recursive)
 {
     bucket_path_t at;
     dfs_error_t err = {0};
@@ -117,7 +116,7 @@ void remover_purge (remover_t *self, const char *path)
     if (bucket_find (self->dfs, path, &at, &err) < 0)
         report (self, path, &err);
     else if (at.settings.versioning != DFS_VERSIONING_OFF)
-        remover_versions (self, &at, true);
+        remover_versions (self, &at, recursive);
     bucket_path_clear (&at);
 }
 
@@ -162,7 +161,7 @@ static void finish_change (remover_t *self, dfs_change_t *change)
     dfs_error_t *err = &change->err;
 
     if (self->purge && is_kept_by_versions (err)) {
-        remover_purge (self, change->path);
+        remover_purge (self, change->path, true);
         err->code = dfs_rmdir (self->dfs, change->path, err);
     }
     if (!self->purge && is_kept_by_versions (err))

@@ -9,7 +9,9 @@
 
 typedef struct remover {
     dfs_t *dfs;
-    bool purge;  /* remover_tree also deletes the versions */
+    /* remover_tree also deletes the versions. A current file then is newer than the
+     * removal, and stays. */
+    bool purge;
     bool bypass; /* as in dfs_removal_t */
     /* Receives each failure, after which the work continues. */
     void (*failed) (const char *path, const dfs_error_t *err, void *arg);
@@ -24,7 +26,7 @@ void remover_tree (remover_t *self, const char *path);
 /* Permanently deletes the versions that bucket_versions lists. A key that keeps a
  * version also keeps its newest delete marker, so that it stays deleted. */
 void remover_versions (remover_t *self, const bucket_path_t *at, bool recursive);
-/* Calls remover_versions recursively if PATH is in a bucket with versioning. */
-void remover_purge (remover_t *self, const char *path);
+/* Calls remover_versions if PATH is in a bucket with versioning. */
+void remover_purge (remover_t *self, const char *path, bool recursive);
 
 #endif

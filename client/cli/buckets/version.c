@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "client/cli/buckets/lock_options.h"
+#include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/clock.h"
-#include "common/memory.h"
 
 enum { KEY_RETENTION = 256, KEY_FOR, KEY_UNTIL, KEY_HOLD, KEY_BYPASS, KEY_ALL };
 
@@ -33,6 +33,7 @@ const tool_option_t version_remove_options[] = {
     {KEY_ALL, "all", NULL,
      "delete every version at and below PATH, including the current ones"},
     {KEY_BYPASS, "bypass-governance", NULL, BYPASS_HELP},
+    PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
 };
 
@@ -44,7 +45,7 @@ typedef struct command {
     int n_ids;
     dfs_object_lock_t lock;
     int fields; /* enum dfs_object_lock_fields */
-    bool all;
+    bool all, dry_run;
     int status;
     dfs_error_t err;
     table_t *table;
@@ -185,6 +186,22 @@ static void remove_ids (command_t *self, remover_t *remover)
     }
 }
 
+static int preview_removal (command_t *self, bool bypass)
+{
+    dfs_version_info_t info;
+    int rc = self->all
+                 ? preview_versions (self->dfs, self->path, true, bypass, &self->err)
+                 : 0;
+
+    for (int i = 0; rc == 0 && i < self->n_ids; i++) {
+        rc = dfs_version_stat (self->dfs, self->at.object, self->ids[i], NULL, 0, NULL,
+                               &info, &self->err);
+        if (rc == 0)
+            preview_version (self->path, &info, bypass);
+    }
+    return rc;
+}
+
 static int remove_versions (command_t *self)
 {
     remover_t remover = {.dfs = self->dfs,
@@ -192,6 +209,8 @@ static int remove_versions (command_t *self)
                          .failed = report,
                          .arg = self};
 
+    if (self->dry_run)
+        return preview_removal (self, remover.bypass);
     if (self->all)
         remover_versions (&remover, &self->at, true);
     remove_ids (self, &remover);
@@ -224,6 +243,8 @@ static void parse_option (command_t *self, int key, const char *value)
             tool_usage ("--legal-hold: '%s' is not on or off", value);
     } else if (key == KEY_BYPASS)
         self->fields |= DFS_OBJECT_BYPASS;
+    else if (key == PREVIEW_KEY)
+        self->dry_run = true;
     else
         self->all = true;
 }

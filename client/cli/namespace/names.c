@@ -141,15 +141,18 @@ static int rm_one (rm_t *rm, const char *operand, const char *path, bool recursi
         rc = 0;
     }
     if (rm->purge && remover.failures == 0 && (rc == 0 || rc == DFS_ENOENT))
-        remover_purge (&remover, path);
+        remover_purge (&remover, path, recursive);
     return remover.failures > 0 ? RM_PARTLY : rc;
 }
 
-static int rm_now_preview (dfs_t *dfs, const char *path, dfs_error_t *err)
+static int rm_now_preview (dfs_t *dfs, const char *path, bool recursive,
+                           dfs_error_t *err)
 {
     int rc = history_lock_check (dfs, path, err);
 
     retention_warn_of_moved (dfs, path);
+    if (rc == 0)
+        rc = preview_versions (dfs, path, recursive, false, err);
     if (rc == 0)
         rc = preview_erase (dfs, path, err);
     if (rc < 0)
@@ -171,7 +174,7 @@ static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursi
     if (removed != 0 && removed != DFS_ENOENT)
         return removed;
     if (rm->dry_run)
-        return rm_now_preview (rm->dfs, path, err);
+        return rm_now_preview (rm->dfs, path, recursive, err);
     rc = erasures_add (&rm->erasures, path, began.version, removed == 0, err);
     if (rc < 0 && removed == 0) {
         const dfs_error_t why = *err;

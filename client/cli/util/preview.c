@@ -3,14 +3,18 @@
 #include "client/cli/util/preview.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "client/cli/util/omitted.h"
+#include "client/tool/buckets.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
+#include "common/clock.h"
+#include "common/memory.h"
 
 typedef struct tree {
     const preview_t *preview;
@@ -197,4 +201,46 @@ int preview_erase (dfs_t *dfs, const char *path, dfs_error_t *err)
     preview_line ("erase", path);
     return rc ? dfs_removed (dfs, path, true, on_removed, &(tree_t){.top = path}, err)
               : 0;
+}
+
+void preview_version (const char *path, const dfs_version_info_t *info, bool bypass)
+{
+    const dfs_object_lock_t *lock = &info->lock;
+    const bool locked =
+        lock->legal_hold || (lock->until_ns > clock_wall () &&
+                             !(bypass && lock->mode == DFS_RETENTION_GOVERNANCE));
+    char *text =
+        memory_printf ("%s (version %s%s)", path, info->id, locked ? ", locked" : "");
+
+    preview_line (locked ? "keep" : "delete", text);
+    free (text);
+}
+
+static int show_version (const bucket_version_t *version, void *bypass)
+{
+    preview_version (version->path, &version->info, *(bool *)bypass);
+    return 0;
+}
+
+int preview_versions (dfs_t *dfs, const char *path, bool recursive, bool bypass,
+                      dfs_error_t *err)
+{
+    dfs_usage_t usage;
+    bucket_path_t at;
+    dfs_attr_t attr;
+
+    if (dfs_at_stat (dfs, (dfs_at_t){0, path}, false, &attr, NULL) == 0 &&
+        S_ISLNK (attr.mode))
+        return 0;
+    int rc = bucket_find (dfs, path, &at, err);
+    if (at.settings.versioning != DFS_VERSIONING_OFF)
+        rc = bucket_versions (dfs, &at, recursive, show_version, &bypass, err);
+    else if (rc == 0 && recursive &&
+             dfs_usage (dfs, (dfs_at_t){0, path}, &usage, NULL) == 0 &&
+             usage.versions > 0)
+        tool_say ("the unlocked ones of %" PRIu64
+                  " noncurrent versions would be deleted too\n",
+                  usage.versions);
+    bucket_path_clear (&at);
+    return rc < 0 ? rc : 0;
 }

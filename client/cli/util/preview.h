@@ -4,7 +4,7 @@
 #ifndef CLIENT_CLI_UTIL_PREVIEW_H
 #define CLIENT_CLI_UTIL_PREVIEW_H
 
-#include "client/lib/dfs.h"
+#include "client/lib/dfs_bucket.h"
 
 enum { PREVIEW_KEY = 800 };
 #define PREVIEW_OPTION                                                                 \
@@ -31,5 +31,10 @@ int preview_unlink (const preview_t *self, const char *path, bool recursive,
                     dfs_error_t *err);
 int preview_rmdir (dfs_t *dfs, const char *path, dfs_error_t *err);
 int preview_erase (dfs_t *dfs, const char *path, dfs_error_t *err);
+/* These show the effect of deleting one version of PATH, and all of them. RECURSIVE
+ * includes the versions below PATH, and BYPASS is as in dfs_removal_t. */
+void preview_version (const char *path, const dfs_version_info_t *info, bool bypass);
+int preview_versions (dfs_t *dfs, const char *path, bool recursive, bool bypass,
+                      dfs_error_t *err);
 
 #endif

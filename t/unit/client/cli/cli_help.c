@@ -211,6 +211,7 @@ static void check_option (const page_t *page, const char *help_text,
         p += strcspn (p, " ");
     }
     const bool shown = strstr (help_text, text ("  --%s ", option->name)) ||
+                       strstr (help_text, text ("  --%s\n", option->name)) ||
                        strstr (help_text, text (", --%s ", option->name));
     const int status = client (text ("--config /down %s%s --%s %s", name, operands,
                                      option->name, value_for (option)));
