@@ -68,6 +68,28 @@ const char *key_path_decode_name (const char *name, bool *continues)
     return name;
 }
 
+char *key_path_decode (const char *path)
+{
+    char *names = key_path_concat (path, "", ""), *key = key_path_concat (path, "", "");
+    char *rest = names, *to = key, *last = strrchr (names, '/');
+    const char *part = "";
+    bool continues = false;
+
+    if (last && strcmp (last, "/%=") == 0)
+        *last = 0;
+    while (rest && part) {
+        part = key_path_decode_name (strsep (&rest, "/"), &continues);
+        to = stpcpy (to, part ? part : "");
+        if (rest && !continues)
+            *to++ = '/';
+    }
+    free (names);
+    if (part && !continues && to > key && to - key <= OBJECT_KEY_MAX)
+        return key;
+    free (key);
+    return NULL;
+}
+
 char *key_path_concat (const char *a, const char *b, const char *c)
 {
     size_t n = strlen (a), m = strlen (b);

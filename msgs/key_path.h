@@ -25,6 +25,9 @@ char *key_path_encode (const char *key, bool *directory);
  * if NAME has an escape prefix but encodes no part. Sets *CONTINUES if NAME holds the
  * beginning of a long part. */
 const char *key_path_decode_name (const char *name, bool *continues);
+/* Returns the key whose file is at PATH below its bucket, or NULL if there is none. The
+ * caller frees the result. */
+char *key_path_decode (const char *path);
 /* Returns true if the LEN bytes of PART need the prefix %~. */
 bool key_path_is_special (const char *part, size_t len);
 /* Concatenates three strings. The caller frees the result. */

@@ -126,6 +126,7 @@ SHELL_TESTS += \
 	t/5140-promises.t \
 	t/5150-sharing.t \
 	t/5160-mount-model.t \
+	t/5295-version-model.t \
 	t/5170-mount-security.t \
 	t/5180-mount-permanent.t \
 	t/5190-mount-shutdown.t \
@@ -162,6 +163,7 @@ SHELL_TESTS += \
 	t/6296-mirror-admin.t \
 	t/6297-mirror-safety.t \
 	t/6298-mirror-old-leader.t \
+	t/6300-mirror-versions.t \
 	t/6500-past.t \
 	t/6510-restore.t \
 	t/6520-snapshots.t \
@@ -192,7 +194,7 @@ EXTRA_DIST += t/lib/unit t/lib/prerequisites t/lib/report-hang t/lib/core_health
 EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-root.tar.xz
 EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
 EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
-EXTRA_DIST += t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh
+EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy

@@ -30,6 +30,7 @@ typedef struct list_extra {
     uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
+    bool is_bucket;  /* it has versioning or lifecycle rules */
     bool denied;     /* the user may not read the directory */
     uint64_t shares; /* hash of the permissions that are set on it; 0: none */
     uint64_t quota_bytes, quota_files;
@@ -94,6 +95,78 @@ int node_report_send (dfs_t *dfs, Dfs__NodeReport *report, dfs_error_t *err);
 int flush_request (dfs_t *dfs, uint32_t number, Dfs__FlushReply **reply,
                    dfs_error_t *err);
 
+/* --- the buckets of mirrors --- */
+
+/* Returns true if the format level of the cluster has versions. */
+bool remote_buckets_supported (dfs_t *dfs);
+
+/* Names a version by its key and its number (entry.proto). */
+typedef struct remote_change {
+    char *key;
+    uint64_t number;
+} remote_change_t;
+
+/* The current settings of a directory, which need not be a tracked bucket. */
+typedef struct remote_bucket {
+    const char *path; /* borrowed; set by the caller */
+    int code;
+    uint64_t inode;
+    bool tracked, versioned, object_lock;
+    Dfs__BucketSettings *settings;
+    uint8_t digest[32]; /* of the settings; equal in every cluster */
+    uint64_t versions;  /* including the current ones and the markers */
+    bool complete;      /* CHANGES has every version that has changed */
+    remote_change_t *changes;
+    size_t n_changes;
+} remote_bucket_t;
+
+/* Fills N zeroed BUCKETS. If AFTER is not 0, it also asks for the versions that have
+ * changed since that version of the cluster. */
+int remote_buckets_query (dfs_t *dfs, remote_bucket_t *buckets, size_t n,
+                          uint64_t after, dfs_error_t *err);
+void remote_bucket_clear (remote_bucket_t *self);
+/* Gives PATH the FIELDS (enum dfs_bucket_fields) of the settings of LIKE. */
+int remote_bucket_configure (dfs_t *dfs, const char *path, const remote_bucket_t *like,
+                             int fields, dfs_error_t *err);
+/* Creates a directory at the object path PATH, but no version. Files that have its name
+ * or that of a parent move into their directories. */
+int remote_bucket_make_directory (dfs_t *dfs, const char *path, dfs_error_t *err);
+
+/* A version or a delete marker. */
+typedef struct remote_object {
+    char *key;
+    uint64_t number;
+    char alias[DFS_VERSION_ID_MAX + 1];
+    bool marker, latest, has_digest;
+    dfs_object_lock_t lock;
+    uint64_t inode, size, written_ns, mtime_ns;
+    uint64_t xattrs, key_id; /* as in list_extra_t */
+    uint32_t mode, uid, gid;
+    uint8_t digest[32];
+} remote_object_t;
+
+typedef struct remote_listing {
+    const char *bucket, *prefix;
+    bool exact;     /* only the key PREFIX */
+    uint64_t below; /* with EXACT: only lower numbers; 0: all */
+    uint32_t limit;
+} remote_listing_t;
+
+/* A zeroed page precedes the first one. */
+typedef struct remote_page {
+    remote_object_t *objects;
+    size_t n;
+    ProtobufCBinaryData cursor; /* its data is NULL on the last page */
+} remote_page_t;
+
+/* Replaces PAGE by the next page of LISTING, which may be empty. */
+int remote_page_next (dfs_t *dfs, const remote_listing_t *listing, remote_page_t *page,
+                      dfs_error_t *err);
+void remote_page_clear (remote_page_t *self);
+/* Stores MARKER, which comes from another cluster, at the object path PATH. */
+int remote_marker_import (dfs_t *dfs, const char *path, const remote_object_t *marker,
+                          dfs_error_t *err);
+
 /* --- copying files between clusters --- */
 
 typedef struct read_window {
@@ -115,6 +188,10 @@ typedef struct remote_copy_item {
     bool exists;     /* DEST exists; remove the extended attributes that SOURCE lacks */
     uint64_t if_version; /* required version of DEST, else DFS_ECONFLICT; 0: any */
     bool no_replace;     /* fail with DFS_EEXIST if DEST exists */
+    /* If not NULL, this version of the key SOURCE is imported. With DEST_OBJECT and
+     * MAYBE_SAME, only its attributes are copied to that version. The result is then
+     * DFS_ECONFLICT if the content differs, or with COMPARE_ONLY if anything does. */
+    const remote_object_t *object, *dest_object;
     /* The call sets the remaining members. */
     int code;
     dfs_error_t error;

@@ -99,6 +99,7 @@ libdfs_sources = \
 	client/lib/put/store.c client/lib/put/store.h \
 	client/lib/remote/changed_dirs.c \
 	client/lib/remote/read_window.c client/lib/remote/read_window.h \
+	client/lib/remote/remote_buckets.c \
 	client/lib/remote/remote_copy.c \
 	client/lib/remote/remote_copy_xattrs.c \
 	client/lib/remote/remote_keys.c client/lib/remote/remote_keys.h \

@@ -2,7 +2,7 @@
 /* The plan is applied in phases. The operations of one phase run in parallel, and all
  * of them end before the next phase begins. Their completion callbacks run in the
  * calling thread. */
-#include "client/link/apply.h"
+#include "client/link/apply_private.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -13,32 +13,16 @@
 #include "client/link/key_dirs.h"
 #include "client/link/list_stream.h"
 #include "client/link/precondition.h"
+#include "client/tool/bucket_remove.h"
+#include "common/clock.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "common/units.h"
-#include "msgs/path.h"
 
-#define BATCHES_MAX 8          /* concurrent batches of files */
-#define BATCH_BYTES (64 * MIB) /* a batch is sent at this size */
-#define CALLS_MAX   256        /* metadata calls that are running or queued */
-#define REPORT_MS   100
+#define CALLS_MAX 256 /* metadata calls that are running or queued */
+#define REPORT_MS 100
 
-typedef struct apply {
-    const link_tree_t *from, *to;
-    const link_apply_options_t *options;
-    link_progress_t *done;
-    atomic_ullong fetched;
-    read_window_t window;
-    size_t running;
-    int code; /* the first failure */
-    dfs_error_t error;
-    atomic_bool canceled;
-    link_paths_t
-        /* Directories that could not be made private. Their content is not copied. */
-        exposed;
-    link_paths_t skipped; /* directories that lack their key, or whose name is taken */
-} apply_t;
-
-static const char *dest_of (const link_change_t *change)
+const char *apply_dest_of (const link_change_t *change)
 {
     return change->dest_path ? change->dest_path : change->path;
 }
@@ -50,7 +34,7 @@ static bool is_conflict (const apply_t *self, int code)
                                       code == DFS_EISDIR || code == DFS_ENOTDIR);
 }
 
-static void record_failure (apply_t *self, const char *path, const dfs_error_t *err)
+void apply_record_failure (apply_t *self, const char *path, const dfs_error_t *err)
 {
     int code = is_conflict (self, err->code) ? DFS_ECONFLICT : err->code;
 
@@ -63,8 +47,7 @@ static void record_failure (apply_t *self, const char *path, const dfs_error_t *
 
 /* --- calls in flight --- */
 
-/* Reports the progress, and waits until fewer than LIMIT calls are running. */
-static void wait_for_calls (apply_t *self, size_t limit)
+void apply_wait_for_calls (apply_t *self, size_t limit)
 {
     do {
         dfs_poll (self->to->dfs, self->running >= limit && limit > 0 ? REPORT_MS : 0);
@@ -75,7 +58,7 @@ static void wait_for_calls (apply_t *self, size_t limit)
     } while (self->running >= limit);
 }
 
-static void start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done)
+void apply_start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done)
 {
     dfs_error_t err = {0};
 
@@ -88,6 +71,7 @@ static void start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done)
 typedef struct meta_op {
     apply_t *apply;
     const link_change_t *change; /* NULL if PATH is to be removed */
+    const link_removal_t *removal;
     char *path;
 } meta_op_t;
 
@@ -159,6 +143,44 @@ static int change_attributes (const meta_op_t *self, dfs_error_t *err)
                                          self->change, err);
 }
 
+/* In a bucket, the file of a key may have the name of the directory or of a parent. */
+static int make_directory (const meta_op_t *self, dfs_error_t *err)
+{
+    const link_tree_t *to = self->apply->to;
+    const link_buckets_t *buckets = self->apply->options->buckets;
+    const char *path = apply_dest_of (self->change);
+    const int rc = dfs_mkdir (to->dfs, self->path, self->change->mode, true, err);
+    const link_bucket_t *bucket = buckets && (rc == DFS_EEXIST || rc == DFS_ENOTDIR)
+                                      ? link_bucket_set_find (buckets->set, path)
+                                      : NULL;
+
+    if (!bucket)
+        return rc;
+    char *top = link_path_join (to->path, bucket->path);
+    char *object = memory_printf ("%s//%s", top,
+                                  path + strlen (bucket->path) + (*bucket->path != 0));
+    int made = remote_bucket_make_directory (to->dfs, object, err);
+    if (made == 0)
+        made = dfs_setattr (to->dfs, self->path, self->change->mode, UINT64_MAX, err);
+    free (object);
+    free (top);
+    return made;
+}
+
+/* The brokers remove an implicit directory with its last object, even if the source has
+ * kept it. */
+static int change_directory (const meta_op_t *self, dfs_error_t *err)
+{
+    const link_apply_options_t *options = self->apply->options;
+    int rc = change_attributes (self, err);
+
+    if (rc == DFS_ENOENT && options->is_mirror && options->buckets &&
+        link_bucket_set_find (options->buckets->set, self->change->path) &&
+        (rc = make_directory (self, err)) == 0)
+        rc = change_attributes (self, err);
+    return rc;
+}
+
 static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     const meta_op_t *self = arg;
@@ -169,9 +191,10 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
     if (!change)
         return remove_old (self, true, err);
     if (change->action == LINK_ATTRIBUTES)
-        return change_attributes (self, err);
+        return change->type == DFS_DIRECTORY ? change_directory (self, err)
+                                             : change_attributes (self, err);
     if (change->type == DFS_DIRECTORY)
-        return dfs_mkdir (dfs, self->path, change->mode, true, err);
+        return make_directory (self, err);
     if (options->parents && (rc = make_parents (dfs, self->path, err)) < 0)
         return rc;
     if (options->planned && (rc = remove_old (self, false, err)) < 0)
@@ -188,135 +211,41 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
                : rc;
 }
 
+static void defer_removal (apply_t *self, const link_removal_t *removal)
+{
+    ARRAY_GROW (self->by_name, self->by_name_cap, self->n_by_name);
+    self->by_name[self->n_by_name++] = *removal;
+}
+
 static void op_done (void *arg, int code, const dfs_error_t *err)
 {
     meta_op_t *self = arg;
 
     self->apply->running--;
-    if (code < 0)
-        record_failure (self->apply, self->path, err);
+    if (code < 0 && self->removal && remover_is_needed (err))
+        defer_removal (self->apply, self->removal);
+    else if (code < 0)
+        apply_record_failure (self->apply, self->path, err);
     free (self->path);
     free (self);
 }
 
-/* Starts the operation for CHANGE, or the removal of PATH if CHANGE is NULL. PATH is
- * relative to the destination. */
-static void start_op (apply_t *self, const link_change_t *change, const char *path)
+/* Starts the operation for CHANGE, or for REMOVAL if CHANGE is NULL. */
+static void start_op (apply_t *self, const link_change_t *change,
+                      const link_removal_t *removal)
 {
+    const char *path = change ? apply_dest_of (change) : removal->path;
     meta_op_t *op = calloc (1, sizeof *op);
 
     assert (op);
-    *op = (meta_op_t){self, change, link_path_join (self->to->path, path)};
-    wait_for_calls (self, CALLS_MAX);
-    start (self, op_run, op, op_done);
+    *op = (meta_op_t){self, change, removal, link_path_join (self->to->path, path)};
+    apply_wait_for_calls (self, CALLS_MAX);
+    apply_start (self, op_run, op, op_done);
 }
 
-/* --- files --- */
+/* --- the phases --- */
 
-typedef struct batch {
-    apply_t *apply;
-    remote_copy_options_t options;
-    remote_copy_item_t items[REMOTE_COPY_MAX_FILES];
-    size_t n;
-    uint64_t bytes;
-    bool started; /* the copy has started, so each item has its own result */
-} batch_t;
-
-static void on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg)
-{
-    apply_t *self = arg;
-
-    if (self->options->throttle)
-        self->options->throttle (bytes, cancel, self->options->arg);
-    atomic_fetch_add (&self->fetched, bytes);
-}
-
-static int batch_run (dfs_t *dfs, void *arg, dfs_error_t *err)
-{
-    batch_t *self = arg;
-    dfs_t *planned = self->apply->options->planned;
-    int rc =
-        planned ? precondition_guard_uploads (planned, self->items, self->n, err) : 0;
-
-    self->started = rc == 0;
-    return rc < 0 ? rc
-                  : remote_copy_files (self->apply->from->dfs, dfs, self->items,
-                                       self->n, &self->options, err);
-}
-
-static void batch_done (void *arg, int code, const dfs_error_t *err)
-{
-    batch_t *self = arg;
-    apply_t *apply = self->apply;
-
-    apply->running--;
-    for (size_t i = 0; i < self->n; i++) {
-        remote_copy_item_t *item = &self->items[i];
-        if (code < 0 && !self->started)
-            item->code = fail (&item->error, code, "%s", err->text);
-        if (item->code < 0)
-            record_failure (apply, item->dest, &item->error);
-        else if (item->same) {
-            apply->done->files_total--;
-            apply->done->bytes_total -= item->size;
-        } else {
-            apply->done->files++;
-            apply->done->bytes += item->size;
-        }
-        free ((char *)(uintptr_t)item->source);
-        free ((char *)(uintptr_t)item->dest);
-    }
-    free (self);
-}
-
-static void batch_send (batch_t **self_p)
-{
-    batch_t *self = *self_p;
-
-    *self_p = NULL;
-    if (!self)
-        return;
-    wait_for_calls (self->apply, BATCHES_MAX);
-    start (self->apply, batch_run, self, batch_done);
-}
-
-static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *change)
-{
-    if (!*self_p) {
-        *self_p = calloc (1, sizeof **self_p);
-        assert (*self_p);
-        (*self_p)->apply = apply;
-        (*self_p)->options = (remote_copy_options_t){
-            .flags = DFS_PUT_CREATE |
-                     (apply->options->no_clobber ? 0 : DFS_PUT_REPLACE) |
-                     (apply->options->parents ? DFS_PUT_PARENTS : 0),
-            .allow_plaintext = apply->options->allow_plaintext,
-            .cancel = &apply->canceled,
-            .pace = on_fetch,
-            .arg = apply,
-            .base = apply->options->base ? apply->options->base->dfs : NULL,
-            .window = &apply->window};
-    }
-    batch_t *self = *self_p;
-    self->items[self->n++] =
-        (remote_copy_item_t){.source = link_path_join (apply->from->path, change->path),
-                             .dest = link_path_join (apply->to->path, dest_of (change)),
-                             .maybe_same = change->maybe_same || change->other_key,
-                             .exists = change->exists && !apply->options->planned};
-    self->bytes += change->size;
-    if (self->n == REMOTE_COPY_MAX_FILES || self->bytes >= BATCH_BYTES)
-        batch_send (self_p);
-}
-
-static bool is_skipped (const apply_t *self, const char *path)
-{
-    for (size_t i = 0; i < self->skipped.n; i++)
-        if (!*self->skipped.paths[i] || path_is_within (path, self->skipped.paths[i]))
-            return true;
-    return false;
-}
-
-static bool is_wanted (const apply_t *self, const link_change_t *change)
+bool apply_is_wanted (const apply_t *self, const link_change_t *change)
 {
     for (size_t i = 0; i < self->exposed.n; i++) {
         const char *dir = self->exposed.paths[i];
@@ -325,23 +254,9 @@ static bool is_wanted (const apply_t *self, const link_change_t *change)
             (strncmp (change->path, dir, len) == 0 && change->path[len] == '/'))
             return false;
     }
-    return !is_skipped (self, change->path) &&
+    return !link_paths_contain (&self->skipped, change->path) &&
            (!change->exists || !self->options->no_clobber);
 }
-
-static void copy_files (apply_t *self, const link_plan_t *plan)
-{
-    batch_t *batch = NULL;
-
-    for (size_t i = 0; i < plan->n_changes && !self->canceled; i++)
-        if (plan->changes[i].action == LINK_FILE && is_wanted (self, &plan->changes[i]))
-            batch_add (&batch, self, &plan->changes[i]);
-    if (batch)
-        batch_send (&batch);
-    wait_for_calls (self, 1);
-}
-
-/* --- the phases --- */
 
 /* Applies the changes of type ACT, either to directories or to all other files. */
 static void apply_metadata (apply_t *self, const link_plan_t *plan,
@@ -350,17 +265,17 @@ static void apply_metadata (apply_t *self, const link_plan_t *plan,
     for (size_t i = 0; i < plan->n_changes && !self->canceled; i++) {
         const link_change_t *change = &plan->changes[i];
         if (change->action == act && directories == (change->type == DFS_DIRECTORY) &&
-            is_wanted (self, change))
-            start_op (self, change, dest_of (change));
+            apply_is_wanted (self, change))
+            start_op (self, change, NULL);
     }
-    wait_for_calls (self, 1);
+    apply_wait_for_calls (self, 1);
 }
 
 static void prepare_keys (apply_t *self, const link_plan_t *plan)
 {
     for (size_t i = 0; i < plan->n_key_dirs && !self->canceled; i++) {
         const link_key_dir_t *dir = &plan->key_dirs[i];
-        if (is_skipped (self, dir->path))
+        if (link_paths_contain (&self->skipped, dir->path))
             continue;
         char *path = link_path_join (self->to->path,
                                      dir->dest_path ? dir->dest_path : dir->path);
@@ -368,12 +283,12 @@ static void prepare_keys (apply_t *self, const link_plan_t *plan)
         int rc = link_key_dir_prepare (self->from, dir, self->to->dfs, path,
                                        self->options->is_mirror, &err);
         if (rc < 0)
-            record_failure (self, path, &err);
+            apply_record_failure (self, path, &err);
         if (rc != 0)
             link_paths_add (&self->skipped, dir->path);
         self->done->again |= rc > 0;
         free (path);
-        wait_for_calls (self, 1);
+        apply_wait_for_calls (self, 1);
     }
 }
 
@@ -388,21 +303,91 @@ static void make_private (apply_t *self, const link_plan_t *plan)
                   "cannot make the directory private, so its files are not copied: "
                   "%.300s",
                   cause.text);
-            record_failure (self, path, &err);
+            apply_record_failure (self, path, &err);
             link_paths_add (&self->exposed, plan->private_dirs.paths[i]);
         }
         free (path);
-        wait_for_calls (self, 1);
+        apply_wait_for_calls (self, 1);
     }
+}
+
+/* In a mirror's bucket, the versions decide what a removal leaves. */
+static bool needs_versions (const apply_t *self, const link_removal_t *removal)
+{
+    const link_apply_options_t *options = self->options;
+
+    return removal->is_object ||
+           (removal->directory && options->is_mirror && options->buckets &&
+            link_bucket_set_find (options->buckets->set, removal->path));
 }
 
 static void apply_removals (apply_t *self, const link_plan_t *plan, bool replaced)
 {
-    if (self->options->remove)
-        for (size_t i = 0; i < plan->n_removals && !self->canceled; i++)
-            if (plan->removals[i].replaced == replaced)
-                start_op (self, NULL, plan->removals[i].path);
-    wait_for_calls (self, 1);
+    for (size_t i = 0; self->options->remove && i < plan->n_removals && !self->canceled;
+         i++) {
+        const link_removal_t *removal = &plan->removals[i];
+        if (removal->replaced == replaced && needs_versions (self, removal))
+            defer_removal (self, removal);
+        else if (removal->replaced == replaced)
+            start_op (self, NULL, removal);
+    }
+    apply_wait_for_calls (self, 1);
+    for (size_t i = 0; i < self->n_by_name && !self->canceled; i++) {
+        char *path = link_path_join (self->to->path, self->by_name[i].path);
+        dfs_error_t err = {0};
+        if (link_buckets_remove (self->options->buckets, self->to, &self->by_name[i],
+                                 &err) < 0)
+            apply_record_failure (self, path, &err);
+        free (path);
+    }
+    self->n_by_name = 0;
+}
+
+/* Counts the versions as files. */
+static void count_versions (apply_t *self)
+{
+    const version_totals_t *versions = &self->options->buckets->totals;
+
+    self->done->files = self->plan_done.files + versions->copied;
+    self->done->bytes = self->plan_done.bytes + versions->bytes;
+    self->done->files_total =
+        self->plan_done.files_total + versions->copied + versions->waiting;
+    self->done->bytes_total =
+        self->plan_done.bytes_total + versions->bytes + versions->waiting_bytes;
+    self->done->fetched = atomic_load (&self->fetched);
+}
+
+static int on_version_progress (void *arg)
+{
+    apply_t *self = arg;
+
+    if (!self->canceled && clock_mono () >= self->reported_at + REPORT_MS * MS) {
+        self->reported_at = clock_mono ();
+        count_versions (self);
+        self->canceled = self->options->progress &&
+                         self->options->progress (self->done, self->options->arg);
+    }
+    return self->canceled;
+}
+
+/* The versions wait until every directory has its key, and is private if it must be. */
+static void copy_versions (apply_t *self, const link_plan_t *plan)
+{
+    link_buckets_t *buckets = self->options->buckets;
+    dfs_error_t err = {0};
+
+    if (!buckets || plan->partial || self->canceled)
+        return;
+    for (size_t i = 0; i < self->exposed.n; i++)
+        link_paths_add (&self->skipped, self->exposed.paths[i]);
+    self->plan_done = *self->done;
+    const int rc = link_buckets_copy (buckets, &self->skipped,
+                                      self->code == 0 && !self->done->again, &err);
+    count_versions (self);
+    self->done->again |= buckets->again;
+    self->done->failed += rc < 0;
+    if (rc < 0 && self->code == 0)
+        self->code = fail_from (&self->error, rc, &err);
 }
 
 /* Skips each directory whose name a symlink still has, because its files would be
@@ -417,7 +402,7 @@ static void skip_symlinks (apply_t *self, const link_plan_t *plan)
         char *path = link_path_join (self->to->path, removal->path);
         fail (&err, DFS_ENOTDIR,
               "is a symlink; a recursive copy does not write through symlinks");
-        record_failure (self, path, &err);
+        apply_record_failure (self, path, &err);
         link_paths_add (&self->skipped, removal->path);
         free (path);
     }
@@ -427,7 +412,7 @@ static void count_totals (const link_plan_t *plan, const apply_t *self)
 {
     for (size_t i = 0; i < plan->n_changes; i++)
         if (plan->changes[i].action == LINK_FILE &&
-            is_wanted (self, &plan->changes[i])) {
+            apply_is_wanted (self, &plan->changes[i])) {
             self->done->files_total++;
             self->done->bytes_total += plan->changes[i].size;
         }
@@ -441,6 +426,11 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
 
     *done = (link_progress_t){0};
     read_window_init (&self.window);
+    if (options->buckets) {
+        options->buckets->pace = apply_on_fetch;
+        options->buckets->progress = on_version_progress;
+        options->buckets->apply_arg = &self;
+    }
     apply_removals (&self, plan, true);
     if (!options->remove || self.code < 0)
         skip_symlinks (&self, plan);
@@ -448,8 +438,9 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     count_totals (plan, &self);
     apply_metadata (&self, plan, LINK_MAKE, true);
     make_private (&self, plan);
-    copy_files (&self, plan);
+    apply_copy_files (&self, plan);
     apply_metadata (&self, plan, LINK_MAKE, false);
+    copy_versions (&self, plan);
     apply_metadata (&self, plan, LINK_ATTRIBUTES, false);
     /* Remove nothing after a failure, because a file that seems deleted may have been
      * moved to the place that failed. */
@@ -457,6 +448,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
         apply_removals (&self, plan, false);
     apply_metadata (&self, plan, LINK_ATTRIBUTES, true);
     read_window_destroy (&self.window);
+    free (self.by_name);
     link_paths_clear (&self.exposed);
     link_paths_clear (&self.skipped);
     if (self.code == 0 && !done->again && options->remove)

@@ -8,6 +8,7 @@
 #define CLIENT_LINK_APPLY_H
 
 #include "client/lib/internal.h"
+#include "client/link/buckets/buckets.h"
 #include "client/link/compare.h"
 
 typedef struct link_progress {
@@ -33,6 +34,8 @@ typedef struct link_apply_options {
     /* An optional common ancestor of both trees. An extended attribute is copied only
      * if it has changed since then at the source, but not at the destination. */
     const link_tree_t *base;
+    /* If not NULL, these buckets are copied too. Each version counts as a file. */
+    link_buckets_t *buckets;
     /* An optional callback that runs before BYTES are fetched, and may block to limit
      * the bandwidth. */
     void (*throttle) (uint64_t bytes, const atomic_bool *cancel, void *arg);

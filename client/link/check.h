@@ -4,11 +4,15 @@
 #ifndef CLIENT_LINK_CHECK_H
 #define CLIENT_LINK_CHECK_H
 
-#include "client/link/compare.h"
+#include "client/link/buckets/buckets.h"
 
 typedef struct link_check_result {
     uint64_t names;       /* names in the mirror */
     uint64_t differences; /* names that differ, or exist on only one side */
+    uint64_t versions;    /* in the mirror's buckets, including the current ones */
+    uint64_t buckets;     /* whose versions were compared */
+    /* The buckets whose versions the mirror's cluster cannot store. */
+    uint64_t unsupported;
     link_paths_t
         /* Directories that cannot be read at the primary. The caller clears the
          * list. */
@@ -16,10 +20,15 @@ typedef struct link_check_result {
 } link_check_result_t;
 
 /* Compares the names, attributes and content digests of TO with those of FROM. Calls
- * ON_DIFFERENCE with the relative path of each difference. The times and modes of
+ * ON_DIFFERENCE with the relative path of each difference, and with the ID if that is a
+ * version in a bucket. The times and modes of
  * directories are ignored, because a read of the history does not return them. */
 int link_check (const link_tree_t *from, const link_tree_t *to,
-                void (*on_difference) (const char *path, void *arg), void *arg,
-                link_check_result_t *result, dfs_error_t *err);
+                link_differs_f *on_difference, void *arg, link_check_result_t *result,
+                dfs_error_t *err);
+
+/* Counts the noncurrent versions that a mirror of FROM would delete in TO. */
+int link_count_extra_versions (const link_tree_t *from, const link_tree_t *to,
+                               uint64_t *count, dfs_error_t *err);
 
 #endif

@@ -35,7 +35,7 @@ typedef struct deferred {
 
 typedef struct comparison {
     const link_scope_t *scope;
-    const char *top; /* the directory being compared, relative to the tree */
+    const char *top;  /* the directory being compared, relative to the tree */
     key_pair_t outer; /* of its parent */
     bool recursive;
     list_stream_t *dest;  /* the unvisited entries of the destination, or NULL */
@@ -90,31 +90,20 @@ static bool is_below (const char *path, const char *top)
 
 /* --- the plan --- */
 
-static link_change_t change_of (enum link_action act, const char *path,
-                                const dfs_stat_t *st)
+static bool is_object (const comparison_t *self, enum dfs_type type, const char *path)
 {
-    link_change_t change = {.action = act,
-                            .type = st->type,
-                            .mode = st->mode,
-                            .uid = st->uid,
-                            .gid = st->gid,
-                            .set = DFS_ATTR_MODE | DFS_ATTR_MTIME |
-                                   (st->uid || st->gid ? OWNER : 0),
-                            .mtime_ns = st->mtime_ns,
-                            .size = st->size,
-                            .path = copy (path),
-                            .target = copy (st->target),
-                            .has_digest = st->has_tree};
-
-    memcpy (change.digest, st->sha256_tree, sizeof change.digest);
-    return change;
+    return type == DFS_FILE && link_bucket_set_has_key (self->scope->buckets, path);
 }
 
 /* Appends CHANGE to the plan, which takes ownership of its strings. */
-static void add_change (comparison_t *self, const link_change_t *change)
+static void add_change (comparison_t *self, link_change_t *change)
 {
     link_plan_t *plan = self->plan;
 
+    if (is_object (self, change->type, change->path)) {
+        link_change_clear (change);
+        return;
+    }
     ARRAY_GROW (plan->changes, self->changes_cap, plan->n_changes);
     plan->changes[plan->n_changes++] = *change;
     self->certain += !change->maybe_same;
@@ -133,12 +122,18 @@ static void remove_next (comparison_t *self, enum dfs_type by)
 {
     link_plan_t *plan = self->plan;
     const list_stream_entry_t *next = peek_dest (self);
-    char *path = copy (next->path);
+    const bool object = is_object (self, next->type, next->path);
 
+    /* A new directory takes an object in, and otherwise its versions decide. */
+    if (object && (by == DFS_NONE || by == DFS_DIRECTORY)) {
+        next_dest (self);
+        return;
+    }
+    char *path = copy (next->path);
     ARRAY_GROW (plan->removals, self->removals_cap, plan->n_removals);
     plan->removals[plan->n_removals++] =
         (link_removal_t){path, next->type == DFS_DIRECTORY, by != DFS_NONE,
-                         next->type == DFS_SYMLINK && by == DFS_DIRECTORY};
+                         next->type == DFS_SYMLINK && by == DFS_DIRECTORY, object};
     do {
         next_dest (self);
         plan->removed++;
@@ -192,7 +187,7 @@ static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
     if (extra->denied)
         link_paths_add (&self->plan->omitted, path);
     const key_pair_t keys = note_keys (self, path, extra, existing);
-    link_change_t change = change_of (LINK_ATTRIBUTES, path, st);
+    link_change_t change = link_change_of (LINK_ATTRIBUTES, path, st);
 
     if (existing)
         change.set = difference (existing, st);
@@ -254,10 +249,10 @@ static void compare_leaf (comparison_t *self, const char *path,
 
     if (!differs && content && !xattrs_differ)
         return;
-    change = change_of (content                ? LINK_ATTRIBUTES
-                        : st->type == DFS_FILE ? LINK_FILE
-                                               : LINK_MAKE,
-                        path, st);
+    change = link_change_of (content                ? LINK_ATTRIBUTES
+                             : st->type == DFS_FILE ? LINK_FILE
+                                                    : LINK_MAKE,
+                             path, st);
     change.exists = true;
     change.key_id = extra->key_id;
     change.xattrs = change.action == LINK_MAKE ? xattrs != 0 : xattrs_differ;
@@ -316,6 +311,9 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed
         remove_next (self, st->type);
         existing = NULL;
     }
+    if (scope->buckets)
+        link_bucket_set_note (scope->buckets, path, st->inode,
+                              extra->is_bucket || (existing && existing->is_bucket));
     bool deferred = defer_directory (self, path, st, !existing);
     if (existing && st->type != DFS_DIRECTORY)
         compare_leaf (self, path, existing, st, extra);
@@ -323,7 +321,7 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed
         mark_parent_modified (self);
         if (!deferred) {
             link_change_t change =
-                change_of (st->type == DFS_FILE ? LINK_FILE : LINK_MAKE, path, st);
+                link_change_of (st->type == DFS_FILE ? LINK_FILE : LINK_MAKE, path, st);
             change.xattrs = xattrs != 0;
             change.key_id = extra->key_id;
             add_change (self, &change);
@@ -436,21 +434,6 @@ static int compare_some (comparison_t *self, const link_tree_t *from,
     return rc;
 }
 
-/* Drops the removals from an incomplete plan, because they must wait until all changes
- * are known. Only the removals that clear the way for a new file are kept. */
-static void keep_replaced (link_plan_t *plan)
-{
-    size_t kept = 0;
-
-    for (size_t i = 0; i < plan->n_removals; i++)
-        if (plan->removals[i].replaced)
-            plan->removals[kept++] = plan->removals[i];
-        else
-            free (plan->removals[i].path);
-    plan->n_removals = kept;
-    plan->removed = 0;
-}
-
 int link_compare_in (const link_tree_t *from, const link_tree_t *to,
                      const link_scope_t *scope, link_plan_t *plan, dfs_error_t *err)
 {
@@ -471,7 +454,7 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
     free (self.levels);
     plan->partial = rc == FULL;
     if (plan->partial)
-        keep_replaced (plan);
+        link_plan_keep_replaced (plan);
     if (rc < 0)
         link_plan_clear (plan);
     return rc < 0 ? rc : 0;

@@ -9,6 +9,7 @@
 
 #include "client/lib/dfs.h"
 #include "client/lib/internal.h"
+#include "client/link/bucket_set.h"
 
 enum link_action {
     LINK_MAKE,      /* create a directory, symlink or special file */
@@ -19,8 +20,8 @@ enum link_action {
 typedef struct link_change {
     enum link_action action;
     enum dfs_type type;
-    bool exists;       /* the destination has a file or symlink with this name */
-    bool maybe_same;   /* that file may be equal, which only its extents can show */
+    bool exists;     /* the destination has a file or symlink with this name */
+    bool maybe_same; /* that file may be equal, which only its extents can show */
     /* That file has the same size and another key, so neither digests nor hashes of
      * attributes show whether only the attributes differ. */
     bool other_key;
@@ -41,8 +42,9 @@ typedef struct link_change {
 typedef struct link_removal {
     char *path;
     bool directory;
-    bool replaced; /* a file of another type takes its place */
-    bool diverts;  /* it is a symlink, and a directory takes its place */
+    bool replaced;  /* a file of another type takes its place */
+    bool diverts;   /* it is a symlink, and a directory takes its place */
+    bool is_object; /* it is the current version of a key (link_scope_t.buckets) */
 } link_removal_t;
 
 typedef struct link_paths {
@@ -115,19 +117,33 @@ typedef struct link_scope {
     int (*settings) (const char *path, const list_extra_t *extra, void *arg);
     void *arg;
     uint64_t *max_inode; /* if not NULL, raised to the highest inode visited in FROM */
+    /* If not NULL, the set receives the tracked buckets of both trees, and the plan
+     * omits the regular files in them. */
+    link_bucket_set_t *buckets;
 } link_scope_t;
 int link_compare_in (const link_tree_t *from, const link_tree_t *to,
                      const link_scope_t *scope, link_plan_t *plan, dfs_error_t *err);
 /* Appends a copy of PATH to LIST. */
 void link_paths_add (link_paths_t *list, const char *path);
+/* Returns true if PATH is at or below one of DIRS, which may be NULL. */
+bool link_paths_contain (const link_paths_t *dirs, const char *path);
 void link_paths_clear (link_paths_t *list);
 /* Appends a copy of DIR to PLAN. */
 void link_key_dirs_add (link_plan_t *plan, const link_key_dir_t *dir);
 void link_key_dirs_clear (link_plan_t *plan);
+/* Returns the change that creates or updates PATH with the attributes ST. */
+link_change_t link_change_of (enum link_action act, const char *path,
+                              const dfs_stat_t *st);
 void link_change_clear (link_change_t *change);
+/* Drops the removals from an incomplete plan, because they must wait until all changes
+ * are known. Only the removals that clear the way for a new file are kept. */
+void link_plan_keep_replaced (link_plan_t *plan);
 void link_plan_clear (link_plan_t *plan);
 /* Removes from PLAN the changes for which DROP returns true. */
 void link_plan_drop (link_plan_t *plan,
                      bool (*drop) (const link_change_t *change, void *arg), void *arg);
+/* Removes from a merged PLAN the changes of regular files in BUCKETS, and the removals
+ * there. No directory in them keeps a conflict name. */
+void link_plan_drop_objects (link_plan_t *plan, const link_bucket_set_t *buckets);
 
 #endif

@@ -127,6 +127,7 @@ static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t
                                  .xattrs = extra->xattrs,
                                  .key_id = extra->key_id,
                                  .is_private = extra->is_private,
+                                 .is_bucket = extra->is_bucket,
                                  .has_digest = st->has_tree};
 
     assert (entry.target || !st->target);

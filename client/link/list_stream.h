@@ -18,7 +18,7 @@ typedef struct list_stream_entry {
     uint64_t xattrs; /* the hash of the extended attributes, as in list_extra_t */
     uint64_t key_id;
     uint8_t digest[32];
-    bool has_digest, is_private;
+    bool has_digest, is_private, is_bucket;
 } list_stream_entry_t;
 
 /* Selects the entries to list: all entries of a directory, and with RECURSIVE those of

@@ -2,7 +2,15 @@
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
 	client/link/apply.c client/link/apply.h \
+	client/link/apply_files.c client/link/apply_private.h \
 	client/link/attributes.c client/link/attributes.h \
+	client/link/bucket_set.c client/link/bucket_set.h \
+	client/link/buckets/bucket_job.c client/link/buckets/bucket_job.h \
+	client/link/buckets/bucket_removal.c \
+	client/link/buckets/buckets.c client/link/buckets/buckets.h \
+	client/link/buckets/version_diff.c client/link/buckets/version_diff.h \
+	client/link/buckets/version_queue.c client/link/buckets/version_queue.h \
+	client/link/buckets/version_sync.c client/link/buckets/version_sync.h \
 	client/link/change_tracker.c client/link/change_tracker.h \
 	client/link/check.c client/link/check.h \
 	client/link/compare.c client/link/compare.h \
@@ -36,4 +44,4 @@ client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/li
 	client/link/mirror_sync_private.h client/link/mirror_sync_round.c \
 	client/link/broker_refresh.c client/link/broker_refresh.h
 client_dfs_link_LDADD = client/link/liblink.a client/tool/libdfstool.a \
-	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS)
+	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm

@@ -50,6 +50,7 @@ static const struct {
     NUMBER ("omitted", omitted),
     NUMBER ("deletions", deletions),
     NUMBER ("inode", inode),
+    NUMBER ("locked", locked),
 };
 #define N_FIELDS (sizeof fields / sizeof *fields)
 
@@ -61,9 +62,10 @@ static const struct {
     {                                                                                  \
         key, offsetof (mirror_record_t, member)                                        \
     }
-    FLAG ("home", is_primary),    FLAG ("spread", spread),
-    FLAG ("lost", must_fence),    FLAG ("late", fenced),
-    FLAG ("people", syncs_users), FLAG ("summarized", summarized),
+    FLAG ("home", is_primary),          FLAG ("spread", spread),
+    FLAG ("lost", must_fence),          FLAG ("late", fenced),
+    FLAG ("people", syncs_users),       FLAG ("summarized", summarized),
+    FLAG ("versions", copies_versions),
 };
 #define N_FLAGS (sizeof flags / sizeof *flags)
 

@@ -41,12 +41,16 @@ typedef struct mirror_record {
     uint64_t remove_max; /* names that one round may remove; 0: the default limit */
     uint64_t check_ns; /* when a full comparison was requested; 0 if none is pending */
     /* The following members hold the last report of dfs-link. */
-    uint64_t seen_ns; /* the time of that report; 0 if there was none */
+    uint64_t seen_ns;     /* the time of that report; 0 if there was none */
+    bool copies_versions; /* an older dfs-link drops this flag */
     uint64_t files_left, bytes_left, rate;
-    uint64_t omitted; /* directories of the primary that dfs-link may not read */
-    char *error;      /* the reason why the mirror makes no progress, or NULL */
-    uint64_t deletions;      /* with ERROR: the deletions that wait for "mirror
-                                confirm-deletes", or 0 */
+    uint64_t omitted;   /* directories of the primary that dfs-link may not read */
+    char *error;        /* the reason why the mirror makes no progress, or NULL */
+    uint64_t deletions; /* with ERROR: the deletions that wait for "mirror
+                           confirm-deletes", or 0 */
+    /* The versions that a lock keeps from following the primary. If this is not 0,
+     * ERROR describes only them, and the mirror is otherwise up to date. */
+    uint64_t locked;
     uint64_t record_version; /* the version of the JSON file; 0 if it does not exist */
 } mirror_record_t;
 

@@ -47,6 +47,8 @@ static int check_cluster (const mirror_sync_t *self, dfs_error_t *err)
 static void close_remote (mirror_sync_t *self)
 {
     change_tracker_destroy (&self->tracker);
+    link_bucket_set_clear (&self->buckets);
+    self->level_checked_at = 0;
     dfs_close (&self->remote);
 }
 

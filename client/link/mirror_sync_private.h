@@ -30,6 +30,11 @@ struct mirror_sync {
     char *cluster;             /* the name of the cluster that REMOTE is connected to */
     change_tracker_t *tracker; /* the changes at the primary */
     link_settings_t *settings;
+    link_bucket_set_t buckets;
+    bool copies_versions; /* both clusters have the format level for them */
+    uint64_t level_checked_at;
+    uint64_t locked;       /* versions that a lock has kept from changing */
+    dfs_error_t refusal;   /* describes them */
     uint64_t source_inode; /* the inode that the source path led to */
     bool source_encrypted;
     uint64_t full_compare_at; /* monotonic end of the last full comparison; 0 if none */

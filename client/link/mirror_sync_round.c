@@ -34,6 +34,7 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
     record->files_left = done ? done->files_total - done->files : 0;
     record->bytes_left = done ? done->bytes_total - done->bytes : 0;
     record->rate = report->rate;
+    record->copies_versions = report->self->copies_versions;
     if (report->version) {
         record->version = report->version;
         record->remove_max = 0;
@@ -45,7 +46,9 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->time_ns = report->self->as_of;
     if (report->self->local_version)
         record->local_version = report->self->local_version;
-    mirror_record_set_text (&record->error, report->error);
+    record->locked = report->error ? 0 : report->self->locked;
+    mirror_record_set_text (&record->error, record->locked ? report->self->refusal.text
+                                                           : report->error);
     record->deletions = report->error ? report->self->deletions : 0;
     return 0;
 }
@@ -118,29 +121,24 @@ static int on_progress (const link_progress_t *done, void *arg)
     return atomic_load (&self->stop) || self->obsolete || !self->active;
 }
 
-/* Returns the number of names that one round may remove. The limit keeps an
- * accidentally emptied primary from emptying the mirror. */
-static uint64_t removal_max (const mirror_sync_t *self, const link_plan_t *plan)
+/* Returns 0 if one round may remove N of TOTAL names or versions. The limit keeps an
+ * accidentally emptied primary from emptying the mirror. A TOTAL of 0 stands for the
+ * versions of a bucket that must be replaced, which always need a confirmation. */
+static int check_removal (uint64_t n, uint64_t total, void *arg, dfs_error_t *err)
 {
-    uint64_t limit =
-        plan->dest_names / 3 > REMOVE_MAX ? plan->dest_names / 3 : REMOVE_MAX;
+    mirror_sync_t *self = arg;
 
-    return limit > self->record.remove_max ? limit : self->record.remove_max;
-}
-
-static int check_removal (mirror_sync_t *self, const link_plan_t *plan,
-                          dfs_error_t *err)
-{
-    if (plan->removed <= removal_max (self, plan))
+    if (n <= self->record.remove_max ||
+        (total > 0 && (n <= REMOVE_MAX || n <= total / 3)))
         return 0;
-    self->deletions = plan->removed;
+    self->deletions = n > self->deletions ? n : self->deletions;
     /* The dfs-client of release 3 reads the number from the start of this text. */
     return fail (
         err, DFS_ECONFLICT,
         "%" PRIu64 " of %" PRIu64 " entries no longer exist on the primary; "
         "to delete them from the mirror too, run: dfs-client mirror confirm-deletes "
         "%.200s",
-        plan->removed, plan->dest_names, self->path);
+        n, total ? total : n, self->path);
 }
 
 int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *names,
@@ -149,12 +147,15 @@ int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *na
     dfs_usage_t usage = {0};
     int rc = dfs_usage (self->local, (dfs_at_t){0, path}, &usage, err);
 
-    *names += usage.files + usage.directories + usage.others;
+    *names +=
+        usage.files + usage.directories + usage.others + usage.versions + usage.markers;
     return rc;
 }
 
-/* An incremental or partial plan does not count the contents of a removed tree. This
- * function replaces the plan's counts with the real numbers. */
+/* An incremental or partial plan does not count the contents of a removed tree, and no
+ * plan counts versions. The files of a directory in a bucket become noncurrent
+ * versions, and do not count. This function replaces the plan's counts with the real
+ * numbers. */
 static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_t *err)
 {
     plan->dest_names = 0;
@@ -162,7 +163,8 @@ static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_
     int rc = mirror_sync_count (self, self->path, &plan->dest_names, err);
     for (size_t i = 0; rc == 0 && i < plan->n_removals; i++) {
         char *path = link_path_join (self->path, plan->removals[i].path);
-        if (plan->removals[i].directory)
+        if (plan->removals[i].directory &&
+            !link_bucket_set_find (&self->buckets, plan->removals[i].path))
             rc = mirror_sync_count (self, path, &plan->removed, err);
         free (path);
     }
@@ -193,13 +195,46 @@ static int on_settings (const char *path, const list_extra_t *extra, void *arg)
     return link_settings_note (self->settings, &from, path, extra, NULL);
 }
 
+static void note_omitted (const link_setting_t *setting, void *paths)
+{
+    if (setting->omitted)
+        link_paths_add (paths, setting->path);
+}
+
+/* The removal of a directory may have waited for a lock, so its end causes a full
+ * comparison. */
+static void note_locked (mirror_sync_t *self, const link_buckets_t *buckets)
+{
+    if (buckets->locked && !self->locked)
+        log_warn ("locked", "path=%s versions=%" PRIu64, self->quoted_path,
+                  buckets->locked);
+    if (self->locked && !buckets->locked)
+        change_tracker_invalidate (self->tracker);
+    self->locked = buckets->locked;
+    fail (&self->refusal, DFS_EPERM,
+          "object lock keeps %" PRIu64
+          " version%s that the primary has deleted or unlocked; "
+          "dfs-link retries until the lock ends: %.300s",
+          self->locked, self->locked == 1 ? "" : "s", buckets->refusal.text);
+}
+
 /* Compares and copies the N directories DIRS, or the whole tree if DIRS is NULL. */
 static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
-                 dfs_error_t *err)
+                 uint64_t version, dfs_error_t *err)
 {
     const link_tree_t from = {self->remote, self->record.source};
     const link_tree_t to = {self->local, self->path};
+    link_paths_t omitted = {0};
+    link_buckets_t buckets = {.set = &self->buckets,
+                              .from = &from,
+                              .to = &to,
+                              .version = version,
+                              .omitted = &omitted,
+                              .may_delete = check_removal,
+                              .arg = self};
     const link_scope_t scope = {.dirs = dirs,
+                                .buckets =
+                                    self->copies_versions ? &self->buckets : NULL,
                                 .n = n,
                                 .max_changes = PLAN_MAX,
                                 .directory = on_directory,
@@ -208,6 +243,8 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
                                 .max_inode = change_tracker_max_inode (self->tracker)};
     const link_apply_options_t options = {.remove = true,
                                           .is_mirror = true,
+                                          .buckets =
+                                              self->copies_versions ? &buckets : NULL,
                                           .throttle = on_fetch,
                                           .progress = on_progress,
                                           .arg = self};
@@ -215,29 +252,38 @@ static int copy (mirror_sync_t *self, const link_dir_t *dirs, size_t n,
     link_progress_t done;
 
     uint64_t began = clock_mono ();
-    if (!dirs)
+    if (!dirs) {
         link_settings_begin (self->settings);
+        link_bucket_set_clear (&self->buckets);
+    }
     int rc = link_compare_in (&from, &to, &scope, &plan, err);
     self->compare_ns = clock_mono () - began;
     self->partial = plan.partial;
-    if (rc == 0 && (dirs || plan.partial) && plan.n_removals > 0)
+    if (rc == 0 && (dirs || plan.partial || self->copies_versions) &&
+        plan.n_removals > 0)
         rc = count_names (self, &plan, err);
     if (rc == 0)
-        rc = check_removal (self, &plan, err);
+        rc = check_removal (plan.removed, plan.dest_names, self, err);
+    if (self->buckets.n > 0)
+        link_settings_each (self->settings, note_omitted, &omitted);
     self->fetched = 0;
     if (rc == 0)
         rc = link_apply (&from, &to, &plan, &options, &done, err);
     if (rc == 0) {
         self->partial |= done.again;
+        note_locked (self, &buckets);
         link_settings_end (self->settings, &plan, !dirs && !plan.partial);
         rc = link_settings_save (self->settings, self->local, err);
     }
-    if (rc == 0 && (plan.n_changes || plan.n_removals))
+    if (rc == 0 && (plan.n_changes || plan.n_removals || buckets.compared ||
+                    buckets.totals.copied || buckets.totals.deleted))
         log_info ("round",
                   "path=%s directories=%zu listed=%zu files=%" PRIu64 " bytes=%" PRIu64
-                  " fetched=%" PRIu64 " removed=%" PRIu64,
+                  " fetched=%" PRIu64 " removed=%" PRIu64 " listed_buckets=%zu",
                   self->quoted_path, n, count_listed (dirs, n), done.files, done.bytes,
-                  done.fetched, done.removed);
+                  done.fetched, done.removed + buckets.totals.deleted,
+                  buckets.compared);
+    link_paths_clear (&omitted);
     link_plan_clear (&plan);
     return rc;
 }
@@ -281,9 +327,9 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
     /* the source directory has just been replaced */
     if (rc == 0 && source_inode != self->source_inode)
         self->partial = true;
-    else if (rc == 0 && (!incremental || n > 0)) {
+    else if (rc == 0 && (!incremental || n > 0 || self->buckets.n > 0)) {
         dfs_read_at (self->remote, *version);
-        rc = copy (self, dirs, n, err);
+        rc = copy (self, dirs, n, *version, err);
         dfs_read_at (self->remote, 0);
     }
     /* A new generation causes an event only at the vault, which may be above the tree.
@@ -303,6 +349,23 @@ static int synchronize (mirror_sync_t *self, uint64_t *version, dfs_error_t *err
     return rc;
 }
 
+/* Returns true if an upgrade has just made it possible to copy versions. */
+static bool check_levels (mirror_sync_t *self)
+{
+    const bool before = self->copies_versions;
+
+    if (self->level_checked_at &&
+        (before || clock_mono () < self->level_checked_at + REPORT_INTERVAL))
+        return false;
+    self->level_checked_at = clock_mono ();
+    self->copies_versions = remote_buckets_supported (self->local) &&
+                            remote_buckets_supported (self->remote);
+    if (self->copies_versions == before)
+        return false;
+    change_tracker_invalidate (self->tracker);
+    return true;
+}
+
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
 {
     dfs_moment_t moment = {0}, local = {0};
@@ -313,9 +376,12 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
     self->polled_at = 0;
     if (rc < 0)
         return rc;
-    bool changed = moment.version != self->record.version || self->last_error[0] ||
-                   self->partial || self->record.check_ns ||
-                   change_tracker_has_late_events (self->tracker);
+    bool changed =
+        check_levels (self) ||
+        (self->locked && clock_mono () - self->reported_at >= REPORT_INTERVAL) ||
+        moment.version != self->record.version || self->last_error[0] ||
+        self->partial || self->record.check_ns ||
+        change_tracker_has_late_events (self->tracker);
     if (changed) {
         rc = synchronize (self, &moment.version, err);
         if (rc < 0)

@@ -7,6 +7,28 @@
 
 #include "client/link/compare.h"
 #include "common/memory.h"
+#include "msgs/path.h"
+
+link_change_t link_change_of (enum link_action act, const char *path,
+                              const dfs_stat_t *st)
+{
+    link_change_t change = {.action = act,
+                            .type = st->type,
+                            .mode = st->mode,
+                            .uid = st->uid,
+                            .gid = st->gid,
+                            .set =
+                                DFS_ATTR_MODE | DFS_ATTR_MTIME |
+                                (st->uid || st->gid ? DFS_ATTR_UID | DFS_ATTR_GID : 0),
+                            .mtime_ns = st->mtime_ns,
+                            .size = st->size,
+                            .path = memory_strdup (path),
+                            .target = st->target ? memory_strdup (st->target) : NULL,
+                            .has_digest = st->has_tree};
+
+    memcpy (change.digest, st->sha256_tree, sizeof change.digest);
+    return change;
+}
 
 void link_change_clear (link_change_t *change)
 {
@@ -25,6 +47,14 @@ void link_paths_add (link_paths_t *list, const char *path)
     list->paths[list->n] = strdup (path);
     assert (list->paths[list->n]);
     list->n++;
+}
+
+bool link_paths_contain (const link_paths_t *dirs, const char *path)
+{
+    for (size_t i = 0; dirs && i < dirs->n; i++)
+        if (!*dirs->paths[i] || path_is_within (path, dirs->paths[i]))
+            return true;
+    return false;
 }
 
 void link_paths_clear (link_paths_t *list)
@@ -77,6 +107,55 @@ void link_plan_drop (link_plan_t *plan,
         else
             plan->changes[kept++] = plan->changes[i];
     plan->n_changes = kept;
+}
+
+static bool is_object (const link_change_t *change, void *buckets)
+{
+    return change->type == DFS_FILE && link_bucket_set_has_key (buckets, change->path);
+}
+
+static bool is_replaced_by_symlink (const link_plan_t *plan,
+                                    const link_removal_t *removal)
+{
+    for (size_t i = 0; removal->replaced && i < plan->n_changes; i++)
+        if (strcmp (plan->changes[i].path, removal->path) == 0)
+            return plan->changes[i].type != DFS_DIRECTORY;
+    return false;
+}
+
+void link_plan_drop_objects (link_plan_t *plan, const link_bucket_set_t *buckets)
+{
+    size_t kept = 0;
+
+    link_plan_drop (plan, is_object, (void *)(uintptr_t)buckets);
+    for (size_t i = 0; i < plan->n_changes; i++) {
+        link_change_t *change = &plan->changes[i];
+        if (change->type == DFS_DIRECTORY &&
+            link_bucket_set_find (buckets, change->path)) {
+            free (change->dest_path);
+            change->dest_path = NULL;
+        }
+    }
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (!link_bucket_set_find (buckets, plan->removals[i].path) ||
+            is_replaced_by_symlink (plan, &plan->removals[i]))
+            plan->removals[kept++] = plan->removals[i];
+        else
+            free (plan->removals[i].path);
+    plan->n_removals = kept;
+}
+
+void link_plan_keep_replaced (link_plan_t *plan)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < plan->n_removals; i++)
+        if (plan->removals[i].replaced)
+            plan->removals[kept++] = plan->removals[i];
+        else
+            free (plan->removals[i].path);
+    plan->n_removals = kept;
+    plan->removed = 0;
 }
 
 void link_plan_clear (link_plan_t *plan)

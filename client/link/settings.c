@@ -135,6 +135,33 @@ static int add_share (const dfs_grant_t *grant, void *shares)
     return 0;
 }
 
+/* Adds the public grants of the directory SOURCE to ENTRY. */
+static int fetch_public (dfs_t *dfs, const char *source, json_t *entry,
+                         dfs_error_t *err)
+{
+    dfs_public_t policy;
+    int rc = dfs_public_get (dfs, source, &policy, err);
+
+    if (rc < 0 || !policy.document)
+        return rc;
+    json_t *grants = json_array ();
+    for (size_t i = 0; i < policy.n_grants; i++) {
+        const dfs_public_grant_t *grant = &policy.grants[i];
+        char *key = key_of (grant->key);
+        json_array_append_new (grants, json_pack ("{s:s, s:i, s:b}", "key", key,
+                                                  "actions", (int)grant->actions,
+                                                  "prefix", grant->prefix));
+        free (key);
+    }
+    char *document = key_of (policy.document);
+    json_object_set_new (
+        entry, "public",
+        json_pack ("{s:s, s:o}", "document", document, "grants", grants));
+    free (document);
+    dfs_public_clear (&policy);
+    return 0;
+}
+
 /* Adds the permissions of PATH to ENTRY. FROM is compared at an earlier version, so
  * PATH may no longer exist; the next comparison finds that removal. */
 static int fetch_shares (const link_tree_t *from, const char *path, json_t *entry,
@@ -146,6 +173,8 @@ static int fetch_shares (const link_tree_t *from, const char *path, json_t *entr
     int rc = dfs_rights (from->dfs, source, NULL, &rights, add_share, shares, err);
 
     json_object_set_new (entry, "shares", shares);
+    if (rc == 0 && rights.is_public)
+        rc = fetch_public (from->dfs, source, entry, err);
     if (rc < 0)
         json_object_set_new (entry, "hash", json_integer (0));
     free (source);
@@ -170,7 +199,9 @@ int link_settings_note (link_settings_t *self, const link_tree_t *from,
                                    "quota_bytes", (json_int_t)extra->quota_bytes,
                                    "quota_files", (json_int_t)extra->quota_files,
                                    "hash", (json_int_t)extra->shares);
-        if (extra->shares && number (old, "hash") == extra->shares)
+        /* The hash covers the author of public grants, but not their content. */
+        if (extra->shares && number (old, "hash") == extra->shares &&
+            !json_object_get (old, "public"))
             json_object_set (entry, "shares", json_object_get (old, "shares"));
         else if (extra->shares)
             rc = fetch_shares (from, path, entry, err);
@@ -217,6 +248,37 @@ void link_settings_end (link_settings_t *self, const link_plan_t *plan, bool ful
 
 /* --- reading --- */
 
+/* Reverses key_of. The caller frees the result, which is empty if VALUE is malformed.
+ */
+static char *text_of (const json_t *value)
+{
+    const size_t len = json_string_length (value) / 2;
+    char *text = memory_zalloc (len + 1);
+
+    if (len > 0 && digest_unhex (json_string_value (value), (uint8_t *)text, len) < 0)
+        *text = 0;
+    return text;
+}
+
+static dfs_public_t parse_public (const json_t *stored)
+{
+    const json_t *grants = json_object_get (stored, "grants");
+    dfs_public_t policy = {.n_grants = json_array_size (grants)};
+
+    if (!stored)
+        return policy;
+    policy.document = text_of (json_object_get (stored, "document"));
+    policy.grants = memory_zalloc ((policy.n_grants + 1) * sizeof *policy.grants);
+    for (size_t i = 0; i < policy.n_grants; i++) {
+        const json_t *grant = json_array_get (grants, i);
+        policy.grants[i] =
+            (dfs_public_grant_t){text_of (json_object_get (grant, "key")),
+                                 (uint32_t)number (grant, "actions"),
+                                 json_is_true (json_object_get (grant, "prefix"))};
+    }
+    return policy;
+}
+
 void link_settings_each (const link_settings_t *self,
                          void (*each) (const link_setting_t *setting, void *arg),
                          void *arg)
@@ -235,7 +297,8 @@ void link_settings_each (const link_settings_t *self,
                                   number (entry, "quota_bytes"),
                                   number (entry, "quota_files"),
                                   shares,
-                                  0};
+                                  0,
+                                  parse_public (json_object_get (entry, "public"))};
         json_object_foreach (list, who, right)
         {
             const json_int_t value = json_integer_value (right);
@@ -244,6 +307,7 @@ void link_settings_each (const link_settings_t *self,
         }
         if (digest_unhex (key, (uint8_t *)path, strlen (key) / 2) == 0)
             each (&setting, arg);
+        dfs_public_clear (&setting.public_grants);
         free (shares);
         free (path);
     }

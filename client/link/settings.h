@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A mirror's record of its primary's directories: their quotas and permissions, and
- * which of them the mirror may not read. A takeover needs these settings when the
- * primary may be lost. The record is a JSON file in the private directory
+/* A mirror's record of its primary's directories: their quotas, permissions and
+ * public grants, and which of them the mirror may not read. A takeover needs these
+ * settings when the primary may be lost. The record is a JSON file in the private
+ * directory
  * /.dfs/settings. One thread at a time may use a record. */
 #ifndef CLIENT_LINK_SETTINGS_H
 #define CLIENT_LINK_SETTINGS_H
@@ -38,6 +39,7 @@ typedef struct link_setting {
     uint64_t quota_bytes, quota_files;
     const link_share_t *shares;
     size_t n_shares;
+    dfs_public_t public_grants; /* the document is NULL if there are none */
 } link_setting_t;
 
 void link_settings_each (const link_settings_t *self,

@@ -15,6 +15,7 @@
 #include "client/cli/remote/takeover.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
+#include "client/link/check.h"
 #include "client/link/compare.h"
 #include "client/link/content_compare.h"
 #include "client/link/mirror_record.h"
@@ -117,6 +118,14 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
                    "to accept that, first run 'dfs-client cp -r --delete %s:%s %s'",
                    plan.removed + lost, plan.removed + lost == 1 ? "" : "s", name,
                    source, name, source, path);
+    if (rc == 0 && *inode != MIRROR_NO_INODE)
+        rc = link_count_extra_versions (&from, &to, &lost, err);
+    if (rc == 0 && lost > 0)
+        rc = fail (err, DFS_ENOTEMPTY,
+                   "%" PRIu64
+                   " existing version%s would be deleted to match %s:%s; use a new "
+                   "directory, or first run 'dfs-client version remove --all' for them",
+                   lost, lost == 1 ? "" : "s", name, source);
     link_plan_clear (&plan);
     dfs_close (&from.dfs);
     return rc;

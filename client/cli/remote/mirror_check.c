@@ -19,15 +19,21 @@
 
 typedef struct printer {
     const char *top, *label;
-    json_t *list; /* NULL without --json */
+    json_t *list, *versions; /* NULL without --json */
 } printer_t;
 
-static void show (const char *path, void *arg)
+static void show (const char *path, const char *id, void *arg)
 {
     const printer_t *printer = arg;
     char *full_path = path_join (printer->top, path), *shown = tool_shown (full_path);
 
-    if (printer->list)
+    if (printer->list && id)
+        json_array_append_new (printer->versions,
+                               json_pack ("{s:o, s:o}", "path", out_text (full_path),
+                                          "id", out_text (id)));
+    else if (id)
+        printf ("%s: %s, version %s\n", printer->label, shown, id);
+    else if (printer->list)
         json_array_append_new (printer->list, out_text (full_path));
     else
         printf ("%s: %s\n", printer->label, shown);
@@ -51,16 +57,19 @@ static int compare (const mirror_record_t *tree, link_check_result_t *checked,
 
     dfs_read_at (local, tree->local_version);
     dfs_read_at (remote, tree->version);
-    printer_t differs = {tree->path, "differs",
+    printer_t differs = {tree->path, "differs", tool_common.json ? json_array () : NULL,
                          tool_common.json ? json_array () : NULL};
-    printer_t omitted = {tree->path, "omitted",
-                         tool_common.json ? json_array () : NULL};
+    printer_t omitted = {tree->path, "omitted", tool_common.json ? json_array () : NULL,
+                         NULL};
     int rc = link_check (&from, &to, show, &differs, checked, err);
     for (size_t i = 0; i < checked->omitted.n; i++)
-        show (checked->omitted.paths[i], &omitted);
+        show (checked->omitted.paths[i], NULL, &omitted);
     if (tool_common.json)
-        out_json (json_pack ("{s:o, s:o, s:o}", "names", out_number (checked->names),
-                             "differs", differs.list, "omitted", omitted.list));
+        out_json (json_pack (
+            "{s:o, s:o, s:o, s:o, s:o, s:o}", "names", out_number (checked->names),
+            "versions", out_number (checked->versions), "differing_versions",
+            differs.versions, "unsupported_buckets", out_number (checked->unsupported),
+            "differs", differs.list, "omitted", omitted.list));
     dfs_close (&remote);
     dfs_close (&local);
     return rc;
@@ -89,11 +98,24 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                    "in cluster %s; everything else matches",
                    checked.omitted.n, checked.omitted.n == 1 ? "y" : "ies",
                    tree.cluster);
-    else if (rc == 0 && checked.differences == 0)
-        tool_say ("%s matches %s:%s as of %s: compared %" PRIu64
-                  " paths and their contents\n",
-                  path, tree.cluster, tree.source,
-                  out_time (tree.time_ns, when, sizeof when), checked.names);
+    else if (rc == 0 && checked.differences == 0 && checked.unsupported > 0)
+        rc = fail (
+            err, DFS_EVERSION,
+            "the mirror has only the current files of %" PRIu64 " bucket%s, because "
+            "versions and bucket settings need format level 4; upgrade this cluster",
+            checked.unsupported, checked.unsupported == 1 ? "" : "s");
+    else if (rc == 0 && checked.differences == 0) {
+        tool_say ("%s matches %s:%s as of %s: compared %" PRIu64 " paths", path,
+                  tree.cluster, tree.source, out_time (tree.time_ns, when, sizeof when),
+                  checked.names);
+        if (checked.versions > 0)
+            tool_say (", %" PRIu64 " version%s", checked.versions,
+                      checked.versions == 1 ? "" : "s");
+        tool_say (" and their contents\n");
+    } else if (rc == 0 && checked.buckets > 0 && !tree.copies_versions)
+        rc = fail (err, DFS_EVERSION,
+                   "dfs-link copies only the current files of buckets; upgrade and "
+                   "restart it");
     else if (rc == 0) {
         rc = mirror_record_update (dfs, path, request_repair, NULL, err);
         if (rc == 0)
@@ -101,7 +123,8 @@ int mirror_check_run (dfs_t *dfs, const char *path, dfs_error_t *err)
                        "%" PRIu64 " of %" PRIu64
                        " paths differ from %s:%.200s; dfs-link will now compare the "
                        "entire mirror and repair it",
-                       checked.differences, checked.names, tree.cluster, tree.source);
+                       checked.differences, checked.names + checked.versions,
+                       tree.cluster, tree.source);
     }
     link_paths_clear (&checked.omitted);
     mirror_record_clear (&tree);

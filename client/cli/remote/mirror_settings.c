@@ -63,6 +63,21 @@ static void adopt_share (adoption_t *self, const char *path, link_share_t share)
     free (name);
 }
 
+/* The author of the grants has no account here, so the administrator replaces them. */
+static void adopt_public (adoption_t *self, const char *path,
+                          const dfs_public_t *policy)
+{
+    dfs_error_t err = {0};
+    char *shown = tool_shown (path);
+
+    if (dfs_public_set (self->dfs, path, policy, &err) < 0)
+        tool_error (path, "bucket policy not copied: %s", err.text);
+    else
+        tool_say ("copied the bucket policy of %s; anonymous requests now run as %s\n",
+                  shown, client_user (self->dfs));
+    free (shown);
+}
+
 static void adopt (const link_setting_t *setting, void *arg)
 {
     adoption_t *self = arg;
@@ -83,6 +98,8 @@ static void adopt (const link_setting_t *setting, void *arg)
     }
     for (size_t i = 0; i < setting->n_shares; i++)
         adopt_share (self, path, setting->shares[i]);
+    if (setting->public_grants.document)
+        adopt_public (self, path, &setting->public_grants);
     free (path);
 }
 

@@ -15,6 +15,7 @@
 #include "client/lib/internal.h"
 #include "client/link/apply.h"
 #include "client/link/content_compare.h"
+#include "client/link/list_stream.h"
 #include "client/link/merge.h"
 #include "client/link/mirror_record.h"
 #include "client/tool/output.h"
@@ -155,14 +156,15 @@ static int await_link (dfs_t *dfs, const char *path, const char *name, dfs_error
         mirror_record_t now;
         int rc = mirror_record_load (dfs, path, &now, err);
         const bool runs = rc == 0 && now.seen_ns && is_locked (dfs, path);
-        const bool waits = rc == 0 && (!runs || now.error) && clock_mono () < until;
+        const bool stuck = rc == 0 && now.error && !now.locked;
+        const bool waits = rc == 0 && (!runs || stuck) && clock_mono () < until;
         if (rc == 0 && !runs)
             rc = fail (
                 err, DFS_EUNAVAIL,
                 "dfs-link is not running in cluster %.64s; in that cluster, 'mirror "
                 "create' creates its key and 'dfs-cluster start' starts it",
                 name);
-        else if (rc == 0 && now.error)
+        else if (stuck)
             rc = fail (err, DFS_EUNAVAIL, "dfs-link in cluster %.64s is stuck: %.380s",
                        name, now.error);
         mirror_record_clear (&now);
@@ -303,11 +305,19 @@ int takeover_run (dfs_t *dfs, const char *path, bool lost, bool dry_run,
 
 /* --- the return of an old primary --- */
 
+static int note_bucket (const char *path, const list_extra_t *extra, void *set)
+{
+    link_bucket_set_note (set, path, UINT64_MAX, extra->is_bucket);
+    return 0;
+}
+
 /* Compares both sides with their common state BASE, and plans the merge into THEIRS. */
 static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
-                       const link_tree_t *theirs, link_plan_t *out, dfs_error_t *err)
+                       const link_tree_t *theirs, link_buckets_t *buckets,
+                       link_plan_t *out, dfs_error_t *err)
 {
-    const link_scope_t then = {.same_cluster = true};
+    const link_scope_t then = {
+        .same_cluster = true, .settings = note_bucket, .arg = buckets->set};
     link_plan_t my_plan = {0}, their_plan = {0};
     link_names_t names = {0};
     char *name = clusters_own_name ();
@@ -330,6 +340,9 @@ static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
         link_merge_keys (&my_plan, out);
         out->private_dirs = my_plan.private_dirs;
         my_plan.private_dirs = (link_paths_t){0};
+        if (!remote_buckets_supported (theirs->dfs)) /* the versions stay here */
+            link_bucket_set_clear (buckets->set);
+        rc = link_buckets_narrow_merge (buckets, out, err);
     }
     link_names_clear (&names);
     link_plan_clear (&my_plan);
@@ -349,7 +362,14 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     const link_tree_t base = {then, path}, mine = {dfs, path};
     const link_tree_t theirs = {remote, remote_record->path},
                       known = {planned, remote_record->path};
+    link_bucket_set_t set = {0};
+    link_buckets_t buckets = {.set = &set,
+                              .from = &mine,
+                              .to = &theirs,
+                              .base = then,
+                              .send_all = !remote_record->copies_versions};
     const link_apply_options_t options = {.remove = true,
+                                          .buckets = &buckets,
                                           .parents = true,
                                           .planned = planned,
                                           .base = &base,
@@ -363,11 +383,18 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
     int rc = dfs_moment (remote, "0s", &now, err);
     dfs_read_at (planned, now.version);
     if (rc == 0)
-        rc = plan_merge (&base, &mine, &known, &plan, err);
+        rc = plan_merge (&base, &mine, &known, &buckets, &plan, err);
     if (rc == 0 && dry_run)
         copy_remote_preview (&plan, theirs.path, true, false);
     else if (rc == 0)
         rc = link_apply (&mine, &theirs, &plan, &options, &done, err);
+    for (size_t i = 0; rc == 0 && dry_run && i < set.n; i++) {
+        char *bucket = link_path_join (theirs.path, set.all[i].path),
+             *shown = tool_shown (bucket);
+        tool_say ("would unite the versions of %s\n", shown);
+        free (shown);
+        free (bucket);
+    }
     for (size_t i = 0; i < plan.n_changes; i++)
         conflicts += plan.changes[i].dest_path != NULL;
     if (rc == 0 && !dry_run)
@@ -380,6 +407,7 @@ static int send_changes (dfs_t *dfs, dfs_t *remote, dfs_t *planned,
         rc = fail (err, rc, "cannot send the local changes to the new primary: %.300s",
                    err->text);
     link_plan_clear (&plan);
+    link_bucket_set_clear (&set);
     dfs_close (&then);
     return rc;
 }

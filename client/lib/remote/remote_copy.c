@@ -13,7 +13,6 @@
 
 #include "client/lib/get/get.h"
 #include "client/lib/keys/key_lookup.h"
-#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/put/store.h"
 #include "client/lib/remote/read_window.h"
 #include "client/lib/remote/remote_keys.h"
@@ -29,8 +28,10 @@ typedef struct transfer {
     version_t source;
     source_known_t known;
     write_key_t key; /* of the destination; it has no generation for a verbatim copy */
-    bool key_outdated; /* the destination lacks generations of the source's key */
-    void *plaintext;   /* of a small encrypted file; owned */
+    bool key_outdated;      /* the destination lacks generations of the source's key */
+    remote_import_t import; /* these two are for an object version */
+    put_version_t version;
+    void *plaintext; /* of a small encrypted file; owned */
 } transfer_t;
 
 static int put_flags (const remote_copy_options_t *options)
@@ -165,29 +166,25 @@ static void compare_file (transfer_t *file, version_t *dest)
                  (!source->decrypted || same_owner (&source->set, &dest->set));
 }
 
-/* Gives the attributes of the source to DEST, which has its content under another key.
- * For other files, the listings show that the content is equal. */
-static void copy_attributes (transfer_t *file, const version_t *dest)
+/* An ID never names two contents, but a merge of extents changes their digests. The
+ * comparison therefore counts only for versions that were written in one piece. */
+static void reconcile_object (transfer_t *file, const version_t *dest)
 {
-    version_t *source = &file->source;
-    const dfs_at_t at = {0, file->item->dest};
-    Dfs__OpSetattr set = source->set;
-    Dfs__Op op = DFS__OP__INIT;
-    xattr_set_t changes = xattr_set_diff (&source->xattrs, &dest->xattrs, NULL);
-    arena_t *arena = arena_new (SIZE_MAX);
+    remote_copy_item_t *item = file->item;
+    const version_t *source = &file->source;
+    const bool same_content = item->same_content || !item->object->has_digest ||
+                              !item->dest_object->has_digest;
 
-    AT_PUT (set, path, at);
-    set.xattrs = changes.list;
-    set.n_xattrs = changes.n;
-    set.has_mode = set.has_mtime_ns = true;
-    set.mode = source->mode;
-    set.mtime_ns = source->mtime_ns;
-    op.op_case = DFS__OP__OP_SETATTR;
-    op.setattr = plain_xattrs_encrypt (&set, &file->key, arena);
-    /* After a refusal, such as that of a new owner, the file is copied. */
-    file->item->same = at_change (file->to, &op, at, NULL, NULL) == 0;
-    arena_destroy (&arena);
-    xattr_set_clear (&changes);
+    if (same_content && item->same_xattrs && source->mode == dest->mode &&
+        source->mtime_ns == dest->mtime_ns && same_owner (&source->set, &dest->set))
+        item->code = 0;
+    else if (!same_content || file->options->compare_only)
+        item->code = fail (&item->error, DFS_ECONFLICT, "the versions differ");
+    else
+        item->code = version_copy_attributes (source, file->to, dest,
+                                              file->known.recoded ? &file->key : NULL,
+                                              &item->error);
+    item->same = item->code == 0;
 }
 
 /* Replaces the extended attributes of FILE with the changes that DEST needs, because a
@@ -208,15 +205,19 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
 /* Decides how much of FILE its existing destination DEST needs. BASE may be NULL. */
 static void reconcile (transfer_t *file, version_t *dest, version_t *base)
 {
-    const remote_copy_item_t *item = file->item;
+    remote_copy_item_t *item = file->item;
 
     if (item->maybe_same)
         compare_file (file, dest);
+    if (item->dest_object && item->code == 0)
+        reconcile_object (file, dest);
     if (item->code < 0 || item->same || file->options->compare_only)
         return;
     if (item->same_content && file->known.recoded && !base && !item->if_version &&
         !item->no_replace && put_flags (file->options) & DFS_PUT_REPLACE)
-        copy_attributes (file, dest);
+        /* After a refusal, such as that of a new owner, the file is copied. */
+        item->same = version_copy_attributes (&file->source, file->to, dest, &file->key,
+                                              NULL) == 0;
     if (!item->same)
         diff_xattrs (file, dest, base);
 }
@@ -237,8 +238,9 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
 
         if ((!item->maybe_same && !item->exists && !item->if_version) || item->code < 0)
             continue;
-        dests[n_selected] =
-            (version_t){.path = item->dest, .first_page_only = !item->maybe_same};
+        dests[n_selected] = (version_t){.path = item->dest,
+                                        .object = item->dest_object,
+                                        .first_page_only = !item->maybe_same};
         bases[n_selected] = (version_t){.path = item->source, .first_page_only = true};
         selected[n_selected++] = &files[i];
     }
@@ -248,6 +250,9 @@ static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t 
     for (size_t i = 0; i < n_selected; i++) {
         if (rc == 0 && dests[i].code == 0)
             reconcile (selected[i], &dests[i], base ? &bases[i] : NULL);
+        else if (rc == 0 && dests[i].object)
+            selected[i]->item->code =
+                fail_from (&selected[i]->item->error, dests[i].code, &dests[i].error);
         version_clear (&dests[i]);
         version_clear (&bases[i]);
     }
@@ -360,7 +365,13 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
     source->set.mode = item->mode;
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;
+    if (source->object) {
+        remote_import_describe (source->object, &self->import);
+        self->version = (put_version_t){.lock = self->import.lock,
+                                        .imported = &self->import.version};
+    }
     return (put_request_t){.source = build_source (self),
+                           .version = source->object ? &self->version : NULL,
                            .item = item,
                            .attributes = &source->set,
                            .plain_attributes = !self->known.verbatim,
@@ -411,7 +422,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
 
     assert (n <= REMOTE_COPY_MAX_FILES && versions && files);
     for (size_t i = 0; i < n; i++)
-        versions[i].path = items[i].source;
+        versions[i] = (version_t){.path = items[i].source, .object = items[i].object};
     get_expect_slow_network (from);
     int rc = versions_open (from, versions, n, err);
     pace_inline_bytes (versions, items, n, options);

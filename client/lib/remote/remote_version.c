@@ -3,16 +3,21 @@
  * files. */
 #include "client/lib/remote/remote_version.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/internal.h"
 #include "client/lib/keys/content_xattrs.h"
+#include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/remote/remote_keys.h"
+#include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "common/memory.h"
+#include "msgs/version_id.h"
 
 #define ORIGIN_XATTR "content.origin"
 /* A file can have 64 KiB of attributes, and encryption makes some of them longer. */
@@ -32,6 +37,13 @@ static int parse_version (dfs_t *dfs, version_t *self, const Dfs__OpenResult *re
 {
     const Dfs__Attr *attr = result->attr;
 
+    if (self->object && !self->displaced &&
+        (result->code == DFS_ENOENT ||
+         (attr && attr->object && attr->object->number != self->object->number))) {
+        self->displaced = true;
+        return 0;
+    }
+    self->displaced = false;
     if (result->code < 0)
         return fail (err, result->code, "%.400s",
                      result->text ? result->text : dfs_error_text (result->code));
@@ -102,32 +114,64 @@ static void fetch_other_extents (dfs_t *dfs, version_t *self)
                            "the broker's extent list does not match the file size");
 }
 
-int versions_open (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
+ProtobufCBinaryData remote_object_id (const remote_object_t *object, char out[17])
+{
+    if (strcmp (object->alias, VERSION_NULL) == 0)
+        strcpy (out, VERSION_NULL);
+    else
+        snprintf (out, 17, "%016" PRIx64, object->number);
+    return at_path ((dfs_at_t){0, out});
+}
+
+/* A request can name only one version ID, so object versions are opened by inode. Only
+ * a displaced one, of which there is one in each request, is opened by its ID. */
+static int open_some (call_t *call, version_t *versions, size_t n, dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
     ProtobufCBinaryData paths[REMOTE_COPY_MAX_FILES];
-    open_request_t request = {.dfs = dfs, .versions = versions, .n = n};
-    call_t call;
-    int rc = call_begin (&call, dfs, err);
+    uint64_t bases[REMOTE_COPY_MAX_FILES];
+    open_request_t request = {.dfs = call->dfs, .versions = versions, .n = n};
+    const bool by_id = n > 0 && versions->displaced;
+    const bool by_inode = n > 0 && versions->object && !by_id;
+    char id[17];
+    int rc = 0;
 
-    if (rc < 0)
-        return rc;
     for (size_t i = 0; i < n; i++) {
-        paths[i].data = (uint8_t *)(uintptr_t)versions[i].path;
-        paths[i].len = strlen (versions[i].path);
+        bases[i] = by_inode ? versions[i].object->inode : 0;
+        paths[i] = at_path ((dfs_at_t){0, by_inode ? "" : versions[i].path});
         dfs__op_setattr__init (&versions[i].set);
     }
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     body.has_xattrs = body.xattrs = true;
-    rc = dirkeys_refresh (dfs->keys, err);
+    body.has_version_id = by_id;
+    if (by_id)
+        body.version_id = remote_object_id (versions->object, id);
     /* A reply may cover only some of the paths. */
     while (rc == 0 && request.received < n) {
         body.paths = paths + request.received;
         body.n_paths = n - request.received;
-        rc = call_ask (&call, &env, 0, on_opened, &request, err);
+        body.path_bases = bases + request.received;
+        body.n_path_bases = by_inode ? body.n_paths : 0;
+        rc = call_ask (call, &env, 0, on_opened, &request, err);
     }
+    return rc;
+}
+
+int versions_open (dfs_t *dfs, version_t *versions, size_t n, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = dirkeys_refresh (dfs->keys, err);
+    if (rc == 0)
+        rc = open_some (&call, versions, n, err);
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        if (versions[i].displaced)
+            rc = open_some (&call, &versions[i], 1, err);
     call_end (&call);
     for (size_t i = 0; rc == 0 && i < n; i++)
         fetch_other_extents (dfs, &versions[i]);
@@ -192,6 +236,33 @@ void version_add_origin (version_t *self)
     origin.name = (ProtobufCBinaryData){sizeof name - 1, name};
     origin.value = (ProtobufCBinaryData){sizeof hash, hash};
     xattr_set_add (&self->xattrs, &origin);
+}
+
+int version_copy_attributes (const version_t *source, dfs_t *to, const version_t *dest,
+                             const write_key_t *key, dfs_error_t *err)
+{
+    const dfs_at_t at = {0, dest->path};
+    Dfs__OpSetattr set = source->set;
+    Dfs__Op op = DFS__OP__INIT;
+    xattr_set_t changes = xattr_set_diff (&source->xattrs, &dest->xattrs, NULL);
+    arena_t *arena = arena_new (SIZE_MAX);
+    char id[17];
+
+    AT_PUT (set, path, at);
+    set.has_version_id = dest->object != NULL;
+    if (dest->object)
+        set.version_id = remote_object_id (dest->object, id);
+    set.xattrs = changes.list;
+    set.n_xattrs = changes.n;
+    set.has_mode = set.has_mtime_ns = true;
+    set.mode = source->mode;
+    set.mtime_ns = source->mtime_ns;
+    op.op_case = DFS__OP__OP_SETATTR;
+    op.setattr = key ? plain_xattrs_encrypt (&set, key, arena) : &set;
+    const int rc = at_change (to, &op, at, NULL, err);
+    arena_destroy (&arena);
+    xattr_set_clear (&changes);
+    return rc;
 }
 
 /* --- comparing --- */

@@ -9,11 +9,14 @@
 #define CLIENT_LIB_REMOTE_REMOTE_VERSION_H
 
 #include "client/lib/file/file.h"
+#include "client/lib/internal.h"
 #include "client/lib/remote/xattr_set.h"
 
 /* A version of a file in one of the clusters. */
 typedef struct version {
-    const char *path; /* borrowed */
+    const char *path;              /* borrowed */
+    const remote_object_t *object; /* a version of the key PATH, or NULL; borrowed */
+    bool displaced;                /* its inode no longer holds that version */
     file_version_t at;
     uint32_t mode;
     uint64_t mtime_ns;
@@ -39,6 +42,22 @@ int version_decrypt (version_t *self, dfs_t *dfs, dfs_error_t *err);
 /* Adds the attribute that marks a copy of this version, unless the file has no space
  * for another one. */
 void version_add_origin (version_t *self);
+
+/* The parts of a commit that import a version. The struct must not be moved. */
+typedef struct remote_import {
+    Dfs__VersionImport version;
+    Dfs__ObjectLock storage, *lock; /* LOCK is NULL or points to STORAGE */
+} remote_import_t;
+
+/* OUT borrows the alias of OBJECT. */
+void remote_import_describe (const remote_object_t *object, remote_import_t *out);
+/* Writes the ID that selects OBJECT in a request, and returns it. */
+ProtobufCBinaryData remote_object_id (const remote_object_t *object, char out[17]);
+
+/* Gives the attributes of SOURCE to DEST in TO. KEY encrypts those of the content, and
+ * may be NULL. */
+int version_copy_attributes (const version_t *source, dfs_t *to, const version_t *dest,
+                             const write_key_t *key, dfs_error_t *err);
 
 /* Both versions must have the same key, or both must be decrypted. */
 bool version_same_content (const version_t *source, const version_t *dest);

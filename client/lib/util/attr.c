@@ -143,6 +143,7 @@ list_extra_t attr_to_extra (const Dfs__Attr *attr)
                           .ownerless_bits = ownerless_bits (attr),
                           .implicit = is_implicit (attr),
                           .is_private = attr->closed,
+                          .is_bucket = attr->tracked != NULL,
                           .denied = attr->denied,
                           .shares = attr->shares_hash,
                           .quota_bytes = attr->quota_bytes,

@@ -40,9 +40,8 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
 }
 
-int link_check (const link_tree_t *from, const link_tree_t *to,
-                void (*differs) (const char *path, void *arg), void *arg,
-                link_check_result_t *checked, dfs_error_t *err)
+int link_check (const link_tree_t *from, const link_tree_t *to, link_differs_f *differs,
+                void *arg, link_check_result_t *checked, dfs_error_t *err)
 {
     (void)from;
     (void)to;
@@ -50,6 +49,29 @@ int link_check (const link_tree_t *from, const link_tree_t *to,
     (void)arg;
     *checked = (link_check_result_t){0};
     return fail (err, DFS_EUNAVAIL, "there is one cluster");
+}
+
+int link_count_extra_versions (const link_tree_t *from, const link_tree_t *to,
+                               uint64_t *count, dfs_error_t *err)
+{
+    (void)from;
+    (void)to;
+    *count = 0;
+    return fail (err, DFS_EUNAVAIL, "there is one cluster");
+}
+
+int link_buckets_narrow_merge (link_buckets_t *self, link_plan_t *plan,
+                               dfs_error_t *err)
+{
+    (void)self;
+    (void)plan;
+    return fail (err, DFS_EUNAVAIL, "there is one cluster");
+}
+
+bool remote_buckets_supported (dfs_t *dfs)
+{
+    (void)dfs;
+    return false;
 }
 
 int link_compare_content (const link_tree_t *from, const link_tree_t *to,

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Removes directories at, above and in tracked buckets, which the brokers do not remove
+ * in one operation. */
+#include "client/link/buckets/bucket_job.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/link/list_stream.h"
+#include "client/tool/bucket_remove.h"
+#include "common/error.h"
+#include "common/memory.h"
+#include "msgs/path.h"
+
+static void on_removal_failed (const char *path, const dfs_error_t *cause, void *arg)
+{
+    dfs_error_t *err = arg;
+
+    if (err->code == 0)
+        fail (err, cause->code, "%.150s: %.300s", path, cause->text);
+}
+
+int bucket_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err)
+{
+    dfs_error_t first = {0};
+    remover_t remover = {.dfs = dfs, .failed = on_removal_failed, .arg = &first};
+
+    remover_tree (&remover, path);
+    return first.code == 0 || first.code == DFS_ENOENT
+               ? 0
+               : fail_from (err, first.code, &first);
+}
+
+int bucket_job_purge (bucket_job_t *self, dfs_error_t *err)
+{
+    const uint64_t locked = self->round->locked;
+    int rc = 1;
+
+    self->sync.buckets.from = NULL;
+    self->sync.is_excluded = NULL;
+    self->sync.may_delete = NULL; /* the caller has counted them */
+    while (rc > 0)
+        rc = version_sync_mirror (&self->sync, err);
+    return rc < 0 || self->round->locked == locked
+               ? rc
+               : fail (err, DFS_EPERM,
+                       "the primary no longer has this bucket, but a lock keeps it "
+                       "here: %.350s",
+                       self->round->refusal.text);
+}
+
+static int note_bucket (const char *path, const dfs_stat_t *st,
+                        const list_extra_t *extra, void *found)
+{
+    (void)st;
+    if (extra->is_bucket)
+        link_paths_add (found, path);
+    return 0;
+}
+
+/* Purges the buckets at and below the destination's directory TOP. */
+static int purge_below (link_buckets_t *round, const char *top, const char *dest,
+                        dfs_error_t *err)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    link_paths_t found = {0};
+
+    link_paths_add (&found, "");
+    int rc = list_with_extra (round->to->dfs, dest, &options, note_bucket, &found, err);
+    for (size_t i = 0; rc == 0 && i < found.n; i++) {
+        char *path = link_path_join (top, found.paths[i]);
+        bucket_job_t job;
+        bucket_job_init (&job, round, path);
+        if ((rc = bucket_job_query_dest (&job, err)) == 0 && job.dest.versioned)
+            rc = bucket_job_purge (&job, err);
+        bucket_job_clear (&job);
+        free (path);
+    }
+    link_paths_clear (&found);
+    return rc;
+}
+
+/* Copies the markers and deletions of the keys at and below the name PATH of BUCKET. */
+static int vacate (link_buckets_t *round, link_bucket_t *bucket, const char *path,
+                   dfs_error_t *err)
+{
+    char *key = link_bucket_set_key (round->set, path);
+    char *below = key ? memory_printf ("%s/", key) : NULL;
+    bucket_job_t job;
+
+    bucket_job_init (&job, round, bucket->path);
+    job.sync.no_content = true;
+    int rc = key ? bucket_job_query_dest (&job, err) : 0;
+    for (int exact = 0; key && exact < 2 && rc >= 0; exact++) {
+        job.sync.exact = exact;
+        job.sync.prefix = exact ? key : below;
+        for (rc = 1; rc > 0;)
+            rc = version_sync_mirror (&job.sync, err);
+    }
+    bucket_job_clear (&job);
+    free (below);
+    free (key);
+    return rc;
+}
+
+enum dfs_type bucket_type_at (dfs_t *dfs, const char *path)
+{
+    dfs_stat_t st = {0};
+    const enum dfs_type type =
+        dfs_stat (dfs, path, false, &st, NULL) == 0 ? st.type : DFS_NONE;
+
+    dfs_stat_clear (&st);
+    return type;
+}
+
+/* The brokers move the file of the key `a` between `a` and `a/%=` as other keys come
+ * and go. That file stays if it is still there, because unlinking it would add a
+ * marker. */
+static int remove_in_bucket (link_buckets_t *round, link_bucket_t *bucket,
+                             const link_removal_t *removal, const char *dest,
+                             dfs_error_t *err)
+{
+    dfs_t *dfs = round->to->dfs;
+    char *lifted = link_path_join (dest, OBJECT_PLAIN);
+    int rc = 0;
+
+    if (removal->replaced && removal->directory)
+        rc = dfs_setattr (dfs, dest, 0755 | MODE_IMPLICIT, UINT64_MAX, err);
+    if (rc == 0 && removal->replaced)
+        rc = vacate (round, bucket, removal->path, err);
+    if (rc == 0 && bucket_type_at (dfs, dest) == DFS_DIRECTORY &&
+        (!removal->replaced || bucket_type_at (dfs, lifted) != DFS_FILE))
+        rc = bucket_remove_tree (dfs, dest, err);
+    free (lifted);
+    return rc;
+}
+
+int link_buckets_remove (link_buckets_t *self, const link_tree_t *to,
+                         const link_removal_t *removal, dfs_error_t *err)
+{
+    const bool is_mirror = self && !self->base;
+    link_bucket_t *bucket =
+        is_mirror ? link_bucket_set_find (self->set, removal->path) : NULL;
+    char *dest = link_path_join (to->path, removal->path);
+    int rc = is_mirror && !bucket ? purge_below (self, removal->path, dest, err) : 0;
+
+    if (rc == 0)
+        rc = bucket ? remove_in_bucket (self, bucket, removal, dest, err)
+                    : bucket_remove_tree (to->dfs, dest, err);
+    free (dest);
+    /* In a merge, a directory stays for the versions in it. */
+    return rc == DFS_ENOTEMPTY && self && self->base ? 0 : rc;
+}
