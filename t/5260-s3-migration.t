@@ -31,6 +31,15 @@ test_expect_success OLD 'it deletes a missing bucket policy, and sets none witho
 test_expect_success OLD,BOTO3 'it lists keys without the help of that broker' '
     cases cases.py case_odd_keys_are_kept_and_sorted
 '
+test_expect_success OLD 'it treats each object as the version null, and refuses versioning' '
+    s3_curl -T policy "$s3/before/k" && s3_curl "$s3/before?versions=" | grep "<VersionId>null<" &&
+    s3_curl "$s3/before/k?versionId=null" | cmp - policy && test "$(s3_status "$s3/before/k?versionId=other")" = 404 &&
+    test "$(s3_status -X DELETE "$s3/before/k?versionId=other")" = 404 && s3_curl -X DELETE "$s3/before/k?versionId=null" &&
+    test_must_fail dfs-client stat /before/k && s3_curl "$s3/before?versioning=" &&
+    echo "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" >enable &&
+    test "$(s3_status -T enable "$s3/before?versioning=")" = 501 &&
+    test "$(s3_status -T enable -H "x-amz-object-lock-legal-hold: ON" "$s3/before/k")" = 501
+'
 test_expect_success OLD 'chosen and managing keys need format level 4' '
     echo password >secret && test_must_fail dfs-client key add --s3 --id ABCDEFGHIJKLMNOPQRST app <secret &&
     release 3 dfs-cluster stop old b1 w1 && dfs-cluster stop old && dfs-cluster start old &&
@@ -90,8 +99,7 @@ mc_refuses () { # TEXT ARGUMENT…
 }
 test_expect_success MC 'mc works, or names the feature that is missing' '
     mc ready dfs && mc mb dfs/tools && mc encrypt set sse-s3 dfs/tools && mkdir -p tree/d && echo x >tree/d/x &&
-    mc mirror -a tree dfs/tools && mc_refuses "bucket versioning" version enable dfs/tools &&
-    mc_refuses "object lock" mb --with-lock dfs/locked && mc_refuses lifecycle ilm rule add --expire-days 1 dfs/tools &&
+    mc mirror -a tree dfs/tools && ! mc version enable dfs/tools >out 2>&1 && grep -e --manage out &&
     mc_refuses "MinIO.s administration" admin info dfs && mc_refuses "MinIO.s extensions" rm --force --purge dfs/tools/d &&
     test "$(mc cat dfs/tools/d/x)" = x && mc rb --force dfs/tools && test_must_fail dfs-client stat /tools
 '

@@ -59,11 +59,15 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/storage/metadata.c client/gateway/s3/storage/metadata.h \
 	client/gateway/s3/storage/object.c client/gateway/s3/storage/object.h \
 	client/gateway/s3/auth.c client/gateway/s3/auth.h \
+	client/gateway/s3/storage/settings.c client/gateway/s3/storage/settings.h \
+	client/gateway/s3/storage/versions.c client/gateway/s3/storage/versions.h \
 	client/gateway/s3/subresources/acl_ops.c \
 	client/gateway/s3/subresources/cors.c client/gateway/s3/subresources/cors.h \
 	client/gateway/s3/subresources/encryption_ops.c \
+	client/gateway/s3/subresources/lock_ops.c \
 	client/gateway/s3/subresources/operations.h \
 	client/gateway/s3/subresources/policy_ops.c \
+	client/gateway/s3/subresources/settings_ops.c \
 	client/gateway/s3/subresources/tagging.c \
 	client/gateway/s3/subresources/unsupported.c \
 	client/gateway/s3/buckets/buckets.c \
@@ -77,9 +81,11 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/s3/objects/delete.c \
 	client/gateway/s3/objects/get_put.c \
 	client/gateway/s3/objects/operations.h \
+	client/gateway/s3/objects/removal.c client/gateway/s3/objects/removal.h \
 	client/gateway/s3/objects/post.c client/gateway/s3/objects/post.h \
 	client/gateway/s3/multipart/multipart.c client/gateway/s3/multipart/multipart.h \
 	client/gateway/s3/multipart/multipart_complete.c \
+	client/gateway/s3/multipart/multipart_target.c \
 	client/gateway/s3/multipart/multipart_list.c \
 	client/gateway/s3/multipart/operations.h \
 	client/gateway/s3/routes.c client/gateway/s3/routes.h \
@@ -135,12 +141,23 @@ t_unit_client_gateway_gateway_s3_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/gateway/gateway_checksums
 t_unit_client_gateway_gateway_checksums_SOURCES = t/unit/client/gateway/gateway_checksums.c
 t_unit_client_gateway_gateway_checksums_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_documents
+t_unit_client_gateway_gateway_documents_SOURCES = t/unit/client/gateway/gateway_documents.c
+t_unit_client_gateway_gateway_documents_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
 
-# The fuzzer is an ordinary test, too; with --enable-fuzz it searches.
+# The fuzzers are ordinary tests too. With --enable-fuzz, they run a guided search.
+UNIT_TESTS += t/fuzz/documents
+t_fuzz_documents_SOURCES = t/fuzz/documents.c
+t_fuzz_documents_LDADD = $(gateway_libs)
 UNIT_TESTS += t/fuzz/gateway
 t_fuzz_gateway_SOURCES = t/fuzz/gateway.c
 t_fuzz_gateway_LDADD = $(gateway_libs)
 if FUZZ
+noinst_PROGRAMS += t/fuzz/documents_search
+t_fuzz_documents_search_SOURCES = t/fuzz/documents.c
+t_fuzz_documents_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
+t_fuzz_documents_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
+t_fuzz_documents_search_LDADD = $(gateway_libs)
 noinst_PROGRAMS += t/fuzz/gateway_search
 t_fuzz_gateway_search_SOURCES = t/fuzz/gateway.c
 t_fuzz_gateway_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
@@ -151,6 +168,6 @@ endif
 
 SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t \
 	t/5240-small-reads.t t/5250-s3-safety.t t/5260-s3-migration.t t/5270-serve.t t/5300-web.t t/5310-web-safety.t t/5320-web-admin.t \
-	t/5330-revocation.t t/5400-metrics.t t/5551-gateway-encrypted.t
+	t/5280-s3-versions.t t/5330-revocation.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
-	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json
+	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json

@@ -65,8 +65,8 @@ typedef struct dfs_bucket {
     dfs_rule_t *rules;
     size_t n_rules;
     /* dfs_bucket_get sets the remaining members. */
-    uint64_t inode; /* of the bucket; 0: no bucket with settings contains the path */
-    bool labeling;  /* the brokers are still applying the settings to existing files */
+    uint64_t inode;  /* of the bucket; 0: no bucket with settings contains the path */
+    bool labeling;   /* the brokers are still applying the settings to existing files */
     uint64_t day_ns; /* the length of a day in RULES */
     uint64_t reserved[8];
 } dfs_bucket_t;
@@ -110,6 +110,7 @@ typedef struct dfs_version_info {
     char id[DFS_VERSION_ID_MAX + 1]; /* empty if the bucket never had versioning */
     bool marker;                     /* it is a delete marker */
     bool latest;                     /* the key has no newer version or marker */
+    bool tracked;                    /* it is, or lies in, a bucket with settings */
     dfs_object_lock_t lock;
     uint64_t expires_ns; /* when a lifecycle rule deletes a current version; 0: never */
     char expiry_rule[256]; /* the ID of that rule */

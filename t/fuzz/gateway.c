@@ -465,7 +465,7 @@ static const struct {
               "composite&parts=5*3,5&sums=a,b,c,d"},
     {CONTENT, "etag=0123456789abcdef0123456789abcdef&parts=10,1*10"},
     {CONTENT, "parts=5,5,1*18446744073709551615"},
-    {GOAL, "bucket=abc&key=a%2Fb&mtime=12"},
+    {GOAL, "bucket=abc&key=a%2Fb&mtime=12&lock=1,5,0"},
 };
 
 static size_t good_input (uint8_t *out, rng_t *rng)

@@ -66,6 +66,11 @@ s3_status () {
     s3_curl -o /dev/null -w "%{http_code}" "$@" 2>/dev/null
 }
 
+# lifecycle_day CONFIG DURATION: shortens the day of lifecycle rules, before the cluster starts.
+lifecycle_day () {
+    printf 'objects\n    lifecycle-day = %s\n' "$2" >>"$1"
+}
+
 # mc …: runs MinIO's client. The alias "dfs" has the current access key, and "anon" has none.
 mc_program=$srcdir/build-tools/minio/bin/mc
 mc () {

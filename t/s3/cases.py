@@ -289,11 +289,10 @@ def case_attached_text_may_have_any_characters(s3, bucket):
 
 
 def case_deletes_may_depend_on_what_is_there(s3, bucket):
-    """On its ETag; what else there is is refused, rather than done whatever is there."""
     etag = s3.put_object(Bucket=bucket, Key="k", Body=b"x")["ETag"]
     refused(404, "NoSuchVersion", s3.delete_object, Bucket=bucket, Key="k", VersionId="older")
     wish = {"Objects": [{"Key": "k", "VersionId": "older"}]}
-    refused(404, "NoSuchVersion", s3.delete_objects, Bucket=bucket, Delete=wish)
+    assert s3.delete_objects(Bucket=bucket, Delete=wish)["Errors"][0]["Code"] == "NoSuchVersion"
 
     def delete(key, **headers):
         """boto3 of Debian 12 does not know conditions on deleting."""
@@ -307,7 +306,7 @@ def case_deletes_may_depend_on_what_is_there(s3, bucket):
         finally:
             s3.meta.events.unregister("before-sign.s3.DeleteObject", add)
 
-    refused(501, "NotImplemented", delete, key="k", x_amz_if_match_size="1")
+    refused(412, "PreconditionFailed", delete, key="k", x_amz_if_match_size="2")
     refused(412, "PreconditionFailed", delete, key="k", If_Match='"0"')
     s3.head_object(Bucket=bucket, Key="k")
     delete("k", If_Match=etag)
@@ -453,7 +452,7 @@ def case_urls_that_are_signed(s3, bucket):
 
 def case_what_there_is_not_is_said(s3, bucket):
     assert "Status" not in s3.get_bucket_versioning(Bucket=bucket)
-    refused(501, "NotImplemented", s3.put_bucket_versioning, Bucket=bucket, VersioningConfiguration={"Status": "Enabled"})
+    refused(501, "NotImplemented", s3.put_bucket_logging, Bucket=bucket, BucketLoggingStatus={})
     refused(404, "NoSuchBucketPolicy", s3.get_bucket_policy, Bucket=bucket)
     refused(404, "NoSuchBucket", s3.get_bucket_location, Bucket="no-such-bucket")
     refused(404, "NoSuchKey", s3.get_object_acl, Bucket=bucket, Key="no")
@@ -483,8 +482,9 @@ def case_transfers_of_boto3(s3, bucket):
 
 
 def empty(s3, bucket):
-    for key in keys_of(s3, bucket)[0]:
-        s3.delete_object(Bucket=bucket, Key=key)
+    for page in s3.get_paginator("list_object_versions").paginate(Bucket=bucket):
+        for version in page.get("Versions", []) + page.get("DeleteMarkers", []):
+            s3.delete_object(Bucket=bucket, Key=version["Key"], VersionId=version["VersionId"], BypassGovernanceRetention=True)
     s3.delete_bucket(Bucket=bucket)
 
 

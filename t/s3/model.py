@@ -22,6 +22,7 @@ UNDERSTOOD = re.compile(
     "|Content(Disposition|Encoding|Language|Length|MD5|Type)|ContinuationToken|CopySource(If.*|Range)|Delimiter|EncodingType"
     "|Expires|FetchOwner|If(Match|NoneMatch|ModifiedSince|UnmodifiedSince)|(Key|UploadId|VersionId|PartNumber)?Marker|MFA"
     "|Max(Buckets|Keys|Parts|Uploads)|Metadata(Directive)?|MpuObjectSize|(Object)?AnnotationDirective|ObjectOwnership"
+    "|IfMatch(Size|LastModifiedTime)|ObjectLock(Mode|RetainUntilDate|LegalHoldStatus|EnabledForBucket)|TransitionDefault.*"
     "|OptionalObjectAttributes|PartNumber|Prefix|Range|RequestPayer|Response.*|StartAfter|StorageClass|Tagging(Directive)?)$")
 BUCKET = "model"
 # Encrypted buckets also accept this option. encryption.py tests its effect.
@@ -98,7 +99,7 @@ def main():
     model = s3.meta.service_model
     rows = [line.split("|") for line in open(MANUAL, encoding="utf-8") if re.match(r"\| `[A-Z]", line)]
     listed = {name for row in rows for name in re.findall(r"`(\w+)`", row[1])}
-    listed |= {"GetBucketLifecycle", "GetBucketNotification"}  # older names for the same requests
+    listed |= {"GetBucketLifecycle", "PutBucketLifecycle", "GetBucketNotification"}  # older names for the same requests
     assert listed - set(model.operation_names) == {"PostObject"}, listed - set(model.operation_names)
     assert "RenameObject" in model.operation_names
     names = prepare()

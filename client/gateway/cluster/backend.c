@@ -19,7 +19,7 @@ struct backend {
     const char *config, *user, *as;
     atomic_ullong read_limit;
     atomic_ullong verify_at; /* when backend_is_refused asks the brokers again */
-    pthread_mutex_t lock; /* held while the handle is opened */
+    pthread_mutex_t lock;    /* held while the handle is opened */
     _Atomic (dfs_t *) dfs;
     uint64_t last_attempt; /* when the last attempt to open the handle ended */
     dfs_error_t open_err;
@@ -117,5 +117,8 @@ dfs_upload_t *backend_upload (backend_t *self, const char *path,
                                  .if_version = options->if_version};
     const dfs_put_options_t how = {.flags = options->flags};
     dfs_t *dfs = backend_dfs (self, err);
-    return dfs ? dfs_upload_start (dfs, &item, &how, err) : NULL;
+    dfs_upload_t *upload = dfs ? dfs_upload_start (dfs, &item, &how, err) : NULL;
+    if (upload && (options->lock.mode || options->lock.legal_hold))
+        dfs_upload_lock (upload, &options->lock);
+    return upload;
 }

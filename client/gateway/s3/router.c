@@ -187,6 +187,7 @@ void s3_serve (void *arg, request_t *request)
     fields_free (s3.query, s3.n_query);
     free (s3.bucket);
     free (s3.key);
+    free (s3.source_id);
     free (s3.access.dir);
     free (s3.grant);
     explicit_bzero (&s3, sizeof s3);

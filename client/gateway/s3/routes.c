@@ -9,6 +9,7 @@
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/gateway/s3/subresources/operations.h"
 
 #define COUNT(a) (sizeof (a) / sizeof (a)[0])
@@ -34,7 +35,7 @@
 #define SOURCE                                                                         \
     "x-amz-copy-source-if-match x-amz-copy-source-if-none-match "                      \
     "x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since "
-#define STORING  "x-amz-tagging x-amz-server-side-encryption "
+#define STORING  LOCK_HEADERS "x-amz-tagging x-amz-server-side-encryption "
 #define UNLOCKED "x-amz-mfa x-amz-bypass-governance-retention "
 /* With these headers, MinIO does something else than the S3 operation. */
 #define MINIO "x-minio- x-amz-meta-snowball-auto-extract"
@@ -49,8 +50,8 @@ static const route_t routes[] = {
     {"GetObjectAcl", "GET", OBJECT, s3_get_acl, .query = "acl", .parameters = "versionId"},
     {"GetObjectAttributes", "GET", OBJECT, s3_get_attributes, .query = "attributes", .parameters = "versionId",
      .headers = "x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker"},
-    {"GetObjectLegalHold", "GET", OBJECT, s3_get_setting, .query = "legal-hold", .parameters = "versionId"},
-    {"GetObjectRetention", "GET", OBJECT, s3_get_setting, .query = "retention", .parameters = "versionId"},
+    {"GetObjectLegalHold", "GET", OBJECT, s3_get_legal_hold, .query = "legal-hold", .parameters = "versionId"},
+    {"GetObjectRetention", "GET", OBJECT, s3_get_retention, .query = "retention", .parameters = "versionId"},
     {"GetObjectTagging", "GET", OBJECT, s3_get_tags, .query = "tagging", .parameters = "versionId"},
     {"ListParts", "GET", OBJECT, s3_list_parts, .query = "uploadId",
      .parameters = "max-parts part-number-marker encoding-type", .action = DFS_PUBLIC_LIST_PARTS},
@@ -60,6 +61,9 @@ static const route_t routes[] = {
      .action = DFS_PUBLIC_GET},
 
     {"PutObjectAcl", "PUT", OBJECT, s3_put_acl, .query = "acl", .parameters = "versionId"},
+    {"PutObjectLegalHold", "PUT", OBJECT, s3_put_legal_hold, .query = "legal-hold", .parameters = "versionId"},
+    {"PutObjectRetention", "PUT", OBJECT, s3_put_retention, .query = "retention", .parameters = "versionId",
+     .headers = UNLOCKED},
     {"PutObjectTagging", "PUT", OBJECT, s3_put_tags, .query = "tagging", .parameters = "versionId"},
     {"UploadPartCopy", "PUT", OBJECT, s3_copy_part, .query = "partNumber", .header = "x-amz-copy-source",
      .parameters = "uploadId", .headers = SOURCE "x-amz-copy-source-range"},
@@ -76,7 +80,8 @@ static const route_t routes[] = {
     {"DeleteObjectTagging", "DELETE", OBJECT, s3_delete_tags, .query = "tagging", .parameters = "versionId"},
     {"AbortMultipartUpload", "DELETE", OBJECT, s3_abort_multipart, .query = "uploadId",
      .action = DFS_PUBLIC_ABORT},
-    {"DeleteObject", "DELETE", OBJECT, s3_delete, .parameters = "versionId", .headers = UNLOCKED "if-match",
+    {"DeleteObject", "DELETE", OBJECT, s3_delete, .parameters = "versionId",
+     .headers = UNLOCKED "if-match x-amz-if-match-size x-amz-if-match-last-modified-time",
      .public = BY_ACL_WRITE, .action = DFS_PUBLIC_DELETE},
 
     {"ListObjectsV2", "GET", BUCKET, s3_list_objects_v2, .query = "list-type",
@@ -91,7 +96,7 @@ static const route_t routes[] = {
     {"GetBucketTagging", "GET", BUCKET, s3_get_tags, .query = "tagging"},
     {"GetBucketAccelerateConfiguration", "GET", BUCKET, s3_get_setting, .query = "accelerate"},
     {"GetBucketEncryption", "GET", BUCKET, s3_get_encryption, .query = "encryption"},
-    {"GetBucketLifecycleConfiguration", "GET", BUCKET, s3_get_setting, .query = "lifecycle"},
+    {"GetBucketLifecycleConfiguration", "GET", BUCKET, s3_get_lifecycle, .query = "lifecycle"},
     {"GetBucketLocation", "GET", BUCKET, s3_get_setting, .query = "location", .action = DFS_PUBLIC_LOCATE},
     {"GetBucketLogging", "GET", BUCKET, s3_get_setting, .query = "logging"},
     {"GetBucketNotificationConfiguration", "GET", BUCKET, s3_get_setting, .query = "notification"},
@@ -100,9 +105,9 @@ static const route_t routes[] = {
     {"GetBucketPolicyStatus", "GET", BUCKET, s3_get_policy_status, .query = "policyStatus"},
     {"GetBucketReplication", "GET", BUCKET, s3_get_setting, .query = "replication"},
     {"GetBucketRequestPayment", "GET", BUCKET, s3_get_setting, .query = "requestPayment"},
-    {"GetBucketVersioning", "GET", BUCKET, s3_get_setting, .query = "versioning"},
+    {"GetBucketVersioning", "GET", BUCKET, s3_get_versioning, .query = "versioning"},
     {"GetBucketWebsite", "GET", BUCKET, s3_get_setting, .query = "website"},
-    {"GetObjectLockConfiguration", "GET", BUCKET, s3_get_setting, .query = "object-lock"},
+    {"GetObjectLockConfiguration", "GET", BUCKET, s3_get_object_lock, .query = "object-lock"},
     {"GetPublicAccessBlock", "GET", BUCKET, s3_get_setting, .query = "publicAccessBlock"},
     {"ListObjects", "GET", BUCKET, s3_list_objects, .parameters = LISTING "max-keys marker", .headers = OPTIONAL,
      .public = BY_ACL_LIST, .action = DFS_PUBLIC_LIST},
@@ -111,15 +116,20 @@ static const route_t routes[] = {
     {"PutBucketAcl", "PUT", BUCKET, s3_put_acl, .query = "acl"},
     {"PutBucketCors", "PUT", BUCKET, s3_put_cors, .query = "cors"},
     {"PutBucketEncryption", "PUT", BUCKET, s3_put_encryption, .query = "encryption"},
+    {"PutBucketLifecycleConfiguration", "PUT", BUCKET, s3_put_lifecycle, .query = "lifecycle",
+     .headers = "x-amz-transition-default-minimum-object-size"},
     {"PutBucketPolicy", "PUT", BUCKET, s3_put_policy, .query = "policy"},
     {"PutBucketTagging", "PUT", BUCKET, s3_put_tags, .query = "tagging"},
-    {"CreateBucket", "PUT", BUCKET, s3_create_bucket, .headers = "x-amz-object-ownership"},
+    {"PutBucketVersioning", "PUT", BUCKET, s3_put_versioning, .query = "versioning"},
+    {"PutObjectLockConfiguration", "PUT", BUCKET, s3_put_object_lock, .query = "object-lock"},
+    {"CreateBucket", "PUT", BUCKET, s3_create_bucket,
+     .headers = "x-amz-object-ownership x-amz-bucket-object-lock-enabled"},
     {"DeleteObjects", "POST", BUCKET, s3_delete_many, .query = "delete", .headers = UNLOCKED,
      .action = DFS_PUBLIC_DELETE},
     {"DeleteBucketCors", "DELETE", BUCKET, s3_delete_cors, .query = "cors"},
     {"DeleteBucketTagging", "DELETE", BUCKET, s3_delete_tags, .query = "tagging"},
     {"DeleteBucketEncryption", "DELETE", BUCKET, s3_delete_setting, .query = "encryption"},
-    {"DeleteBucketLifecycle", "DELETE", BUCKET, s3_delete_setting, .query = "lifecycle"},
+    {"DeleteBucketLifecycle", "DELETE", BUCKET, s3_delete_lifecycle, .query = "lifecycle"},
     {"DeleteBucketPolicy", "DELETE", BUCKET, s3_delete_policy, .query = "policy"},
     {"DeleteBucketReplication", "DELETE", BUCKET, s3_delete_setting, .query = "replication"},
     {"DeleteBucketWebsite", "DELETE", BUCKET, s3_delete_setting, .query = "website"},
@@ -154,11 +164,6 @@ static bool is_listed (const char *list, const char *name)
 const failure_t *route_refuse (s3_t *s3, const char *name)
 {
     static const char *const features[][2] = {
-        {"versioning", "bucket versioning"},
-        {"object-lock retention legal-hold x-amz-object-lock- "
-         "x-amz-bucket-object-lock-",
-         "object lock"},
-        {"lifecycle", "lifecycle rules"},
         {"notification events", "event notifications"},
         {"replication", "bucket replication"},
         {"website x-amz-website-", "static websites"},
@@ -241,8 +246,6 @@ static const failure_t *check_value (const field_t *field)
 
 const failure_t *route_check (s3_t *s3)
 {
-    const char *version = s3_query (s3, "versionId");
-
     for (size_t i = 0; i < s3->n_query; i++)
         if (!knows_parameter (s3, &s3->query[i]))
             return route_refuse (s3, s3->query[i].name);
@@ -251,7 +254,5 @@ const failure_t *route_check (s3_t *s3)
         if (failure || !knows_header (s3, &s3->head->fields[i]))
             return failure ? failure : route_refuse (s3, s3->head->fields[i].name);
     }
-    if (version && *version && strcmp (version, "null") != 0)
-        return &FAILURE_NO_VERSION;
     return acl_check (s3);
 }

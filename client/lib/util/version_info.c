@@ -26,7 +26,9 @@ static void take_version (const Dfs__ObjectVersion *version, dfs_version_info_t 
 
 void version_info_of_attr (const Dfs__Attr *attr, dfs_version_info_t *out)
 {
-    *out = (dfs_version_info_t){.latest = true, .expires_ns = attr->expires_ns};
+    *out = (dfs_version_info_t){.latest = true,
+                                .tracked = attr->tracked || attr->bucket,
+                                .expires_ns = attr->expires_ns};
     if (attr->object)
         take_version (attr->object, out);
     if (attr->expiry_rule)

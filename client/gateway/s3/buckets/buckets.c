@@ -16,11 +16,13 @@
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/settings.h"
 #include "client/tool/folders.h"
 
-#define BODY_MAX (64 * 1024)
-#define PAGE_MAX 10000 /* buckets in one reply */
-#define REGION   "us-east-1"
+#define BODY_MAX     (64 * 1024)
+#define PAGE_MAX     10000 /* buckets in one reply */
+#define LOCK_ENABLED "x-amz-bucket-object-lock-enabled"
+#define REGION       "us-east-1"
 
 typedef struct buckets {
     const s3_t *s3;
@@ -138,6 +140,25 @@ static char *read_configuration (s3_t *s3, const failure_t **failure)
     return tags;
 }
 
+/* Object lock is permanent, so CreateBucket never adds it to an existing bucket. */
+static const failure_t *apply_object_lock (s3_t *s3, bool created)
+{
+    const dfs_bucket_t locked = {.versioning = DFS_VERSIONING_ENABLED,
+                                 .object_lock = true};
+    const char *wanted = head_field (s3->head, LOCK_ENABLED);
+
+    if (!wanted || strcasecmp (wanted, "false") == 0)
+        return NULL;
+    if (strcasecmp (wanted, "true") != 0)
+        return s3_refuse (s3, &FAILURE_INVALID_ARGUMENT,
+                          "The header " LOCK_ENABLED " must be true or false.");
+    if (created)
+        return settings_store (s3, &locked,
+                               DFS_BUCKET_VERSIONING | DFS_BUCKET_OBJECT_LOCK);
+    const failure_t *failure = settings_require_lock (s3);
+    return failure == &FAILURE_LOCK_DISABLED ? &FAILURE_BUCKET_OWNED : failure;
+}
+
 static const failure_t *make_bucket (s3_t *s3, const char *path,
                                      const metadata_t *metadata)
 {
@@ -147,16 +168,18 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
     if (rc == DFS_ENOENT) /* the S3 root is missing */
         rc = dfs_mkdir (s3->dfs, path, 0755, true, &err);
     if (rc == DFS_EEXIST) { /* in us-east-1, creating a bucket again succeeds */
-        const failure_t *failure = object_check_bucket (s3, s3->dfs);
-        if (failure)
-            return failure == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : failure;
+        const failure_t *absent = object_check_bucket (s3, s3->dfs);
+        if (absent)
+            return absent == &FAILURE_NO_BUCKET ? &FAILURE_BUCKET_IS_FILE : absent;
     } else if (rc < 0)
         return failure_from_error (&err, &FAILURE_INTERNAL);
-    if (metadata_write (s3->dfs, (dfs_at_t){0, path}, metadata, NULL, &err) == 0)
-        return NULL;
-    if (rc == 0)
+    const failure_t *failure = apply_object_lock (s3, rc == 0);
+    if (!failure &&
+        metadata_write (s3->dfs, (dfs_at_t){0, path}, metadata, NULL, &err) < 0)
+        failure = failure_from_error (&err, &FAILURE_NO_BUCKET);
+    if (failure && rc == 0)
         dfs_rmdir (s3->dfs, path, NULL);
-    return failure_from_error (&err, &FAILURE_NO_BUCKET);
+    return failure;
 }
 
 const failure_t *s3_create_bucket (s3_t *s3)
@@ -203,7 +226,8 @@ const failure_t *s3_delete_bucket (s3_t *s3)
 {
     dfs_error_t err = {0};
     bool found = false, more;
-    const key_walk_query_t query = {s3->bucket, "", "", "", 1, set_found, &found};
+    const key_walk_query_t query = {s3->bucket, "",        "",     "",
+                                    1,          set_found, &found, .versions = true};
 
     if (key_walk (s3, s3->dfs, &query, &more, &err) < 0)
         return failure_from_error (&err, &FAILURE_NO_BUCKET);

@@ -14,6 +14,7 @@ static void report (const key_walk_query_t *query, const dfs_dir_t *list,
                     const dfs_entry_t *entry)
 {
     char etag[ETAG_SIZE];
+    dfs_version_info_t version;
     size_t len = 0;
     const char *text = dfs_dir_xattr (list, CONTENT_XATTR, &len);
     key_walk_item_t item = {.key = entry->path,
@@ -24,6 +25,10 @@ static void report (const key_walk_query_t *query, const dfs_dir_t *list,
 
     content_etag (text, len, item.size, entry->attr.version, etag);
     item.reduced = dfs_dir_xattr (list, CLASS_XATTR, &len) != NULL;
+    if (query->versions && !item.common) {
+        dfs_dir_version (list, &version);
+        item.version = *version.id ? &version : NULL;
+    }
     query->each (&item, query->arg);
 }
 
@@ -35,7 +40,9 @@ static int list_keys (dfs_t *dfs, const char *bucket, const key_walk_query_t *qu
                                            .after = query->after,
                                            .xattrs = CONTENT_XATTR,
                                            .page = query->max + 1};
-    dfs_dir_t *list = dfs_objects_open (dfs, bucket, &options, err);
+    dfs_dir_t *list = query->versions ? dfs_versions_open (dfs, bucket, &options,
+                                                           query->after_id, err)
+                                      : dfs_objects_open (dfs, bucket, &options, err);
     const dfs_entry_t *entry;
     size_t n = 0;
     int rc = list ? 1 : err->code;
@@ -57,6 +64,11 @@ int key_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *m
 
     *more = false;
     int rc = query->max > 0 ? list_keys (dfs, bucket, query, more, err) : DFS_ENOENT;
+    if (rc == DFS_EVERSION && query->versions) { /* the cluster has no versions yet */
+        key_walk_query_t current = *query;
+        current.versions = false;
+        rc = list_keys (dfs, bucket, &current, more, err);
+    }
     if (rc == DFS_EVERSION)
         rc = dir_walk (s3, dfs, query, more, err);
     if (rc == DFS_ENOENT || rc == DFS_ENOTDIR)

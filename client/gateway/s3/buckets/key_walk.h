@@ -5,14 +5,16 @@
 #define CLIENT_GATEWAY_S3_BUCKETS_KEY_WALK_H
 
 #include "client/gateway/s3/request/context.h"
+#include "client/lib/dfs_bucket.h"
 
 /* One result of a walk. Its strings are valid only during the callback. */
 typedef struct key_walk_item {
     const char *key; /* a key or a common prefix */
     bool common;     /* KEY is a common prefix, and the other members are unset */
     uint64_t size, written_ns;
-    const char *etag; /* with quotes */
-    bool reduced;     /* its storage class is CLASS_REDUCED */
+    const char *etag;                  /* with quotes */
+    bool reduced;                      /* its storage class is CLASS_REDUCED */
+    const dfs_version_info_t *version; /* NULL: the current version, without an ID */
 } key_walk_item_t;
 
 typedef struct key_walk_query {
@@ -25,6 +27,9 @@ typedef struct key_walk_query {
     size_t max;
     void (*each) (const key_walk_item_t *object, void *arg);
     void *arg;
+    bool versions; /* reports each version and delete marker, the newest of a key first
+                    */
+    const char *after_id; /* if set, the walk begins behind this version of AFTER */
 } key_walk_query_t;
 
 /* Calls query->each for at most query->max results, and sets *MORE if there are more.

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements ListObjects, ListObjectsV2 and ListObjectVersions, which run on the
- * request's thread. Buckets are not versioned, so each key has the single version
- * "null". */
+ * request's thread. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "common/hash/digest.h"
 #include "msgs/key_path.h"
 
@@ -23,10 +23,11 @@
 typedef struct list {
     s3_t *s3;
     bool encode; /* URL-encode the keys */
-    bool owner, versions;
+    bool owner;
     xml_t *xml;
     key_walk_query_t query;
-    char last[OBJECT_KEY_MAX + 1]; /* the last key or common prefix */
+    char last[OBJECT_KEY_MAX + 1];        /* the last key or common prefix */
+    char last_id[DFS_VERSION_ID_MAX + 1]; /* of that key */
     char **commons;
     size_t n, n_commons;
 } list_t;
@@ -49,20 +50,21 @@ static void write_key (const list_t *self, const char *name, const char *key)
     xml_close (self->xml, name);
 }
 
-static void write_object (const list_t *self, const key_walk_item_t *object)
+static void write_fields (const list_t *self, const key_walk_item_t *object)
 {
     xml_t *xml = self->xml;
-    if (self->versions)
-        XML_PUT (xml,
-                 "<Version><VersionId>null</VersionId><IsLatest>true</IsLatest><Key>");
-    else
-        XML_PUT (xml, "<Contents><Key>");
+    XML_PUT (xml, "<Key>");
     put_key (self, object->key);
     XML_PUT (xml, "</Key><LastModified>");
     xml_put_time (xml, object->written_ns);
+    XML_PUT (xml, "</LastModified>");
+    if (self->owner)
+        xml_owner (xml, "Owner");
+    if (object->version && object->version->marker)
+        return;
     /* An ETag has only hexadecimal digits and hyphens between its quotes
      * (content_etag), so it needs no escaping. */
-    XML_PUT (xml, "</LastModified><ETag>&quot;");
+    XML_PUT (xml, "<ETag>&quot;");
     xml_put (xml, object->etag + 1, strlen (object->etag) - 2);
     XML_PUT (xml, "&quot;</ETag><Size>");
     xml_put_number (xml, object->size);
@@ -70,12 +72,19 @@ static void write_object (const list_t *self, const key_walk_item_t *object)
         XML_PUT (xml, "</Size><StorageClass>" CLASS_REDUCED "</StorageClass>");
     else
         XML_PUT (xml, "</Size><StorageClass>" CLASS_STANDARD "</StorageClass>");
-    if (self->owner)
-        xml_owner (xml, "Owner");
-    if (self->versions)
-        XML_PUT (xml, "</Version>");
-    else
-        XML_PUT (xml, "</Contents>");
+}
+
+static void write_version (list_t *self, const key_walk_item_t *object)
+{
+    const dfs_version_info_t *version = object->version;
+    const char *element = version && version->marker ? "DeleteMarker" : "Version";
+
+    strcpy (self->last_id, version ? version->id : VERSION_NULL);
+    xml_open (self->xml, element, NULL);
+    xml_text (self->xml, "VersionId", self->last_id);
+    xml_text (self->xml, "IsLatest", !version || version->latest ? "true" : "false");
+    write_fields (self, object);
+    xml_close (self->xml, element);
 }
 
 /* Amazon lists the objects before the common prefixes, so the prefixes are collected
@@ -89,9 +98,14 @@ static void add_item (const key_walk_item_t *object, void *arg)
         self->commons[self->n_commons] = strdup (object->key);
         assert (self->commons[self->n_commons]);
         self->n_commons++;
-        return;
+        *self->last_id = 0;
+    } else if (self->query.versions)
+        write_version (self, object);
+    else {
+        XML_PUT (self->xml, "<Contents>");
+        write_fields (self, object);
+        XML_PUT (self->xml, "</Contents>");
     }
-    write_object (self, object);
 }
 
 /* Parses the parameters that the three operations share, and begins the reply. */
@@ -217,17 +231,24 @@ const failure_t *s3_list_versions (s3_t *s3)
 {
     list_t list = {0};
     bool more = false;
-    const char *marker = s3_query (s3, "key-marker");
+    const char *marker = s3_query (s3, "key-marker"),
+               *id = s3_query (s3, "version-id-marker");
+    if (id && *id && (!marker || !*marker || strlen (id) > DFS_VERSION_ID_MAX))
+        return s3_refuse (
+            s3, &FAILURE_INVALID_ARGUMENT,
+            "version-id-marker must be a version ID, and needs a key-marker.");
     const failure_t *failure = begin (&list, s3, "ListVersionsResult");
     if (!failure) {
-        list.owner = list.versions = true;
+        list.owner = list.query.versions = true;
+        list.query.after_id = id && *id ? id : NULL;
         list.query.after = marker ? marker : "";
         write_key (&list, "KeyMarker", list.query.after);
+        xml_text (list.xml, "VersionIdMarker", id ? id : "");
         failure = run (&list, &more);
-        if (more) {
+        if (more)
             write_key (&list, "NextKeyMarker", list.last);
-            xml_text (list.xml, "NextVersionIdMarker", "null");
-        }
+        if (more && *list.last_id)
+            xml_text (list.xml, "NextVersionIdMarker", list.last_id);
     }
     return end (&list, failure);
 }

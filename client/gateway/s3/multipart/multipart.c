@@ -19,6 +19,8 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/settings.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
 #include "common/clock.h"
@@ -32,54 +34,7 @@
 #define WEEK        (7 * 24 * 3600 * SEC)
 #define SWEEP_EVERY (3600 * SEC)
 
-/* --- the target of an upload --- */
-
-#define TARGET_FIELDS 8
-
-static char *format_target (const s3_t *s3, const multipart_target_t *target)
-{
-    char *key = url_encode (s3->key, false), *text = NULL;
-    const char *checksum = checksum_element (target->kind);
-    if (asprintf (&text, "bucket=%s&key=%s&mtime=%" PRIu64 "%s%s%s%s", s3->bucket, key,
-                  target->mtime_ns, checksum ? "&checksum=" : "",
-                  checksum ? checksum + strlen ("Checksum") : "",
-                  target->composite ? "&composite" : "",
-                  target->reduced ? "&reduced" : "") < 0)
-        abort ();
-    free (key);
-    return text;
-}
-
-bool multipart_parse_target (const char *link_text, multipart_target_t *target)
-{
-    field_t *fields;
-    int n = url_parse_query (link_text, TARGET_FIELDS, false, &fields);
-    const char *bucket = n > 0 ? field_find (fields, (size_t)n, "bucket") : NULL;
-    const char *key = n > 0 ? field_find (fields, (size_t)n, "key") : NULL;
-    const char *mtime = n > 0 ? field_find (fields, (size_t)n, "mtime") : NULL;
-    const char *checksum = n > 0 ? field_find (fields, (size_t)n, "checksum") : NULL;
-    bool good = bucket && key && mtime;
-    if (good) {
-        *target = (multipart_target_t){
-            .bucket = strdup (bucket),
-            .key = strdup (key),
-            .mtime_ns = strtoull (mtime, NULL, 10),
-            .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
-            .reduced = field_find (fields, (size_t)n, "reduced"),
-            .composite = field_find (fields, (size_t)n, "composite")};
-        assert (target->bucket && target->key);
-    }
-    if (n >= 0)
-        fields_free (fields, (size_t)n);
-    return good;
-}
-
-void multipart_clear_target (multipart_target_t *target)
-{
-    free (target->bucket);
-    free (target->key);
-    *target = (multipart_target_t){0};
-}
+/* --- finding an upload --- */
 
 void multipart_id_prefix (const char *bucket, char prefix[UPLOAD_ID_SIZE])
 {
@@ -121,7 +76,8 @@ char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
         *out = (multipart_target_t){.mtime_ns = target.mtime_ns,
                                     .kind = target.kind,
                                     .reduced = target.reduced,
-                                    .composite = target.composite};
+                                    .composite = target.composite,
+                                    .lock = target.lock};
     multipart_clear_target (&target);
     dfs_stat_clear (&st);
     return *failure ? NULL : path_of (id, NULL);
@@ -257,6 +213,9 @@ const failure_t *s3_create_multipart (s3_t *s3)
     metadata_t metadata = {0};
     dfs_t *dfs = s3->dfs;
     const failure_t *failure = read_checksum (s3->head, &target);
+    if (!failure && !(failure = versions_read_lock (s3, &target.lock)) &&
+        versions_is_locked (&target.lock))
+        failure = settings_require_lock (s3);
     if (!failure && !(failure = metadata_from_request (s3, &metadata)))
         free (body_read_all (s3, BODY_MAX, &len, &failure));
     if (failure || (failure = object_check_bucket (s3, dfs)) ||
@@ -272,7 +231,8 @@ const failure_t *s3_create_multipart (s3_t *s3)
     headers_read_mtime (s3->head, &options);
     char *dir = path_of (id, NULL);
     target.mtime_ns = options.mtime_ns;
-    char *to = path_of (id, MULTIPART_LINK), *link_text = format_target (s3, &target);
+    char *to = path_of (id, MULTIPART_LINK),
+         *link_text = multipart_format_target (s3, id, &target);
     int rc = make_dir (s3, dir, &err);
     if (rc == 0) {
         inherit_policy (s3, dir);
@@ -425,6 +385,8 @@ static const failure_t *copy_part (s3_t *s3, dfs_t *dfs, const char *path)
                                        path, NULL, &err);
             if (rc == DFS_EXDEV && !range)
                 rc = copy_rewrite_part (s3, &from, path, &err);
+            if (rc == 0 && !failure)
+                copy_add_source_id (s3, &from);
             if (rc == DFS_ESTALE && ++tries == COPY_TRIES)
                 failure = version ? &FAILURE_PRECONDITION : &FAILURE_SLOW_DOWN;
         }

@@ -11,6 +11,7 @@
 
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/request/context.h"
+#include "client/lib/dfs_bucket.h"
 #include "msgs/path.h"
 
 #define MULTIPART_DIR  PATH_PARTS
@@ -26,9 +27,14 @@ typedef struct multipart_target {
     enum checksum_kind kind; /* the algorithm of the object's checksum */
     bool composite;          /* the checksum is computed over those of the parts */
     bool reduced;            /* the storage class is CLASS_REDUCED */
+    dfs_object_lock_t lock;
 } multipart_target_t;
 /* Writes the text with which the IDs of the uploads to BUCKET begin. */
 void multipart_id_prefix (const char *bucket, char prefix[UPLOAD_ID_SIZE]);
+/* Returns the text of the symlink for the upload ID to the request's object. The caller
+ * frees it. */
+char *multipart_format_target (const s3_t *s3, const char *id,
+                               const multipart_target_t *target);
 /* Parses the text of an upload's symlink. Returns false if the text is invalid. */
 bool multipart_parse_target (const char *link_text, multipart_target_t *target);
 void multipart_clear_target (multipart_target_t *target);

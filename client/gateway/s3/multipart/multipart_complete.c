@@ -15,6 +15,7 @@
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "common/clock.h"
 #include "common/units.h"
 
@@ -312,11 +313,12 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
         snprintf (paths[i], sizeof *paths, "%s/%05u", self->dir, self->parts[i].number);
         sources[i] = (dfs_at_t){0, paths[i]};
     }
-    int rc = metadata_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &metadata, NULL,
-                            &attr, err);
+    int rc =
+        metadata_read (self->s3->dfs, (dfs_at_t){0, self->dir}, &metadata, &attr, err);
     if (rc == 0)
         rc = commit_object (self, &assembly, err);
     encryption_add_header (self->s3, assembly.key_id != 0);
+    versions_add_created (self->s3, &assembly.version);
     metadata_clear (&metadata);
     free (sources);
     free (paths);
@@ -327,7 +329,8 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
 {
     object_t object = {0};
     dfs_error_t err = {0};
-    backend_put_options_t options = {.mtime_ns = self->target.mtime_ns};
+    backend_put_options_t options = {.mtime_ns = self->target.mtime_ns,
+                                     .lock = self->target.lock};
     const failure_t *failure = headers_find_target (self->s3, dfs, &object, &options);
 
     /* The encrypted directory may have been moved or removed since the upload began. */
@@ -337,7 +340,8 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
     const int rc = failure ? 0 : join_parts (self, &options, &err);
     if (rc < 0)
         failure = rc == DFS_EEXIST ? &FAILURE_PRECONDITION
-                                   : failure_from_error (&err, &FAILURE_NO_BUCKET);
+                                   : versions_lock_failure (self->s3, &options.lock,
+                                                            &err, &FAILURE_NO_BUCKET);
     object_clear (&object);
     return failure;
 }
@@ -372,8 +376,10 @@ static const failure_t *reply_to_retry (s3_t *s3, dfs_t *dfs)
     bool same = !failure && *object.content.upload &&
                 strcmp (object.content.upload, s3_query (s3, "uploadId")) == 0;
     encryption_add_header (s3, same && object.encrypted);
-    if (same)
+    if (same) {
+        versions_add_created (s3, &object.version);
         reply_result (s3, &object.content);
+    }
     object_clear (&object);
     return same ? NULL : failure == &FAILURE_NO_BUCKET ? failure : &FAILURE_NO_UPLOAD;
 }

@@ -7,6 +7,7 @@
 #include "client/gateway/s3/objects/operations.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/storage/headers.h"
+#include "client/gateway/s3/storage/versions.h"
 
 #define PAGE_MAX 1000 /* parts in one reply */
 
@@ -65,6 +66,7 @@ static void reply_attributes (s3_t *s3, const object_t *object, size_t after,
     char when[40], etag[ETAG_SIZE];
     headers_format_time (object->written_ns, when);
     reply_field (s3->request, "Last-Modified", "%s", when);
+    versions_add_id (s3, &object->version);
     xml_t *xml = xml_new ();
     xml_open (xml, "GetObjectAttributesResponse", XML_S3_NAMESPACE);
     if (strcasestr (wanted, "ETag")) { /* this operation omits the quotes */
@@ -94,7 +96,9 @@ const failure_t *s3_get_attributes (s3_t *s3)
         return &FAILURE_INVALID_ARGUMENT;
     dfs_t *dfs = s3->dfs;
     const failure_t *failure = object_read (s3, dfs, &object, NULL);
-    if (!failure)
+    if (failure)
+        headers_describe_missing (s3, &object, failure);
+    else
         reply_attributes (s3, &object, (size_t)after, (size_t)max);
     object_clear (&object);
     return failure;

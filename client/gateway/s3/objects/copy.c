@@ -15,6 +15,7 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "msgs/key_path.h"
 
 /* Parses x-amz-copy-source, which is "/bucket/key" in percent-encoding. */
@@ -36,32 +37,62 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
     return good;
 }
 
+/* Reads the query of x-amz-copy-source, which can only name a version. */
+static bool read_source_id (s3_t *s3)
+{
+    static const char name[] = "?versionId=";
+    const char *query = strchr (head_field (s3->head, "x-amz-copy-source"), '?');
+
+    if (!query || s3->source_id)
+        return true;
+    if (strncmp (query, name, strlen (name)) != 0 || strchr (query, '&'))
+        return false;
+    query += strlen (name);
+    s3->source_id = *query ? url_decode (query, strlen (query), false) : NULL;
+    return s3->source_id != NULL;
+}
+
+static const failure_t *load_source (s3_t *s3, dfs_t *dfs, object_t *from)
+{
+    dfs_error_t err = {0};
+    bool unchanged;
+
+    if (object_resolve (dfs, from, &err) < 0)
+        return from->version.marker
+                   ? &FAILURE_COPY_OF_MARKER
+                   : failure_from_error (&err, from->id ? &FAILURE_NO_VERSION
+                                                        : &FAILURE_NO_KEY);
+    const failure_t *failure = object_load (dfs, from, NULL);
+    if (!failure)
+        failure =
+            headers_check_conditions (s3->head, "x-amz-copy-source-", from, &unchanged);
+    return !failure && unchanged ? &FAILURE_PRECONDITION : failure;
+}
+
 const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from)
 {
     char *bucket = NULL, *key = NULL;
-    dfs_error_t err = {0};
-    bool unchanged;
-    const char *query = strchr (head_field (s3->head, "x-amz-copy-source"), '?');
-    if (query && strcmp (query, "?versionId=null") != 0)
-        return strncmp (query, "?versionId=", 11) == 0 ? &FAILURE_NO_VERSION
-                                                       : &FAILURE_INVALID_ARGUMENT;
-    if (!read_source (s3, &bucket, &key))
+    if (!read_source_id (s3) || !read_source (s3, &bucket, &key))
         return &FAILURE_INVALID_ARGUMENT;
-    const failure_t *failure = NULL;
-    if (!s3_is_bucket_name (bucket))
-        failure = &FAILURE_NO_BUCKET;
-    else if (!s3_key_in_scope (s3, bucket, key))
-        failure = &FAILURE_ACCESS_DENIED;
-    else if (object_find (s3, dfs, bucket, key, from, &err) < 0)
-        failure = failure_from_error (&err, &FAILURE_NO_KEY);
-    else if (!(failure = object_load (dfs, from, NULL)) &&
-             !(failure = headers_check_conditions (s3->head, "x-amz-copy-source-", from,
-                                                   &unchanged)) &&
-             unchanged)
-        failure = &FAILURE_PRECONDITION;
+    const failure_t *failure = !s3_is_bucket_name (bucket) ? &FAILURE_NO_BUCKET
+                               : !s3_key_in_scope (s3, bucket, key)
+                                   ? &FAILURE_ACCESS_DENIED
+                                   : NULL;
+    if (!failure) {
+        object_init (s3, bucket, key, from);
+        from->id = s3->source_id;
+        failure = load_source (s3, dfs, from);
+    }
     free (bucket);
     free (key);
     return failure;
+}
+
+void copy_add_source_id (s3_t *s3, const object_t *from)
+{
+    if (*from->version.id)
+        reply_field (s3->request, "x-amz-copy-source-version-id", "%s",
+                     from->version.id);
 }
 
 void copy_reply (s3_t *s3, const char *element, const object_t *object)
@@ -86,7 +117,7 @@ uint64_t copy_required_version (const s3_t *s3, const object_t *from)
     for (size_t i = 0; i < sizeof conditions / sizeof conditions[0]; i++)
         if (head_field (s3->head, conditions[i]))
             return from->st.version;
-    return 0;
+    return *from->version.id ? from->st.version : 0;
 }
 
 /* --- CopyObject --- */
@@ -97,6 +128,8 @@ typedef struct object_copy {
     metadata_t given; /* from the request */
     bool new_headers, new_tags;
     enum checksum_kind kind; /* the checksum that the request asks for */
+    dfs_object_lock_t lock;
+    dfs_version_info_t created;
 } object_copy_t;
 
 static const failure_t *read_directive (const s3_t *s3, const char *name, bool *replace)
@@ -117,6 +150,8 @@ static const failure_t *read_request (object_copy_t *self)
 
     if (!failure)
         failure = read_directive (self->s3, "x-amz-tagging-directive", &self->new_tags);
+    if (!failure)
+        failure = versions_read_lock (self->s3, &self->lock);
     if (algorithm &&
         (self->kind = checksum_from_algorithm (algorithm)) == CHECKSUM_NONE)
         return &FAILURE_CHECKSUM_KIND;
@@ -201,7 +236,7 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
         metadata.text[METADATA_HEADERS] = from->metadata.text[METADATA_HEADERS];
     if (!self->new_tags)
         metadata.text[METADATA_TAGS] = from->metadata.text[METADATA_TAGS];
-    if (!has_bytes && self->to.folder && self->to.st.type != DFS_FILE)
+    if (!has_bytes && ingest_is_folder (&self->to, &options))
         return ingest_folder (self->s3->dfs, self->to.path, &metadata, err);
     headers_read_mtime (self->s3->head, &options);
     if (!self->new_headers || options.mtime_ns == UINT64_MAX)
@@ -218,14 +253,17 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
                            .n = has_bytes,
                            .before_commit = has_bytes ? check_source : NULL,
                            .arg = self};
-    return rc < 0 ? rc : assemble (self->s3->gateway->backend, &assembly, err);
+    if (rc == 0)
+        rc = assemble (self->s3->gateway->backend, &assembly, err);
+    self->created = assembly.version;
+    return rc;
 }
 
 /* Returns FAILURE_CHANGED if the source or the target has changed since it was read. */
 static const failure_t *copy_once (object_copy_t *self)
 {
     s3_t *s3 = self->s3;
-    backend_put_options_t options = {0};
+    backend_put_options_t options = {.lock = self->lock};
     dfs_error_t err = {0};
     const failure_t *failure = copy_find_source (s3, s3->dfs, &self->from);
 
@@ -233,13 +271,31 @@ static const failure_t *copy_once (object_copy_t *self)
     if (failure || (failure = headers_find_target (s3, s3->dfs, &self->to, &options)))
         return failure;
     if (strcmp (self->from.path, self->to.path) == 0 && !self->new_headers &&
-        self->kind == CHECKSUM_NONE && !head_field (s3->head, CLASS_HEADER))
+        self->kind == CHECKSUM_NONE && !head_field (s3->head, CLASS_HEADER) &&
+        !(self->from.id && *self->from.version.id) && !versions_is_locked (&self->lock))
         return &FAILURE_COPY_TO_ITSELF;
     const int rc = store_copy (self, options, &err);
+    if (rc == 0)
+        copy_add_source_id (s3, &self->from);
     return rc == 0 ? NULL
            : rc == DFS_EEXIST || rc == DFS_ECONFLICT
                ? &FAILURE_CHANGED
-               : failure_from_error (&err, &FAILURE_NO_BUCKET);
+               : versions_lock_failure (s3, &self->lock, &err, &FAILURE_NO_BUCKET);
+}
+
+/* Loads the version that the copy has created, even if another one has followed. */
+static const failure_t *load_copy (object_copy_t *self)
+{
+    s3_t *s3 = self->s3;
+    dfs_error_t err = {0};
+
+    if (!*self->created.id)
+        return object_read (s3, s3->dfs, &self->to, NULL);
+    object_init (s3, s3->bucket, s3->key, &self->to);
+    self->to.id = self->created.id;
+    return object_resolve (s3->dfs, &self->to, &err) < 0
+               ? failure_from_error (&err, &FAILURE_NO_VERSION)
+               : object_load (s3->dfs, &self->to, NULL);
 }
 
 const failure_t *s3_copy (s3_t *s3)
@@ -253,8 +309,10 @@ const failure_t *s3_copy (s3_t *s3)
         object_clear (&copy.from);
         object_clear (&copy.to);
     }
-    if (!failure && !(failure = object_read (s3, s3->dfs, &copy.to, NULL)))
+    if (!failure && !(failure = load_copy (&copy))) {
+        versions_add_created (s3, &copy.created);
         copy_reply (s3, "CopyObjectResult", &copy.to);
+    }
     object_clear (&copy.to);
     metadata_clear (&copy.given);
     return failure;

@@ -11,8 +11,11 @@
 /* Finds and loads the object that x-amz-copy-source names, and checks the request's
  * conditions on it. */
 const failure_t *copy_find_source (s3_t *s3, dfs_t *dfs, object_t *from);
-/* Returns the version of FROM if the request has conditions on the source, because only
- * that version may then be copied. Otherwise returns 0. */
+/* Adds the version ID of FROM to the reply, after the copy has succeeded. */
+void copy_add_source_id (s3_t *s3, const object_t *from);
+/* Returns the file version of FROM if the request has conditions on the source or FROM
+ * has a version ID, because only that content may then be copied. Otherwise returns 0.
+ */
 uint64_t copy_required_version (const s3_t *s3, const object_t *from);
 /* Replies with the ETag, time and checksum of OBJECT, which must be loaded. ELEMENT is
  * the root element of the reply. */

@@ -49,6 +49,12 @@ const failure_t *s3_get (s3_t *s3)
     if (!failure && s3->anonymous && !s3->by_policy &&
         (!s3->grant || strcmp (s3->grant, object.metadata.text[METADATA_GRANT]) != 0))
         failure = &FAILURE_ACCESS_DENIED;
+    /* Public access covers only the current version, and reveals no other. */
+    if (s3->anonymous && object.id &&
+        (failure || (*object.version.id && !object.version.latest)))
+        failure = &FAILURE_ACCESS_DENIED;
+    else if (failure)
+        headers_describe_missing (s3, &object, failure);
     if (!failure)
         failure = headers_check_conditions (s3->head, "", &object, &unchanged);
     size_t fields = reply_field_count (s3->request);

@@ -8,6 +8,7 @@
 #include "client/gateway/http/errors.h"
 #include "client/gateway/s3/protocol/xml.h"
 #include "common/log.h"
+#include "msgs/reason.h"
 
 void failure_reply (request_t *request, const failure_t *failure)
 {
@@ -45,6 +46,21 @@ static const struct {
     {DFS_ELOST, &FAILURE_LOST},
 };
 
+/* The refusals of the brokers that their code does not explain. */
+static const struct {
+    uint32_t reason;
+    const failure_t *failure;
+} by_reason[] = {
+    {REASON_BUCKET_HAS_VERSIONS, &FAILURE_BUCKET_NOT_EMPTY},
+    {REASON_BYPASS_DENIED, &FAILURE_LOCK_NEEDS_MANAGE},
+    {REASON_HOLD_RELEASE_DENIED, &FAILURE_LOCK_NEEDS_MANAGE},
+    {REASON_OBJECT_LOCK_DISABLED, &FAILURE_LOCK_DISABLED},
+    {REASON_RETENTION_DATE_PASSED, &FAILURE_DATE_PASSED},
+    {REASON_VERSION_BLOCKED, &FAILURE_VERSION_BLOCKED},
+    {REASON_VERSION_HELD, &FAILURE_LOCK_HELD},
+    {REASON_VERSION_RETAINED, &FAILURE_LOCK_RETAINED},
+};
+
 static const failure_t *of_status (unsigned status, const failure_t *not_found)
 {
     switch (status) {
@@ -76,6 +92,9 @@ const failure_t *failure_from_error (const dfs_error_t *err, const failure_t *no
     for (size_t i = 0; i < sizeof special / sizeof special[0]; i++)
         if (special[i].code == err->code)
             failure = special[i].failure;
+    for (size_t i = 0; i < sizeof by_reason / sizeof by_reason[0]; i++)
+        if (by_reason[i].reason == error_reason (err))
+            failure = by_reason[i].failure;
     if (err->code == DFS_ENOKEY)
         failure = errors_http_status_of (err) == 403 ? &FAILURE_VAULT
                                                      : &FAILURE_KEY_UNAVAILABLE;

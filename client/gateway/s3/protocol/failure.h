@@ -33,11 +33,11 @@
        "The bucket name is not available, because a file with that name exists.")      \
     X (BUCKET_NOT_EMPTY, "BucketNotEmpty", 409,                                        \
        "The bucket you tried to delete is not empty")                                  \
-    X (BUCKET_OWNED, "BucketAlreadyOwnedByYou", 409, \
-       "The bucket already exists without object lock. Enable versioning, and then " \
-       "use PutObjectLockConfiguration.") \
-    X (BUCKET_STATE, "InvalidBucketState", 409, \
-       "The request is not valid with the current state of the bucket.") \
+    X (BUCKET_OWNED, "BucketAlreadyOwnedByYou", 409,                                   \
+       "The bucket already exists without object lock. Enable versioning, and then "   \
+       "use PutObjectLockConfiguration.")                                              \
+    X (BUCKET_STATE, "InvalidBucketState", 409,                                        \
+       "The request is not valid with the current state of the bucket.")               \
     X (CHANGED, "ServiceUnavailable", 503,                                             \
        "The object or its storage policy changed during the request. Please try "      \
        "again.")                                                                       \
@@ -49,8 +49,12 @@
        "uploaded with a checksum of that algorithm.")                                  \
     X (CORS_DENIED, "AccessForbidden", 403,                                            \
        "No CORS rule of the bucket allows this origin, method and headers.")           \
+    X (DATE_PASSED, "InvalidArgument", 400,                                            \
+       "The retain-until date must be in the future.")                                 \
     X (DAMAGED_TAGS, "InternalError", 500,                                             \
        "The extended attribute user.s3.tags is malformed. Set or delete the tags.")    \
+    X (COPY_OF_MARKER, "InvalidRequest", 400,                                          \
+       "The source of a copy cannot be a delete marker.")                              \
     X (COPY_TO_ITSELF, "InvalidRequest", 400,                                          \
        "This copy request is illegal because it is trying to copy an object to "       \
        "itself "                                                                       \
@@ -108,8 +112,16 @@
        "The object is encrypted, and the cluster cannot supply its key. The "          \
        "administrator can find the reason with 'dfs-client status'.")                  \
     X (KEY_TOO_LONG, "KeyTooLongError", 400, "Your key is too long")                   \
-    X (LOCK_DISABLED, "InvalidRequest", 400, \
-       "Bucket is missing Object Lock Configuration") \
+    X (LOCK_DISABLED, "InvalidRequest", 400,                                           \
+       "Bucket is missing Object Lock Configuration")                                  \
+    X (LOCK_HELD, "AccessDenied", 403,                                                 \
+       "Access Denied because the version is under a legal hold of object lock.")      \
+    X (LOCK_NEEDS_MANAGE, "AccessDenied", 403,                                         \
+       "Bypassing governance retention and releasing a legal hold need the manage "    \
+       "permission. Use a key from 'dfs-client key add --s3 --manage'.")               \
+    X (LOCK_RETAINED, "AccessDenied", 403,                                             \
+       "Access Denied because the version is protected by the retention of object "    \
+       "lock.")                                                                        \
     X (LOST, "InternalError", 500,                                                     \
        "No intact replica of the object's data is available. Contact the cluster "     \
        "administrator.")                                                               \
@@ -188,8 +200,8 @@
        "bucket, or on a parent directory.")                                            \
     X (RANGE_OF_PART, "InvalidRequest", 400,                                           \
        "Cannot specify both Range header and partNumber query parameter")              \
-    X (RETENTION_PERIOD, "InvalidRetentionPeriod", 400, \
-       "The default retention period is not valid.") \
+    X (RETENTION_PERIOD, "InvalidRetentionPeriod", 400,                                \
+       "The default retention period is not valid.")                                   \
     X (SIGNATURE, "SignatureDoesNotMatch", 403,                                        \
        "The request signature we calculated does not match the signature you "         \
        "provided. Check your key and signing method.")                                 \
@@ -208,6 +220,9 @@
     X (VAULT, "AccessDenied", 403,                                                     \
        "The directory is end-to-end encrypted, so a gateway cannot read or write its " \
        "content. Use dfs-client or a mount on a machine that has the key.")            \
+    X (VERSION_BLOCKED, "InvalidRequest", 409,                                         \
+       "The previous version cannot become current, because a symbolic link or "       \
+       "special file occupies its path. Remove that file with dfs-client.")            \
     X (UNSURE, "ServiceUnavailable", 503,                                              \
        "The outcome of the request is unknown: it may or may not have taken effect. "  \
        "Please try again.")

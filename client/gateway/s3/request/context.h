@@ -22,9 +22,10 @@ typedef struct s3 {
     head_t *head;
     field_t *query;
     size_t n_query;
-    char *bucket; /* NULL if the request addresses the service */
-    char *key;    /* unescaped; NULL if the request addresses the bucket */
-    form_t *form; /* NULL unless the request is a POST form */
+    char *bucket;    /* NULL if the request addresses the service */
+    char *key;       /* unescaped; NULL if the request addresses the bucket */
+    char *source_id; /* the version that x-amz-copy-source names, or NULL */
+    form_t *form;    /* NULL unless the request is a POST form */
     const route_t *route;
 
     char key_id[SIGNATURE_ID_SIZE];

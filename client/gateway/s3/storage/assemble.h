@@ -24,7 +24,8 @@ typedef struct assembly {
      * chunks of the sources. assemble sets this flag if the object's policy needs more
      * replicas than the sources have, or if the object has another key. */
     bool rewrite;
-    uint64_t key_id; /* receives the key of the object, or 0 */
+    uint64_t key_id;            /* receives the key of the object, or 0 */
+    dfs_version_info_t version; /* receives the new version */
 } assembly_t;
 
 int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);

@@ -7,8 +7,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "client/gateway/s3/storage/metadata.h"
 #include "client/gateway/s3/storage/encryption.h"
+#include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "common/filetime.h"
 
 void headers_format_time (uint64_t ns, char out[40])
@@ -18,6 +19,15 @@ void headers_format_time (uint64_t ns, char out[40])
     if (!gmtime_r (&seconds, &tm) ||
         !strftime (out, 40, "%a, %d %b %Y %H:%M:%S GMT", &tm))
         strcpy (out, "Thu, 01 Jan 1970 00:00:00 GMT");
+}
+
+bool headers_parse_time (const char *text, uint64_t *ns)
+{
+    struct tm tm = {0};
+    const char *end = strptime (text, "%a, %d %b %Y %H:%M:%S GMT", &tm);
+
+    *ns = filetime_pack ((struct timespec){.tv_sec = timegm (&tm)});
+    return end != NULL;
 }
 
 void headers_read_mtime (const head_t *head, backend_put_options_t *options)
@@ -52,6 +62,20 @@ void headers_describe_object (s3_t *s3, const object_t *object)
     encryption_add_header (s3, object->encrypted);
     add_mtime (s3, object);
     metadata_add_headers (s3, &object->metadata);
+    versions_describe (s3, &object->version);
+}
+
+void headers_describe_missing (s3_t *s3, const object_t *object,
+                               const failure_t *failure)
+{
+    char when[40];
+
+    if (object->version.marker) {
+        versions_add_id (s3, &object->version);
+        headers_format_time (object->written_ns, when);
+        reply_field (s3->request, "Last-Modified", "%s", when);
+    } else if (failure == &FAILURE_NO_KEY)
+        reply_field (s3->request, "x-amz-delete-marker", "false");
 }
 
 void headers_describe_content (s3_t *s3, const object_t *object, unsigned part)
@@ -99,9 +123,11 @@ static const char *condition (const head_t *head, const char *prefix, const char
  * invalid. */
 static bool changed_since (const object_t *object, const char *text, bool fallback)
 {
-    struct tm tm = {0};
-    const char *end = strptime (text, "%a, %d %b %Y %H:%M:%S GMT", &tm);
-    return end ? filetime_unpack (object->written_ns).tv_sec > timegm (&tm) : fallback;
+    uint64_t ns;
+    return headers_parse_time (text, &ns)
+               ? filetime_unpack (object->written_ns).tv_sec >
+                     filetime_unpack (ns).tv_sec
+               : fallback;
 }
 
 const failure_t *headers_check_conditions (const head_t *head, const char *prefix,
@@ -154,9 +180,11 @@ const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *obje
 
     object_clear (object);
     const int rc = object_find (s3, dfs, s3->bucket, s3->key, object, &err);
-    const failure_t *failure = rc == DFS_ENOENT ? object_check_bucket (s3, dfs)
-                               : rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET)
-                                        : NULL;
+    const failure_t *failure =
+        rc == DFS_ENOENT || (rc == 0 && object->st.type == DFS_DIRECTORY)
+            ? object_find_bucket (s3, dfs, &object->tracked)
+        : rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET)
+                 : NULL;
     return failure ? failure
                    : headers_check_write (s3, dfs, rc == 0 ? object : NULL, options);
 }

@@ -13,6 +13,10 @@
 void headers_read_mtime (const head_t *head, backend_put_options_t *options);
 /* Adds the ETag, the times and the metadata of OBJECT to the reply. */
 void headers_describe_object (s3_t *s3, const object_t *object);
+/* Describes the delete marker that has caused FAILURE, or says that there is none.
+ * OBJECT is that of a failed object_read. */
+void headers_describe_missing (s3_t *s3, const object_t *object,
+                               const failure_t *failure);
 /* Adds the part count and the checksum to the reply, if the request asks for them. PART
  * is the requested part number, or 0. */
 void headers_describe_content (s3_t *s3, const object_t *object, unsigned part);
@@ -33,6 +37,8 @@ const failure_t *headers_check_write (const s3_t *s3, dfs_t *dfs, object_t *obje
  * headers_check_write. */
 const failure_t *headers_find_target (const s3_t *s3, dfs_t *dfs, object_t *object,
                                       backend_put_options_t *options);
+/* Parses an HTTP date. Returns false if TEXT is invalid. */
+bool headers_parse_time (const char *text, uint64_t *ns);
 /* Formats NS as an HTTP date. */
 void headers_format_time (uint64_t ns, char out[40]);
 

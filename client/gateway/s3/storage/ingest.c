@@ -10,6 +10,7 @@
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_encryption.h"
 
 #define PIECE (256 * 1024)
@@ -18,13 +19,13 @@
 
 /* Writes BODY to the upload, and commits it with its metadata. The ETag and the
  * checksum are known only at the end. */
-static const failure_t *stream_body (const s3_t *s3, body_t *body,
-                                     dfs_upload_t **upload,
+static const failure_t *stream_body (s3_t *s3, body_t *body, dfs_upload_t **upload,
                                      const ingest_options_t *options,
                                      content_t *content)
 {
     const failure_t *failure = NULL;
     dfs_error_t err = {0};
+    dfs_version_info_t version = {0};
     uint64_t key_id = 0;
     ssize_t n = 1;
     while (n > 0 && err.code == 0) {
@@ -39,12 +40,15 @@ static const failure_t *stream_body (const s3_t *s3, body_t *body,
     }
     /* The directory may have been replaced while the body arrived. */
     if (n == 0 && err.code == 0 && !(failure = encryption_check_request (s3)))
-        dfs_upload_commit_key (upload, NULL, &key_id, &err);
+        dfs_upload_commit_version (upload, NULL, &key_id, &version, &err);
+    versions_add_created (s3, &version);
     encryption_add_header (s3, key_id != 0);
     dfs_upload_discard (upload);
     if (err.code == DFS_EEXIST)
         return &FAILURE_PRECONDITION;
-    return err.code ? failure_from_error (&err, &FAILURE_NO_BUCKET) : failure;
+    return err.code ? versions_lock_failure (s3, &options->upload.lock, &err,
+                                             &FAILURE_NO_BUCKET)
+                    : failure;
 }
 
 void ingest_add_headers (s3_t *s3, const content_t *content)
@@ -87,6 +91,12 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
 
 /* --- the object of the request --- */
 
+bool ingest_is_folder (const object_t *target, const backend_put_options_t *options)
+{
+    return target->folder && target->st.type != DFS_FILE && !target->tracked &&
+           !versions_is_locked (&options->lock);
+}
+
 int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
                    dfs_error_t *err)
 {
@@ -96,7 +106,7 @@ int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,
     int rc = dfs_object_folder (dfs, path, err);
 
     if (rc == 0)
-        rc = metadata_read (dfs, at, &old, NULL, &attr, err);
+        rc = metadata_read (dfs, at, &old, &attr, err);
     if (rc == 0)
         rc = metadata_write (dfs, at, metadata, &old, err);
     metadata_clear (&old);
@@ -144,12 +154,14 @@ const failure_t *ingest_object (s3_t *s3, content_t *content)
 
     object_init (s3, s3->bucket, s3->key, &object);
     if (!failure)
+        failure = versions_read_lock (s3, &options.upload.lock);
+    if (!failure)
         failure = needs_lookup (s3, &object)
                       ? headers_find_target (s3, dfs, &object, &options.upload)
                       : headers_check_write (s3, dfs, NULL, &options.upload);
     headers_read_mtime (s3->head, &options.upload);
     if (!failure)
-        failure = object.folder && object.st.type != DFS_FILE && is_empty (s3)
+        failure = ingest_is_folder (&object, &options.upload) && is_empty (s3)
                       ? put_folder (s3, dfs, object.path, &metadata, content)
                       : ingest_body (s3, object.data_path, &options, content);
     metadata_clear (&metadata);

@@ -6,7 +6,7 @@
 #define CLIENT_GATEWAY_S3_STORAGE_INGEST_H
 
 #include "client/gateway/cluster/backend.h"
-#include "client/gateway/s3/storage/metadata.h"
+#include "client/gateway/s3/storage/object.h"
 
 typedef struct ingest_options {
     backend_put_options_t upload;
@@ -20,6 +20,9 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
 /* Stores the body as the request's object, with its metadata and under its conditions.
  */
 const failure_t *ingest_object (s3_t *s3, content_t *content);
+/* Returns true if an empty object at TARGET, from headers_find_target, is stored as a
+ * directory. Only a file can be a version, expire or be locked. */
+bool ingest_is_folder (const object_t *target, const backend_put_options_t *options);
 /* Creates the directory for the object PATH, whose key ends in a slash, and gives it
  * METADATA. */
 int ingest_folder (dfs_t *dfs, const char *path, const metadata_t *metadata,

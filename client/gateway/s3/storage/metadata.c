@@ -53,29 +53,40 @@ static char *take_text (const dfs_xattr_t *xattr)
     return text;
 }
 
-int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
-                         char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err)
+static void name_xattrs (dfs_xattr_t found[READ_MAX])
+{
+    for (size_t i = 0; i < READ_MAX; i++)
+        found[i] = (dfs_xattr_t){.name = xattrs[i]};
+}
+
+static void take_texts (const dfs_xattr_t found[READ_MAX], metadata_t *self,
+                        char **content)
+{
+    for (int kind = 0; kind < METADATA_KINDS; kind++)
+        self->text[kind] = take_text (&found[kind]);
+    if (content)
+        *content = take_text (&found[METADATA_KINDS]);
+}
+
+int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, dfs_attr_t *attr,
+                   dfs_error_t *err)
 {
     dfs_xattr_t found[READ_MAX];
-    assert (n <= READ_MAX);
-    for (size_t i = 0; i < n; i++)
-        found[i] = (dfs_xattr_t){.name = names[i]};
-    int rc = dfs_xattr_many (dfs, at, found, n, attr, err);
-    for (size_t i = 0; rc == 0 && i < n; i++)
-        texts[i] = take_text (&found[i]);
+
+    name_xattrs (found);
+    const int rc = dfs_xattr_many (dfs, at, found, METADATA_KINDS, attr, err);
+    take_texts (found, self, NULL);
     return rc;
 }
 
-int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
-                   dfs_attr_t *attr, dfs_error_t *err)
+int metadata_read_file (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
+                        dfs_attr_t *attr, dfs_version_info_t *version, dfs_error_t *err)
 {
-    char *texts[READ_MAX] = {0};
-    int rc = metadata_read_texts (dfs, at, xattrs, texts,
-                                  METADATA_KINDS + (content != NULL), attr, err);
+    dfs_xattr_t found[READ_MAX];
 
-    memcpy (self->text, texts, sizeof self->text);
-    if (content)
-        *content = texts[METADATA_KINDS];
+    name_xattrs (found);
+    const int rc = dfs_at_version (dfs, at, found, READ_MAX, attr, version, err);
+    take_texts (found, self, content);
     return rc;
 }
 
@@ -84,12 +95,9 @@ dfs_file_t *metadata_open (dfs_t *dfs, dfs_at_t at, bool prefetch, metadata_t *s
 {
     dfs_xattr_t found[READ_MAX];
 
-    for (size_t i = 0; i < READ_MAX; i++)
-        found[i] = (dfs_xattr_t){.name = xattrs[i]};
+    name_xattrs (found);
     dfs_file_t *file = dfs_file_open_read (dfs, at, prefetch, found, READ_MAX, err);
-    for (int kind = 0; kind < METADATA_KINDS; kind++)
-        self->text[kind] = take_text (&found[kind]);
-    *content = take_text (&found[METADATA_KINDS]);
+    take_texts (found, self, content);
     return file;
 }
 

@@ -8,6 +8,7 @@
 #include "client/gateway/s3/protocol/content.h"
 #include "client/gateway/s3/protocol/stored_headers.h"
 #include "client/gateway/s3/request/context.h"
+#include "client/lib/dfs_bucket.h"
 
 enum metadata_kind {
     /* the content type, cache headers and x-amz-meta-*, as a query string */
@@ -28,18 +29,19 @@ const char *metadata_class (bool reduced);
 /* Reads the metadata of a new object from the request. The caller clears SELF, also
  * after an error. */
 const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self);
-/* Reads the metadata of AT, its attributes ATTR and, unless CONTENT is NULL, the
- * extended attribute CONTENT_XATTR in one request. The caller frees *CONTENT. */
-int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
-                   dfs_attr_t *attr, dfs_error_t *err);
-/* Like metadata_read, but the request also opens the file; see dfs_file_open_read. The
- * caller frees SELF and *CONTENT even after a failure. */
+/* Reads the metadata of AT and its attributes ATTR in one request. */
+int metadata_read (dfs_t *dfs, dfs_at_t at, metadata_t *self, dfs_attr_t *attr,
+                   dfs_error_t *err);
+/* Like metadata_read, but the request also returns the VERSION of the file, and its
+ * extended attribute CONTENT_XATTR. The caller frees SELF and *CONTENT even after a
+ * failure. */
+int metadata_read_file (dfs_t *dfs, dfs_at_t at, metadata_t *self, char **content,
+                        dfs_attr_t *attr, dfs_version_info_t *version,
+                        dfs_error_t *err);
+/* Like metadata_read_file, but the request also opens the file; see dfs_file_open_read.
+ * The caller frees SELF and *CONTENT even after a failure. */
 dfs_file_t *metadata_open (dfs_t *dfs, dfs_at_t at, bool prefetch, metadata_t *self,
                            char **content, dfs_error_t *err);
-/* Like metadata_read, but for the N extended attributes in NAMES. The caller frees
- * TEXTS, which are "" for missing attributes. */
-int metadata_read_texts (dfs_t *dfs, dfs_at_t at, const char *const *names,
-                         char **texts, size_t n, dfs_attr_t *attr, dfs_error_t *err);
 /* Sets the attribute NAME of AT, or removes it if TEXT is "". */
 int metadata_write_text (dfs_t *dfs, dfs_at_t at, const char *name, const char *text,
                          dfs_error_t *err);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "client/gateway/s3/request/path.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/folders.h"
@@ -71,7 +72,7 @@ int object_find_file (dfs_t *dfs, const char *path, dfs_stat_t *st, dfs_error_t 
 
 /* Finds the file with the object's data. For a folder key without such a file, finds
  * the directory. */
-static int resolve (dfs_t *dfs, object_t *object, dfs_error_t *err)
+static int find_current (dfs_t *dfs, object_t *object, dfs_error_t *err)
 {
     int rc = object_find_file (dfs, object->data_path, &object->st, err);
     if (rc != DFS_ENOENT || !object->folder)
@@ -85,6 +86,51 @@ static int resolve (dfs_t *dfs, object_t *object, dfs_error_t *err)
         object->st = (dfs_stat_t){0};
     }
     return rc;
+}
+
+static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
+{
+    *st = (dfs_stat_t){.type = DFS_FILE,
+                       .mode = attr->mode & 07777,
+                       .inode = attr->inode,
+                       .size = attr->size,
+                       .version = attr->version,
+                       .mtime_ns = (uint64_t)attr->mtime_ns};
+}
+
+/* The brokers know only files as versions, and only from format level 4. A directory
+ * that is a key, and every object at a lower level, is the version "null". */
+static int find_version (dfs_t *dfs, object_t *object, dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    dfs_version_info_t version;
+    int rc = strlen (object->id) > DFS_VERSION_ID_MAX
+                 ? DFS_ENOENT
+                 : dfs_version_stat (dfs, object->data_path, object->id, NULL, 0, &attr,
+                                     &version, err);
+    const bool old_level = rc == DFS_EVERSION;
+
+    if (rc == 0 && !version.marker) {
+        attr_to_stat (&attr, &object->st);
+        return 0;
+    }
+    if (rc == 0) {
+        object->version = version;
+        object->written_ns = attr.written_ns;
+    } else if (rc != DFS_ENOENT && rc != DFS_ENOTDIR && !old_level)
+        return rc;
+    else if (versions_is_null (object->id) && (old_level || object->folder)) {
+        rc = find_current (dfs, object, err);
+        if (rc < 0 || old_level || object->st.type == DFS_DIRECTORY)
+            return rc;
+    }
+    return fail (err, DFS_ENOENT, "no such version");
+}
+
+int object_resolve (dfs_t *dfs, object_t *object, dfs_error_t *err)
+{
+    return object->id ? find_version (dfs, object, err)
+                      : find_current (dfs, object, err);
 }
 
 void object_init (const s3_t *self, const char *bucket, const char *key,
@@ -101,32 +147,71 @@ int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *k
                  object_t *object, dfs_error_t *err)
 {
     object_init (self, bucket, key, object);
-    return resolve (dfs, object, err);
+    return object_resolve (dfs, object, err);
+}
+
+const failure_t *object_find_bucket (const s3_t *self, dfs_t *dfs, bool *tracked)
+{
+    char *path = s3_path_join (self, self->bucket, NULL);
+    dfs_attr_t attr = {0};
+    dfs_error_t err = {0};
+    dfs_version_info_t info;
+    int rc = dfs_at_version (dfs, (dfs_at_t){0, path}, NULL, 0, &attr, &info, &err);
+    free (path);
+    *tracked = rc == 0 && info.tracked;
+    return rc < 0                ? failure_from_error (&err, &FAILURE_NO_BUCKET)
+           : S_ISDIR (attr.mode) ? NULL
+                                 : &FAILURE_NO_BUCKET;
 }
 
 const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs)
 {
-    char *path = s3_path_join (self, self->bucket, NULL);
-    dfs_stat_t st = {0};
-    dfs_error_t err = {0};
-    int rc = dfs_stat (dfs, path, true, &st, &err);
-    bool exists = rc == 0 && st.type == DFS_DIRECTORY;
-    dfs_stat_clear (&st);
-    free (path);
-    return exists    ? NULL
-           : rc == 0 ? &FAILURE_NO_BUCKET
-                     : failure_from_error (&err, &FAILURE_NO_BUCKET);
+    bool tracked;
+    return object_find_bucket (self, dfs, &tracked);
+}
+
+void object_find_marker (dfs_t *dfs, object_t *object)
+{
+    dfs_attr_t attr;
+    dfs_version_info_t newest;
+
+    if (dfs_version_stat (dfs, object->data_path, NULL, NULL, 0, &attr, &newest,
+                          NULL) == 0 &&
+        newest.marker) {
+        object->version = newest;
+        object->written_ns = attr.written_ns;
+    }
+}
+
+/* Returns the failure for the request's OBJECT, which a lookup has not found. */
+static const failure_t *explain_missing (const s3_t *self, dfs_t *dfs, object_t *object)
+{
+    bool tracked;
+
+    if (object->version.marker)
+        return &FAILURE_METHOD_NOT_ALLOWED;
+    const failure_t *failure = object_find_bucket (self, dfs, &tracked);
+    if (failure)
+        return failure;
+    if (object->id && (tracked || !versions_is_null (object->id)))
+        return &FAILURE_NO_VERSION;
+    if (tracked)
+        object_find_marker (dfs, object);
+    return &FAILURE_NO_KEY;
 }
 
 const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object)
 {
     dfs_error_t err = {0};
-    int rc = self->key ? object_find (self, dfs, self->bucket, self->key, object, &err)
-                       : DFS_ENOENT;
-    if (rc != DFS_ENOENT)
-        return rc < 0 ? failure_from_error (&err, &FAILURE_NO_KEY) : NULL;
-    const failure_t *failure = object_check_bucket (self, dfs);
-    return failure ? failure : self->key ? &FAILURE_NO_KEY : NULL;
+
+    if (!self->key)
+        return object_check_bucket (self, dfs);
+    object_init (self, self->bucket, self->key, object);
+    object->id = versions_requested (self);
+    const int rc = object_resolve (dfs, object, &err);
+    return rc == DFS_ENOENT ? explain_missing (self, dfs, object)
+           : rc < 0         ? failure_from_error (&err, &FAILURE_NO_KEY)
+                            : NULL;
 }
 
 void object_clear (object_t *object)
@@ -137,16 +222,6 @@ void object_clear (object_t *object)
     content_clear (&object->content);
     dfs_stat_clear (&object->st);
     *object = (object_t){0};
-}
-
-static void attr_to_stat (const dfs_attr_t *attr, dfs_stat_t *st)
-{
-    *st = (dfs_stat_t){.type = DFS_FILE,
-                       .mode = attr->mode & 07777,
-                       .inode = attr->inode,
-                       .size = attr->size,
-                       .version = attr->version,
-                       .mtime_ns = (uint64_t)attr->mtime_ns};
 }
 
 /* Sets OBJECT->encrypted for the file ATTR. A gateway can decrypt only under a managed
@@ -176,13 +251,16 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **fil
     metadata_t metadata;
     char *content;
     dfs_attr_t attr = {0};
+    dfs_version_info_t version;
     int rc;
 
     if (file) {
         *file = metadata_open (dfs, at, prefetch, &metadata, &content, err);
         rc = *file ? dfs_file_stat (*file, &attr, err) : err->code;
+        if (*file)
+            dfs_file_version (*file, &version);
     } else
-        rc = metadata_read (dfs, at, &metadata, &content, &attr, err);
+        rc = metadata_read_file (dfs, at, &metadata, &content, &attr, &version, err);
     *same = rc == 0 && S_ISREG (attr.mode);
     if (*same && !object->st.inode)
         attr_to_stat (&attr, &object->st);
@@ -194,6 +272,7 @@ static int read_all (dfs_t *dfs, dfs_at_t at, object_t *object, dfs_file_t **fil
     if (*same) {
         content_parse (content, attr.size, attr.version, &object->content);
         object->metadata = metadata;
+        object->version = version;
         object->written_ns = attr.written_ns;
     } else {
         metadata_clear (&metadata);
@@ -214,17 +293,18 @@ const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file)
         if (same)
             return NULL;
         if (rc == 0 || rc == DFS_ESTALE) /* the file was replaced */
-            rc = resolve (dfs, object, &err);
+            rc = object_resolve (dfs, object, &err);
         if (rc < 0)
-            return failure_from_error (&err, &FAILURE_NO_KEY);
+            return failure_from_error (&err, object->id ? &FAILURE_NO_VERSION
+                                                        : &FAILURE_NO_KEY);
     }
     if (object->st.type == DFS_FILE)
         return &FAILURE_SLOW_DOWN;
     content_parse ("", 0, 0, &object->content);
     dfs_error_t err = {0};
     dfs_attr_t attr;
-    if (metadata_read (dfs, (dfs_at_t){object->st.inode, ""}, &object->metadata, NULL,
-                       &attr, &err) < 0)
+    if (metadata_read (dfs, (dfs_at_t){object->st.inode, ""}, &object->metadata, &attr,
+                       &err) < 0)
         return err.code == DFS_ESTALE ? &FAILURE_NO_KEY
                                       : failure_from_error (&err, &FAILURE_NO_KEY);
     object->written_ns = attr.written_ns;
@@ -242,18 +322,19 @@ const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
 {
     dfs_error_t err = {0};
     bool same;
+
     /* Most objects are plain files, for which one request is enough. */
-    object_init (self, self->bucket, self->key, object);
-    int rc = read_all (dfs, (dfs_at_t){0, object->data_path}, object, file,
-                       !is_revalidation (self->head), &same, &err);
-    if (same)
-        return NULL;
-    bool missing = (rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder;
-    object_clear (object);
-    const failure_t *failure =
-        missing ? object_check_bucket (self, dfs) : object_require (self, dfs, object);
-    if (missing && !failure)
-        failure = &FAILURE_NO_KEY;
+    if (!versions_requested (self)) {
+        object_init (self, self->bucket, self->key, object);
+        int rc = read_all (dfs, (dfs_at_t){0, object->data_path}, object, file,
+                           !is_revalidation (self->head), &same, &err);
+        if (same)
+            return NULL;
+        if ((rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder)
+            return explain_missing (self, dfs, object);
+        object_clear (object);
+    }
+    const failure_t *failure = object_require (self, dfs, object);
     return failure ? failure : object_load (dfs, object, file);
 }
 
@@ -285,6 +366,17 @@ const failure_t *object_read_subject (const s3_t *self, object_t *object)
                                             : &FAILURE_NO_BUCKET;
 }
 
+/* The inode of the current version may get the next one, so a version is changed by its
+ * ID. */
+static int set_xattr (dfs_t *dfs, const object_t *object, const char *name,
+                      const char *text, dfs_error_t *err)
+{
+    if (*object->version.id)
+        return dfs_version_set_xattr (dfs, object->data_path, object->version.id, name,
+                                      *text ? text : NULL, strlen (text), NULL, err);
+    return metadata_write_text (dfs, (dfs_at_t){object->st.inode, ""}, name, text, err);
+}
+
 const failure_t *object_set_xattr (const s3_t *self, const char *name, const char *text,
                                    unsigned status)
 {
@@ -292,10 +384,10 @@ const failure_t *object_set_xattr (const s3_t *self, const char *name, const cha
     dfs_error_t err = {0};
     const failure_t *failure = object_read_subject (self, &object);
 
-    if (!failure && metadata_write_text (self->dfs, (dfs_at_t){object.st.inode, ""},
-                                         name, text, &err) < 0)
+    if (!failure && set_xattr (self->dfs, &object, name, text, &err) < 0)
         failure =
             failure_from_error (&err, self->key ? &FAILURE_NO_KEY : &FAILURE_NO_BUCKET);
+    versions_add_id (self, &object.version);
     if (!failure)
         reply_send (self->request, status, NULL, "", 0);
     object_clear (&object);

@@ -11,14 +11,19 @@
 
 /* An object that has been looked up. object_clear frees its members. */
 typedef struct object {
-    char *path;          /* from s3_object_path */
-    char *data_path;     /* the object path under which the data is stored */
-    bool folder;         /* the key ends in a slash */
-    dfs_stat_t st;       /* the type is DFS_DIRECTORY for a folder key without data */
+    char *path;      /* from s3_object_path */
+    char *data_path; /* the object path under which the data is stored */
+    const char *id;  /* borrowed; selects a version, or the current one if it is NULL */
+    bool folder;     /* the key ends in a slash */
+    dfs_stat_t st;   /* the type is DFS_DIRECTORY for a folder key without data */
     content_t content;   /* set by object_load */
     uint64_t written_ns; /* Last-Modified; set by object_load */
     bool encrypted;      /* under a managed key; set by object_load */
     metadata_t metadata; /* set by object_load */
+    /* Set by object_load, or by a lookup that has found a delete marker. */
+    dfs_version_info_t version;
+    bool tracked; /* set by headers_find_target for a folder key; see object_find_bucket
+                   */
 } object_t;
 
 /* Looks up KEY in BUCKET. Returns DFS_ENOENT if there is no such object. The caller
@@ -28,13 +33,19 @@ int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *k
 /* Sets the paths of OBJECT without looking it up. */
 void object_init (const s3_t *self, const char *bucket, const char *key,
                   object_t *object);
+/* Looks up an initialized OBJECT, as object_find does. */
+int object_resolve (dfs_t *dfs, object_t *object, dfs_error_t *err);
+/* Describes the delete marker that hides an OBJECT without a current version, if any.
+ */
+void object_find_marker (dfs_t *dfs, object_t *object);
 void object_clear (object_t *object);
 /* Loads the content description and the metadata of an object that was found, and opens
  * it unless FILE is NULL. All results belong to one version, which may be newer than
  * the one that was found. */
 const failure_t *object_load (dfs_t *dfs, object_t *object, dfs_file_t **file);
-/* Looks up the request's object, or checks the bucket if the request has no key. The
- * failure says whether the bucket or the key is missing. */
+/* Looks up the version of the object that the request names, or checks the bucket if
+ * the request has no key. The failure says whether the bucket, the key or the version
+ * is missing. */
 const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object);
 /* Looks up and loads the request's object, like object_require followed by
  * object_load. */
@@ -42,6 +53,9 @@ const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
                               dfs_file_t **file);
 /* Returns NULL if the request's bucket exists. */
 const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs);
+/* Like object_check_bucket. Sets *TRACKED if the bucket has versioning or lifecycle
+ * rules. */
+const failure_t *object_find_bucket (const s3_t *self, dfs_t *dfs, bool *tracked);
 /* Returns NULL if the request's object exists, or for a request without a key its
  * bucket. */
 const failure_t *object_check_exists (const s3_t *self);

@@ -10,6 +10,7 @@
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/acl.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/gateway/s3/subresources/operations.h"
 
 #define BODY_MAX  (64 * 1024)
@@ -49,6 +50,7 @@ const failure_t *s3_get_acl (s3_t *s3)
 
     if (level < 0)
         failure = &FAILURE_UNAVAILABLE;
+    versions_add_id (s3, &object.version);
     if (!failure)
         reply_acl (s3, (enum acl_level)level);
     explicit_bzero (key.secret, sizeof key.secret);

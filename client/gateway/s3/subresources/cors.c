@@ -194,21 +194,20 @@ static void reply_rules (s3_t *s3, char *text)
 
 const failure_t *s3_get_cors (s3_t *s3)
 {
-    static const char *const name = CORS_XATTR;
+    dfs_xattr_t rules = {.name = CORS_XATTR};
     object_t object = {0};
     dfs_error_t err = {0};
     dfs_attr_t attr;
-    char *text = NULL;
     const failure_t *failure = object_read_subject (s3, &object);
 
-    if (!failure && metadata_read_texts (s3->dfs, (dfs_at_t){object.st.inode, ""},
-                                         &name, &text, 1, &attr, &err) < 0)
+    if (!failure && dfs_xattr_many (s3->dfs, (dfs_at_t){object.st.inode, ""}, &rules, 1,
+                                    &attr, &err) < 0)
         failure = failure_from_error (&err, &FAILURE_NO_BUCKET);
-    if (!failure && !*text)
+    if (!failure && rules.size == 0)
         failure = &FAILURE_NO_CORS;
     if (!failure)
-        reply_rules (s3, text);
-    free (text);
+        reply_rules (s3, rules.value);
+    free (rules.value);
     object_clear (&object);
     return failure;
 }

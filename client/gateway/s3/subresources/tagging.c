@@ -8,6 +8,7 @@
 #include "client/gateway/s3/protocol/xml.h"
 #include "client/gateway/s3/request/body.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 #include "client/gateway/s3/subresources/operations.h"
 
 #define BODY_MAX (256 * 1024)
@@ -39,6 +40,7 @@ const failure_t *s3_get_tags (s3_t *s3)
     const failure_t *failure = object_read_subject (s3, &object);
     const char *text = object.metadata.text[METADATA_TAGS];
 
+    versions_add_id (s3, &object.version);
     if (!failure)
         failure = !*text && !s3->key ? &FAILURE_NO_TAGS : reply_tags (s3, text);
     object_clear (&object);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The S3 settings that dfs does not have, such as versioning and lifecycle rules. A
+/* The S3 settings that dfs does not have, such as replication and websites. A
  * read gets the reply of a bucket on which the setting was never made, and a delete
  * succeeds. No route sets them. The operations run on the request's thread. */
 #include <assert.h>
@@ -19,19 +19,14 @@ typedef struct setting {
 /* clang-format off */
 static const setting_t settings[] = {
     {"accelerate", NULL, "AccelerateConfiguration", ""},
-    {"legal-hold", &FAILURE_NO_OBJECT_LOCK, NULL, NULL},
-    {"lifecycle", &FAILURE_NO_LIFECYCLE, NULL, NULL},
     {"location", NULL, "LocationConstraint", ""},
     {"logging", NULL, "BucketLoggingStatus", ""},
     {"notification", NULL, "NotificationConfiguration", ""},
-    {"object-lock", &FAILURE_NO_LOCK, NULL, NULL},
     {"ownershipControls", NULL, "OwnershipControls",
      "<Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule>"},
     {"publicAccessBlock", &FAILURE_NO_ACCESS_BLOCK, NULL, NULL},
     {"replication", &FAILURE_NO_REPLICATION, NULL, NULL},
     {"requestPayment", NULL, "RequestPaymentConfiguration", "<Payer>BucketOwner</Payer>"},
-    {"retention", &FAILURE_NO_OBJECT_LOCK, NULL, NULL},
-    {"versioning", NULL, "VersioningConfiguration", ""},
     {"website", &FAILURE_NO_WEBSITE, NULL, NULL},
 };
 /* clang-format on */

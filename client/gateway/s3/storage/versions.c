@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The brokers enforce locks. This module only rejects headers that make no sense, so
+ * that a client learns of them before it sends its data. */
+#include "client/gateway/s3/storage/versions.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "client/gateway/s3/protocol/bucket_documents.h"
+#include "client/gateway/s3/protocol/iso_time.h"
+#include "client/gateway/s3/storage/headers.h"
+#include "common/clock.h"
+#include "common/units.h"
+
+#define MODE  "x-amz-object-lock-mode"
+#define UNTIL "x-amz-object-lock-retain-until-date"
+#define HOLD  "x-amz-object-lock-legal-hold"
+
+const char *versions_requested (const s3_t *s3)
+{
+    const char *id = s3_query (s3, "versionId");
+
+    return id && *id ? id : NULL;
+}
+
+bool versions_is_null (const char *id)
+{
+    return id && strcmp (id, VERSION_NULL) == 0;
+}
+
+bool versions_bypass (const s3_t *s3)
+{
+    const char *value = head_field (s3->head, "x-amz-bypass-governance-retention");
+
+    return value && strcasecmp (value, "true") == 0;
+}
+
+bool versions_is_locked (const dfs_object_lock_t *lock)
+{
+    return lock->mode != DFS_RETENTION_NONE || lock->legal_hold;
+}
+
+static const failure_t *refuse_header (s3_t *s3, const char *name, const char *expected)
+{
+    return s3_refuse (s3, &FAILURE_INVALID_ARGUMENT, "The header %s must be %s.", name,
+                      expected);
+}
+
+const failure_t *versions_read_lock (s3_t *s3, dfs_object_lock_t *lock)
+{
+    const char *mode = head_field (s3->head, MODE),
+               *until = head_field (s3->head, UNTIL),
+               *hold = head_field (s3->head, HOLD);
+
+    *lock = (dfs_object_lock_t){.legal_hold = hold && strcmp (hold, "ON") == 0};
+    if (hold && !lock->legal_hold && strcmp (hold, "OFF") != 0)
+        return refuse_header (s3, HOLD, "ON or OFF");
+    if (!mode != !until)
+        return refuse_header (s3, MODE, "sent together with " UNTIL);
+    if (mode && !(lock->mode = documents_mode (mode)))
+        return refuse_header (s3, MODE, "GOVERNANCE or COMPLIANCE");
+    if (until && !documents_retain_until (until, &lock->until_ns))
+        return refuse_header (s3, UNTIL, ISO_TIME_FORM);
+    if (until && lock->until_ns <= clock_wall ())
+        return &FAILURE_DATE_PASSED;
+    /* A public grant does not allow data that the bucket's owner cannot delete. */
+    return s3->anonymous && versions_is_locked (lock) ? &FAILURE_ACCESS_DENIED : NULL;
+}
+
+const failure_t *versions_lock_failure (s3_t *s3, const dfs_object_lock_t *lock,
+                                        const dfs_error_t *err,
+                                        const failure_t *not_found)
+{
+    const failure_t *failure = failure_from_error (err, not_found);
+
+    return failure == &FAILURE_INVALID_ARGUMENT && versions_is_locked (lock)
+               ? s3_refuse (s3, failure, "%s", err->text)
+               : failure;
+}
+
+void versions_add_id (const s3_t *s3, const dfs_version_info_t *version)
+{
+    /* A slow CompleteMultipartUpload has already sent its headers. */
+    if (!*version->id || reply_status (s3->request))
+        return;
+    reply_field (s3->request, "x-amz-version-id", "%s", version->id);
+    if (version->marker)
+        reply_field (s3->request, "x-amz-delete-marker", "true");
+}
+
+static void add_expiry (const s3_t *s3, const dfs_version_info_t *version)
+{
+    char when[40];
+
+    if (!version->expires_ns || reply_status (s3->request))
+        return;
+    char *rule = url_encode (version->expiry_rule, true);
+    headers_format_time (version->expires_ns, when);
+    reply_field (s3->request, "x-amz-expiration", "expiry-date=\"%s\", rule-id=\"%s\"",
+                 when, rule);
+    free (rule);
+}
+
+void versions_add_created (const s3_t *s3, const dfs_version_info_t *version)
+{
+    if (!versions_is_null (version->id))
+        versions_add_id (s3, version);
+    add_expiry (s3, version);
+}
+
+void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
+{
+    const dfs_object_lock_t *lock = &version->lock;
+    const time_t seconds = (time_t)(lock->until_ns / SEC);
+    char when[40];
+    struct tm tm;
+
+    versions_add_id (s3, version);
+    add_expiry (s3, version);
+    if (s3->anonymous)
+        return;
+    if (lock->legal_hold)
+        reply_field (s3->request, HOLD, "ON");
+    if (lock->mode == DFS_RETENTION_NONE)
+        return;
+    strftime (when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r (&seconds, &tm));
+    reply_field (s3->request, MODE, "%s", documents_mode_name (lock->mode));
+    reply_field (s3->request, UNTIL, "%s.%03uZ", when,
+                 (unsigned)(lock->until_ns % SEC / (SEC / 1000)));
+}

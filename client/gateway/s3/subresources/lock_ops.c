@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the operations on the retention and the legal hold of a version. They run
+ * on the request's thread. */
+#include <stdlib.h>
+
+#include "client/gateway/s3/protocol/bucket_documents.h"
+#include "client/gateway/s3/protocol/bucket_replies.h"
+#include "client/gateway/s3/request/body.h"
+#include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/settings.h"
+#include "client/gateway/s3/storage/versions.h"
+#include "client/gateway/s3/subresources/operations.h"
+
+#define BODY_MAX (16 * 1024)
+
+static const failure_t *get (s3_t *s3, enum dfs_object_lock_fields field)
+{
+    object_t object = {0};
+    const dfs_object_lock_t *lock = &object.version.lock;
+    const failure_t *failure = object_read_subject (s3, &object);
+
+    if (!failure && !versions_is_locked (lock))
+        failure = settings_require_lock (s3);
+    if (!failure && field == DFS_OBJECT_RETENTION && lock->mode == DFS_RETENTION_NONE)
+        failure = &FAILURE_NO_OBJECT_LOCK;
+    if (!failure) {
+        xml_t *xml = field == DFS_OBJECT_RETENTION ? replies_retention (lock)
+                                                   : replies_legal_hold (lock);
+        xml_reply (s3->request, 200, &xml);
+    }
+    object_clear (&object);
+    return failure;
+}
+
+/* The lookup selects the version, so that a concurrent upload does not get the lock. */
+static const failure_t *set_lock (s3_t *s3, const dfs_object_lock_t *lock, int fields)
+{
+    object_t object = {0};
+    dfs_error_t err = {0};
+    const failure_t *failure = object_read_subject (s3, &object);
+
+    if (!failure && !*object.version.id && !(failure = settings_require_lock (s3)))
+        failure = s3_refuse (s3, &FAILURE_INVALID_REQUEST,
+                             "The key is a directory, which cannot be locked. Upload "
+                             "the key to make it a version.");
+    if (!failure && dfs_version_set_lock (s3->dfs, object.data_path, object.version.id,
+                                          lock, fields, &err) < 0)
+        failure = versions_lock_failure (s3, lock, &err, &FAILURE_NO_VERSION);
+    if (!failure) {
+        versions_add_id (s3, &object.version);
+        reply_send (s3->request, 200, NULL, "", 0);
+    }
+    object_clear (&object);
+    return failure;
+}
+
+static const failure_t *put (s3_t *s3, enum dfs_object_lock_fields field)
+{
+    const failure_t *failure;
+    dfs_object_lock_t lock = {0};
+    dfs_error_t err = {0};
+    size_t len;
+    char *text = body_read_all (s3, BODY_MAX, &len, &failure);
+
+    if (!text)
+        return failure;
+    failure = field == DFS_OBJECT_RETENTION
+                  ? documents_read_retention (text, len, &lock, &err)
+                  : documents_read_legal_hold (text, len, &lock, &err);
+    free (text);
+    return failure ? s3_refuse (s3, failure, "%s", err.text)
+                   : set_lock (s3, &lock,
+                               field | (versions_bypass (s3) ? DFS_OBJECT_BYPASS : 0));
+}
+
+const failure_t *s3_get_retention (s3_t *s3)
+{
+    return get (s3, DFS_OBJECT_RETENTION);
+}
+
+const failure_t *s3_put_retention (s3_t *s3)
+{
+    return put (s3, DFS_OBJECT_RETENTION);
+}
+
+const failure_t *s3_get_legal_hold (s3_t *s3)
+{
+    return get (s3, DFS_OBJECT_LEGAL_HOLD);
+}
+
+const failure_t *s3_put_legal_hold (s3_t *s3)
+{
+    return put (s3, DFS_OBJECT_LEGAL_HOLD);
+}
