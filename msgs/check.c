@@ -7,6 +7,7 @@
 #include "msgs/operation.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
+#include "msgs/version_id.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
 #define FILE_MAX     (1ULL << 60)
@@ -167,9 +168,34 @@ static int check_inline (Dfs__InlineData *const *list, size_t n, size_t max,
     return DFS_OK;
 }
 
+static int check_import (const Dfs__VersionImport *imported, dfs_error_t *err)
+{
+    if (!imported)
+        return DFS_OK;
+    if (imported->has_alias
+            ? !version_id_is_valid (imported->alias.data, imported->alias.len)
+            : !imported->has_number)
+        return fail (
+            err, DFS_EINVAL,
+            "a version ID must have 1 to %d printable ASCII characters and no space",
+            VERSION_ID_MAX);
+    if (imported->number > VERSION_NUMBER_MAX ||
+        imported->written_ns > VERSION_NUMBER_MAX)
+        return fail (err, DFS_EINVAL,
+                     "the number or the time of the imported version is too large");
+    return DFS_OK;
+}
+
 static int check_commit (const Dfs__OpCommit *c, dfs_error_t *err)
 {
     int rc = check_path (&c->path, c->path_base, err);
+    if (rc == 0)
+        rc = check_import (c->imported, err);
+    if (rc == 0 && c->imported &&
+        (c->append || (c->imported->marker && (c->size || c->has_upload || c->lock))))
+        rc = fail (
+            err, DFS_EINVAL,
+            "an import cannot append, and a delete marker has no content or lock");
     if (rc == 0 && c->n_extents > COMMIT_MAX)
         rc = fail (err, DFS_EPROTO,
                    "commit: too many extents (%zu); a long list must be staged first",
@@ -245,6 +271,14 @@ static int check_two_paths (const ProtobufCBinaryData *a, uint64_t a_base,
 {
     int rc = check_path (a, a_base, err);
     return rc < 0 ? rc : check_path (b, b_base, err);
+}
+
+static int check_clone (const Dfs__OpClone *clone, dfs_error_t *err)
+{
+    if (clone->imported && clone->imported->marker)
+        return fail (err, DFS_EINVAL, "a clone cannot be a delete marker");
+    const int rc = check_import (clone->imported, err);
+    return rc < 0 ? rc : check_from_to (clone, err);
 }
 
 static int check_keep (size_t n, dfs_error_t *err)

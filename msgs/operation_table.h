@@ -49,7 +49,7 @@
     X (LINK, link, 1, BY_CLIENT, check_from_to, admit_all, \
        content_none, cost_request, need_link, LOCKS_RETIRE, \
        CATALOG_STAYS, op_link, not_audited) \
-    X (CLONE, clone, 1, BY_CLIENT, check_from_to, admit_all, \
+    X (CLONE, clone, 1, BY_CLIENT, check_clone, admit_all, \
        content_none, cost_request, need_clone, LOCKS_RETIRE, \
        CATALOG_STAYS, op_clone, not_audited) \
     X (RENAME, rename, 1, BY_CLIENT, check_rename, admit_all, \

@@ -144,6 +144,8 @@ static int hand_over (arena_t *arena, Dfs__OpResult **result, dfs_error_t *err)
         to->lock = arena_dup (arena, to->lock, sizeof *to->lock);
     if (to->restore && !(to->restore = copy_message (arena, &to->restore->base)))
         return fail (err, DFS_ENOMEM, "out of memory for the result of an operation");
+    if (to->object && !(to->object = copy_message (arena, &to->object->base)))
+        return fail (err, DFS_ENOMEM, "out of memory for the result of an operation");
     stored_reason_show_result (arena, to);
     if (to->n_missing) {
         to->missing =

@@ -60,9 +60,12 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \
 	broker/namespace/records/xattrs.c broker/namespace/records/xattrs.h \
 	broker/namespace/versions/bucket.c broker/namespace/versions/bucket.h \
-	broker/namespace/versions/version.h \
-	broker/namespace/versions/version_key.h \
-	broker/namespace/versions/version_save.h \
+	broker/namespace/versions/version.c broker/namespace/versions/version.h \
+	broker/namespace/versions/version_key.c broker/namespace/versions/version_key.h \
+	broker/namespace/versions/version_plan.c \
+	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
+	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
+	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
 	broker/namespace/access/logout.c \
 	broker/namespace/access/rate_limit.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
@@ -88,7 +91,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/retention/snapshot.c broker/namespace/retention/snapshot.h \
 	broker/namespace/retention/snapshot_retain.c \
 	broker/namespace/ops/attr.c \
-	broker/namespace/ops/bucket_ops.c broker/namespace/ops/version_ops.h \
+	broker/namespace/ops/bucket_ops.c \
+	broker/namespace/ops/version_ops.c broker/namespace/ops/version_ops.h \
 	broker/namespace/ops/clone.c \
 	broker/namespace/ops/file.c \
 	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h \

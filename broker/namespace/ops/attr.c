@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpSetattr, and attributes that come with other operations. */
+#include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
@@ -66,7 +67,8 @@ int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
     int rc = xattrs_drop_content (op, rec, err);
     if (rc < 0 || !set)
         return rc;
-    if (set->path_base || set->path.len || set->has_policy || set->owner)
+    if (set->path_base || set->path.len || set->has_policy || set->owner ||
+        set->has_version_id)
         return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
     return change_attributes (op, set, rec, err);
 }
@@ -105,13 +107,31 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
     return 0;
 }
 
+static int find_target (op_t *op, const Dfs__OpSetattr *set, place_t *at,
+                        Dfs__RecInode **rec, dfs_error_t *err)
+{
+    version_key_t key;
+    version_t version;
+
+    if (!set->has_version_id) {
+        const int rc = walk_existing (op->view, op->scratch, WHERE (set), 0, at, err);
+        return rc < 0 ? rc : inode_must (op->view, op->scratch, at->inode, rec, err);
+    }
+    const int rc =
+        version_path_find (op->view, op->scratch, WHERE (set), set->version_id.data,
+                           set->version_id.len, &key, &version, err);
+    if (rc < 0)
+        return rc;
+    *at = (place_t){.inode = version.inode, .name = ""};
+    *rec = version.rec;
+    return version.rec->marker ? fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR) : 0;
+}
+
 int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
 {
     place_t at;
     Dfs__RecInode *rec;
-    int rc = walk_existing (op->view, op->scratch, WHERE (setattr), 0, &at, err);
-    if (rc == 0)
-        rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
+    int rc = find_target (op, setattr, &at, &rec, err);
     if (rc == 0)
         rc = check_ids (op, setattr, rec, err);
     if (rc == 0 && setattr->has_mode)

@@ -4,10 +4,12 @@
  * own file rolls that file back. The functions run on the storage thread. */
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -27,6 +29,8 @@ static int find_source (op_t *op, view_t *view, const Dfs__OpClone *clone,
         rc = refuse (err, DFS_EISDIR);
     if (rc == 0)
         rc = inode_must (view, op->scratch, from->inode, rec, err);
+    if (rc == 0 && (*rec)->marker)
+        rc = refuse (err, DFS_ENOENT);
     return rc < 0 ? rc
                   : check_version (*rec, clone->has_expected_version,
                                    clone->expected_version, err);
@@ -71,6 +75,8 @@ int file_take_content (op_t *op, Dfs__RecInode *rec, const Dfs__RecInode *then,
 int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error_t *err)
 {
     Dfs__RecInode *rec, restored = *version, *then = &restored;
+    const place_t at = {.inode = id, .type = version->type};
+    version_change_t change = {.type = version->type, .in_place = true};
     int rc = inode_must (op->view, op->scratch, id, &rec, err);
     if (rc == 0 && namespace_level (op->ns) >= FEATURE_RESTORE_IN_PLACE)
         rc = xattrs_keep_settings (op->scratch, rec, then, err);
@@ -80,6 +86,10 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
+    if (rc == 0)
+        rc = version_plan (op, &at, &change, err);
+    if (rc == 0)
+        rc = version_check_quota (op, &change, then->size, usage_owner (rec), err);
     if (rc == 0)
         rc = quota_check_size (op, rec, then->size, err);
     if (rc == 0)
@@ -91,7 +101,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rec->has_gid != then->has_gid || rec->gid != then->gid)
         setid_revoke (op, rec);
     answer (op, id, rec);
-    return inode_replace (op, id, rec, err);
+    return version_replace (op, &change, &at, rec, err);
 }
 
 int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
@@ -113,22 +123,35 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         return refuse (err, DFS_EISDIR);
     if (to.inode && clone->no_replace)
         return refuse (err, DFS_EEXIST);
-    if (to.inode == from.inode)
-        return clone->at ? file_go_back (op, to.inode, rec, err)
-                         : fail_reason (err, DFS_EINVAL, REASON_SAME_FILE);
+    if (to.inode == from.inode && clone->at && !clone->lock && !clone->imported)
+        return file_go_back (op, to.inode, rec, err);
+    version_change_t change = {.hint = WHERE_TO (clone),
+                               .lock = clone->lock,
+                               .imported = clone->imported,
+                               .type = rec->type};
+    if ((rc = version_plan (op, &to, &change, err)) < 0 ||
+        (rc = version_check_import (op, &to, &change, err)) < 0)
+        return rc;
+    if (to.inode == from.inode && !change.versioned)
+        return fail_reason (err, DFS_EINVAL, REASON_SAME_FILE);
+    if ((clone->imported || clone->lock) && rec->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     if ((rc = dirkey_check_name (op, rec, 0, &to, err)) < 0)
         return rc;
     const sums_t growth = sums_of (rec);
     Dfs__RecInode *old = NULL;
-    if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR &&
+    if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR && !clone->imported &&
         namespace_level (op->ns) >= FEATURE_MODE_RULES)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
+    const uint32_t owner =
+        old ? usage_owner (old) : principal_owner (&op->ns->catalog, op->user);
     if (rc == 0)
-        rc = old ? quota_check_new_for (op, &to, &growth, usage_owner (old), err)
-                 : quota_check_new (op, &to, &growth, err);
+        rc = version_check_quota (op, &change, rec->size, owner, err);
+    if (rc == 0 && !change.older)
+        rc = quota_check_new_for (op, &to, &growth, owner, err);
     if (rc == 0)
         rc = check_named (&to, err);
-    if (rc == 0)
+    if (rc == 0 && !change.older)
         rc = make_parents (op, &to, err);
     if (rc == 0 && rec->root)
         rc = page_share (op, rec->root, 1, err);
@@ -144,7 +167,5 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
         inherit_from_replaced (op, old, clone->object, &copy);
     else
         rc = inherit_from_directory (op, &to, &copy, err);
-    if (rc == 0)
-        rc = inode_add (op, id, &copy, err);
-    return rc < 0 ? rc : place_inode (op, &to, id, copy.type, err);
+    return rc < 0 ? rc : version_place (op, &change, &to, id, &copy, err);
 }

@@ -11,6 +11,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/key_roots.h"
 #include "msgs/crypto/keywrap.h"
@@ -102,6 +103,8 @@ static int set_key (op_t *op, const Dfs__OpDirKey *request, uint64_t id,
 
     if (rc == 0)
         rc = check_new_root (op, &at, id, err);
+    if (rc == 0)
+        rc = bucket_check_key_root (op, &at, err);
     if (rc == 0 && !at.inode)
         rc = make_directory (op, request, err);
     const uint64_t dir = rc == 0 && at.inode ? at.inode : op->result->inode;

@@ -8,10 +8,12 @@
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/content/tree.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/upload.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -25,6 +27,7 @@
 typedef struct plan {
     const Dfs__OpCommit *commit;
     place_t at;
+    version_change_t version;
     Dfs__RecInode *old; /* the file that is there, or NULL */
     bool append;        /* to OLD */
     bool new_inode;     /* there is no OLD, or OLD stays for its other names */
@@ -75,6 +78,19 @@ static int plan_target (op_t *op, plan_t *plan, dfs_error_t *err)
         return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
     plan->old = NULL; /* a symlink is not written through: the file takes its name */
     return check_named (at, err);
+}
+
+static int plan_version (op_t *op, plan_t *plan, dfs_error_t *err)
+{
+    const Dfs__OpCommit *c = plan->commit;
+
+    if (c->imported) /* it inherits nothing from the file that it displaces */
+        plan->old = NULL;
+    plan->new_inode =
+        !plan->old || (!plan->append && inherit_breaks_link (op, &plan->at, plan->old));
+    plan->version.in_place = !plan->new_inode;
+    const int rc = version_plan (op, &plan->at, &plan->version, err);
+    return rc < 0 ? rc : version_check_import (op, &plan->at, &plan->version, err);
 }
 
 int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t *err)
@@ -290,12 +306,15 @@ static int plan_quota (op_t *op, const plan_t *plan, dfs_error_t *err)
 {
     uint64_t size = plan->commit->size + (plan->append ? plan->old->size : 0);
     const sums_t its = {.n[D_FILES] = 1, .n[D_BYTES] = size};
+    const uint32_t owner = plan->old ? usage_owner (plan->old)
+                                     : principal_owner (&op->ns->catalog, op->user);
+    const int rc = version_check_quota (op, &plan->version, size, owner, err);
 
+    if (rc < 0 || plan->version.older)
+        return rc;
     if (!plan->new_inode)
         return quota_check_size (op, plan->old, size, err);
-    return plan->old
-               ? quota_check_new_for (op, &plan->at, &its, usage_owner (plan->old), err)
-               : quota_check_new (op, &plan->at, &its, err);
+    return quota_check_new_for (op, &plan->at, &its, owner, err);
 }
 
 /* Sets the mode, owner and group of REC. */
@@ -314,13 +333,19 @@ static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_
 
 int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
 {
-    plan_t plan = {.commit = commit};
+    plan_t plan = {.commit = commit,
+                   .version = {.hint = WHERE (commit),
+                               .lock = commit->lock,
+                               .imported = commit->imported,
+                               .draft = commit->draft}};
     branch_t *leaves = NULL;
     size_t n_old = 0;
     Dfs__RecInode fresh;
     int rc = plan_target (op, &plan, err);
-    plan.new_inode =
-        !plan.old || (!plan.append && inherit_breaks_link (op, &plan.at, plan.old));
+    if (rc == 0)
+        rc = plan_version (op, &plan, err);
+    if (rc == 0 && commit->imported && commit->imported->marker)
+        return version_import_marker (op, &plan.at, &plan.version, err);
     if (rc == 0)
         rc = plan_policy (op, &plan, err);
     if (rc == 0)
@@ -339,7 +364,7 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
         return rc;
 
     uint64_t root = 0;
-    rc = make_parents (op, &plan.at, err);
+    rc = plan.version.older ? 0 : make_parents (op, &plan.at, err);
     if (rc == 0)
         rc = make_pages (op, &plan, leaves, n_old, &root, err);
     if (rc == 0 && plan.has_upload)
@@ -368,8 +393,8 @@ int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)
     if (!plan.new_inode)
         recent_changes_add (op, plan.at.parent, plan.at.name, plan.at.name_len, id);
     op->shares = commit->append;
-    if (rc < 0 || !plan.new_inode)
-        return rc < 0 ? rc : inode_replace (op, id, rec, err);
-    rc = inode_add (op, id, rec, err);
-    return rc < 0 ? rc : place_inode (op, &plan.at, id, rec->type, err);
+    if (rc < 0)
+        return rc;
+    return plan.new_inode ? version_place (op, &plan.version, &plan.at, id, rec, err)
+                          : version_replace (op, &plan.version, &plan.at, rec, err);
 }

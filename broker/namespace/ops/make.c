@@ -9,6 +9,7 @@
 #include "broker/namespace/content/tree.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "msgs/transport/envelope.h"
@@ -63,6 +64,8 @@ static int open_existing (op_t *op, const Dfs__OpMake *make, const place_t *at,
 int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
 {
     static const uint32_t modes[] = {0, 0644, 0755, 0777, 0644};
+    version_change_t change = {
+        .hint = WHERE (make), .draft = make->draft, .type = make->type};
     place_t at;
     uint32_t policy;
     Dfs__RecInode rec;
@@ -74,6 +77,8 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
         rc = walk (op->view, op->scratch, WHERE (make), 0, &at, err);
     if (rc == 0 && at.inode)
         return open_existing (op, make, &at, err);
+    if (rc == 0)
+        rc = version_plan (op, &at, &change, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)
@@ -106,7 +111,5 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     answer (op, id, &rec);
     if (rc == 0 && make->elsewhere)
         rc = mirror_enable_remote_links (op, err);
-    if (rc == 0)
-        rc = inode_add (op, id, &rec, err);
-    return rc < 0 ? rc : place_inode (op, &at, id, rec.type, err);
+    return rc < 0 ? rc : version_place (op, &change, &at, id, &rec, err);
 }

@@ -6,6 +6,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
@@ -77,16 +78,15 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
         hardlinks_set_parent (op, &rec, parent);
         if (rec.has_subdirs && at->rest < end)
             rec.subdirs = 1; /* the next one */
+        const place_t its = {.parent = parent, .name = name, .name_len = len};
         rc = inherit_from_directory (op, at, &rec, err);
+        if (rc == 0)
+            rc = bucket_label_at (op, &its, &rec, err);
         if (rc == 0)
             rc = inode_add (op, id, &rec, err);
         if (rc == 0)
-            rc = at->in_way
-                     ? object_lift (
-                           op, at->in_way,
-                           &(place_t){.parent = parent, .name = name, .name_len = len},
-                           id, err)
-                     : dentry_add (op, parent, name, len, id, rec.type, err);
+            rc = at->in_way ? object_lift (op, at->in_way, &its, id, err)
+                            : dentry_add (op, parent, name, len, id, rec.type, err);
         at->in_way = 0;
         at->parent = id;
     }
@@ -135,7 +135,11 @@ int op_mkdir (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     uint32_t policy = 0;
     uint64_t id;
     Dfs__RecInode rec;
-    rc = quota_check_new (op, &at, &(sums_t){.n[D_DIRECTORIES] = 1}, err);
+    version_change_t change = {.hint = WHERE (mkdir),
+                               .type = DFS__FILE_TYPE__FILE_DIRECTORY};
+    rc = version_plan (op, &at, &change, err);
+    if (rc == 0)
+        rc = quota_check_new (op, &at, &(sums_t){.n[D_DIRECTORIES] = 1}, err);
     if (rc == 0)
         rc = make_parents (op, &at, err);
     if (rc == 0)
@@ -150,9 +154,7 @@ int op_mkdir (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
         rec.mtime_ns = mkdir->mtime_ns;
     answer (op, id, &rec);
     rc = inherit_from_directory (op, &at, &rec, err);
-    if (rc == 0)
-        rc = inode_add (op, id, &rec, err);
-    return rc < 0 ? rc : place_inode (op, &at, id, rec.type, err);
+    return rc < 0 ? rc : version_place (op, &change, &at, id, &rec, err);
 }
 
 int take_away (op_t *op, const place_t *at, dfs_error_t *err)
@@ -179,6 +181,10 @@ int op_rmdir (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     rc = dentry_none (op->view, at.inode, err);
     if (rc == 0)
         return refuse (err, DFS_ENOTEMPTY);
+    if (rc > 0)
+        rc = bucket_check_rmdir (op, &at, err);
+    if (rc == 0)
+        rc = bucket_forget (op, at.inode, err);
     return rc < 0 ? rc : take_away (op, &at, err);
 }
 
@@ -187,8 +193,13 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
     place_t at;
     Dfs__RecInode *rec;
     int rc = unlink->object
-                 ? object_existing (op, WHERE (unlink), &at, err)
+                 ? object_walk (op, WHERE (unlink), &at, err)
                  : walk_existing (op->view, op->scratch, WHERE (unlink), 0, &at, err);
+    if (rc == 0 && unlink->object && !at.inode && !unlink->has_expected_version)
+        return version_mark_missing (op, &at, WHERE (unlink), err);
+    if (rc == 0 && unlink->object &&
+        (!at.inode || at.type == DFS__FILE_TYPE__FILE_DIRECTORY))
+        rc = refuse (err, DFS_ENOENT);
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, at.inode, &rec, err);
     if (rc < 0)
@@ -202,6 +213,10 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
                         err);
     if (rc == 0 && directory)
         rc = restore_gate_above (op->view, op->scratch, at.inode, err);
+    version_change_t change = {.hint = WHERE (unlink), .type = at.type};
+    if (rc == 0)
+        rc = directory ? bucket_check_remove_tree (op, &at, err)
+                       : version_plan (op, &at, &change, err);
     if (rc < 0)
         return rc;
     answer (op, at.inode, rec);
@@ -209,10 +224,12 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
     op->keep = unlink->keep;
     op->n_keep = op->session ? unlink->n_keep : 0;
     if (!directory) {
-        rc = take_away (op, &at, err);
+        rc = version_take_away (op, &at, &change, err);
         return rc == 0 && unlink->object ? object_prune (op, WHERE (unlink), err) : rc;
     }
-    rc = dentry_remove (op, at.parent, at.name, at.name_len, err);
+    rc = bucket_forget (op, at.inode, err);
+    if (rc == 0)
+        rc = dentry_remove (op, at.parent, at.name, at.name_len, err);
     if (rc == 0)
         rc = touch_directory (op, at.parent, at.dir, -1, err);
     return rc < 0 ? rc : job_remove_tree (op, at.inode, err);
@@ -239,7 +256,11 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
     if (at.inode && (!symlink->replace || at.type == DFS__FILE_TYPE__FILE_DIRECTORY))
         return refuse (err, DFS_EEXIST);
     uint32_t policy = 0;
+    version_change_t change = {.hint = WHERE (symlink),
+                               .type = DFS__FILE_TYPE__FILE_SYMLINK};
     rc = check_named (&at, err);
+    if (rc == 0)
+        rc = version_plan (op, &at, &change, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)
@@ -256,9 +277,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
         rec.mtime_ns = symlink->mtime_ns;
     answer (op, id, &rec);
     rc = inherit_from_directory (op, &at, &rec, err);
-    if (rc == 0)
-        rc = inode_add (op, id, &rec, err);
-    return rc < 0 ? rc : place_inode (op, &at, id, rec.type, err);
+    return rc < 0 ? rc : version_place (op, &change, &at, id, &rec, err);
 }
 
 int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
@@ -277,7 +296,9 @@ int op_link (op_t *op, const Dfs__OpLink *link, dfs_error_t *err)
     if (to.inode)
         return refuse (err, DFS_EEXIST);
     const sums_t its = sums_of (rec); /* it may count there one day */
-    rc = dirkey_check_name (op, rec, 0, &to, err);
+    rc = bucket_check_link (op, rec, &to, err);
+    if (rc == 0)
+        rc = dirkey_check_name (op, rec, 0, &to, err);
     if (rc == 0)
         rc = quota_check (op, to.parent, rec->parent, &its, err);
     if (rc < 0)

@@ -7,12 +7,15 @@
  * gateways work in parallel. */
 #include <string.h>
 
+#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
@@ -83,15 +86,6 @@ static int split_folder_path (op_t *op, const where_t *where, where_t *key,
     return 0;
 }
 
-int object_existing (op_t *op, const where_t *where, place_t *out, dfs_error_t *err)
-{
-    int rc = object_walk (op, where, out, err);
-
-    return rc == 0 && (!out->inode || out->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-               ? refuse (err, DFS_ENOENT)
-               : rc;
-}
-
 int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
                  dfs_error_t *err)
 {
@@ -108,6 +102,8 @@ int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
     if (rc == 0)
         rc = hardlinks_move (op, file, rec, at->parent, dir, err);
     if (rc == 0)
+        rc = bucket_label_at (op, &inside, rec, err);
+    if (rc == 0)
         rc = inode_amend (op, file, rec, err);
     op->from = at;
     if (rc == 0)
@@ -118,8 +114,8 @@ int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
 }
 
 /* Returns 1 if the directory AT, whose record is REC, has permissions, a quota, a
- * policy or encryption key of its own, or an access key. Otherwise returns 0 or a
- * negative code. */
+ * policy or encryption key of its own, an access key or bucket settings. Otherwise
+ * returns 0 or a negative code. */
 static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
                          dfs_error_t *err)
 {
@@ -138,8 +134,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->dir == at->inode && !catalog->users[i]->removed)
             return 1;
-    return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || rec->policy != policy ||
-           rec->key_id != at->dir->key_id;
+    return row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES] || row.n[D_BUCKETS] ||
+           rec->policy != policy || rec->key_id != at->dir->key_id;
 }
 
 /* Undoes object_lift: the file INSIDE takes the place of its directory AT. */
@@ -154,6 +150,8 @@ static int unlift (op_t *op, const place_t *inside, const place_t *at, dfs_error
         rc = inode_must (op->view, op->scratch, inside->inode, &rec, err);
     if (rc == 0)
         rc = hardlinks_move (op, inside->inode, rec, inside->parent, at->parent, err);
+    if (rc == 0)
+        rc = bucket_label_at (op, at, rec, err);
     if (rc == 0)
         rc = inode_amend (op, inside->inode, rec, err);
     op->from = inside;
@@ -202,7 +200,7 @@ static int prune_one (op_t *op, place_t *at, dfs_error_t *err)
 }
 
 /* Removes the implicit directories on the way to KEY, the deepest first. */
-static int prune (op_t *op, where_t key, dfs_error_t *err)
+int object_prune_below (op_t *op, where_t key, dfs_error_t *err)
 {
     int rc = 0;
 
@@ -222,7 +220,7 @@ int object_prune (op_t *op, const where_t *where, dfs_error_t *err)
     where_t key;
     int rc = split_path (op, where, &key, err);
 
-    return rc < 0 ? rc : prune (op, key, err);
+    return rc < 0 ? rc : object_prune_below (op, key, err);
 }
 
 /* Marks directory ID as implicit if PASSING is set, or else as explicit. MADE means
@@ -244,6 +242,27 @@ static int set_implicit (op_t *op, uint64_t id, bool passing, bool made,
     return made ? inode_amend (op, id, rec, err) : inode_replace (op, id, rec, err);
 }
 
+/* In a versioned bucket, a folder object is the empty file AT, whose path is KEY. */
+static int commit_folder (op_t *op, const where_t *key, const place_t *at,
+                          dfs_error_t *err)
+{
+    Dfs__OpCommit commit = DFS__OP_COMMIT__INIT;
+    Dfs__KeyUse use = DFS__KEY_USE__INIT;
+    uint8_t *path = arena_need (op->scratch, key->len + 2);
+    int rc = at->inode ? permissions_check_at (op->view, op->scratch, op->user, key,
+                                               WALK_LIFT, USE_PUT, op->time, err)
+                       : 0;
+
+    memcpy (mempcpy (path, "//", 2), key->path, key->len);
+    commit.path = (ProtobufCBinaryData){key->len + 2, path};
+    commit.path_base = key->base;
+    commit.create = commit.replace = commit.object = true;
+    commit.key = &use;
+    if (rc == 0)
+        rc = dirkey_of_place (op->view, op->scratch, at, &use.id, err);
+    return rc < 0 ? rc : op_commit (op, &commit, err);
+}
+
 int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
 {
     where_t key;
@@ -252,6 +271,11 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
 
     if (rc == 0)
         rc = walk_key (op, &key, &at, err);
+    version_change_t change = {.hint = WHERE (mkdir)};
+    if (rc == 0)
+        rc = version_plan (op, &at, &change, err);
+    if (rc == 0 && change.versioned)
+        return commit_folder (op, &key, &at, err);
     const bool missing = rc == 0 && at.rest_len > 0;
     if (missing)
         rc = quota_check_new (op, &at, &(sums_t){{0}}, err);
@@ -287,7 +311,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     if (rc == 0)
         rc = walk_key (op, &key, &at, err);
     if (rc == 0 && (at.rest_len > 0 || at.in_way))
-        rc = refuse (err, DFS_ENOENT);
+        return version_mark_missing (op, &at, WHERE (rmdir), err);
     const uint64_t dir = at.parent;
     if (rc == 0)
         rc = inode_must (op->view, op->scratch, dir, &rec, err);
@@ -304,16 +328,21 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
     if (empty < 0)
         return empty;
     if (!has_data && passing)
-        return refuse (err, DFS_ENOENT);
+        return data_file.inode
+                   ? refuse (err, DFS_ENOENT)
+                   : version_mark_missing (op, &data_file, WHERE (rmdir), err);
     const int keep = must_keep (op, key, dir, rec, err);
     if (keep < 0)
         return keep;
     if (keep && empty)
         return fail_reason (err, DFS_EINUSE, REASON_FOLDER_HAS_SETTINGS);
-    if (has_data)
-        rc = take_away (op, &data_file, err);
+    version_change_t change = {.hint = WHERE (rmdir), .type = data_file.type};
+    if (has_data || !data_file.inode)
+        rc = version_plan (op, &data_file, &change, err);
+    if (rc == 0 && (has_data || !data_file.inode))
+        rc = version_take_away (op, &data_file, &change, err);
     if (rc == 0 && !empty)
-        rc = prune (op, key, err);
+        rc = object_prune_below (op, key, err);
     if (rc == 0 && !passing)
         rc = dentry_none (op->view, dir, err);
     if (rc < 0 || passing)
@@ -329,5 +358,5 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return rc < 0 ? rc : rc > 0 ? 0 : set_implicit (op, dir, true, false, err);
     }
     rc = take_away (op, &at, err);
-    return rc < 0 ? rc : prune (op, key, err);
+    return rc < 0 ? rc : object_prune_below (op, key, err);
 }

@@ -49,13 +49,13 @@ int take_away (op_t *op, const place_t *at, dfs_error_t *err);
 /* Objects (msgs/path.h). What has the bytes of WHERE, or would have them: as walk with
  * WALK_PARENTS. */
 int object_walk (op_t *op, const where_t *where, place_t *out, dfs_error_t *err);
-/* The same; DFS_ENOENT when it is not there. */
-int object_existing (op_t *op, const where_t *where, place_t *out, dfs_error_t *err);
 /* Puts directory DIR in the place of FILE, which AT names, and FILE in it. */
 int object_lift (op_t *op, uint64_t file, const place_t *at, uint64_t dir,
                  dfs_error_t *err);
 /* WHERE has lost its bytes: directories that were there for it alone go. */
 int object_prune (op_t *op, const where_t *where, dfs_error_t *err);
+/* Works like object_prune for the path KEY, whose base is its bucket. */
+int object_prune_below (op_t *op, where_t key, dfs_error_t *err);
 int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err);
 int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err);
 

@@ -2,12 +2,15 @@
 /* OpRename: two names change, whatever hangs below them. */
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
+#include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
+#include "broker/namespace/records/usage.h"
 
 /* DFS_ELOOP when directory ID is DIR or above it. */
 static int check_above (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
@@ -39,7 +42,9 @@ static int check_target (op_t *op, const place_t *from, const place_t *to,
     if (!to_dir)
         return 0;
     int rc = dentry_none (op->view, to->inode, err);
-    return rc == 0 ? refuse (err, DFS_ENOTEMPTY) : rc < 0 ? rc : 0;
+    if (rc <= 0)
+        return rc < 0 ? rc : refuse (err, DFS_ENOTEMPTY);
+    return bucket_check_rmdir (op, to, err);
 }
 
 /* What moves fits where it goes. */
@@ -59,8 +64,78 @@ static int check_quota (op_t *op, const place_t *from, const Dfs__RecInode *rec,
     return rc < 0 ? rc : quota_check (op, to->parent, from->parent, &by, err);
 }
 
+/* The versions of the old key and of the new one. */
+typedef struct keys {
+    version_change_t from, to;
+} keys_t;
+
+/* The versions that stay behind add to the totals of their buckets and above. */
+static int check_version_quota (op_t *op, const keys_t *keys, const place_t *from,
+                                const Dfs__RecInode *rec, const place_t *to,
+                                dfs_error_t *err)
+{
+    const sums_t its = sums_of (rec);
+    const uint64_t bucket = keys->to.key.bucket.dir;
+    sums_t by = its;
+
+    if (!keys->from.saves && !keys->to.saves)
+        return 0;
+    int rc = keys->to.saves ? 0 : quota_subtract_replaced (op, to, &by, err);
+    if (rc == 0)
+        rc = quota_check (op, bucket ? bucket : to->parent,
+                          keys->from.saves ? 0 : from->parent, &by, err);
+    return rc < 0 || !keys->from.saves
+               ? rc
+               : quota_check_user (op, usage_owner (rec), &its, err);
+}
+
+static int plan_versions (op_t *op, keys_t *keys, const place_t *from,
+                          const Dfs__RecInode *rec, const place_t *to, dfs_error_t *err)
+{
+    keys->from.type = keys->to.type = from->type;
+    int rc = version_plan (op, from, &keys->from, err);
+    if (rc == 0)
+        rc = version_plan (op, to, &keys->to, err);
+    if (rc < 0)
+        return rc;
+    if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        return bucket_check_move (op, from, keys->from.key.bucket.dir,
+                                  keys->to.key.bucket.dir, err);
+    if (keys->to.key.bucket.dir && rec->nlink > 1)
+        return fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK);
+    return check_version_quota (op, keys, from, rec, to, err);
+}
+
+/* Gives the old key its marker, and saves the outgoing versions of both keys. */
+static int save_versions (op_t *op, keys_t *keys, const place_t *to, dfs_error_t *err)
+{
+    int rc = version_save (op, &keys->from, err);
+
+    if (rc == 0)
+        rc = version_add_marker (op, &keys->from, err);
+    op->result->object = NULL;
+    if (rc == 0 && to->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = bucket_forget (op, to->inode, err);
+    return rc < 0 ? rc : version_save (op, &keys->to, err);
+}
+
+/* Writes REC of the moved inode ID. The history must keep the version that it was. */
+static int write_moved (op_t *op, const keys_t *keys, const place_t *to, uint64_t id,
+                        Dfs__RecInode *rec, dfs_error_t *err)
+{
+    int rc = version_stamp (op, &keys->to, to, id, rec, err);
+
+    inode_stamp (op, rec, true);
+    if (rc < 0 || rec->type != DFS__FILE_TYPE__FILE_REGULAR ||
+        (!keys->from.versioned && !keys->to.versioned))
+        return rc < 0 ? rc : inode_amend (op, id, rec, err);
+    rc = rec->root ? page_share (op, rec->root, 1, err) : 0;
+    return rc < 0 ? rc : inode_supersede (op, id, rec, err);
+}
+
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 {
+    keys_t keys = {.from.hint = WHERE_FROM (rename), .to.hint = WHERE_TO (rename)};
     place_t from, to;
     Dfs__RecInode *rec;
     int rc = walk_existing (op->view, op->scratch, WHERE_FROM (rename), 0, &from, err);
@@ -87,7 +162,9 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (to.inode && (rc = check_target (op, &from, &to, err)) < 0)
         return rc;
     if ((rc = dirkey_check_name (op, rec, from.parent, &to, err)) < 0 ||
-        (rc = check_quota (op, &from, rec, &to, err)) < 0)
+        (rc = plan_versions (op, &keys, &from, rec, &to, err)) < 0 ||
+        (rc = check_quota (op, &from, rec, &to, err)) < 0 ||
+        (rc = save_versions (op, &keys, &to, err)) < 0)
         return rc;
 
     op->keep = rename->keep;
@@ -110,8 +187,7 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
         if (subdirs)
             set_field (rec, parent, to.parent);
-        inode_stamp (op, rec, true);
-        rc = inode_amend (op, from.inode, rec, err);
+        rc = write_moved (op, &keys, &to, from.inode, rec, err);
     }
     op->from = &from;
     if (rc == 0)

@@ -5,6 +5,7 @@
 #include "broker/namespace/ops/requests.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_save.h"
 #include "msgs/features.h"
 
 #define FORGET_MAX 64 /* results dropped by one entry: more than it can add */
@@ -157,7 +158,7 @@ static int expire_one (op_t *op, uint64_t id, dfs_error_t *err)
     op->limit -= REQUESTS_KEPT + FORGET_MAX; /* uploads leave room for the results */
     rc = upload_drop_session (op, id, err);
     if (rc == 0)
-        rc = open_files_drop_session (op, id, false, err);
+        rc = open_files_drop_session (op, id, version_finish_draft, err);
     op->limit += REQUESTS_KEPT + FORGET_MAX;
     if (rc == 0)
         rc = forget_below (op, id, UINT64_MAX, op->limit - op->records, err);
@@ -173,7 +174,7 @@ int op_session_expire (op_t *op, const Dfs__OpSessionExpire *expire, dfs_error_t
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < expire->n_sessions; i++)
         rc = expire->locks
-                 ? open_files_drop_session (op, expire->sessions[i], true, err)
+                 ? open_files_drop_session (op, expire->sessions[i], NULL, err)
                  : expire_one (op, expire->sessions[i], err);
     return rc < 0 ? rc : 0;
 }

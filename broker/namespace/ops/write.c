@@ -9,15 +9,17 @@
 #include "broker/namespace/content/page_splice.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
+#include "broker/namespace/records/usage.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 typedef struct plan {
     const Dfs__OpWrite *write;
-    uint64_t inode;
+    place_t at;
     Dfs__RecInode *rec;
     uint64_t end; /* size of the file after the edits planned so far */
     edit_t *edits;
@@ -35,7 +37,7 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
         return refuse (err, DFS_EISDIR);
     if (at.type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail_reason (err, DFS_EINVAL, REASON_NOT_REGULAR);
-    plan->inode = at.inode;
+    plan->at = at;
     recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
     rc = inode_must (op->view, op->scratch, at.inode, &plan->rec, err);
     if (rc < 0)
@@ -219,9 +221,16 @@ static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err
 int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
 {
     write_plan_t plan = {.write = write};
+    version_change_t change = {
+        .hint = WHERE (write), .draft = write->draft, .in_place = true};
     int rc = plan_target (op, &plan, err);
     if (rc == 0)
         rc = plan_edits (op, &plan, err);
+    const bool new_content = plan.n > 0 && !write->merge;
+    if (rc == 0 && new_content)
+        rc = version_plan (op, &plan.at, &change, err);
+    if (rc == 0)
+        rc = version_check_quota (op, &change, plan.end, usage_owner (plan.rec), err);
     if (rc == 0)
         rc = quota_check_size (op, plan.rec, plan.end, err);
     if (rc == 0)
@@ -230,8 +239,10 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
         rc = apply_edits (op, &plan, err);
     if (rc < 0)
         return rc;
-    answer (op, plan.inode, plan.rec);
+    answer (op, plan.at.inode, plan.rec);
     op->shares = true;
-    return write->merge ? inode_supersede (op, plan.inode, plan.rec, err)
-                        : inode_replace (op, plan.inode, plan.rec, err);
+    if (new_content)
+        return version_replace (op, &change, &plan.at, plan.rec, err);
+    return write->merge ? inode_supersede (op, plan.at.inode, plan.rec, err)
+                        : inode_replace (op, plan.at.inode, plan.rec, err);
 }

@@ -15,13 +15,19 @@
 #include "broker/namespace/records/usage.h"
 #include "common/units.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 
 enum { QUOTAS_LISTED = 64, QUOTAS_SCANNED = 4096 };
 
 /* Returns the number of inodes of all types in the totals N. */
 static uint64_t entries (const uint64_t n[])
 {
-    return n[D_FILES] + n[D_DIRECTORIES] + n[D_OTHERS];
+    return n[D_FILES] + n[D_DIRECTORIES] + n[D_OTHERS] + n[D_VERSIONS] + n[D_MARKERS];
+}
+
+static uint64_t bytes_of (const uint64_t n[])
+{
+    return n[D_BYTES] + n[D_VERSION_BYTES];
 }
 
 bool quota_exceeds (uint64_t limit, uint64_t used, uint64_t by)
@@ -36,11 +42,11 @@ uint64_t quota_left (uint64_t limit, uint64_t used)
 
 static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *err)
 {
-    uint64_t limit = row->n[D_QUOTA_BYTES], used = row->n[D_BYTES];
+    uint64_t limit = row->n[D_QUOTA_BYTES], used = bytes_of (row->n);
 
-    if (quota_exceeds (limit, used, by->n[D_BYTES]))
+    if (quota_exceeds (limit, used, bytes_of (by->n)))
         return fail_reason (err, DFS_EQUOTA, REASON_DIRECTORY_BYTE_QUOTA, limit,
-                            quota_left (limit, used), by->n[D_BYTES]);
+                            quota_left (limit, used), bytes_of (by->n));
     limit = row->n[D_QUOTA_FILES];
     return fail_reason (err, DFS_EQUOTA, REASON_DIRECTORY_FILE_QUOTA, limit,
                         quota_left (limit, entries (row->n)), entries (by->n));
@@ -48,7 +54,7 @@ static int refuse_quota (const dirstat_t *row, const sums_t *by, dfs_error_t *er
 
 static bool row_exceeds (const dirstat_t *row, const sums_t *by)
 {
-    return quota_exceeds (row->n[D_QUOTA_BYTES], row->n[D_BYTES], by->n[D_BYTES]) ||
+    return quota_exceeds (row->n[D_QUOTA_BYTES], bytes_of (row->n), bytes_of (by->n)) ||
            quota_exceeds (row->n[D_QUOTA_FILES], entries (row->n), entries (by->n));
 }
 
@@ -216,6 +222,10 @@ static void describe_usage (const dirstat_t *row, Dfs__Below *out)
     set_field (out, files, row->n[D_FILES]);
     set_field (out, directories, row->n[D_DIRECTORIES]);
     set_field (out, others, row->n[D_OTHERS]);
+    message_tell (out, versions, row->n[D_VERSIONS]);
+    message_tell (out, version_bytes, row->n[D_VERSION_BYTES]);
+    message_tell (out, markers, row->n[D_MARKERS]);
+    message_tell (out, buckets, row->n[D_BUCKETS]);
     out->has_quota_bytes = row->n[D_QUOTA_BYTES] != 0;
     out->quota_bytes = row->n[D_QUOTA_BYTES];
     out->has_quota_files = row->n[D_QUOTA_FILES] != 0;
@@ -255,6 +265,8 @@ int quota_list (view_t *view, arena_t *scratch, uint64_t dir, arena_t *arena,
                 return refuse (err, DFS_ENOMEM);
             dfs__quota__init (quota);
             describe_usage (&row, below);
+            below->bytes += below->version_bytes;
+            below->files += below->versions + below->markers;
             quota->inode = dir;
             quota->below = below;
             out->quotas[out->n_quotas++] = quota;
@@ -321,7 +333,7 @@ static bool format_dir_warning (namespace_t *self, uint32_t asker, uint64_t dir,
     int right;
 
     if (dirstat_read (&self->view, dir, &row, NULL) <= 0 ||
-        !(percent_if_nearly_full (row.n[D_QUOTA_BYTES], row.n[D_BYTES]) ||
+        !(percent_if_nearly_full (row.n[D_QUOTA_BYTES], bytes_of (row.n)) ||
           percent_if_nearly_full (row.n[D_QUOTA_FILES], entries (row.n))))
         return false;
     arena_reset (self->scratch);
@@ -330,7 +342,7 @@ static bool format_dir_warning (namespace_t *self, uint32_t asker, uint64_t dir,
         dir_path_get (self, self->leaf, dir, &path, NULL) < 0)
         return false;
     return format_warning (path_escape (path.data, path.len, shown, sizeof shown),
-                           row.n[D_BYTES], row.n[D_QUOTA_BYTES], entries (row.n),
+                           bytes_of (row.n), row.n[D_QUOTA_BYTES], entries (row.n),
                            row.n[D_QUOTA_FILES], out);
 }
 

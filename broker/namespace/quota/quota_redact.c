@@ -32,6 +32,8 @@ int quota_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
         b->files = b->has_quota_files && files_left == 0;
         b->quota_files = b->files ? 1 : files_left;
         b->chunks = b->directories = b->others = 0;
+        b->has_versions = b->has_version_bytes = b->has_markers = b->has_buckets =
+            false;
     }
     return rc;
 }

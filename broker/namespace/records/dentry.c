@@ -149,6 +149,14 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
     arena_reset (leaf);
     if (rc > 0)
         rc = unpack (op->view, leaf, get_be64 (key), value, len, &old, err);
+    if (rc > 0 && old->since == op->index) {
+        /* If this entry has already retired the name, no reader has seen the record. */
+        uint64_t end = 0;
+        rc = past_end (op->view, T_PAST_DENTRY, key, n, op->index - 1, &end, err);
+        if (rc < 0 || end == op->index)
+            return rc < 0 ? rc : 0;
+        rc = 1;
+    }
     if (rc > 0) {
         uint64_t id = old->inode;
         recent_changes_add (op, get_be64 (key), key + 8, n - 8, id);

@@ -166,6 +166,13 @@ void inode_stamp (const op_t *op, Dfs__RecInode *rec, bool written)
         set_field (rec, written_ns, time);
 }
 
+void inode_clear_version (Dfs__RecInode *rec)
+{
+    rec->has_number = rec->has_alias = rec->has_draft = false;
+    rec->number = rec->draft = rec->alias.len = 0;
+    rec->lock = NULL;
+}
+
 void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode,
                  uint32_t policy, uint64_t *id)
 {
@@ -358,7 +365,7 @@ int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
     if (rc < 0)
         return rc;
     if (old->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        return dirstat_remove (op, id, old->parent, err);
+        return dirstat_remove (op, id, old->hidden ? 0 : old->parent, err);
     const sums_t its = sums_of (old);
     sums_subtract (&less, &its);
     return op->detached ? 0 : dirstat_change (op, old->parent, &less, err);

@@ -43,6 +43,8 @@ uint64_t inode_written (const Dfs__RecInode *rec);
 /* Sets the ctime of REC in memory. The write time of a file follows if WRITTEN is true,
  * and otherwise stays. */
 void inode_stamp (const op_t *op, Dfs__RecInode *rec, bool written);
+/* Removes from REC, in memory, the fields that make it a version of an object. */
+void inode_clear_version (Dfs__RecInode *rec);
 int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 /* Replaces the current record; the old one goes to the past with what it owns, and the
  * totals follow. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the tables `held` and `lock`. A row in `held` exists for as long as the
- * session has a lock on the inode or owns the inode as an orphan. */
+ * session has a lock on the inode, or owns the inode as an orphan or as a draft. */
 #include "broker/namespace/records/open_files.h"
 
 #include <string.h>
@@ -28,8 +28,7 @@ static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error
     return table_fetch (op->view, table, key, key_pair (key, a, b), &value, &len, err);
 }
 
-/* Records that SESSION holds inode ID, unless that row already exists. */
-static int add_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
+int open_files_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     int rc = exists (op, T_HELD, session, id, err);
@@ -37,6 +36,15 @@ static int add_hold (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
         return rc < 0 ? rc : 0;
     return table_store (op, T_HELD, key, key_pair (key, session, id), "", 0, PUT_NEW,
                         err);
+}
+
+int open_files_end_draft (op_t *op, uint64_t session, uint64_t id, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    int rc = exists (op, T_LOCK, id, session, err);
+    if (rc != 0)
+        return rc < 0 ? rc : 0;
+    return table_del (op, T_HELD, key, key_pair (key, session, id), err);
 }
 
 /* --- orphans --- */
@@ -90,17 +98,18 @@ int open_files_orphan (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *e
     if (rc < 0)
         return rc;
     rec->nlink = 0;
+    inode_clear_version (rec);
+    rec->has_bucket = rec->has_name = false;
     inode_stamp (op, rec, false);
     set_field (rec, orphan, true);
     set_field (rec, orphan_owner, op->session);
     set_field (op->result, kept, id);
-    rc = add_hold (op, op->session, id, err);
+    rc = open_files_hold (op, op->session, id, err);
     return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
 
 int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     uint64_t session = rec->orphan_owner;
     if (!rec->orphan)
         return 0;
@@ -108,16 +117,14 @@ int open_files_adopt (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *er
     rec->has_last_parent = rec->has_last_scope = false;
     rec->orphan = false;
     rec->orphan_owner = 0;
-    int rc = exists (op, T_LOCK, id, session, err);
-    if (rc != 0)
-        return rc < 0 ? rc : 0;
-    return table_del (op, T_HELD, key, key_pair (key, session, id), err);
+    return open_files_end_draft (op, session, id, err);
 }
 
 /* Releases the locks of SESSION on inode ID. If the inode is an orphan of SESSION, also
- * deletes the inode, unless LOCKS restricts the release to locks. */
-static int release_inode (op_t *op, uint64_t session, uint64_t id, bool locks,
-                          dfs_error_t *err)
+ * deletes the inode, and if it is a draft, calls FINISH. Without FINISH, the function
+ * releases only the locks. */
+static int release_inode (op_t *op, uint64_t session, uint64_t id,
+                          draft_finish_f *finish, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     Dfs__RecInode *rec;
@@ -134,25 +141,42 @@ static int release_inode (op_t *op, uint64_t session, uint64_t id, bool locks,
     int rc = inode_read (op->view, op->scratch, id, &rec, err);
     if (rc < 0)
         return rc;
-    if (rc > 0 && rec->orphan && rec->orphan_owner == session) {
-        rc = locks ? 1 : inode_remove (op, id, err);
+    if (rc > 0 && (rec->orphan ? rec->orphan_owner : rec->draft) == session) {
+        rc = !finish       ? 1
+             : rec->orphan ? inode_remove (op, id, err)
+                           : finish (op, id, rec, err);
         if (rc != 0)
             return rc < 0 ? rc : 0;
     }
     return table_del (op, T_HELD, key, key_pair (key, session, id), err);
 }
 
-int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err)
+static int release_draft (op_t *op, uint64_t id, draft_finish_f *finish,
+                          dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = inode_read (op->view, op->scratch, id, &rec, err);
+    if (rc <= 0 || !rec->draft || rec->draft != op->session)
+        return rc < 0 ? rc : 0;
+    rc = finish (op, id, rec, err);
+    return rc < 0 ? rc : open_files_end_draft (op, op->session, id, err);
+}
+
+int open_files_release (op_t *op, const Dfs__OpRelease *release, draft_finish_f *finish,
+                        dfs_error_t *err)
 {
     int rc = 0;
     if (release->n_inodes > RELEASE_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_INODE_LIMIT);
     for (size_t i = 0; rc == 0 && i < release->n_inodes; i++)
-        rc = release_inode (op, op->session, release->inodes[i], false, err);
+        rc = release->drafts
+                 ? release_draft (op, release->inodes[i], finish, err)
+                 : release_inode (op, op->session, release->inodes[i], finish, err);
     return rc;
 }
 
-int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t *err)
+int open_files_drop_session (op_t *op, uint64_t session, draft_finish_f *finish,
+                             dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     size_t len = key_pair (key, session, 0);
@@ -164,7 +188,7 @@ int open_files_drop_session (op_t *op, uint64_t session, bool locks, dfs_error_t
         uint64_t id = get_be64 ((const uint8_t *)k.mv_data + 8);
         if (op->records + DROP_RECORDS > op->limit)
             return 1;
-        if ((rc = release_inode (op, session, id, locks, err)) < 0)
+        if ((rc = release_inode (op, session, id, finish, err)) < 0)
             return rc;
         key_pair (key, session, id + 1);
     }
@@ -274,10 +298,10 @@ static int write_locks (op_t *op, uint64_t id, bool existed, const Dfs__RecLocks
         return 0;
     inode_touch (op, id);
     if (!locks->n_locks)
-        return release_inode (op, op->session, id, true, err);
+        return release_inode (op, op->session, id, NULL, err);
     int rc = table_write (op, T_LOCK, key, key_pair (key, id, op->session),
                           &locks->base, PUT_ANY, err);
-    return rc < 0 ? rc : add_hold (op, op->session, id, err);
+    return rc < 0 ? rc : open_files_hold (op, op->session, id, err);
 }
 
 int op_lock (op_t *op, const Dfs__OpLock *request, dfs_error_t *err)

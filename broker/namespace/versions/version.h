@@ -44,6 +44,10 @@ int version_older (view_t *view, arena_t *arena, uint64_t dir, uint64_t number,
                    version_t *out, dfs_error_t *err);
 int version_newer (view_t *view, arena_t *arena, uint64_t dir, uint64_t number,
                    version_t *out, dfs_error_t *err);
+int version_by_number (view_t *view, arena_t *arena, uint64_t dir, uint64_t number,
+                       version_t *out, dfs_error_t *err);
+int version_by_alias (view_t *view, arena_t *arena, uint64_t dir, const void *alias,
+                      size_t len, version_t *out, dfs_error_t *err);
 /* Finds the version of KEY with the LEN bytes of ID, whether it is current or not. An
  * empty ID selects the newest version or marker. */
 int version_find (view_t *view, arena_t *arena, const version_key_t *key,

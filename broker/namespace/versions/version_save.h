@@ -20,6 +20,10 @@ typedef struct version_change {
     const Dfs__ObjectLock *lock;
     const Dfs__VersionImport *imported;
     bool draft;
+    Dfs__FileType
+        type;      /* of the inode that gets or loses the name; 0: a regular file */
+    bool in_place; /* the inode stays, and its content changes */
+    bool restores; /* suspension does not apply, and any name is accepted */
     /* version_plan sets these fields. */
     version_key_t key;
     bool versioned;
@@ -31,6 +35,8 @@ typedef struct version_change {
     uint64_t dir;       /* the hidden directory of the key, or 0 */
 } version_change_t;
 
+/* Returns true if the new version or marker of CHANGE is the version "null". */
+bool version_change_is_null (const version_change_t *change);
 /* Plans a new version or marker for the name or inode AT. It refuses a new name that
  * maps to no key, and returns DFS_EAGAIN if it must wait for the labeling job. */
 int version_plan (op_t *op, const place_t *at, version_change_t *change,
@@ -39,16 +45,22 @@ int version_plan (op_t *op, const place_t *at, version_change_t *change,
  * change replaces. Like the following functions, it never refuses. */
 int version_save (op_t *op, version_change_t *change, dfs_error_t *err);
 /* Makes REC, in memory, the new version of the file ID with the name AT. This also sets
- * op->result->object. */
+ * op->result->object. If REC is not a regular file, the key gets a marker instead. */
 int version_stamp (op_t *op, const version_change_t *change, const place_t *at,
                    uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 /* Adds a delete marker as the new version, and sets op->result->object. */
 int version_add_marker (op_t *op, version_change_t *change, dfs_error_t *err);
+/* Stores REC, the record of the new inode ID, as an import that is not the newest. */
+int version_add_older (op_t *op, version_change_t *change, uint64_t id,
+                       Dfs__RecInode *rec, dfs_error_t *err);
 
 /* Deletes the hidden VERSION and the hidden directories that it leaves empty. It checks
  * no lock, and promotes no other version. */
 int version_remove_hidden (op_t *op, const version_t *version, dfs_error_t *err);
 /* Makes REC, in memory, final if it is a draft. The default retention starts. */
 void version_end_draft (op_t *op, const tracked_t *bucket, Dfs__RecInode *rec);
+/* Makes the draft REC of file ID final, and writes it. The caller ends the session's
+ * hold with open_files_end_draft. */
+int version_finish_draft (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err);
 
 #endif

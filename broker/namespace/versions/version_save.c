@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Carries out the change that version_plan has decided. */
+#include "broker/namespace/versions/version_save.h"
+
+#include <string.h>
+
+#include "broker/namespace/history/object_lock.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/open_files.h"
+#include "broker/namespace/versions/version_tree.h"
+#include "msgs/transport/envelope.h"
+
+static uint64_t written_time (const op_t *op, const version_change_t *change)
+{
+    return change->imported ? change->imported->written_ns : op->time;
+}
+
+void version_end_draft (op_t *op, const tracked_t *bucket, Dfs__RecInode *rec)
+{
+    if (!rec->draft)
+        return;
+    message_tell (rec, draft, 0);
+    object_lock_start (op, bucket->rec, NULL, false, rec);
+}
+
+int version_finish_draft (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    tracked_t bucket;
+    const int rc = bucket_read (op->view, op->scratch, rec->bucket, &bucket, err);
+
+    if (rc <= 0)
+        return rc < 0 ? rc
+                      : broken (op->view, err, DFS_EDAMAGED,
+                                "the bucket of a draft is missing", id);
+    version_end_draft (op, &bucket, rec);
+    return inode_amend (op, id, rec, err);
+}
+
+int version_save (op_t *op, version_change_t *change, dfs_error_t *err)
+{
+    const version_t *current = &change->current;
+    Dfs__RecInode copy;
+    uint64_t id;
+    int rc = 0;
+
+    if (!change->versioned)
+        return 0;
+    if (current->inode && current->rec->draft && !change->older &&
+        !(change->draft && current->rec->draft == op->session))
+        rc = open_files_end_draft (op, current->rec->draft, current->inode, err);
+    if (rc == 0 && change->replaced.inode)
+        rc = version_tree_remove (op, &change->replaced, err);
+    if (rc == 0 && change->saves)
+        rc = version_tree_copy (op, current->rec, &copy, &id, err);
+    if (rc < 0 || !change->saves)
+        return rc;
+    version_end_draft (op, &change->key.bucket, &copy);
+    set_field (&copy, noncurrent_ns, written_time (op, change));
+    return version_tree_add (op, &change->key, &change->dir, id, &copy, err);
+}
+
+/* Gives REC the number and alias of the new version. */
+static void identify (op_t *op, const version_change_t *change, Dfs__RecInode *rec)
+{
+    static uint8_t null[] = VERSION_NULL;
+    const Dfs__VersionImport *imported = change->imported;
+    uint64_t *last = &op->ns->counters[C_VERSION_NUMBER];
+
+    set_field (rec, number, change->number);
+    if (imported) {
+        rec->has_alias = imported->has_alias;
+        rec->alias = imported->alias;
+        set_field (rec, written_ns, imported->written_ns);
+        return;
+    }
+    if (version_change_is_null (change))
+        set_field (rec, alias, ((ProtobufCBinaryData){sizeof null - 1, null}));
+    if (change->number > *last)
+        *last = change->number;
+}
+
+/* Stores REC as the new version, although it does not become the current file. */
+static int add_hidden (op_t *op, version_change_t *change, uint64_t id,
+                       Dfs__RecInode *rec, dfs_error_t *err)
+{
+    version_t next = {0};
+    int rc = change->older ? version_newer (op->view, op->scratch, change->dir,
+                                            change->number, &next, err)
+                           : 0;
+
+    if (rc < 0)
+        return rc;
+    if (change->older)
+        set_field (rec, noncurrent_ns,
+                   inode_written (next.inode ? next.rec : change->current.rec));
+    rc = version_tree_add (op, &change->key, &change->dir, id, rec, err);
+    op->result->object = version_describe (op->scratch, rec);
+    return rc;
+}
+
+int version_add_marker (op_t *op, version_change_t *change, dfs_error_t *err)
+{
+    Dfs__RecInode rec, *bucket;
+    uint64_t id;
+
+    if (!change->versioned)
+        return 0;
+    const int rc =
+        inode_must (op->view, op->scratch, change->key.bucket.dir, &bucket, err);
+    if (rc < 0)
+        return rc;
+    inode_init (op, &rec, DFS__FILE_TYPE__FILE_REGULAR, 0, bucket->policy, &id);
+    set_field (&rec, marker, true);
+    identify (op, change, &rec);
+    return add_hidden (op, change, id, &rec, err);
+}
+
+int version_add_older (op_t *op, version_change_t *change, uint64_t id,
+                       Dfs__RecInode *rec, dfs_error_t *err)
+{
+    identify (op, change, rec);
+    object_lock_start (op, change->key.bucket.rec, change->lock, true, rec);
+    return add_hidden (op, change, id, rec, err);
+}
+
+int version_stamp (op_t *op, const version_change_t *change, const place_t *at,
+                   uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    version_change_t copy = *change;
+    int rc = 0;
+
+    inode_clear_version (rec);
+    if (at->name_len || !change->key.bucket.dir)
+        bucket_label (&change->key.bucket, at, rec);
+    if (change->imported)
+        set_field (rec, written_ns, change->imported->written_ns);
+    if (!change->versioned || rec->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return version_add_marker (op, &copy, err);
+    set_field (rec, bucket, change->key.bucket.dir);
+    identify (op, change, rec);
+    if (change->draft) {
+        set_field (rec, draft, op->session);
+        rc = open_files_hold (op, op->session, id, err);
+    } else
+        object_lock_start (op, change->key.bucket.rec, change->lock,
+                           change->imported != NULL, rec);
+    op->result->object = version_describe (op->scratch, rec);
+    if (rc == 0 && change->replaced.inode && !change->saves)
+        rc = version_tree_prune (op, change->dir, err);
+    return rc;
+}
+
+int version_remove_hidden (op_t *op, const version_t *version, dfs_error_t *err)
+{
+    const int rc = version_tree_remove (op, version, err);
+
+    return rc < 0 ? rc : version_tree_prune (op, version->rec->parent, err);
+}
