@@ -68,6 +68,19 @@ const char *key_path_decode_name (const char *name, bool *continues)
     return name;
 }
 
+/* Returns true if the first LEN bytes of PATH are exactly what KEY maps to. */
+static bool is_canonical (const char *path, size_t len, const char *key)
+{
+    bool folder;
+    char *encoded = key_path_encode (key, &folder);
+    char *file = key_path_concat (encoded, folder ? "/%~" : "", "");
+    const bool same = strlen (file) == len && memcmp (file, path, len) == 0;
+
+    free (file);
+    free (encoded);
+    return same;
+}
+
 char *key_path_decode (const char *path)
 {
     char *names = key_path_concat (path, "", ""), *key = key_path_concat (path, "", "");
@@ -77,6 +90,7 @@ char *key_path_decode (const char *path)
 
     if (last && strcmp (last, "/%=") == 0)
         *last = 0;
+    const size_t len = strlen (names);
     while (rest && part) {
         part = key_path_decode_name (strsep (&rest, "/"), &continues);
         to = stpcpy (to, part ? part : "");
@@ -84,7 +98,8 @@ char *key_path_decode (const char *path)
             *to++ = '/';
     }
     free (names);
-    if (part && !continues && to > key && to - key <= OBJECT_KEY_MAX)
+    if (part && !continues && to > key && to - key <= OBJECT_KEY_MAX &&
+        (!memchr (path, '%', len) || is_canonical (path, len, key)))
         return key;
     free (key);
     return NULL;

@@ -79,7 +79,9 @@ test_expect_success 'changed settings, suspension and names that change their ty
     away dfs-client bucket set -q --versioning suspended /data/docs && away write /data/docs/moved null1 && follows /data/docs &&
     away write /data/docs/moved null2 && away dfs-client rm /data/docs/again && follows /data/docs &&
     away dfs-client bucket set -q --versioning enabled /data/docs && away dfs-client bucket rule remove -q /data/logs week && stop_link &&
-    away dfs-client rm -r /data/docs/sub /data/docs/moved && away write /data/docs/sub file && away dfs-client mkdir -p /data/docs/moved/empty && link_up &&
+    away dfs-client rm -r /data/docs/sub /data/docs/moved && away write /data/docs/sub file && away dfs-client mkdir -p /data/docs/moved/empty &&
+    mkdir links && ln -s moved links/gone && ln -s sub links/link && away dfs-client put -r links/. /data/docs && away dfs-client rm /data/docs/gone &&
+    away write /data/docs/gone 3 && link_up &&
     follows /data/docs && same_names /data && away write /data/logs/d d && follows /data/logs && dfs-client mirror check /data
 '
 
@@ -111,7 +113,7 @@ test_expect_success 'dfs-link resumes after kill -9, and many deletions of versi
 
 test_expect_success 'S3 keys, tags and a bucket policy reach the mirror; the policy waits for a takeover' '
     for cluster in away home; do
-        sed -i "s/^    g1\$/&\\n        s3-public = yes/" $cluster/cluster.cfg && dfs-cluster -q restart $cluster g1 || return 1
+        sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" $cluster/cluster.cfg && dfs-cluster -q restart $cluster g1 || return 1
     done &&
     away dfs-client admin user add s3-user --here >/dev/null && away dfs-client share / s3-user --manage && away s3_key all --manage &&
     s3_curl -X PUT "$s3/objects" && away dfs-client bucket set -q --versioning enabled /objects && dfs-client mirror create away:/objects /objects &&

@@ -55,6 +55,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/last_name.c broker/namespace/records/last_name.h \
 	broker/namespace/records/open_files.c broker/namespace/records/open_files.h \
 	broker/namespace/records/setid.c broker/namespace/records/setid.h \
+	broker/namespace/records/recent_versions.c broker/namespace/records/recent_versions.h \
 	broker/namespace/records/recent_changes.c broker/namespace/records/recent_changes.h \
 	broker/namespace/records/recount.c broker/namespace/records/recount.h \
 	broker/namespace/records/usage.c broker/namespace/records/usage.h \

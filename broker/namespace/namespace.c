@@ -65,6 +65,7 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
         wrap (err, "cannot open the metadata database");
     } else {
         self->changed = recent_changes_new (self->applied);
+        self->changed_versions = recent_changes_new (self->applied);
         kv_abort (&self->view.txn); /* the first use begins one, on its own thread */
     }
     return self;
@@ -81,6 +82,7 @@ void namespace_abandon (namespace_t **self_p)
     catalog_clear (&self->catalog);
     uncommitted_clear (&self->uncommitted);
     recent_changes_destroy (&self->changed);
+    recent_changes_destroy (&self->changed_versions);
     arena_destroy (&self->scratch);
     arena_destroy (&self->item);
     arena_destroy (&self->leaf);

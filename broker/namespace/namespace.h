@@ -151,6 +151,9 @@ int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t gener
  * are known, who asks may read there, and they fit into *ROOM bytes, which get fewer. */
 int namespace_changed (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
                        arena_t *arena, Dfs__StatResult *out, dfs_error_t *err);
+/* Works like namespace_changed for the versions of the tracked bucket DIR. */
+int namespace_changed_versions (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
+                                arena_t *arena, Dfs__StatResult *out, dfs_error_t *err);
 /* The log index that ASKED means at log time NOW_NS. DFS_EPRUNED: nobody knows any
  * more.
  */

@@ -73,8 +73,9 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             room -= bytes;
         if (ask->has_changed_after && r->attr &&
             r->attr->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
-            namespace_changed (tables->ns, r->attr->inode, ask->changed_after, &room,
-                               job->out, r, err) < 0)
+            (ask->changed_versions ? namespace_changed_versions : namespace_changed) (
+                tables->ns, r->attr->inode, ask->changed_after, &room, job->out, r,
+                err) < 0)
             return err->code;
     }
     message_tell (reply, at, ask->at);

@@ -248,6 +248,7 @@ struct namespace
     size_t n_changed_chunks, cap_changed_chunks;
     namespace_touched_t touched; /* by the last entry */
     struct changed *changed;     /* names that entries changed lately */
+    struct changed *changed_versions;
     uint64_t reclaimed; /* chunks, since it was opened: not part of the state */
     uint64_t reclaimed_bytes;
     pthread_mutex_t lock; /* over readers */

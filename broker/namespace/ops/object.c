@@ -274,7 +274,8 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     version_change_t change = {.hint = WHERE (mkdir)};
     if (rc == 0)
         rc = version_plan (op, &at, &change, err);
-    if (rc == 0 && change.versioned)
+    /* A mirror marks a directory as implicit that it needs without a folder object. */
+    if (rc == 0 && change.versioned && !(mkdir->mode & DIR_IMPLICIT))
         return commit_folder (op, &key, &at, err);
     const bool missing = rc == 0 && at.rest_len > 0;
     if (missing)

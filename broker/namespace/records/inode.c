@@ -8,6 +8,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
+#include "broker/namespace/records/recent_versions.h"
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
@@ -222,6 +223,7 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     uint8_t key[KEY_MAX];
     const sums_t more = sums_of (rec);
     count (op, rec, 1);
+    recent_versions_note (op, rec);
     sign (op, rec);
     setid_restrict (op, rec);
     const bool newest =
@@ -265,6 +267,7 @@ static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
     if (rc < 0)
         return rc;
     *out = old;
+    recent_versions_note (op, old);
     count (op, old, -1ULL);
     return past_put (op, T_PAST_INODE, key, n, value, len, old->policy, old->policy,
                      only_in (op, old, next), err);
@@ -316,6 +319,7 @@ int inode_amend (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     inode_touch (op, id);
+    recent_versions_note (op, rec);
     inode_part_owner (op, rec);
     return table_write (op, T_INODE, key, key_id (key, id), &rec->base, PUT_ANY, err);
 }

@@ -64,24 +64,27 @@ static void evict (recent_changes_t *self, row_t *row)
     free (row->name);
 }
 
-void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
-                         uint64_t inode)
+void recent_changes_put (recent_changes_t *self, uint64_t index, uint64_t dir,
+                         const void *name, size_t len, uint64_t inode)
 {
-    recent_changes_t *self = op->ns->changed;
-
-    if (op->untold || len == 0)
-        return;
     const uint64_t number = ++self->count;
     row_t *row = &self->rows[number % ROWS], *before;
     evict (self, row);
     before = map_get (self->last, dir);
-    *row =
-        (row_t){.index = op->ns->applied + 1, .dir = dir, .inode = inode, .len = len};
+    *row = (row_t){.index = index, .dir = dir, .inode = inode, .len = len};
     if (before) /* BEFORE is in the ring, so its slot determines its number */
         row->before = number - (uint64_t)(row - before + ROWS) % ROWS;
     row->name = memory_zalloc (len);
     memcpy (row->name, name, len);
     map_put (self->last, dir, row);
+}
+
+void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
+                         uint64_t inode)
+{
+    if (!op->untold && len > 0)
+        recent_changes_put (op->ns->changed, op->ns->applied + 1, dir, name, len,
+                            inode);
 }
 
 /* Returns the newest row of DIR, or NULL. */
@@ -125,16 +128,17 @@ static bool listing_is_cheaper (view_t *view, uint64_t dir, size_t n)
            below.n[D_FILES] + below.n[D_DIRECTORIES] + below.n[D_OTHERS] < 2 * n;
 }
 
-void recent_changes_list (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
-                          arena_t *arena, Dfs__StatResult *out)
+void recent_changes_list (namespace_t *self, bool versions, uint64_t dir,
+                          uint64_t after, size_t *room, arena_t *arena,
+                          Dfs__StatResult *out)
 {
-    const recent_changes_t *changed = self->changed;
+    const recent_changes_t *changed = versions ? self->changed_versions : self->changed;
     size_t bytes;
 
     if (after < changed->from)
         return;
     size_t n = count_after (changed, dir, after, *room, &bytes);
-    if (bytes > *room || listing_is_cheaper (&self->view, dir, n))
+    if (bytes > *room || (!versions && listing_is_cheaper (&self->view, dir, n)))
         return;
     *room -= bytes;
     out->changed = arena_need (arena, (n + 1) * sizeof *out->changed);

@@ -19,10 +19,16 @@ void recent_changes_destroy (recent_changes_t **self_p);
 void recent_changes_add (op_t *op, uint64_t dir, const void *name, size_t len,
                          uint64_t inode);
 
+/* Adds a row for the entry with the log index INDEX. */
+void recent_changes_put (recent_changes_t *self, uint64_t index, uint64_t dir,
+                         const void *name, size_t len, uint64_t inode);
+
 /* Adds to OUT the names in DIR that changed after log index AFTER, and subtracts their
  * size from *ROOM. Adds nothing if some changes are no longer known, if the names
- * exceed *ROOM bytes, or if a full listing would be as cheap. Checks no permissions. */
-void recent_changes_list (namespace_t *self, uint64_t dir, uint64_t after, size_t *room,
-                          arena_t *arena, Dfs__StatResult *out);
+ * exceed *ROOM bytes, or if a full listing would be as cheap. Checks no permissions.
+ * VERSIONS selects the rows of recent_versions.h. */
+void recent_changes_list (namespace_t *self, bool versions, uint64_t dir,
+                          uint64_t after, size_t *room, arena_t *arena,
+                          Dfs__StatResult *out);
 
 #endif

@@ -168,41 +168,14 @@ int version_key_of_inode (view_t *view, arena_t *arena, uint64_t inode,
                                  err);
 }
 
-/* Returns true if KEY has exactly the path that TEXT maps to. */
-static bool is_canonical (const version_key_t *key, const char *text)
-{
-    bool folder;
-    char *path = key_path_encode (text, &folder);
-    const size_t len = strlen (path);
-    const bool same = strncmp (key->path, path, len) == 0 &&
-                      strcmp (key->path + len, folder ? "/" OBJECT_SLASH : "") == 0;
-
-    free (path);
-    return same;
-}
-
 char *version_key_text (arena_t *arena, const version_key_t *key)
 {
-    char *text = arena_need (arena, key->len + 1), *end = text;
-    char name[NAME_MAX_LEN + 1];
-    bool continues = true;
-    const char *next;
-    size_t len, position = 0;
+    char *text = key_path_decode (key->path);
+    const size_t size = text ? strlen (text) + 1 : 0;
+    char *copy = text ? memcpy (arena_need (arena, size), text, size) : NULL;
 
-    while ((len = path_next (key->path, key->len, &position, &next)) > 0) {
-        if (len > NAME_MAX_LEN)
-            return NULL;
-        if (!continues)
-            *end++ = '/';
-        *(char *)mempcpy (name, next, len) = 0;
-        const char *part = key_path_decode_name (name, &continues);
-        if (!part)
-            return NULL;
-        end = stpcpy (end, part);
-    }
-    if (continues || end == text || end - text > OBJECT_KEY_MAX)
-        return NULL;
-    return !memchr (key->path, '%', key->len) || is_canonical (key, text) ? text : NULL;
+    free (text);
+    return copy;
 }
 
 /* Looks up the name of AT. Returns 1, 0 or a negative code. */
