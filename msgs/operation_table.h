@@ -81,10 +81,10 @@
        content_none, cost_request, need_share, LOCKS_RETIRE, \
        CATALOG_STAYS, op_bucket, audit_bucket) \
     X (VERSION_DELETE, version_delete, 4, BY_CLIENT, check_one_path, admit_all, \
-       content_none, cost_removal, need_remove, LOCKS_RETIRE, \
+       content_none, cost_removal, need_version_delete, LOCKS_RETIRE, \
        CATALOG_STAYS, op_version_delete, not_audited) \
     X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_one_path, admit_all, \
-       content_none, cost_request, need_write, LOCKS_RETIRE, \
+       content_none, cost_request, need_object_lock, LOCKS_RETIRE, \
        CATALOG_STAYS, op_object_lock, not_audited) \
     X (EXPIRE, expire, 4, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_request, need_admin, LOCKS_RETIRE, \

@@ -718,6 +718,20 @@
        NOT_FROZEN) \
     X (286, VERSION_READ_ONLY, (), "a noncurrent version cannot be changed", \
        NOT_FROZEN) \
+    X (290, BUCKET_HAS_LINKS, (TEXT), \
+       "the directory contains hard links{1? ({1})}, which versioning and lifecycle " \
+       "rules would turn into separate files: remove the links, or allow this with " \
+       "'dfs-client bucket set --split-links'", NOT_FROZEN) \
+    X (291, BUCKET_LINKS_UNKNOWN, (), \
+       "the directory is too large to rule out hard links, which versioning and " \
+       "lifecycle rules would turn into separate files: allow this with 'dfs-client " \
+       "bucket set --split-links'", NOT_FROZEN) \
+    X (292, RESTORE_BUCKET_STAYS, (), \
+       "a bucket with versioning or lifecycle rules has taken this path since the " \
+       "restore point, and stays unchanged", NOT_FROZEN) \
+    X (293, RESTORE_GUARD_STAYS, (), \
+       "the directory is private or has its own encryption key, and stays unchanged " \
+       "to protect the versions below it", NOT_FROZEN) \
     /* Object locks. */ \
     X (320, OBJECT_LOCK_DISABLED, (), "the bucket does not have object lock", \
        NOT_FROZEN) \
@@ -841,6 +855,9 @@
        "{3?, object lock{3:| in governance mode| in compliance mode}}" \
        "{4? for {4} days}{5? for {5} years}{6?, {6} lifecycle rule{6:s||s}}" \
        "{7:|, splitting hard links}", NOT_FROZEN) \
+    X (10037, AUDIT_LINKS_SPLIT, (PATH, NUMBER), \
+       "turned {2} hard link{2:s||s} in the bucket {1} into separate files", \
+       NOT_FROZEN) \
     X (10040, AUDIT_BYPASS_DELETE, (PATH, TEXT), \
        "version {2} of {1} deleted, bypassing its lock", NOT_FROZEN) \
     X (10041, AUDIT_LOCK_WEAKENED, (PATH, TEXT, NUMBER, NUMBER), \

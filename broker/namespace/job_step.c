@@ -6,7 +6,9 @@
 #include <stdlib.h>
 
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/job.h"
@@ -28,6 +30,19 @@ static uint64_t fingerprint (const op_t *op, const Dfs__RecJob *job)
 
     free (packed);
     return hash + (uint64_t)op->ns->sum;
+}
+
+static int step_label (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
+{
+    int rc = label_step (op, id, job, err);
+
+    if (rc <= 0 || !job->split)
+        return rc;
+    rc = audit_write (op, 0,
+                      REASON (REASON_AUDIT_LINKS_SPLIT,
+                              reason_path (job->to_base, "", 0), job->split),
+                      err);
+    return rc < 0 ? rc : 1;
 }
 
 int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
@@ -71,6 +86,9 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         break;
     case DFS__JOB_KIND__JOB_RECOUNT:
         rc = recount_step (op, job, err);
+        break;
+    case DFS__JOB_KIND__JOB_LABEL:
+        rc = step_label (op, step->job, job, err);
         break;
     case DFS__JOB_KIND__JOB_RESTORE:
     case DFS__JOB_KIND__JOB_ROLLBACK:

@@ -139,6 +139,13 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
 	broker/namespace/query/list_history.c \
 	broker/namespace/query/list_objects.c \
+	broker/namespace/fsck/fsck_versions.c broker/namespace/restore/restore_versions.c \
+	broker/namespace/retention/erase_versions.c broker/namespace/retention/erase_versions.h \
+	broker/namespace/query/list_results.c broker/namespace/query/list_merge.h \
+	broker/namespace/query/bucket_attributes.c broker/namespace/query/bucket_attributes.h \
+	broker/namespace/query/version_lookup.c broker/namespace/query/version_lookup.h \
+	broker/namespace/access/version_access.c broker/namespace/access/version_access.h \
+	broker/namespace/ops/label.c broker/namespace/ops/label.h \
 	broker/namespace/query/list_order.c \
 	broker/namespace/query/list_private.h \
 	broker/namespace/query/lookup.c \
@@ -239,6 +246,17 @@ UNIT_TESTS += t/unit/broker/namespace/query/ns_list_keys
 t_unit_broker_namespace_query_ns_list_keys_SOURCES = t/unit/broker/namespace/query/ns_list_keys.c \
 	$(ns_fixture)
 t_unit_broker_namespace_query_ns_list_keys_LDADD = $(ns_libs)
+ns_version_text = t/unit/broker/namespace/ns_version_text.c \
+	t/unit/broker/namespace/ns_version_text.h t/unit/broker/namespace/ns_rollback.c \
+	t/unit/broker/namespace/ns_users.c $(ns_fixture)
+UNIT_TESTS += t/unit/broker/namespace/query/ns_version_queries
+t_unit_broker_namespace_query_ns_version_queries_SOURCES = \
+	t/unit/broker/namespace/query/ns_version_queries.c $(ns_version_text)
+t_unit_broker_namespace_query_ns_version_queries_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/restore/ns_version_jobs
+t_unit_broker_namespace_restore_ns_version_jobs_SOURCES = \
+	t/unit/broker/namespace/restore/ns_version_jobs.c $(ns_version_text)
+t_unit_broker_namespace_restore_ns_version_jobs_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_write
 t_unit_broker_namespace_ops_ns_write_SOURCES = t/unit/broker/namespace/ops/ns_write.c $(ns_fixture)
 t_unit_broker_namespace_ops_ns_write_LDADD = $(ns_libs)

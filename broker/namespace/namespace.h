@@ -132,6 +132,7 @@ enum stat_how {
     STAT_XATTRS = 2, /* extended attributes, too: they may be long */
     STAT_QUOTAS = 4, /* those that hold there */
     STAT_OPEN = 8,   /* it is to be read */
+    STAT_BUCKET = 16, /* the settings of the enclosing tracked bucket */
 };
 /* Fills ATTR from ARENA. HOW: enum stat_how. */
 int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
@@ -141,6 +142,15 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
 int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
                        unsigned how, arena_t *arena, Dfs__Attr **attr,
                        dfs_error_t *err);
+/* Works like namespace_stat for the version ID of the object WHERE. An empty ID selects
+ * the newest version or delete marker. */
+int namespace_stat_version (namespace_t *self, const where_t *where,
+                            const ProtobufCBinaryData *id, unsigned how, arena_t *arena,
+                            Dfs__Attr **attr, dfs_error_t *err);
+/* Returns DFS_EVERSION if USER is an access key, its gateway knows only the format
+ * LEVEL and would misreport versions, and WHERE lies in a versioned bucket. */
+int namespace_check_gateway (namespace_t *self, uint32_t user, uint32_t level,
+                             const where_t *where, dfs_error_t *err);
 /* As namespace_stat of INODE. If the file was removed, or has a later generation than
  * GENERATION, ATTR is its last state before that change, with nlink 0. DFS_ESTALE: the
  * history no longer has that state. */

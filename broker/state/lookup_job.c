@@ -19,7 +19,7 @@
 static size_t attr_bytes (const Dfs__Attr *attr)
 {
     return attr->n_xattrs || attr->n_quotas || attr->shares_hash || attr->quota_bytes ||
-                   attr->quota_files
+                   attr->quota_files || attr->bucket || attr->tracked || attr->object
                ? dfs__attr__get_packed_size (attr)
                : ATTR_BYTES + (attr->has_target ? attr->target.len : 0) +
                      (attr->owner ? strlen (attr->owner) : 0);
@@ -34,12 +34,24 @@ static where_t where_of (const ProtobufCBinaryData *paths, const uint64_t *bases
 
 /* --- stat --- */
 
+/* Looks up WHERE at log index AT, or else its version ID unless that is NULL. */
+static int stat_one (tables_t *tables, job_t *job, const where_t *where, uint64_t at,
+                     const ProtobufCBinaryData *id, unsigned how, Dfs__Attr **attr,
+                     dfs_error_t *err)
+{
+    if (id && at)
+        return fail (err, DFS_EINVAL, "a version ID cannot have a point in time");
+    return id ? namespace_stat_version (tables->ns, where, id, how, job->out, attr, err)
+              : namespace_stat_at (tables->ns, at, where, how, job->out, attr, err);
+}
+
 static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     const Dfs__Stat *ask = job->env->stat;
     Dfs__StatReply *reply = out;
     unsigned how = (ask->follow ? STAT_FOLLOW : 0) | (ask->xattrs ? STAT_XATTRS : 0) |
-                   (ask->quotas ? STAT_QUOTAS : 0);
+                   (ask->quotas ? STAT_QUOTAS : 0) | (ask->bucket ? STAT_BUCKET : 0);
+    const ProtobufCBinaryData *id = ask->has_version_id ? &ask->version_id : NULL;
     size_t room = ANSWER_ROOM;
 
     for (size_t i = 0; i < ask->n_paths; i++) {
@@ -47,8 +59,7 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
             message_add (job->out, reply, results, message_new (job->out, stat_result));
         where_t where = where_of (ask->paths, ask->path_bases, i);
 
-        r->code = room ? namespace_stat_at (tables->ns, ask->at, &where, how, job->out,
-                                            &r->attr, err)
+        r->code = room ? stat_one (tables, job, &where, ask->at, id, how, &r->attr, err)
                        : fail (err, DFS_ETOOBIG,
                                "the reply is full: request the remaining paths again");
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
@@ -170,7 +181,8 @@ static int find_file (tables_t *tables, job_t *job, size_t i, Dfs__Attr **attr,
         return namespace_stat_generation (tables->ns, ask->path_bases[i],
                                           ask->generations[i], how, job->out, attr,
                                           err);
-    return namespace_stat_at (tables->ns, ask->at, &where, how, job->out, attr, err);
+    return stat_one (tables, job, &where, ask->at,
+                     ask->has_version_id ? &ask->version_id : NULL, how, attr, err);
 }
 
 static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
@@ -185,6 +197,8 @@ static int open_one (tables_t *tables, job_t *job, size_t i, size_t *room,
         return lookup_refuse_directory (tables, job, r, err);
     if (r->attr->type != DFS__FILE_TYPE__FILE_REGULAR)
         return fail (err, DFS_EINVAL, "not a regular file");
+    if (r->attr->object && r->attr->object->marker)
+        return fail (err, DFS_EINVAL, "the version is a delete marker");
     if (r->attr->key_id && !job->env->open->verify &&
         lookup_key_info (tables, job, r->attr->key_id, &r->key, err) < 0)
         return err->code;
@@ -414,37 +428,7 @@ static int do_verify (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* --- what the namespace answers itself --- */
-
-static int do_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
-{
-    const Dfs__Users *ask = job->env->users;
-
-    if (ask->access)
-        return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
-                                 job->client_level, job->out, out, err);
-    if (ask->anonymous)
-        return namespace_public (tables->ns, ask->anonymous, job->user, job->out, out,
-                                 err);
-    if (ask->has_settings_of)
-        return namespace_settings (tables->ns, &ask->settings_of, job->user, job->out,
-                                   out, err);
-    int rc = namespace_people (tables->ns, ask, job->user, job->out, out, err);
-    if (rc == 0 && job->old_client)
-        namespace_people_for_old_client (out);
-    return rc;
-}
-
-static int do_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
-{
-    return namespace_rights (tables->ns, job->env->rights, job->user, job->out, out,
-                             err);
-}
-
-static int do_audit (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
-{
-    return namespace_audit (tables->ns, job->env->audit, job->user, job->out, out, err);
-}
+/* --- dispatch --- */
 
 static const struct {
     Dfs__Envelope__BodyCase body;
@@ -464,9 +448,9 @@ static const struct {
     {DFS__ENVELOPE__BODY_MOMENT, lookup_moment, &dfs__moment_reply__descriptor},
     {DFS__ENVELOPE__BODY_SNAPSHOTS, lookup_snapshots, &dfs__snapshots_reply__descriptor},
     {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state, &dfs__job_state_reply__descriptor},
-    {DFS__ENVELOPE__BODY_USERS, do_users, &dfs__users_reply__descriptor},
-    {DFS__ENVELOPE__BODY_RIGHTS, do_rights, &dfs__rights_reply__descriptor},
-    {DFS__ENVELOPE__BODY_AUDIT, do_audit, &dfs__audit_reply__descriptor},
+    {DFS__ENVELOPE__BODY_USERS, lookup_users, &dfs__users_reply__descriptor},
+    {DFS__ENVELOPE__BODY_RIGHTS, lookup_rights, &dfs__rights_reply__descriptor},
+    {DFS__ENVELOPE__BODY_AUDIT, lookup_audit, &dfs__audit_reply__descriptor},
 };
 
 void lookup_job (tables_t *tables, job_t *job)

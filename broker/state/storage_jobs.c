@@ -2,12 +2,55 @@
 /* Answers the requests of clients on the storage thread, or passes them to the reader
  * thread or the backup thread. */
 #include "broker/state/storage_private.h"
+#include "msgs/features.h"
+
+static int check_paths (namespace_t *ns, job_t *job, const ProtobufCBinaryData *paths,
+                        const uint64_t *bases, size_t n, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < n; i++)
+        rc = namespace_check_gateway (
+            ns, job->user, job->client_level,
+            &(where_t){bases ? bases[i] : 0, paths[i].data, paths[i].len}, err);
+    return rc;
+}
+
+/* Refuses the lookups of a gateway without versioning in a versioned bucket. */
+static int check_gateway (namespace_t *ns, job_t *job, dfs_error_t *err)
+{
+    const Dfs__Envelope *env = job->env;
+
+    if (job->client_level >= FEATURE_VERSIONS)
+        return 0;
+    switch (env->body_case) {
+    case DFS__ENVELOPE__BODY_STAT:
+        return check_paths (ns, job, env->stat->paths, env->stat->path_bases,
+                            env->stat->n_paths, err);
+    case DFS__ENVELOPE__BODY_OPEN:
+        return check_paths (ns, job, env->open->paths, env->open->path_bases,
+                            env->open->n_paths, err);
+    case DFS__ENVELOPE__BODY_KEY_LOOKUP:
+        return check_paths (ns, job, env->key_lookup->paths,
+                            env->key_lookup->path_bases, env->key_lookup->n_paths, err);
+    case DFS__ENVELOPE__BODY_LIST:
+        return check_paths (ns, job, &env->list->path, &env->list->path_base, 1, err);
+    default:
+        return 0;
+    }
+}
 
 void storage_do_job (storage_t *self, job_t *job)
 {
     if (self->broken && !self->reading) { /* an installation has failed */
         job_refuse (job, DFS_EUNAVAIL,
                     "the metadata database of this broker has failed");
+        mailbox_push (self->config.out, job);
+        return;
+    }
+    dfs_error_t err;
+    if (check_gateway (self->tables.ns, job, &err) < 0) {
+        job_refuse (job, err.code, err.text);
         mailbox_push (self->config.out, job);
         return;
     }

@@ -5,6 +5,7 @@
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/public.h"
+#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
@@ -33,6 +34,11 @@ static int governing_permission (view_t *view, arena_t *arena, uint32_t user,
 
     if (rc <= 0)
         return rc < 0 ? rc : permissions_at (view, arena, user, dir, right, err);
+    if (rec->hidden) {
+        version_key_t key;
+        rc = version_key_of_inode (view, arena, at->inode, &key, err);
+        return rc <= 0 ? rc : version_permission (view, arena, user, &key, right, err);
+    }
     if (!rec->orphan || !rec->last_parent)
         return permissions_at (view, arena, user, rec->parent, right, err);
     view_t latest = *view;

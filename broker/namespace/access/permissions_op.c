@@ -8,6 +8,7 @@
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/restore_gate.h"
+#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/history_view.h"
@@ -22,6 +23,7 @@ typedef struct need {
     unsigned flags; /* enum walk_flags for WHERE */
     unsigned to_flags;
     uint64_t at; /* the log index at which WHERE is resolved; 0: now */
+    const ProtobufCBinaryData *version_id; /* of the object WHERE, or NULL */
 } need_t;
 
 #define AT(msg, what)                                                                  \
@@ -67,6 +69,22 @@ static need_t with_flags (need_t need, unsigned flags)
     return need;
 }
 
+static need_t of_version (need_t need, const ProtobufCBinaryData *id)
+{
+    need.version_id = id;
+    return with_flags (need, WALK_LIFT);
+}
+
+static need_t need_version_delete (const Dfs__OpVersionDelete *request)
+{
+    return of_version (AT (request, USE_REMOVE), &request->version_id);
+}
+
+static need_t need_object_lock (const Dfs__OpObjectLock *request)
+{
+    return of_version (AT (request, USE_CHANGE), &request->version_id);
+}
+
 static need_t need_commit (const Dfs__OpCommit *commit)
 {
     const enum use use =
@@ -99,7 +117,11 @@ static need_t need_setattr (const Dfs__OpSetattr *request)
                               request->has_atime_ns || request->has_policy ||
                               request->n_xattrs;
 
-    return AT (request, request->owner && !changes_more ? USE_ADMIN : USE_CHANGE);
+    if (request->owner && !changes_more)
+        return AT (request, USE_ADMIN);
+    return request->has_version_id
+               ? of_version (AT (request, USE_CHANGE), &request->version_id)
+               : AT (request, USE_CHANGE);
 }
 
 static need_t need_unlink (const Dfs__OpUnlink *unlink)
@@ -179,6 +201,19 @@ static need_t need_of (const Dfs__Op *op)
     }
 }
 
+/* By its inode number, a noncurrent version can only be read, or get other attributes.
+ */
+static int check_hidden (op_t *op, const Dfs__Op *what, const need_t *need,
+                         dfs_error_t *err)
+{
+    const bool allowed = need->use <= USE_READ || need->version_id ||
+                         what->op_case == DFS__OP__OP_SETATTR;
+    const int rc =
+        allowed ? 0 : version_refuse_hidden (op->view, op->scratch, &need->where, err);
+
+    return rc < 0 ? rc : version_refuse_hidden (op->view, op->scratch, &need->to, err);
+}
+
 int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 {
     view_t then = *op->view;
@@ -195,10 +230,15 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     rc = mirror_check_writable (op, &need.where, need.flags, need.use, err);
     if (rc == 0)
         rc = mirror_check_writable (op, &need.to, need.to_flags, need.other, err);
+    if (rc == 0)
+        rc = check_hidden (op, what, &need, err);
     if (rc < 0)
         return rc;
     if (principal_is_admin (op->view->catalog, op->user))
         return 0;
+    if (need.version_id)
+        return version_check_change (op, &need.where, need.version_id,
+                                     need.use == USE_REMOVE, err);
     /* A user who may not read everything must prove possession of the content. A
      * gateway is exempt, because it has hashed the content itself or read it for the
      * user. */

@@ -142,8 +142,10 @@ int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr
         return rc;
     message_tell (attr, closed, rc > 0 && acl->closed);
     message_tell (attr, denied, right < DFS__RIGHT__RIGHT_READ);
-    if (attr->denied)
+    if (attr->denied) {
+        attr->tracked = NULL;
         return 0;
+    }
     message_tell (attr, shares_hash, rc > 0 ? hash_shares (acl) : 0);
     rc = dirstat_read (view, dir, &row, err);
     message_tell (attr, quota_bytes, row.n[D_QUOTA_BYTES]);

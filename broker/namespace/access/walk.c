@@ -139,7 +139,9 @@ static int stand_at (view_t *view, arena_t *arena, uint64_t id, place_t *out,
     int rc = restore_gate_inode (view, arena, id, err);
     if (rc == 0)
         rc = inode_read (view, arena, id, &rec, err);
-    if (rc == 0)
+    /* Only version operations may enter the directories of a version tree. */
+    if (rc == 0 ||
+        (rc > 0 && rec->hidden && rec->type == DFS__FILE_TYPE__FILE_DIRECTORY))
         return fail_reason (err, DFS_ESTALE, REASON_INODE_GONE, id);
     if (rc < 0)
         return rc;

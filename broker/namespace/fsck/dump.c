@@ -172,6 +172,7 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
         return;
     case T_DENTRY:
     case T_SNAPSHOT:
+    case T_ALIAS:
         fprintf (file, "%" PRIu64 "/", get_be64 (key));
         print_text (file, key + 8, len - 8);
         return;
@@ -280,7 +281,8 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
         } else if (table == T_INLINE_DATA) {
             fputs (": ", file);
             print_hex (file, v.mv_data, v.mv_size);
-        }
+        } else if (table == T_ALIAS && v.mv_size == 8)
+            fprintf (file, ": %" PRIu64, get_be64 (v.mv_data));
         fputs ("\n", file);
     }
     mdb_cursor_close (cursor);

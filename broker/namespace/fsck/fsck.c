@@ -137,11 +137,15 @@ static int run (fsck_t *f)
     if (rc == 0)
         rc = fsck_tally_all (f);
     if (rc == 0)
+        rc = fsck_buckets (f);
+    if (rc == 0)
         rc = fsck_compare_all (f);
     if (rc == 0)
         rc = fsck_reach (f);
     if (rc == 0)
         rc = fsck_dirstat (f);
+    if (rc == 0)
+        rc = fsck_versions (f);
     if (rc == 0)
         check_counters (f);
     return rc;

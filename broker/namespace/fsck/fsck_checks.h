@@ -14,7 +14,7 @@ enum tally_kind {
     TALLY_INLINE,   /* digest */
     TALLY_DIR,      /* directories reached */
     TALLY_PAST,     /* past records the log names */
-    TALLY_DETACHED, /* directories a job removes */
+    TALLY_DETACHED, /* directories a job removes, and roots of version trees */
     TALLY_NAMES,    /* inode of a file with several names, directory: those in it */
     TALLY_COUNTED,  /* such files, where they count */
     TALLY_DIRSTAT,  /* directories with a row */
@@ -35,6 +35,7 @@ typedef struct fsck {
     uint64_t last_moment;
     uint64_t counted_refs;
     uint64_t counted_slots; /* of inline contents */
+    uint64_t counted_aliases;
     uint64_t found_free;   /* chunks without references */
     uint64_t counted_free; /* rows of free and condemned */
     struct dirs *stack;
@@ -57,5 +58,9 @@ int fsck_compare_all (fsck_t *f);
 int fsck_reach (fsck_t *f);
 /* What lies below each directory is what its row says, and what belongs to each user. */
 int fsck_dirstat (fsck_t *f);
+/* Checks the table `bucket`, and tallies the roots of the version trees. */
+int fsck_buckets (fsck_t *f);
+/* Checks the labels in tracked buckets, the version trees and the table `alias`. */
+int fsck_versions (fsck_t *f);
 
 #endif

@@ -112,6 +112,9 @@ static void compare_inode (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         fsck_fault (
             f, "inode %" PRIu64 ": the file is deleted, but no session holds it open",
             id);
+    if (inode->draft && !is_held (f, inode->draft, id))
+        fsck_fault (f, "inode %" PRIu64 ": the file is a draft, but no session holds it",
+                    id);
     if (links != inode->nlink)
         fsck_fault (f,
                     "inode %" PRIu64 ": the link count is %u, but %" PRIu64
@@ -135,7 +138,7 @@ static void compare_inode (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         check_content (f, id, inode);
 }
 
-/* What a session holds is an orphan of its own, or locked by it. */
+/* What a session holds is its own orphan or draft, or is locked by it. */
 static void compare_held (fsck_t *f, const uint8_t *key, size_t len, void *rec)
 {
     Dfs__RecInode *inode;
@@ -143,9 +146,10 @@ static void compare_held (fsck_t *f, const uint8_t *key, size_t len, void *rec)
     (void)len;
     (void)rec;
     arena_reset (f->scratch);
-    bool orphan = inode_read (&f->view, f->scratch, id, &inode, NULL) > 0 &&
-                  inode->orphan && inode->orphan_owner == session;
-    if (!orphan && !is_there (f, T_LOCK, id, session))
+    bool owned = inode_read (&f->view, f->scratch, id, &inode, NULL) > 0 &&
+                  ((inode->orphan && inode->orphan_owner == session) ||
+                  inode->draft == session);
+    if (!owned && !is_there (f, T_LOCK, id, session))
         fsck_fault (f,
                     "held: a session holds inode %" PRIu64
                     ", but has neither a lock on it nor kept it open after deletion",

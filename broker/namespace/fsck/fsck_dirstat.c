@@ -14,12 +14,14 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/versions/bucket.h"
 #include "msgs/features.h"
 
 typedef struct level {
     uint8_t name[KEY_MAX]; /* dentry key of the name that was visited last */
     size_t len;
     sums_t sums;
+    bool hidden; /* the directory is in a version tree */
 } level_t;
 
 typedef struct count {
@@ -28,8 +30,10 @@ typedef struct count {
     size_t n, cap;
 } count_t;
 
-static void descend (count_t *c, uint64_t dir)
+static void descend (count_t *c, uint64_t dir, bool hidden)
 {
+    tracked_t bucket;
+
     if (c->n == c->cap) {
         c->cap = c->cap ? 2 * c->cap : 64;
         level_t *more = realloc (c->levels, c->cap * sizeof *more);
@@ -40,6 +44,14 @@ static void descend (count_t *c, uint64_t dir)
     level_t *level = &c->levels[c->n++];
     level->len = key_id (level->name, dir);
     level->sums = (sums_t){{0}};
+    level->hidden = hidden;
+    arena_reset (c->f->scratch);
+    if (hidden || bucket_read (&c->f->view, c->f->scratch, dir, &bucket, NULL) <= 0)
+        return;
+    level->sums.n[D_BUCKETS] = 1;
+    level->sums.n[D_LOCKED_BUCKETS] = bucket.rec->settings->object_lock != 0;
+    if (bucket.rec->version_tree)
+        descend (c, bucket.rec->version_tree, true);
 }
 
 /* Compares the `dirstat` row of DIR with the totals that the walk has FOUND. */
@@ -106,7 +118,7 @@ static int step (count_t *c)
         memcmp (k.mv_data, level->name, 8) != 0) {
         sums_t found = level->sums;
         compare (f, dir, &found);
-        found.n[D_DIRECTORIES]++;
+        found.n[D_DIRECTORIES] += !level->hidden;
         if (--c->n)
             sums_add (&c->levels[c->n - 1].sums, &found);
         return 0;
@@ -117,7 +129,7 @@ static int step (count_t *c)
     Dfs__RecDentry *dentry =
         dfs__rec_dentry__unpack (arena_allocator (f->arena), v.mv_size, v.mv_data);
     if (dentry && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        descend (c, dentry->inode);
+        descend (c, dentry->inode, level->hidden);
     else if (dentry) {
         const sums_t sums = file_sums (f, dentry->inode, dir);
         sums_add (&level->sums, &sums);
@@ -188,7 +200,7 @@ int fsck_dirstat (fsck_t *f)
         f->counted[C_QUOTAS] = f->counters[C_QUOTAS];
         return 0;
     }
-    descend (&c, ROOT_INODE);
+    descend (&c, ROOT_INODE, false);
     while (rc == 0 && c.n)
         rc = step (&c);
     free (c.levels);

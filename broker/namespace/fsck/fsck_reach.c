@@ -72,12 +72,23 @@ static void push_job (fsck_t *f, const uint8_t *key, size_t len, void *rec)
         push (f->stack, job->root);
 }
 
+static void push_version_tree (fsck_t *f, const uint8_t *key, size_t len, void *rec)
+{
+    const Dfs__RecBucket *bucket = rec;
+    (void)key;
+    (void)len;
+    if (bucket->version_tree)
+        push (f->stack, bucket->version_tree);
+}
+
 int fsck_reach (fsck_t *f)
 {
     dirs_t stack = {0};
     f->stack = &stack;
     push (&stack, ROOT_INODE);
     int rc = fsck_each (f, T_JOB, &dfs__rec_job__descriptor, push_job);
+    if (rc == 0)
+        rc = fsck_each (f, T_BUCKET, &dfs__rec_bucket__descriptor, push_version_tree);
     while (rc == 0 && stack.n)
         rc = reach_dir (f, &stack, stack.ids[--stack.n]);
     free (stack.ids);

@@ -7,6 +7,7 @@
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dir_settings.h"
@@ -95,6 +96,8 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
     row->settings = settings;
     if (rc == 0 && settings->versioning && !row->version_tree)
         rc = version_tree_create (op, &bucket, err);
+    if (rc == 0 && !is_tracked (old))
+        rc = label_start (op, &bucket, err);
     if (rc == 0)
         rc = is_tracked (settings)
                  ? bucket_write (op, &bucket, err)
@@ -124,6 +127,8 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
     rc = merge_settings (request, &settings, err);
     if (rc == 0 && !bucket.dir && is_tracked (&settings))
         rc = check_trackable (op, at.inode, err);
+    if (rc == 0 && !bucket.dir && is_tracked (&settings) && !request->split_links)
+        rc = label_check_links (op, at.inode, err);
     if (rc < 0)
         return rc;
     set_field (op->result, inode, at.inode);

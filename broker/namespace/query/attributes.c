@@ -7,6 +7,7 @@
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/query/attributes.h"
+#include "broker/namespace/query/bucket_attributes.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/inode.h"
@@ -69,7 +70,7 @@ static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
         set_field (out, chunks, rec->has_chunks ? rec->chunks : rec->extents);
     if (rec->has_target)
         set_field (out, target, rec->target);
-    if (rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && rec->parent)
+    if (rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && rec->parent && !rec->hidden)
         set_field (out, parent, rec->parent);
     out->has_elsewhere = rec->has_elsewhere;
     out->elsewhere = rec->elsewhere;
@@ -128,6 +129,9 @@ int attributes_new (const view_t *view, arena_t *arena, uint64_t id,
         (attr->has_sha256_tree && !attr->sha256_tree.data))
         return refuse (err, DFS_ENOMEM);
     view_t now = *view;
+    const int rc = bucket_attributes_add (&now, arena, rec, attr, err);
+    if (rc < 0)
+        return rc;
     return rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && view->counted && !view->at
                ? quota_dir_usage (&now, id, arena, &attr->below, err)
                : 0;
@@ -167,6 +171,8 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
     rc = inode_must (view, scratch, at.inode, &rec, err);
     if (rc == 0)
         rc = attributes_new (view, arena, at.inode, rec, false, attr, err);
+    if (rc == 0)
+        rc = bucket_attributes_complete (view, scratch, arena, how, *attr, err);
     if (rc == 0 && how & STAT_XATTRS)
         rc = xattrs_describe (arena, rec, NULL, *attr, err);
     if (rc == 0 && how & STAT_QUOTAS && view->counted && !view->at)

@@ -88,7 +88,7 @@ static int add_row (lister_t *l, uint64_t inode, Dfs__FileType type)
     return rc < 0 ? rc : list_add_row (l, attr);
 }
 
-static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t lost)
+int list_add_entry (lister_t *l, Dfs__Attr *attr, uint64_t lost)
 {
     Dfs__ListEntry *entry = arena_alloc (l->arena, sizeof *entry);
     uint8_t *path = arena_dup (l->arena, l->path, l->len);
@@ -99,15 +99,20 @@ static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t 
     entry->path.len = l->len;
     entry->has_lost = lost > 0;
     entry->lost = lost;
-    int rc = describe (l, l->arena, inode, type, &entry->attr);
-    if (rc < 0)
-        return rc;
+    entry->attr = attr;
     size_t size = dfs__list_entry__get_packed_size (entry) + 4;
     if (l->bytes + size > LIST_BYTES)
         return 1;
     l->bytes += size;
     l->out->entries[l->out->n_entries++] = entry;
     return 0;
+}
+
+static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t lost)
+{
+    Dfs__Attr *attr;
+    int rc = describe (l, l->arena, inode, type, &attr);
+    return rc < 0 ? rc : list_add_entry (l, attr, lost);
 }
 
 bool list_may_read (lister_t *l, uint64_t dir)

@@ -74,8 +74,8 @@ bool namespace_listing_committed (namespace_t *self, const Dfs__List *asked,
         (asked->has_cursor || asked->part))
         return true; /* it continues in the snapshot of its first page */
     if (asked->at || asked->removed || asked->lost || asked->contents ||
-        !self->view.counted || self->view.ways_epoch != self->ways_durable ||
-        state_begin (self, NULL) < 0)
+        (asked->objects && asked->objects->versions) || !self->view.counted ||
+        self->view.ways_epoch != self->ways_durable || state_begin (self, NULL) < 0)
         return false;
     while (!changes->all && changes->n_written > 0)
         if (!mark_ancestors (self, changes->written[--changes->n_written]))

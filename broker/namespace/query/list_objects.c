@@ -4,7 +4,11 @@
  * That order differs from a tree walk: `a-b` lies between `a` and `a/b`, and escaped
  * names can sort anywhere (msgs/key_path.h). The listing therefore merges steps from a
  * sorted queue. No step yields a key below its own. Each step belongs to a directory
- * whose key is a prefix of the current key, so the length of a key bounds the queue. */
+ * whose key is a prefix of the current key, so the length of a key bounds the queue.
+ *
+ * A listing of versions walks the version tree with hidden steps in the same queue.
+ * They follow the other steps of the same key, so a current file precedes its versions.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -14,20 +18,14 @@
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/query/attributes.h"
-#include "broker/namespace/query/list_private.h"
+#include "broker/namespace/query/list_merge.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
-#include "broker/namespace/records/xattrs.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
 #include "msgs/unpack.h"
 
-enum {
-    TEXT_SIZE = OBJECT_KEY_MAX + NAME_MAX_LEN + 3,
-    ESCAPE_LEN = 2,
-    PAGE_FULL = 1,
-};
+enum { ESCAPE_LEN = 2 };
 
 /* The names of one kind are in key order among themselves. */
 enum kind { NAME_PLAIN, NAME_SPECIAL, NAME_LONG, ENTER };
@@ -40,19 +38,12 @@ typedef struct step {
     uint64_t dir, inode;
     Dfs__FileType type;
     bool readable; /* the user may read DIR */
-    size_t base;   /* the length of the part of KEY that DIR stands for */
+    bool hidden;   /* DIR is in the version tree */
+    /* Hidden steps: the current directories with the paths of DIR and INODE, or 0. */
+    uint64_t twin_dir, twin;
+    size_t base; /* the length of the part of KEY that DIR stands for */
     char key[TEXT_SIZE];
 } step_t;
-
-typedef struct merge {
-    lister_t *l;
-    uint64_t top, uploads;
-    step_t *queue;
-    char prefix[TEXT_SIZE], delimiter[TEXT_SIZE];
-    char from[TEXT_SIZE]; /* all keys below this text are done */
-    bool ended;           /* no text follows the last common prefix */
-    bool restart;         /* FROM has jumped, so the queue must be built again */
-} merge_t;
 
 static bool begins (const char *text, const char *with)
 {
@@ -60,6 +51,13 @@ static bool begins (const char *text, const char *with)
 }
 
 /* --- the queue --- */
+
+static bool precedes (const step_t *a, const step_t *b)
+{
+    const int order = strcmp (a->key, b->key);
+
+    return order < 0 || (order == 0 && b->hidden);
+}
 
 /* Queues STEP with its first BASE bytes, the LEN bytes of PART and END as its key. */
 static void push (merge_t *self, const step_t *step, const char *part, size_t len,
@@ -70,7 +68,7 @@ static void push (merge_t *self, const step_t *step, const char *part, size_t le
     step_t **at = &self->queue;
 
     strcpy (mempcpy (copy->key + step->base, part, len), end);
-    while (*at && strcmp ((*at)->key, copy->key) < 0)
+    while (*at && precedes (*at, copy))
         at = &(*at)->next;
     copy->next = *at;
     *at = copy;
@@ -84,10 +82,41 @@ static step_t *pop (merge_t *self)
     return step;
 }
 
-/* Finds the first name in DIR from NAME on that shares its first SAME bytes. K gets the
- * name. Returns 1, 0 or a negative code. */
-static int seek (lister_t *l, uint64_t dir, const char *name, size_t same, MDB_val *k,
-                 MDB_val *v)
+/* Finds the first dentry from the key K on, whether it is current or not. */
+static int seek_history (lister_t *l, MDB_val *k, MDB_val *v)
+{
+    history_names_t *names = &l->then;
+    const void *value;
+    Dfs__RecDentry *dentry;
+
+    memcpy (names->key, k->mv_data, names->len = MIN (k->mv_size, 8 + NAME_MAX_LEN));
+    int rc = k->mv_size > 8 && k->mv_size == names->len
+                 ? dentry_find (l->view, l->scratch, names->key, names->len, &value,
+                                &v->mv_size, &dentry, l->err)
+                 : 0;
+    if (rc == 0) {
+        if ((rc = history_names_step (l->view, names, l->err)) <= 0)
+            return rc;
+        rc = dentry_find (l->view, l->scratch, names->key, names->len, &value,
+                          &v->mv_size, &dentry, l->err);
+    }
+    *k = (MDB_val){.mv_size = names->len, .mv_data = names->key};
+    *v = rc > 0 ? (MDB_val){v->mv_size, (void *)(uintptr_t)value} : (MDB_val){0};
+    return rc < 0 ? rc : 1;
+}
+
+static int seek_current (lister_t *l, MDB_val *k, MDB_val *v)
+{
+    const int rc = mdb_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
+
+    if (rc == 0 || rc == MDB_NOTFOUND)
+        return rc == 0;
+    l->view->broken = true;
+    return kv_fail (l->err, rc, "dentry");
+}
+
+int merge_seek (lister_t *l, uint64_t dir, const char *name, size_t same, MDB_val *k,
+                MDB_val *v)
 {
     uint8_t key[KEY_MAX];
     const size_t start = key_id (key, dir), len = strnlen (name, NAME_MAX_LEN + 1);
@@ -95,22 +124,32 @@ static int seek (lister_t *l, uint64_t dir, const char *name, size_t same, MDB_v
     memcpy (key + start, name, len);
     *k = (MDB_val){.mv_size = start + len, .mv_data = key};
     l->visited++;
-    const int rc = mdb_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
-    if (rc != 0 && rc != MDB_NOTFOUND) {
-        l->view->broken = true;
-        return kv_fail (l->err, rc, "dentry");
-    }
-    if (rc != 0 || k->mv_size < start + same ||
+    const int rc = l->view->at ? seek_history (l, k, v) : seek_current (l, k, v);
+    if (rc <= 0 || k->mv_size < start + same ||
         memcmp (k->mv_data, key, start + same) != 0)
-        return 0;
+        return MIN (rc, 0);
     *k =
         (MDB_val){.mv_size = k->mv_size - start, .mv_data = (char *)k->mv_data + start};
     return 1;
 }
 
+/* Sets step->twin for the LEN bytes of NAME. */
+static int find_twin (lister_t *l, step_t *step, const char *name, size_t len)
+{
+    Dfs__RecDentry *dentry;
+    const int rc = step->twin_dir ? dentry_read (l->view, l->scratch, step->twin_dir,
+                                                 name, len, &dentry, l->err)
+                                  : 0;
+
+    step->twin =
+        rc > 0 && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY ? dentry->inode : 0;
+    return MIN (rc, 0);
+}
+
 /* Queues the first name of the kind of STEP whose part is at least PART and END. */
 static int push_name (merge_t *self, step_t *step, const char *part, const char *end)
 {
+    static const Dfs__RecDentry absent = {.type = DFS__FILE_TYPE__FILE_SPECIAL};
     lister_t *l = self->l;
     const size_t skip = strlen (escapes[step->kind]);
     char name[ESCAPE_LEN + TEXT_SIZE + 1];
@@ -118,7 +157,7 @@ static int push_name (merge_t *self, step_t *step, const char *part, const char 
     int rc;
 
     stpcpy (stpcpy (stpcpy (name, escapes[step->kind]), part), end);
-    while ((rc = seek (l, step->dir, name, skip, &k, &v)) > 0) {
+    while ((rc = merge_seek (l, step->dir, name, skip, &k, &v)) > 0) {
         const char *found = k.mv_data;
         if (skip || *found != '%' || !key_path_is_special (found, k.mv_size))
             break;
@@ -127,14 +166,17 @@ static int push_name (merge_t *self, step_t *step, const char *part, const char 
     if (rc <= 0)
         return rc;
     const Dfs__RecDentry *dentry =
-        unpack_record (&dfs__rec_dentry__descriptor, l->scratch, v.mv_data, v.mv_size);
+        v.mv_size ? unpack_record (&dfs__rec_dentry__descriptor, l->scratch, v.mv_data,
+                                   v.mv_size)
+                  : &absent;
     if (!dentry || k.mv_size > NAME_MAX_LEN)
         return broken (l->view, l->err, DFS_EDAMAGED, "a directory entry is malformed",
                        step->dir);
     step->inode = dentry->inode;
     step->type = dentry->type;
+    rc = find_twin (l, step, k.mv_data, k.mv_size);
     push (self, step, (const char *)k.mv_data + skip, k.mv_size - skip, "");
-    return 0;
+    return rc;
 }
 
 /* Queues the subdirectory for the LEN bytes of PART, if it exists. */
@@ -150,14 +192,14 @@ static int push_directory (merge_t *self, step_t *step, enum kind kind,
         return 0;
     memcpy (stpcpy (name, escapes[kind]), part, len);
     l->visited++;
-    const int rc =
-        dentry_read (l->view, l->scratch, step->dir, name, n, &dentry, l->err);
+    int rc = dentry_read (l->view, l->scratch, step->dir, name, n, &dentry, l->err);
     if (rc <= 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
         return MIN (rc, 0);
     step->kind = ENTER;
     step->inode = dentry->inode;
+    rc = find_twin (l, step, name, n);
     push (self, step, part, len, kind == NAME_LONG ? "" : "/");
-    return 0;
+    return rc;
 }
 
 /* Queues the steps of a directory. Those for FROM include the subdirectories whose
@@ -167,7 +209,7 @@ static int push_steps (merge_t *self, step_t *step)
     const char *rest = begins (self->from, step->key) ? self->from + step->base : "";
     const size_t len = strcspn (rest, "/");
     MDB_val k, v;
-    int rc = seek (self->l, step->dir, "%", 1, &k, &v);
+    int rc = merge_seek (self->l, step->dir, "%", 1, &k, &v);
     const enum kind last = rc > 0 ? NAME_LONG : NAME_PLAIN;
 
     for (step->kind = NAME_PLAIN; rc >= 0 && step->kind <= last; step->kind++)
@@ -180,71 +222,6 @@ static int push_steps (merge_t *self, step_t *step)
     if (rc == 0 && strlen (rest) > NAME_MAX_LEN - ESCAPE_LEN)
         rc = push_directory (self, step, NAME_LONG, rest, NAME_MAX_LEN - ESCAPE_LEN);
     return rc;
-}
-
-/* --- results --- */
-
-/* Returns the length of the common prefix that covers KEY, or 0. */
-static size_t common_length (const merge_t *self, const char *key)
-{
-    const char *at = *self->delimiter && begins (key, self->prefix)
-                         ? strstr (key + strlen (self->prefix), self->delimiter)
-                         : NULL;
-
-    return at ? (size_t)(at - key) + strlen (self->delimiter) : 0;
-}
-
-/* Moves FROM behind KEY, or behind all keys that share its first COMMON bytes. */
-static void pass (merge_t *self, const char *key, size_t common)
-{
-    stpcpy (stpcpy (self->from, key), "\1");
-    if (common == 0)
-        return;
-    while (common > 0 && (uint8_t)key[common - 1] == UINT8_MAX)
-        common--;
-    self->from[common] = 0;
-    self->ended = common == 0;
-    if (common > 0)
-        self->from[common - 1]++;
-}
-
-static int describe (lister_t *l, uint64_t inode, Dfs__Attr **out)
-{
-    const ProtobufCBinaryData *wanted = &l->asked->xattr;
-    Dfs__RecInode *rec;
-    size_t n = 0;
-    int rc = inode_must (l->view, l->scratch, inode, &rec, l->err);
-
-    if (rc < 0 ||
-        (rc = attributes_new (l->view, l->scratch, inode, rec, true, out, l->err)) < 0)
-        return rc;
-    (*out)->ctime_ns = inode_written (rec);
-    for (size_t i = 0; wanted->len > 0 && i < rec->n_xattrs; i++)
-        if (rec->xattrs[i]->name.len >= wanted->len &&
-            memcmp (rec->xattrs[i]->name.data, wanted->data, wanted->len) == 0)
-            rec->xattrs[n++] = rec->xattrs[i];
-    rec->n_xattrs = n;
-    return xattrs_describe (l->scratch, rec, NULL, *out, l->err);
-}
-
-/* Reports KEY or its common prefix. INODE is 0 for a directory that is not entered. */
-static int report (merge_t *self, const char *key, uint64_t inode)
-{
-    lister_t *l = self->l;
-    const size_t common = common_length (self, key);
-    Dfs__Attr none = DFS__ATTR__INIT, *attr = &none;
-
-    if (strcmp (key, self->from) < 0 || strlen (key) > OBJECT_KEY_MAX || !*key)
-        return 0;
-    int rc = common ? 0 : describe (l, inode, &attr);
-    l->len = common ? common : strlen (key);
-    memcpy (l->path, key, l->len);
-    if (rc != 0 || (rc = list_add_row (l, attr)) != 0)
-        return rc;
-    l->n_listed++;
-    pass (self, key, common);
-    self->restart = common && inode;
-    return 0;
 }
 
 /* --- directories --- */
@@ -277,7 +254,7 @@ static int is_folder_key (lister_t *l, uint64_t dir, const Dfs__RecAcl *acl)
 
     if (rc < 0 || !inode_is_implicit (rec))
         return rc < 0 ? rc : 1;
-    if ((rc = seek (l, dir, "", 0, &k, &v)) != 0)
+    if ((rc = merge_seek (l, dir, "", 0, &k, &v)) != 0)
         return MIN (rc, 0);
     if ((rc = inode_must (l->view, l->scratch, rec->parent, &parent, l->err)) < 0 ||
         (rc = dirstat_read (l->view, dir, &row, l->err)) < 0)
@@ -294,7 +271,38 @@ static int report_folder (merge_t *self, const step_t *step, const Dfs__RecAcl *
 
     if (rc == 0)
         rc = file ? 1 : is_folder_key (self->l, step->inode, acl);
-    return rc <= 0 ? rc : report (self, step->key, file ? file : step->inode);
+    return rc <= 0 ? rc : merge_report (self, step->key, file ? file : step->inode);
+}
+
+/* Queues the steps of the directory step->inode. */
+static int descend (merge_t *self, step_t *step, bool readable)
+{
+    lister_t *l = self->l;
+    const int rc =
+        history_names_check_complete (l->view, l->scratch, step->inode, l->err);
+
+    step->dir = step->inode;
+    step->twin_dir = step->twin;
+    step->base = strlen (step->key);
+    step->readable = readable;
+    return rc < 0 ? rc : push_steps (self, step);
+}
+
+/* Versions have the permissions of the deepest current directory of their key. */
+static bool may_read_hidden (lister_t *l, const step_t *step)
+{
+    return step->twin ? list_may_read (l, step->twin) : step->readable;
+}
+
+static int enter_hidden (merge_t *self, step_t *step)
+{
+    lister_t *l = self->l;
+    const bool readable = may_read_hidden (l, step);
+
+    return readable || permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs,
+                                                 step->twin)
+               ? descend (self, step, readable)
+               : 0;
 }
 
 static int enter (merge_t *self, step_t *step)
@@ -307,6 +315,8 @@ static int enter (merge_t *self, step_t *step)
 
     if (len > OBJECT_KEY_MAX || (passed && !begins (self->from, step->key)))
         return 0;
+    if (step->hidden)
+        return enter_hidden (self, step);
     int rc = table_read (l->view, T_ACL, key, key_id (key, step->inode),
                          &dfs__rec_acl__descriptor, l->scratch, &acl, l->err);
     if (rc < 0)
@@ -323,19 +333,16 @@ static int enter (merge_t *self, step_t *step)
     if (denied && !step->readable)
         return 0;
     if (!passed && strcmp (self->delimiter, "/") == 0 &&
-        common_length (self, step->key))
-        return report (self, step->key, 0);
-    if (denied)
-        return refuse (l->err, DFS_EPERM);
+        merge_common_length (self, step->key))
+        return merge_report (self, step->key, 0);
+    if (denied) /* a tool that synchronizes keys would take them for deleted */
+        return self->versions ? 0 : refuse (l->err, DFS_EPERM);
     if (step->inode == l->view->restore_root && restore_gate_closed (l->view))
         return restore_gate_refuse (l->err);
     if (!passed && len > 0 && step->key[len - 1] == '/' &&
         (rc = report_folder (self, step, acl)) != 0)
         return rc;
-    step->dir = step->inode;
-    step->base = len;
-    step->readable = readable;
-    return push_steps (self, step);
+    return descend (self, step, readable);
 }
 
 static int visit_name (merge_t *self, step_t *step)
@@ -354,10 +361,13 @@ static int visit_name (merge_t *self, step_t *step)
         step->kind = ENTER;
         push (self, step, part, len, kind == NAME_LONG ? "" : "/");
         step->kind = kind;
-        rc = find_file (self->l, step->inode, OBJECT_PLAIN, &file);
+        if (!step->hidden)
+            rc = find_file (self->l, step->inode, OBJECT_PLAIN, &file);
+        else if (kind != NAME_LONG && may_read_hidden (self->l, step))
+            rc = merge_report_hidden (self, step->key, step->inode);
     }
     if (file && valid && kind != NAME_LONG)
-        rc = report (self, step->key, file);
+        rc = merge_report (self, step->key, file);
     return rc != 0 ? rc : push_name (self, step, part, "\1");
 }
 
@@ -365,17 +375,24 @@ static int visit_name (merge_t *self, step_t *step)
 
 static void restart (merge_t *self)
 {
-    const char *slash = strrchr (self->prefix, '/');
+    /* A listing of current keys starts in the last directory of its prefix. */
+    const char *slash = self->versions ? NULL : strrchr (self->prefix, '/');
+    const step_t hidden = {
+        .kind = ENTER, .inode = self->hidden_top, .hidden = true, .twin = self->top};
 
     while (self->queue)
         free (pop (self));
     push (self, &(step_t){.kind = ENTER, .inode = self->top}, self->prefix,
           slash ? (size_t)(slash - self->prefix) + 1 : 0, "");
+    if (self->hidden_top)
+        push (self, &hidden, "", 0, "");
     self->restart = false;
 }
 
 static bool is_beyond (const merge_t *self, const char *key)
 {
+    if (self->l->asked->objects->exact)
+        return strcmp (key, self->prefix) > 0;
     return strncmp (key, self->prefix, strlen (self->prefix)) > 0;
 }
 
@@ -390,7 +407,7 @@ static int run (merge_t *self)
             return PAGE_FULL;
         /* Even a page without keys must move the cursor. */
         if (l->visited >= LIST_VISITED && strcmp (self->queue->key, self->from) > 0) {
-            strcpy (self->from, self->queue->key);
+            merge_advance (self, self->queue->key);
             return PAGE_FULL;
         }
         step_t *step = pop (self);
@@ -403,42 +420,16 @@ static int run (merge_t *self)
     return rc;
 }
 
-static bool take_text (const ProtobufCBinaryData *text, size_t max, char *out)
-{
-    if (text->len > max)
-        return false;
-    if (text->len > 0)
-        memcpy (out, text->data, text->len);
-    out[text->len] = 0;
-    return strlen (out) == text->len;
-}
-
 int list_objects (lister_t *l, uint64_t dir)
 {
-    const Dfs__ObjectQuery *query = l->asked->objects;
     merge_t self = {.l = l, .top = dir};
-    char after[TEXT_SIZE];
+    int rc = merge_begin (&self, l->err);
 
-    if (l->view->at || !l->asked->recursive ||
-        !take_text (&query->prefix, OBJECT_KEY_MAX, self.prefix) ||
-        !take_text (&query->delimiter, OBJECT_KEY_MAX, self.delimiter) ||
-        !take_text (&query->after, OBJECT_KEY_MAX, after) ||
-        !take_text (&l->asked->cursor, TEXT_SIZE - 1, self.from))
-        return fail (l->err, DFS_EINVAL, "invalid listing of objects");
-    if (!*self.from && *after)
-        pass (&self, after,
-              common_length (&self, after) == strlen (after) ? strlen (after) : 0);
-    if (strcmp (self.from, self.prefix) < 0)
-        strcpy (self.from, self.prefix);
-    int rc = multipart_find_root (l->view, l->scratch, &self.uploads, l->err);
+    if (rc == 0)
+        rc = multipart_find_root (l->view, l->scratch, &self.uploads, l->err);
     if (rc >= 0)
         rc = run (&self);
     while (self.queue)
         free (pop (&self));
-    if (rc != PAGE_FULL)
-        return rc;
-    l->out->has_cursor = true;
-    l->out->cursor.len = strlen (self.from);
-    l->out->cursor.data = arena_dup (l->arena, self.from, l->out->cursor.len);
-    return l->out->cursor.data ? 0 : refuse (l->err, DFS_ENOMEM);
+    return rc == PAGE_FULL ? merge_suspend (&self) : rc;
 }

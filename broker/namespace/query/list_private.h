@@ -64,6 +64,8 @@ bool list_may_read (lister_t *l, uint64_t dir);
 /* Adds a row for l->path with ATTR. Returns 0, 1 if the page is full, or a negative
  * code (list.c). */
 int list_add_row (lister_t *l, const Dfs__Attr *attr);
+/* Works like list_add_row for Listing.entries. ATTR must come from l->arena. */
+int list_add_entry (lister_t *l, Dfs__Attr *attr, uint64_t lost);
 /* Fills the page with the object keys below DIR (list_objects.c). */
 int list_objects (lister_t *l, uint64_t dir);
 

@@ -15,6 +15,7 @@
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/query/attributes.h"
+#include "broker/namespace/query/version_lookup.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dir_settings.h"
@@ -103,6 +104,20 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
     return rc < 0
                ? rc
                : permissions_describe (&past, self->scratch, self->asker, *attr, err);
+}
+
+int namespace_stat_version (namespace_t *self, const where_t *where,
+                            const ProtobufCBinaryData *id, unsigned how, arena_t *arena,
+                            Dfs__Attr **attr, dfs_error_t *err)
+{
+    where_t found = {0, "", 0};
+    int rc = ready (self, err);
+    if (rc == 0)
+        rc = version_lookup (&self->view, self->scratch, self->asker, where, id,
+                             &found.base, err);
+    return rc < 0 ? rc
+                  : attributes_stat (&self->view, self->scratch, &found,
+                                     how & ~(unsigned)STAT_QUOTAS, arena, attr, err);
 }
 
 int namespace_stat_generation (namespace_t *self, uint64_t inode, uint64_t generation,

@@ -5,6 +5,7 @@
 
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
+#include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/last_name.h"
 #include "msgs/path.h"
 
@@ -92,8 +93,16 @@ static int search (path_search_t *s, const where_t *where, uint64_t at,
         return n;
     if (n <= 1)
         return fail_reason (s->err, DFS_EINVAL, REASON_ROOT_HISTORY);
+    view_t view = *s->view;
+    Dfs__RecInode *base;
+    uint64_t end;
+    int rc = where->base
+                 ? inode_latest (&view, s->arena, where->base, &base, &end, s->err)
+                 : 0;
+    if (rc < 0 || (rc > 0 && base->hidden)) /* a version tree has no paths */
+        return rc < 0 ? rc : refuse (s->err, DFS_ENOENT);
     s->end = path + n;
-    int rc = find_below (s, at, where->base ? where->base : ROOT_INODE, path + 1, out);
+    rc = find_below (s, at, where->base ? where->base : ROOT_INODE, path + 1, out);
     return rc == 0 ? refuse (s->err, DFS_ENOENT) : rc < 0 ? rc : 0;
 }
 

@@ -84,6 +84,8 @@ static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
     r->reads_all = permissions_everywhere (op->view, op->scratch, r->state->user,
                                            DFS__RIGHT__RIGHT_READ);
     int rc = restore_reserve (r, err);
+    if (rc == 0 && r->state->index)
+        rc = restore_find_bucket (r, job->to_base, err);
     return rc < 0 ? rc : set_point (r, job->at, err);
 }
 
@@ -104,6 +106,8 @@ static int find_target (restore_t *r, const Dfs__OpRestore *request, place_t *to
     int rc =
         walk (r->op->view, r->op->scratch, WHERE_TO (request), WALK_PARENTS, to, err);
 
+    if (rc == 0)
+        rc = restore_find_bucket (r, to->parent ? to->parent : to->inode, err);
     if (rc == 0 && to->name_len == 0 &&
         (to->type != DFS__FILE_TYPE__FILE_DIRECTORY || to->inode != r->state->source))
         return fail_reason (err, DFS_EINVAL, REASON_RESTORE_OVER_ROOT);

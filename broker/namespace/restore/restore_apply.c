@@ -30,8 +30,12 @@ static int remove_name (restore_t *r, const pair_t *pair, uint64_t id, bool dire
                         dfs_error_t *err)
 {
     op_t *op = r->op;
-    int rc = dentry_displace (op, pair->dir, pair->name, pair->len, err);
+    int rc = pair->flags & DIR_VERSIONED && !directory
+                 ? restore_new_version (r, pair, id, 0, NULL, err)
+                 : 0;
 
+    if (rc == 0)
+        rc = dentry_displace (op, pair->dir, pair->name, pair->len, err);
     if (rc == 0)
         rc = touch_directory (op, pair->dir, NULL, -directory, err);
     return rc < 0 ? rc : inode_unlink (op, id, pair->dir, err);
@@ -95,11 +99,11 @@ static int copy_from_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
     return rc;
 }
 
-/* Stores REC as the record of the new or deleted inode ID, which gets its name in DIR.
- */
-static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
+/* Stores REC as the record of the new or deleted inode ID, with the name of PAIR. */
+static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, const pair_t *pair,
                       dfs_error_t *err)
 {
+    const uint64_t dir = pair->dir;
     op_t *op = r->op;
 
     rec->nlink = 1;
@@ -112,7 +116,9 @@ static int add_inode (restore_t *r, uint64_t id, Dfs__RecInode *rec, uint64_t di
     set_field (rec, restored, op->index);
     hardlinks_set_parent (op, rec, dir);
     inode_touch (op, id);
-    int rc = inode_add (op, id, rec, err);
+    int rc = restore_new_version (r, pair, 0, id, rec, err);
+    if (rc == 0)
+        rc = inode_add (op, id, rec, err);
     return rc < 0 || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
                ? rc
                : key_roots_add (op, r->arena, rec->key_id, id, dir, err);
@@ -129,7 +135,7 @@ static int revive (restore_t *r, const pair_t *pair, uint64_t id, Dfs__RecInode 
     revived.have = (side_t){id, latest->type, latest};
     int rc = copy_from_source (r, &revived, err);
     if (rc == 0)
-        rc = add_inode (r, id, latest, pair->dir, err);
+        rc = add_inode (r, id, latest, pair, err);
     return rc < 0 || !side_is_directory (&pair->want)
                ? rc
                : dir_settings_revive (r->op, id, err);
@@ -145,12 +151,13 @@ static int add_copy (restore_t *r, const pair_t *pair, const Dfs__RecInode *late
 
     *id = op->ns->counters[C_NEXT_INODE]++;
     rec.has_linked = rec.linked = false;
+    message_tell (&rec, version_tree, 0);
     if (latest && r->state->in_place)
         set_field (&rec, user, inode_owner (latest));
     set_field (&rec, policy, policy);
     set_field (&rec, origin, pair->want.id);
     set_field (&rec, origin_at, r->then.at);
-    return rc < 0 ? rc : add_inode (r, *id, &rec, pair->dir, err);
+    return rc < 0 ? rc : add_inode (r, *id, &rec, pair, err);
 }
 
 /* Reads the latest record of inode ID into *LATEST, or sets it to NULL. Returns 1 if
@@ -218,7 +225,11 @@ static int update (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (namespace_level (r->op->ns) >= FEATURE_SETID_RULES &&
         !side_is_directory (&pair->have) && pair->have.rec->restored == r->op->index)
         return 0;
+    const bool rewritten = !restore_same_content (r, pair);
     int rc = copy_from_source (r, pair, err);
+    if (rc == 0 && rewritten && pair->flags & DIR_VERSIONED)
+        rc = restore_new_version (r, pair, pair->have.id, pair->have.id, pair->have.rec,
+                                  err);
     recent_changes_add (r->op, pair->dir, pair->name, pair->len, pair->have.id);
     return rc < 0 ? rc : inode_replace (r->op, pair->have.id, pair->have.rec, err);
 }
@@ -251,7 +262,7 @@ static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
     int rc = restore_links_find (r->op, r->state->key, pair->want.id, id, err);
 
     if (rc < 0 || *id || !current || !r->state->in_place || current->nlink == 0 ||
-        current->since > r->op->index)
+        current->since > r->op->index || current->bucket)
         return rc < 0 ? rc : 0;
     inode_part_owner (r->op, current);
     linked.have = (side_t){pair->want.id, current->type, current};
@@ -266,7 +277,8 @@ static int find_link (restore_t *r, const pair_t *pair, Dfs__RecInode *current,
 
 static int add_file (restore_t *r, pair_t *pair, dfs_error_t *err)
 {
-    const bool shared = !pair->top && restore_links_possible (pair->want.rec);
+    const bool shared = !pair->top && !(pair->flags & DIR_TRACKED) &&
+                        restore_links_possible (pair->want.rec);
     Dfs__RecInode *latest;
     uint64_t id = 0, end = 0;
     int deleted = can_revive (r, pair->want.id, &latest, &end, err), rc = 0;

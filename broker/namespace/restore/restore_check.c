@@ -144,12 +144,21 @@ static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
     const bool keep = pair->decision == DECISION_KEEP;
     int rc = 0;
 
-    if (!r->op->ns->counters[C_QUOTAS] || (keep && bytes_of (want) == bytes_of (have)))
+    if (!r->op->ns->counters[C_QUOTAS])
         return 0;
-    if (!keep && have->id)
+    const bool saved = pair->flags & DIR_VERSIONED && have->id &&
+                       have->type == DFS__FILE_TYPE__FILE_REGULAR;
+    if (keep && saved) /* the old content keeps counting as a version */
+        return restore_same_content (r, pair)
+                   ? 0
+                   : charge (r, have->rec, bytes_of (want), 1, err);
+    if (keep && bytes_of (want) == bytes_of (have))
+        return 0;
+    if (!keep && have->id && !saved)
         rc = charge (r, have->rec, 0 - bytes_of (have) / have->rec->nlink,
                      have->rec->nlink == 1 ? -1ULL : 0, err);
-    if (rc < 0 || !want->id || (rc = is_first_name (r, want, err)) <= 0)
+    if (rc < 0 || !want->id ||
+        (!(pair->flags & DIR_TRACKED) && (rc = is_first_name (r, want, err)) <= 0))
         return rc;
     return keep ? charge (r, have->rec, bytes_of (want) - bytes_of (have), 0, err)
                 : charge_added (r, want, err);

@@ -178,6 +178,9 @@ static int is_kept (restore_t *r, const pair_t *pair, dfs_error_t *err)
                    ? 1
                    : hardlinks_within (r->op->view, r->arena, have->id, have->rec,
                                        r->job->made[0], HARDLINKS_ALL, err);
+    /* The file gets a new version, which needs no delete marker before it. */
+    if (pair->flags & DIR_VERSIONED && want->type == DFS__FILE_TYPE__FILE_REGULAR)
+        return 1;
     if (!directory &&
         (want->type != DFS__FILE_TYPE__FILE_REGULAR || have->rec->nlink > 1 ||
          (!pair->top && restore_links_possible (want->rec))))
@@ -218,6 +221,9 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc < 0)
         return rc;
     pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
+    if ((rc = restore_decide_versions (r, pair, err)) < 0 ||
+        pair->decision > DECISION_REPLACE)
+        return rc;
     if (pair->incomplete)
         fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);
     return keep_settings (r, pair, err);

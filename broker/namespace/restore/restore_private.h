@@ -19,14 +19,17 @@ typedef struct restore {
     Dfs__RestoreReport *report; /* state->report; its notes are those of this entry */
     arena_t *arena;             /* reset for each name */
     bool reads_all;             /* the user may read every directory */
+    unsigned top_flags;         /* enum dir_flags of the target's parent */
     unsigned protected;         /* directories that this entry has made private */
 } restore_t;
 
 /* The flags of one directory on the stack. */
 enum dir_flags {
-    DIR_TO_REMOVE = 1, /* the target directory is to be removed */
-    DIR_CREATED = 2,   /* this restore has created the target directory */
-    DIR_PRIVATE = 4,   /* the source directory or an ancestor is private */
+    DIR_TO_REMOVE = 1,  /* the target directory is to be removed */
+    DIR_CREATED = 2,    /* this restore has created the target directory */
+    DIR_PRIVATE = 4,    /* the source directory or an ancestor is private */
+    DIR_TRACKED = 8,    /* the target directory is, or is in, a tracked bucket */
+    DIR_VERSIONED = 16, /* that bucket has, or has had, versioning */
 };
 
 /* One side of a pair. ID is 0 if that tree lacks the name. */
@@ -39,7 +42,7 @@ typedef struct side {
 enum decision {
     DECISION_KEEP,    /* the current inode stays and gets the source's content */
     DECISION_REPLACE, /* remove any current inode, and add any source inode */
-    DECISION_EXEMPT,  /* another cluster owns the content, so it is left alone */
+    DECISION_EXEMPT,  /* a mirror, a remote link or a bucket is left alone */
     DECISION_FAIL,    /* the name cannot be restored */
 };
 
@@ -100,6 +103,21 @@ bool restore_same_attributes (const pair_t *pair);
 int restore_must_protect (restore_t *r, const pair_t *pair, dfs_error_t *err);
 /* Returns 1 if inode ID did not exist at the restore point. */
 int restore_is_newer (restore_t *r, uint64_t id, dfs_error_t *err);
+
+/* --- restore_versions.c --- */
+
+/* Sets r->top_flags for the directory DIR. */
+int restore_find_bucket (restore_t *r, uint64_t dir, dfs_error_t *err);
+/* Finds DIR_TRACKED and DIR_VERSIONED for the target directory DIR of PAIR. */
+int restore_bucket_flags (restore_t *r, const pair_t *pair, uint64_t dir,
+                          unsigned *flags, dfs_error_t *err);
+/* Overrules pair->decision if it would break the rules of a tracked bucket. */
+int restore_decide_versions (restore_t *r, pair_t *pair, dfs_error_t *err);
+/* Saves the file OLD (0: none) at the name of PAIR as a version, and makes REC, in
+ * memory, the new version with the inode ID. If REC is NULL, it adds a delete marker.
+ */
+int restore_new_version (restore_t *r, const pair_t *pair, uint64_t old, uint64_t id,
+                         Dfs__RecInode *rec, dfs_error_t *err);
 
 /* --- the passes --- */
 

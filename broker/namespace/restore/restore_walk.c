@@ -77,7 +77,7 @@ void restore_position (const restore_t *r, pair_t *out)
     out->top = depth == 0;
     out->source_dir = depth ? job->sources[depth - 1] : r->state->source_parent;
     out->dir = depth ? job->made[depth - 1] : job->to_base;
-    out->flags = depth ? (unsigned)r->state->flags[depth - 1] : 0;
+    out->flags = depth ? (unsigned)r->state->flags[depth - 1] : r->top_flags;
     out->name = (const char *)(depth ? job->after.data + part : job->to.data);
     out->len = depth ? job->after.len - part : job->to.len;
 }
@@ -90,12 +90,17 @@ int restore_descend (restore_t *r, const pair_t *pair, uint64_t source, uint64_t
 
     if (depth == JOB_DEPTH || job->after.len == PATH_MAX_LEN)
         return refuse (err, DFS_ENAMETOOLONG);
+    unsigned tracking;
+    const int rc = restore_bucket_flags (r, pair, target, &tracking, err);
+    if (rc < 0)
+        return rc;
     if (!pair->top)
         job->after.data[job->after.len++] = '/';
     job->sources[depth] = source;
     job->made[depth] = target;
     r->state->flags[depth] =
-        flags | (pair->private || pair->flags & DIR_PRIVATE ? DIR_PRIVATE : 0);
+        flags | tracking |
+        (pair->private || pair->flags & DIR_PRIVATE ? DIR_PRIVATE : 0);
     r->state->sums[2 * depth + 2] = r->state->sums[2 * depth + 3] = 0;
     set_depth (r, depth + 1);
     return 0;

@@ -19,6 +19,7 @@
 #include "broker/namespace/retention/erase_report.h"
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "broker/namespace/retention/erase_versions.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
@@ -167,23 +168,22 @@ static int next_name (const erase_t *e, dfs_error_t *err)
     history_names_t names;
 
     if (top == 0 && job->one_name)
-        return 1;
+        return erase_versions_begin (job);
     history_names_init (&names, job->sources[top], job->after.data + offset,
                         job->after.len - offset);
-    int rc = history_names_step (e->op->view, &names, err);
+    int rc = erase_versions_step (e->op->view, job, &names, err);
     if (rc > 0 && offset + names.len - 8 < PATH_MAX_LEN) {
         memcpy (job->after.data + offset, names.key + 8, names.len - 8);
         job->after.len = offset + names.len - 8;
         job->made[top] = job->at;
         return 0;
     }
-    if (rc < 0)
-        return rc;
-    if (e->state)
-        set_field (e->state, emptied, job->sources[top]);
+    job->after.len = offset;
+    if (rc < 0 || (e->state && (rc = erase_versions_leave (e->op, job, err)) != 0))
+        return rc < 0 ? rc : 0;
     job->n_sources = job->n_made = top;
     job->after.len = offset ? offset - 1 : 0;
-    return top == 0;
+    return top == 0 ? erase_versions_begin (job) : 0;
 }
 
 /* Returns 1 if the job must enter the deleted directory of DENTRY, which ended at END,
@@ -235,6 +235,11 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
         return broken (e->op->view, err, DFS_EDAMAGED,
                        "a directory entry in the history is damaged", end);
     const uint64_t id = dentry->inode;
+    if (erase_versions_passes (e->job)) {
+        *at = end > 2 ? end - 1 : NAME_CURRENT;
+        descend (e, id);
+        return 0;
+    }
     rc = inode_read (e->op->view, arena, id, &now, err);
     /* The history of a moved inode belongs to its later name, which may be elsewhere.
      * An inode that still exists keeps its history. */
@@ -266,7 +271,7 @@ static int erase_current_dentry (const erase_t *e, const uint8_t *key, size_t n,
     int rc = dentry_read (e->op->view, e->op->scratch, get_be64 (key), key + 8, n - 8,
                           &dentry, err);
     if (rc > 0)
-        rc = drop_versions (e, dentry->inode, err);
+        rc = erase_versions_passes (e->job) ? 1 : drop_versions (e, dentry->inode, err);
     else if (rc == 0) {
         *at = NAME_DONE;
         return 0;
@@ -352,6 +357,8 @@ int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
     place_t place;
     int rc = walk (op->view, op->scratch, WHERE (request), 0, &place, err);
 
+    if (rc == 0)
+        rc = erase_versions_plan (op, &place, WHERE (request), &job, err);
     if (rc == 0 && place.name_len) {
         rc = has_records (op, &place, err);
         if (rc == 0)
@@ -363,6 +370,8 @@ int op_erase (op_t *op, const Dfs__OpErase *request, dfs_error_t *err)
         return rc;
     uint64_t source = place.name_len ? place.parent : place.inode;
     uint64_t at = request->up_to ? request->up_to : UINT64_MAX;
+    if (job.erase && at > op->index)
+        at = op->index;
     uint64_t made = place.name_len ? at : NAME_DONE;
     job.kind = DFS__JOB_KIND__JOB_ERASE;
     set_field (&job, at, at);

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Looks up one version of an object, on the thread that owns the view. */
+#include "broker/namespace/query/version_lookup.h"
+
+#include <string.h>
+
+#include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/version_access.h"
+#include "broker/namespace/access/version_path.h"
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/versions/version.h"
+#include "msgs/features.h"
+#include "msgs/path.h"
+
+/* Tells a missing bucket, which is DFS_ENOTDIR, from a missing key. */
+static int check_bucket (view_t *view, arena_t *arena, const where_t *where,
+                         dfs_error_t *err)
+{
+    const char *split = where->len ? memmem (where->path, where->len, "//", 2) : NULL;
+    place_t at;
+
+    if (!split)
+        return 0;
+    const where_t top = {where->base, where->path,
+                         (size_t)(split - (const char *)where->path)};
+    const int rc = walk_existing (view, arena, &top, WALK_FOLLOW, &at, err);
+    if (rc == DFS_ENOENT || (rc == 0 && at.type != DFS__FILE_TYPE__FILE_DIRECTORY))
+        return refuse (err, DFS_ENOTDIR);
+    return rc;
+}
+
+/* Finds the file of an object that has no other versions. */
+static int find_file (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                      uint64_t *inode, dfs_error_t *err)
+{
+    place_t at;
+    int rc = permissions_check (view, arena, user, where, WALK_LIFT, USE_READ, err);
+
+    if (rc == 0)
+        rc = check_bucket (view, arena, where, err);
+    if (rc == 0)
+        rc = walk (view, arena, where, WALK_PARENTS | WALK_LIFT, &at, err);
+    if (rc == 0 && at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = walk (view, arena,
+                   &(where_t){at.inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)}, 0, &at,
+                   err);
+    if (rc < 0)
+        return rc;
+    *inode = at.type == DFS__FILE_TYPE__FILE_REGULAR ? at.inode : 0;
+    return 0;
+}
+
+static int find_version (view_t *view, arena_t *arena, uint32_t user,
+                         const version_key_t *key, const ProtobufCBinaryData *id,
+                         uint64_t *inode, dfs_error_t *err)
+{
+    version_t found;
+    int right, rc = version_permission (view, arena, user, key, &right, err);
+
+    if (rc < 0 || right < DFS__RIGHT__RIGHT_READ)
+        return rc < 0 ? rc : refuse (err, DFS_EPERM);
+    rc = version_find (view, arena, key, id->data, id->len, &found, err);
+    *inode = rc > 0 ? found.inode : 0;
+    return rc < 0 ? rc : 0;
+}
+
+int version_lookup (view_t *view, arena_t *arena, uint32_t user, const where_t *where,
+                    const ProtobufCBinaryData *id, uint64_t *inode, dfs_error_t *err)
+{
+    const bool anonymous = principal_is_anonymous (view->catalog, user);
+    version_key_t key;
+
+    if (anonymous && id->len > 0)
+        return refuse (err, DFS_EPERM);
+    view->asker = user;
+    int rc = anonymous ? 0 : version_path_resolve (view, arena, where, &key, err);
+    view->asker = 0;
+    if (rc > 0 && bucket_is_versioned (&key.bucket))
+        rc = find_version (view, arena, user, &key, id, inode, err);
+    else if (rc != DFS_EAGAIN && !view->broken) { /* it reports a bad path, if it may */
+        rc = find_file (view, arena, user, where, inode, err);
+        if (id->len > 0 && !version_id_is_null (id->data, id->len))
+            *inode = 0;
+    }
+    return rc < 0 || *inode ? rc : fail_reason (err, DFS_ENOENT, REASON_NO_VERSION);
+}
+
+int namespace_check_gateway (namespace_t *self, uint32_t user, uint32_t level,
+                             const where_t *where, dfs_error_t *err)
+{
+    const Dfs__User *key = principal_program_key (&self->catalog, user);
+    view_t *view = &self->view;
+    tracked_t bucket;
+    dfs_error_t why;
+    place_t at;
+
+    if (level >= FEATURE_VERSIONS || !key || !key->access ||
+        state_begin (self, &why) < 0 || table_size (view, T_BUCKET) == 0)
+        return 0;
+    arena_reset (self->scratch);
+    if (permissions_check (view, self->scratch, user, where, WALK_FOLLOW, USE_STAT,
+                           &why) < 0 ||
+        walk (view, self->scratch, where, WALK_FOLLOW | WALK_PARENTS | WALK_LIFT, &at,
+              &why) < 0)
+        return 0; /* the request itself reports that */
+    const bool is_dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    return bucket_find (view, self->scratch, is_dir ? at.inode : at.parent, &bucket,
+                        &why) > 0 &&
+                   bucket_is_versioned (&bucket)
+               ? fail (err, DFS_EVERSION,
+                       "the bucket has versioning, which this gateway does not "
+                       "support: upgrade the gateway")
+               : 0;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Answers the requests about users, permissions and the audit log, on the storage
+ * thread. */
+#include "broker/state/storage_private.h"
+
+int lookup_users (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    const Dfs__Users *ask = job->env->users;
+
+    if (ask->access)
+        return namespace_access (tables->ns, ask->access, tables->handle_key, job->user,
+                                 job->client_level, job->out, out, err);
+    if (ask->anonymous)
+        return namespace_public (tables->ns, ask->anonymous, job->user, job->out, out,
+                                 err);
+    if (ask->has_settings_of)
+        return namespace_settings (tables->ns, &ask->settings_of, job->user, job->out,
+                                   out, err);
+    int rc = namespace_people (tables->ns, ask, job->user, job->out, out, err);
+    if (rc == 0 && job->old_client)
+        namespace_people_for_old_client (out);
+    return rc;
+}
+
+int lookup_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_rights (tables->ns, job->env->rights, job->user, job->out, out,
+                             err);
+}
+
+int lookup_audit (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_audit (tables->ns, job->env->audit, job->user, job->out, out, err);
+}
