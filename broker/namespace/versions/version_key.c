@@ -170,7 +170,11 @@ int version_key_of_inode (view_t *view, arena_t *arena, uint64_t inode,
 
 char *version_key_text (arena_t *arena, const version_key_t *key)
 {
-    char *text = key_path_decode (key->path);
+    const char *last = strrchr (key->path, '/');
+    /* The path of a key already lacks one OBJECT_PLAIN. */
+    char *text = last && strcmp (last + 1, OBJECT_PLAIN) == 0
+                     ? NULL
+                     : key_path_decode (key->path);
     const size_t size = text ? strlen (text) + 1 : 0;
     char *copy = text ? memcpy (arena_need (arena, size), text, size) : NULL;
 
