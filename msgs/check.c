@@ -4,9 +4,11 @@
 #include "msgs/check.h"
 #include "msgs/chunk_cipher.h"
 #include "msgs/key_path.h"
+#include "msgs/lifecycle.h"
 #include "msgs/operation.h"
 #include "msgs/path.h"
 #include "msgs/public_grant.h"
+#include "msgs/retention.h"
 #include "msgs/version_id.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
@@ -190,6 +192,8 @@ static int check_commit (const Dfs__OpCommit *c, dfs_error_t *err)
 {
     int rc = check_path (&c->path, c->path_base, err);
     if (rc == 0)
+        rc = retention_check_lock (c->lock, err);
+    if (rc == 0)
         rc = check_import (c->imported, err);
     if (rc == 0 && c->imported &&
         (c->append || (c->imported->marker && (c->size || c->has_upload || c->lock))))
@@ -277,7 +281,9 @@ static int check_clone (const Dfs__OpClone *clone, dfs_error_t *err)
 {
     if (clone->imported && clone->imported->marker)
         return fail (err, DFS_EINVAL, "a clone cannot be a delete marker");
-    const int rc = check_import (clone->imported, err);
+    int rc = check_import (clone->imported, err);
+    if (rc == 0)
+        rc = retention_check_lock (clone->lock, err);
     return rc < 0 ? rc : check_from_to (clone, err);
 }
 
@@ -356,6 +362,28 @@ static int check_publish (const Dfs__OpPublish *request, dfs_error_t *err)
                 "public grant %zu has an unknown action, or its key is too long",
                 i + 1);
     return check_one_path (request, err);
+}
+
+static int check_bucket (const Dfs__OpBucket *request, dfs_error_t *err)
+{
+    int rc = request->lifecycle ? lifecycle_check (request->lifecycle, err) : DFS_OK;
+
+    if (rc == 0 &&
+        (unsigned)request->versioning > DFS__VERSIONING__VERSIONING_SUSPENDED)
+        rc = fail (err, DFS_EINVAL, "unknown state of versioning");
+    if (rc == 0 && request->retention)
+        rc = request->object_lock
+                 ? retention_check_default (request->retention, err)
+                 : fail (err, DFS_EINVAL, "a default retention needs object lock");
+    return rc < 0 ? rc : check_one_path (request, err);
+}
+
+static int check_object_lock (const Dfs__OpObjectLock *request, dfs_error_t *err)
+{
+    const Dfs__ObjectLock lock = retention_requested (request);
+    const int rc = retention_check_lock (&lock, err);
+
+    return rc < 0 ? rc : check_one_path (request, err);
 }
 
 static int check_lock (const Dfs__OpLock *request, dfs_error_t *err)

@@ -28,6 +28,8 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/usage.h \
 	msgs/rate_limit.h msgs/test_chunk.h \
 	msgs/version_id.c msgs/version_id.h \
+	msgs/lifecycle.c msgs/lifecycle.h \
+	msgs/retention.c msgs/retention.h \
 	msgs/key_path.c msgs/key_path.h \
 	msgs/public_grant.h \
 	msgs/path.c msgs/path.h \

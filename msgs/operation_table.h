@@ -25,7 +25,7 @@
 /* clang-format off */
 #define OPERATION_TABLE(X) \
     /* Files and directories. */ \
-    X (COMMIT, commit, 1, BY_CLIENT, check_commit, admit_all, \
+    X (COMMIT, commit, 1, BY_CLIENT, check_commit, admit_new_version, \
        content_commit, cost_request, need_commit, LOCKS_RETIRE, \
        CATALOG_STAYS, op_commit, audit_commit) \
     X (STAGE, stage, 1, BY_CLIENT, check_stage, admit_all, \
@@ -49,7 +49,7 @@
     X (LINK, link, 1, BY_CLIENT, check_from_to, admit_all, \
        content_none, cost_request, need_link, LOCKS_RETIRE, \
        CATALOG_STAYS, op_link, not_audited) \
-    X (CLONE, clone, 1, BY_CLIENT, check_clone, admit_all, \
+    X (CLONE, clone, 1, BY_CLIENT, check_clone, admit_new_version, \
        content_none, cost_request, need_clone, LOCKS_RETIRE, \
        CATALOG_STAYS, op_clone, not_audited) \
     X (RENAME, rename, 1, BY_CLIENT, check_rename, admit_all, \
@@ -77,15 +77,15 @@
        content_none, cost_request, need_dir_key, LOCKS_RETIRE | LOCKS_DELETE, \
        CATALOG_STAYS, op_dir_key, audit_dir_key) \
     /* Tracked buckets and object versions. */ \
-    X (BUCKET, bucket, 4, BY_CLIENT, check_one_path, admit_all, \
+    X (BUCKET, bucket, 4, BY_CLIENT, check_bucket, admit_bucket, \
        content_none, cost_request, need_share, LOCKS_RETIRE, \
        CATALOG_STAYS, op_bucket, audit_bucket) \
     X (VERSION_DELETE, version_delete, 4, BY_CLIENT, check_one_path, admit_all, \
        content_none, cost_removal, need_version_delete, LOCKS_RETIRE, \
-       CATALOG_STAYS, op_version_delete, not_audited) \
-    X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_one_path, admit_all, \
+       CATALOG_STAYS, op_version_delete, audit_version_delete) \
+    X (OBJECT_LOCK, object_lock, 4, BY_CLIENT, check_object_lock, admit_object_lock, \
        content_none, cost_request, need_object_lock, LOCKS_RETIRE, \
-       CATALOG_STAYS, op_object_lock, not_audited) \
+       CATALOG_STAYS, op_object_lock, audit_object_lock) \
     X (EXPIRE, expire, 4, BY_LEADER, check_nothing, admit_all, \
        content_none, cost_request, need_admin, LOCKS_RETIRE, \
        CATALOG_STAYS, op_expire, not_audited) \

@@ -764,7 +764,10 @@
        "the version is locked, and would not survive the failure of a worker under " \
        "that policy", NOT_FROZEN) \
     X (333, MERGE_LOCKED_VERSION, (), \
-       "the version is locked, so its data cannot be rewritten", NOT_FROZEN)
+       "the version is locked, so its data cannot be rewritten", NOT_FROZEN) \
+    X (334, RULES_PRIVATE, (), \
+       "lifecycle rules need the write permission on every private directory in the " \
+       "bucket", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

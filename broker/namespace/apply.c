@@ -20,6 +20,7 @@
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/job_step.h"
+#include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/requests.h"
 #include "broker/namespace/ops/upload.h"
@@ -84,6 +85,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
     op->view->changing = false;
+    if (rc == 0)
+        rc = expiry_finish (op, &refusal);
     if (rc == 0)
         rc = audit_record_op (op, what, &refusal);
     if (op->view->broken) {
@@ -176,6 +179,8 @@ static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
         return rc;
     rc = attributes_new (&ns->view, arena, result->inode, rec, false, &result->attr,
                          err);
+    if (rc == 0)
+        rc = expiry_describe (&ns->view, ns->scratch, rec, arena, result->attr, err);
     return rc < 0 ? rc : quota_redact (&ns->view, ns->scratch, user, result->attr, err);
 }
 

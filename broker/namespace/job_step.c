@@ -8,6 +8,7 @@
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/upload.h"
 #include "broker/namespace/records/dirstat.h"
@@ -83,6 +84,9 @@ int op_job_step (op_t *op, const Dfs__OpJobStep *step, dfs_error_t *err)
         break;
     case DFS__JOB_KIND__JOB_COUNT:
         rc = dirstat_backfill_step (op, job, err);
+        break;
+    case DFS__JOB_KIND__JOB_EXPIRY_SCAN:
+        rc = expiry_scan_step (op, step->job, job, err);
         break;
     case DFS__JOB_KIND__JOB_RECOUNT:
         rc = recount_step (op, job, err);

@@ -98,6 +98,12 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/file.c \
 	broker/namespace/ops/inherit.c broker/namespace/ops/inherit.h \
 	broker/namespace/ops/lock_ops.c \
+	broker/namespace/ops/expire.c \
+	broker/namespace/lifecycle/expiry.c broker/namespace/lifecycle/expiry.h \
+	broker/namespace/lifecycle/expiry_scan.c broker/namespace/lifecycle/expiry_upload.c \
+	broker/namespace/lifecycle/rules.c broker/namespace/lifecycle/rules.h \
+	broker/namespace/records/expiry_table.c broker/namespace/records/expiry_table.h \
+	broker/namespace/fsck/fsck_expiry.c \
 	broker/namespace/ops/make.c \
 	broker/namespace/ops/names.c \
 	broker/namespace/ops/object.c \
@@ -171,18 +177,33 @@ ns_plantable = \
 	broker/namespace/history/history_view.c broker/namespace/retention/snapshot.c \
 	broker/namespace/retention/snapshot_retain.c broker/namespace/retention/prune.c \
 	broker/namespace/retention/erase.c broker/namespace/history/lock.c \
-	broker/namespace/records/recount.c
+	broker/namespace/records/recount.c broker/namespace/history/object_lock.c
 # The namespace of t/sim/namespace/lock_sim, which checks all promises after each entry.
 lock_world = \
 	t/sim/namespace/lock_sim.h t/sim/namespace/lock_draw.c t/sim/namespace/lock_leader.c \
 	t/sim/namespace/lock_erasures.c t/sim/namespace/lock_hints.c t/sim/namespace/lock_promises.c \
-	t/sim/namespace/lock_read.c t/sim/namespace/lock_world.c \
+	t/sim/namespace/lock_read.c t/sim/namespace/lock_versions.c t/sim/namespace/lock_world.c \
 	t/unit/broker/any_message.c t/unit/broker/any_message.h $(ns_fixture)
 ns_libs = $(namespace_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_names
 t_unit_broker_namespace_ops_ns_names_SOURCES = t/unit/broker/namespace/ops/ns_names.c $(ns_fixture)
 t_unit_broker_namespace_ops_ns_names_LDADD = $(ns_libs)
+
+ns_buckets = \
+	t/unit/broker/namespace/ns_buckets.c t/unit/broker/namespace/ns_buckets.h \
+	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h \
+	t/unit/broker/any_message.c t/unit/broker/any_message.h $(ns_fixture)
+
+UNIT_TESTS += t/unit/broker/namespace/history/ns_object_lock
+t_unit_broker_namespace_history_ns_object_lock_SOURCES = \
+	t/unit/broker/namespace/history/ns_object_lock.c $(ns_buckets)
+t_unit_broker_namespace_history_ns_object_lock_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/broker/namespace/lifecycle/ns_expiry
+t_unit_broker_namespace_lifecycle_ns_expiry_SOURCES = \
+	t/unit/broker/namespace/lifecycle/ns_expiry.c $(ns_buckets)
+t_unit_broker_namespace_lifecycle_ns_expiry_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/access/ns_permissions
 t_unit_broker_namespace_access_ns_permissions_SOURCES = \

@@ -98,6 +98,7 @@ void lookup_totals (tables_t *tables, mail_totals_t *mail)
 void lookup_chores (tables_t *tables, mail_chores_t *mail)
 {
     mail->job = namespace_next_job (tables->ns, mail->now);
+    mail->expiry = namespace_expiry_due (tables->ns, mail->now);
     mail->running = namespace_running (tables->ns, mail->now);
     history_space_update (&mail->room, tables->ns, tables->locations, tables->core,
                           mail->now);

@@ -17,6 +17,7 @@
 #include "msgs/features.h"
 #include "msgs/health/condition.h"
 #include "msgs/operation.h"
+#include "msgs/retention.h"
 #include "msgs/test_chunk.h"
 
 #define REQUESTS_MAX 256
@@ -125,6 +126,57 @@ static int admit_mute (const admission_t *self, Dfs__OpMute *mute, dfs_error_t *
                      "this condition cannot be muted, because the cluster itself "
                      "stores the mutes");
     return DFS_OK;
+}
+
+/* Refuses a lock in MODE that would last for PERIOD, if it exceeds the limit. */
+static int check_period (const admission_t *self, Dfs__RetentionMode mode,
+                         uint64_t period, dfs_error_t *err)
+{
+    const uint64_t limit = self->links->config.cluster->compliance_lock_max_ns;
+    char text[32];
+
+    if (mode != DFS__RETENTION_MODE__RETENTION_COMPLIANCE || period <= limit)
+        return DFS_OK;
+    return fail (err, DFS_EINVAL,
+                 "a lock in compliance mode can last at most %s; the limit is "
+                 "objects/max-compliance-lock in cluster.cfg",
+                 units_format_duration (text, sizeof text, limit));
+}
+
+static int check_new_lock (const admission_t *self, const Dfs__ObjectLock *lock,
+                           dfs_error_t *err)
+{
+    if (!lock || !lock->has_mode)
+        return DFS_OK;
+    const uint64_t now = links_log_time (self->links);
+
+    return check_period (self, lock->mode,
+                         lock->until_ns > now ? lock->until_ns - now : 0, err);
+}
+
+#define admit_new_version(self, body, err) check_new_lock (self, (body)->lock, err)
+
+static int admit_object_lock (const admission_t *self, const Dfs__OpObjectLock *request,
+                              dfs_error_t *err)
+{
+    const Dfs__ObjectLock lock = retention_requested (request);
+
+    return check_new_lock (self, &lock, err);
+}
+
+/* The rules carry the length of their day, so that all brokers compute the same times.
+ */
+static int admit_bucket (const admission_t *self, Dfs__OpBucket *request,
+                         dfs_error_t *err)
+{
+    const Dfs__DefaultRetention *retention = request->retention;
+
+    if (request->lifecycle)
+        message_set (request->lifecycle, day_ns,
+                     self->links->config.cluster->lifecycle_day_ns);
+    return retention
+               ? check_period (self, retention->mode, retention_period (retention), err)
+               : DFS_OK;
 }
 
 /* Performs the checks that depend on the session or the configuration. Permissions are

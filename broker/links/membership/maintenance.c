@@ -433,6 +433,12 @@ void maintenance_scan_done (links_t *links, const mail_chores_t *mail)
     if (links_expiry_suspended (links))
         return;
     expire (links, mail);
+    if (mail->expiry) {
+        Dfs__OpExpire apply = DFS__OP_EXPIRE__INIT;
+
+        apply.max_records = STEP_RECORDS;
+        pending_propose_internal (links, &apply.base, NULL, false);
+    }
     if (mail->boundary.index)
         propose_snapshot (links, &mail->boundary);
     if (mail->snapshot[0]) {

@@ -337,6 +337,7 @@ int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t 
     }
     change->job_step = kind == &dfs__op_job_step__descriptor;
     change->directory = !change->job_step && kind != &dfs__op_prune__descriptor &&
+                        kind != &dfs__op_expire__descriptor &&
                         kind != &dfs__op_session_expire__descriptor;
     propose_now (links, change, op);
     return DFS_OK;

@@ -9,12 +9,13 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/inode.h"
 
-static int read_acl (op_t *op, uint64_t dir, Dfs__RecAcl **out, dfs_error_t *err)
+static int read_acl (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **out,
+                     dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
 
-    return table_read (op->view, T_ACL, key, key_id (key, dir),
-                       &dfs__rec_acl__descriptor, op->scratch, out, err);
+    return table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
+                       arena, out, err);
 }
 
 /* Adds BY to the number of mirror directories in the cluster. */
@@ -22,7 +23,7 @@ static int count_mirrors (op_t *op, int by, dfs_error_t *err)
 {
     Dfs__RecAcl none = DFS__REC_ACL__INIT, *all;
     uint8_t key[KEY_MAX];
-    int rc = read_acl (op, 0, &all, err);
+    int rc = read_acl (op->view, op->scratch, 0, &all, err);
 
     if (rc < 0)
         return rc;
@@ -77,29 +78,51 @@ static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use
     return rc < 0 ? rc : 0;
 }
 
+/* Finds the row of the nearest mirror at or above DIR, except for those that the user
+ * KEEPER (0: nobody) copies. Returns 1, 0 or a negative code. */
+static int find_mirror (view_t *view, arena_t *arena, uint64_t dir, uint32_t keeper,
+                        Dfs__RecAcl **acl, dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+
+    for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
+        int rc = read_acl (view, arena, dir, acl, err);
+        if (rc > 0 && (*acl)->home && (!keeper || (*acl)->keeper != keeper))
+            return 1;
+        if (rc < 0 || dir == ROOT_INODE)
+            return rc < 0 ? rc : 0;
+        rc = inode_read (view, arena, dir, &rec, err);
+        if (rc <= 0)
+            return rc;
+        dir = rec->parent;
+    }
+    return 0;
+}
+
+int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    Dfs__RecAcl *acl;
+    const int rc = read_acl (view, arena, 0, &acl, err);
+
+    if (rc <= 0 || acl->followers == 0)
+        return rc < 0 ? rc : 0;
+    return find_mirror (view, arena, dir, 0, &acl, err);
+}
+
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,
                            dfs_error_t *err)
 {
     Dfs__RecAcl *acl;
-    Dfs__RecInode *rec;
     uint64_t dir;
 
     if (use < USE_ENSURE || use == USE_RESTORE_FROM || use > USE_REMOVE_TREE ||
         op->user == 0)
         return 0;
-    int rc = read_acl (op, 0, &acl, err);
+    int rc = read_acl (op->view, op->scratch, 0, &acl, err);
     if (rc <= 0 || acl->followers == 0)
         return rc < 0 ? rc : 0;
     rc = changed_dir (op, where, flags, use, &dir, err);
-    for (unsigned depth = 0; rc == 0 && dir != 0 && depth < DEPTH_MAX; depth++) {
-        rc = read_acl (op, dir, &acl, err);
-        if (rc > 0 && acl->home && acl->keeper != op->user)
-            return fail_reason (err, DFS_EROFS, REASON_IN_MIRROR, acl->home);
-        if (rc < 0 || dir == ROOT_INODE)
-            break;
-        rc = inode_read (op->view, op->scratch, dir, &rec, err);
-        dir = rc > 0 ? rec->parent : 0;
-        rc = rc < 0 ? rc : 0;
-    }
-    return rc < 0 ? rc : 0;
+    if (rc == 0)
+        rc = find_mirror (op->view, op->scratch, dir, op->user, &acl, err);
+    return rc <= 0 ? rc : fail_reason (err, DFS_EROFS, REASON_IN_MIRROR, acl->home);
 }

@@ -15,6 +15,9 @@ int mirror_set_primary (op_t *op, const char *home, Dfs__RecAcl *acl, dfs_error_
 /* Records permanently that names may lead to other clusters. The brokers report this
  * flag to clients. */
 int mirror_enable_remote_links (op_t *op, dfs_error_t *err);
+/* Returns 1 if the directory DIR is or lies in a mirror, else 0 or a negative code. Any
+ * thread may call this function with its own view. */
+int mirror_contains (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err);
 /* Returns DFS_EROFS if USE would change WHERE, and WHERE lies in a mirror that the user
  * of OP may not change. */
 int mirror_check_writable (op_t *op, const where_t *where, unsigned flags, enum use use,

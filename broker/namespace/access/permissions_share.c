@@ -12,6 +12,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/acl.h"
+#include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/inode.h"
 
 /* --- changing permissions --- */
@@ -156,6 +157,8 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
         acl.has_closed = acl.closed = request->closed;
         lost |= request->closed;
     }
+    if (acl.home && request->home && !*request->home)
+        expiry_note_rescan (op, at.inode); /* lifecycle rules apply after a takeover */
     rc = request->home ? mirror_set_primary (op, request->home, &acl, err) : 0;
     if (rc < 0)
         return rc;

@@ -8,6 +8,7 @@
 #include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/operation_table.h"
+#include "msgs/version_id.h"
 
 /* Expects the variables `op` and `err`. */
 #define RECORD(...) audit_write (op, op->user, REASON (__VA_ARGS__), err)
@@ -95,6 +96,28 @@ static int audit_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *er
                    reason_if (retention && retention->years, retention ? retention->years : 0),
                    reason_if (lifecycle != NULL, lifecycle ? lifecycle->n_rules : 0),
                    request->split_links);
+}
+
+static int audit_version_delete (op_t *op, const Dfs__OpVersionDelete *request,
+                                 dfs_error_t *err)
+{
+    char id[VERSION_ID_MAX + 1];
+
+    return op->bypassed ? RECORD (REASON_AUDIT_BYPASS_DELETE, PATH (request),
+                                  version_id_format (op->result->object, id))
+                        : 0;
+}
+
+static int audit_object_lock (op_t *op, const Dfs__OpObjectLock *request,
+                              dfs_error_t *err)
+{
+    char id[VERSION_ID_MAX + 1];
+
+    if (!op->bypassed && !op->released)
+        return 0;
+    return RECORD (REASON_AUDIT_LOCK_WEAKENED, PATH (request),
+                   version_id_format (op->result->object, id), op->bypassed,
+                   op->released);
 }
 
 static int audit_publish (op_t *op, const Dfs__OpPublish *request, dfs_error_t *err)

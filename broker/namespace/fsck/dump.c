@@ -222,6 +222,11 @@ static void print_key (FILE *file, enum table table, const uint8_t *key, size_t 
     case T_COPIED:
         fprintf (file, "%" PRIu64 " %" PRIu64, get_be64 (key), get_be64 (key + 8));
         return;
+    case T_LOCKED:
+    case T_EXPIRY:
+        for (size_t at = 0; at + 8 <= len; at += 8)
+            fprintf (file, "%s%" PRIu64, at ? " " : "", get_be64 (key + at));
+        return;
     case T_POLICY_BELOW:
         fprintf (file, "%" PRIu64 " %" PRIu32, get_be64 (key), get_be32 (key + 8));
         return;

@@ -147,6 +147,8 @@ static int run (fsck_t *f)
     if (rc == 0)
         rc = fsck_versions (f);
     if (rc == 0)
+        rc = fsck_expiry (f);
+    if (rc == 0)
         check_counters (f);
     return rc;
 }

@@ -62,5 +62,7 @@ int fsck_dirstat (fsck_t *f);
 int fsck_buckets (fsck_t *f);
 /* Checks the labels in tracked buckets, the version trees and the table `alias`. */
 int fsck_versions (fsck_t *f);
+/* The tables `locked` and `expiry` agree with the inodes. */
+int fsck_expiry (fsck_t *f);
 
 #endif

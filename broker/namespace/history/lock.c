@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/history/planted.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
@@ -142,7 +143,8 @@ bool lock_needs_clock (namespace_t *ns)
 
     for (size_t i = 0; i < ns->catalog.n_policies; i++) {
         const Dfs__Policy *policy = ns->catalog.policies[i];
-        if (longest_period (ns, policy) > policy->lock_ns)
+        if (longest_period (ns, policy) > policy->lock_ns ||
+            object_lock_exists (ns, LOCKED_BY_POLICY, policy->id, NULL) > 0)
             return true;
     }
     return find_locked_snapshot (ns, 0, NULL, 0, &row, NULL) > 0;
@@ -161,7 +163,10 @@ int lock_check_erase (const op_t *op, uint32_t policy, dfs_error_t *err)
 int lock_check_shred (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
 {
     snapshot_row_t row;
+    int rc = object_lock_exists (op->ns, LOCKED_BY_KEY, key->id, err);
 
+    if (rc != 0)
+        return rc < 0 ? rc : fail_reason (err, DFS_EPERM, REASON_SHRED_LOCKED_VERSIONS);
     for (size_t i = 0; i < key->n_policies; i++) {
         const Dfs__Policy *policy = base_policy (op->ns, key->policies[i]);
         const uint64_t period = longest_period (op->ns, policy);
@@ -169,10 +174,10 @@ int lock_check_shred (op_t *op, const Dfs__DirKey *key, dfs_error_t *err)
             return fail_reason (err, DFS_EPERM, REASON_SHRED_LOCKED_POLICY,
                                 policy_name (policy), period);
     }
-    int rc = key->n_policies == 0
-                 ? 0
-                 : find_locked_snapshot (op->ns, key->created, key->policies,
-                                         key->n_policies, &row, err);
+    rc = key->n_policies == 0
+             ? 0
+             : find_locked_snapshot (op->ns, key->created, key->policies,
+                                     key->n_policies, &row, err);
     return rc <= 0
                ? rc
                : fail_reason (err, DFS_EPERM, REASON_SHRED_LOCKED_SNAPSHOT, row.name);
@@ -220,21 +225,29 @@ int lock_check_reassign (const op_t *op, uint32_t from, uint32_t to, dfs_error_t
     return 0;
 }
 
-/* Returns true if the data of OLD, or of one of its variants, would lose its redundancy
- * under UPDATED. */
-static bool loses_redundancy (const namespace_t *ns, const Dfs__Policy *old,
-                              const Dfs__Policy *updated)
+int lock_check_version_reassign (const op_t *op, const Dfs__RecInode *rec, uint32_t to,
+                                 dfs_error_t *err)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+
+    if (object_lock_is_active (op, rec) &&
+        redundancy_of (catalog_policy (catalog, to), base_policy (op->ns, to)) <
+            redundancy_of (catalog_policy (catalog, rec->policy),
+                           base_policy (op->ns, rec->policy)))
+        return fail_reason (err, DFS_EPERM, REASON_ASSIGN_LOCKED_VERSION);
+    return 0;
+}
+
+/* Returns true if POLICY is OLD or a variant of it, and its data would lose its
+ * redundancy under UPDATED. */
+static bool loses_redundancy (const namespace_t *ns, const Dfs__Policy *policy,
+                              const Dfs__Policy *old, const Dfs__Policy *updated)
 {
     const Dfs__Policy *base = base_policy (ns, old->id);
 
-    for (size_t i = 0; i < ns->catalog.n_policies; i++) {
-        const Dfs__Policy *policy = ns->catalog.policies[i];
-        if ((policy == old || policy->variant_of == old->id) &&
-            redundancy_of (policy == old ? updated : policy,
-                           base == old ? updated : base) < redundancy_of (policy, base))
-            return true;
-    }
-    return false;
+    return (policy == old || policy->variant_of == old->id) &&
+           redundancy_of (policy == old ? updated : policy,
+                          base == old ? updated : base) < redundancy_of (policy, base);
 }
 
 static int check_redundancy (op_t *op, const Dfs__Policy *old,
@@ -242,9 +255,21 @@ static int check_redundancy (op_t *op, const Dfs__Policy *old,
 {
     const Dfs__Policy *base = base_policy (op->ns, old->id);
     snapshot_row_t row;
+    bool loses = false;
 
-    if (namespace_level (op->ns) < FEATURE_LOCKED_REPLICAS ||
-        !loses_redundancy (op->ns, old, updated))
+    for (size_t i = 0; i < op->ns->catalog.n_policies; i++) {
+        const Dfs__Policy *policy = op->ns->catalog.policies[i];
+        if (!loses_redundancy (op->ns, policy, old, updated))
+            continue;
+        const int rc = object_lock_exists (op->ns, LOCKED_BY_POLICY, policy->id, err);
+        if (rc != 0)
+            return rc < 0
+                       ? rc
+                       : fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_VERSIONS,
+                                      policy_name (policy));
+        loses = true;
+    }
+    if (namespace_level (op->ns) < FEATURE_LOCKED_REPLICAS || !loses)
         return 0;
     if (longest_period (op->ns, base))
         return fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_POLICY,

@@ -2,7 +2,7 @@
 /* Decides whether a record may be deleted, and whether a lock may change. While a
  * record is locked, no log entry may make it unreadable at its path, whoever asks.
  * Pruning, erasure, shredding and changes of policies and snapshots all ask this
- * module.
+ * module. It includes the object versions of object_lock.h in its answers.
  *
  * A lock comes from a policy or from a snapshot. Its deadline is a running time, so a
  * jump of the clock cannot end it. From FEATURE_LOCK_DELAY on, no change lowers the
@@ -37,6 +37,9 @@ int lock_check_snapshot_remove (const op_t *op, const Dfs__RecSnapshot *snapshot
                                 dfs_error_t *err);
 /* Checks that an inode may move from policy FROM to policy TO. */
 int lock_check_reassign (const op_t *op, uint32_t from, uint32_t to, dfs_error_t *err);
+/* Checks that the object version REC may get the existing policy TO. */
+int lock_check_version_reassign (const op_t *op, const Dfs__RecInode *rec, uint32_t to,
+                                 dfs_error_t *err);
 /* Checks that UPDATED may replace the policy with its ID, and copies the lock to it. */
 int lock_inherit (op_t *op, Dfs__Policy *updated, dfs_error_t *err);
 /* Changes the lock of POLICY, a copy of a stored policy, to LOCK_NS. */

@@ -6,15 +6,19 @@
 
 enum planted_history {
     HISTORY_BUG_NONE,
-    HISTORY_BUG_RETAINS_TOO_FEW,  /* snapshots retain no expired records */
-    HISTORY_BUG_RETAINS_TOO_MANY, /* a removed snapshot's records stay */
-    HISTORY_BUG_SILENT_PRUNE,     /* pruning is not recorded in `whole` */
-    HISTORY_BUG_SHORT_INDEX,      /* a snapshot's index is cut to 32 bits */
-    HISTORY_BUGS,                 /* the end of the bugs in snapshots and pruning */
-    LOCK_BUG_ERASES_PATH,         /* an erasure deletes the names of ancestors */
-    LOCK_BUG_EXPIRES_PATH,        /* these names expire with their own policy */
-    LOCK_BUG_SHORTENS_AT_ONCE,    /* a shorter lock takes effect immediately */
-    LOCK_BUG_LOSES_REPLICAS,      /* locked history follows a new policy */
+    HISTORY_BUG_RETAINS_TOO_FEW,     /* snapshots retain no expired records */
+    HISTORY_BUG_RETAINS_TOO_MANY,    /* a removed snapshot's records stay */
+    HISTORY_BUG_SILENT_PRUNE,        /* pruning is not recorded in `whole` */
+    HISTORY_BUG_SHORT_INDEX,         /* a snapshot's index is cut to 32 bits */
+    HISTORY_BUGS,                    /* the end of the bugs in snapshots and pruning */
+    LOCK_BUG_ERASES_PATH,            /* an erasure deletes the names of ancestors */
+    LOCK_BUG_EXPIRES_PATH,           /* these names expire with their own policy */
+    LOCK_BUG_SHORTENS_AT_ONCE,       /* a shorter lock takes effect immediately */
+    LOCK_BUG_LOSES_REPLICAS,         /* locked history follows a new policy */
+    LOCK_BUG_TRUSTS_CLOCK,           /* the lock of a version ends at its date */
+    LOCK_BUG_BYPASSES_COMPLIANCE,    /* a manager overrides compliance mode */
+    LOCK_BUG_SHREDS_VERSIONS,        /* shredding ignores locked versions */
+    LOCK_BUG_VERSIONS_LOSE_REPLICAS, /* so does a change of their policy */
 };
 
 #ifdef NS_PLANT

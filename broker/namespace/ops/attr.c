@@ -147,6 +147,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         rc = catalog_assign (&op->ns->catalog, setattr->policy, err);
         if (rc == 0)
             rc = lock_check_reassign (op, rec->policy, setattr->policy, err);
+        if (rc == 0)
+            rc = lock_check_version_reassign (op, rec, setattr->policy, err);
         if (rc < 0)
             return rc;
         remake = rec->root && setattr->policy != rec->policy;

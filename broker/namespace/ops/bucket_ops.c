@@ -7,12 +7,14 @@
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/versions/version_tree.h"
 #include "msgs/path.h"
 #include "msgs/transport/envelope.h"
@@ -64,8 +66,6 @@ static int merge_settings (const Dfs__OpBucket *request, Dfs__BucketSettings *se
 {
     if (request->has_versioning && settings->versioning && !request->versioning)
         return fail_reason (err, DFS_ECONFLICT, REASON_VERSIONING_STAYS);
-    if (settings->object_lock && request->has_object_lock && !request->object_lock)
-        return fail_reason (err, DFS_ECONFLICT, REASON_OBJECT_LOCK_STAYS);
     if (request->has_versioning)
         message_tell (settings, versioning, request->versioning);
     if (request->has_object_lock) {
@@ -74,9 +74,6 @@ static int merge_settings (const Dfs__OpBucket *request, Dfs__BucketSettings *se
     }
     if (request->lifecycle)
         settings->lifecycle = request->lifecycle->n_rules ? request->lifecycle : NULL;
-    if (settings->object_lock &&
-        settings->versioning != DFS__VERSIONING__VERSIONING_ENABLED)
-        return fail_reason (err, DFS_ECONFLICT, REASON_OBJECT_LOCK_UNVERSIONED);
     return 0;
 }
 
@@ -105,6 +102,18 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
     return rc;
 }
 
+/* Lifecycle rules also delete the files of private directories. */
+static int check_may_expire (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    int right;
+    const int rc =
+        permissions_min_in_tree (op->view, op->scratch, op->user, dir, &right, err);
+
+    if (rc == 0 && right < DFS__RIGHT__RIGHT_WRITE)
+        return fail_reason (err, DFS_EPERM, REASON_RULES_PRIVATE);
+    return rc;
+}
+
 int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
 {
     Dfs__RecBucket fresh = DFS__REC_BUCKET__INIT;
@@ -125,6 +134,10 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
     const Dfs__BucketSettings *old = bucket.dir ? bucket.rec->settings : &untracked;
     Dfs__BucketSettings settings = *old;
     rc = merge_settings (request, &settings, err);
+    if (rc == 0)
+        rc = object_lock_check_settings (old, &settings, err);
+    if (rc == 0 && request->lifecycle && settings.lifecycle)
+        rc = check_may_expire (op, at.inode, err);
     if (rc == 0 && !bucket.dir && is_tracked (&settings))
         rc = check_trackable (op, at.inode, err);
     if (rc == 0 && !bucket.dir && is_tracked (&settings) && !request->split_links)
@@ -134,6 +147,8 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
     set_field (op->result, inode, at.inode);
     if (!bucket.dir && !is_tracked (&settings))
         return 0;
+    if (request->lifecycle)
+        expiry_note_rescan (op, at.inode);
     return store_settings (op, at.inode, bucket.dir ? bucket.rec : &fresh, &settings,
                            err);
 }

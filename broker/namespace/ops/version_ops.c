@@ -10,6 +10,7 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
+#include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/versions/version_tree.h"
@@ -64,6 +65,18 @@ static int promote (op_t *op, const version_key_t *key, place_t *at,
     return rc < 0 ? rc : version_remove_hidden (op, version, err);
 }
 
+/* A marker may remain as the only version of KEY, and then expire. */
+static int note_deletion (op_t *op, const version_key_t *key, dfs_error_t *err)
+{
+    uint64_t dir = 0;
+    const int rc = key->bucket.rec->settings->lifecycle
+                       ? version_dir (op->view, op->scratch, key, &dir, err)
+                       : 0;
+
+    expiry_note_key (op, dir);
+    return rc < 0 ? rc : 0;
+}
+
 int version_delete (op_t *op, const version_key_t *key, const version_t *version,
                     bool bypass, dfs_error_t *err)
 {
@@ -82,6 +95,8 @@ int version_delete (op_t *op, const version_key_t *key, const version_t *version
         return fail_reason (err, DFS_EEXIST, REASON_VERSION_BLOCKED);
     version_end_draft (op, &key->bucket, &final);
     rc = object_lock_check_delete (op, &final, bypass, err);
+    if (rc == 0 && !promotes)
+        rc = note_deletion (op, key, err);
     if (rc == 0 && version->rec->draft)
         rc = open_files_end_draft (op, version->rec->draft, version->inode, err);
     if (rc == 0 && version->rec->hidden)
@@ -120,7 +135,9 @@ int op_version_delete (op_t *op, const Dfs__OpVersionDelete *request, dfs_error_
                             request->expected_version, err);
     if (rc < 0 || !key.bucket.dir)
         return rc < 0 ? rc : delete_untracked (op, request, err);
-    rc = version_delete (op, &key, &version, request->bypass, err);
+    rc = request->bypass ? version_may_manage (op, &key, err) : 0;
+    if (rc >= 0)
+        rc = version_delete (op, &key, &version, rc > 0, err);
     if (rc == 0 && bucket_is_versioned (&key.bucket))
         op->result->object = version_describe (op->scratch, version.rec);
     return rc;

@@ -12,6 +12,10 @@ int op_object_lock (op_t *op, const Dfs__OpObjectLock *request, dfs_error_t *err
 int op_release (op_t *op, const Dfs__OpRelease *release, dfs_error_t *err);
 int op_expire (op_t *op, const Dfs__OpExpire *request, dfs_error_t *err);
 
+/* Returns 1 if the user of OP has the manage permission for KEY, else 0 or a negative
+ * code. */
+int version_may_manage (op_t *op, const version_key_t *key, dfs_error_t *err);
+
 /* The following functions check no permission, and one entry may call them repeatedly.
  * A refusal has changed nothing. */
 

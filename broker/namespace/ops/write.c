@@ -8,6 +8,7 @@
 #include "broker/namespace/content/holes.h"
 #include "broker/namespace/content/page_splice.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/quota/quota.h"
@@ -47,6 +48,8 @@ static int plan_target (op_t *op, write_plan_t *plan, dfs_error_t *err)
         return fail_reason (err, DFS_ESTALE, REASON_FILE_REPLACED);
     if (w->merge && (!w->has_expected_version || w->append || w->has_size || w->set))
         return fail_reason (err, DFS_EINVAL, REASON_MERGE_INVALID);
+    if (w->merge && object_lock_is_active (op, plan->rec))
+        return fail_reason (err, DFS_EPERM, REASON_MERGE_LOCKED_VERSION);
     return check_version (plan->rec, w->has_expected_version, w->expected_version, err);
 }
 

@@ -6,6 +6,7 @@
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/query/bucket_attributes.h"
 #include "broker/namespace/quota/quota.h"
@@ -180,5 +181,7 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
                          rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode
                                                                      : rec->parent,
                          arena, *attr, err);
+    if (rc == 0)
+        rc = expiry_describe (view, scratch, rec, arena, *attr, err);
     return rc < 0 ? rc : cut_as (view, scratch, rec, *attr, err);
 }

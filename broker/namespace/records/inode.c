@@ -2,9 +2,11 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/policies_below.h"
 #include "broker/namespace/records/dirstat.h"
+#include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
@@ -232,6 +234,9 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
                           newest ? PUT_LAST : PUT_NEW, err);
     if (rc == 0)
         rc = usage_change (op, NULL, rec, err);
+    if (rc == 0)
+        rc = object_lock_index (op, id, NULL, rec, err);
+    expiry_note_inode (op, id, rec);
     if (rc == 0 && rec->has_recount_from)
         rc = recount_start (op, id, err);
     return rc < 0 || id == ROOT_INODE ? rc
@@ -273,6 +278,22 @@ static int retire (op_t *op, uint64_t id, const Dfs__RecInode *next,
                      only_in (op, old, next), err);
 }
 
+/* Overwrites the record OLD with REC. OLD may be NULL if it has no lock. */
+static int overwrite (op_t *op, uint64_t id, const Dfs__RecInode *old,
+                      Dfs__RecInode *rec, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const int rc = object_lock_index (op, id, old, rec, err);
+
+    inode_touch (op, id);
+    recent_versions_note (op, rec);
+    inode_part_owner (op, rec);
+    expiry_note_inode (op, id, rec);
+    return rc < 0 ? rc
+                  : table_write (op, T_INODE, key, key_id (key, id), &rec->base,
+                                 PUT_ANY, err);
+}
+
 int inode_replace (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
     inode_stamp (op, rec, rec->version == op->index);
@@ -301,7 +322,7 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
     rec->since = op->index;
     count (op, rec, 1);
     setid_restrict (op, rec);
-    return inode_amend (op, id, rec, err);
+    return overwrite (op, id, old, rec, err);
 }
 
 void inode_touch (op_t *op, uint64_t id)
@@ -317,11 +338,13 @@ void inode_touch (op_t *op, uint64_t id)
 
 int inode_amend (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
-    inode_touch (op, id);
-    recent_versions_note (op, rec);
-    inode_part_owner (op, rec);
-    return table_write (op, T_INODE, key, key_id (key, id), &rec->base, PUT_ANY, err);
+    Dfs__RecInode *old = NULL;
+    const int rc =
+        rec->type == DFS__FILE_TYPE__FILE_REGULAR && table_size (op->view, T_LOCKED) > 0
+            ? inode_must (op->view, op->scratch, id, &old, err)
+            : 0;
+
+    return rc < 0 ? rc : overwrite (op, id, old, rec, err);
 }
 
 /* The session has ID open. */
@@ -366,6 +389,10 @@ int inode_remove (op_t *op, uint64_t id, dfs_error_t *err)
         rc = table_del (op, T_INODE, key, key_id (key, id), err);
     if (rc == 0)
         rc = usage_change (op, old, NULL, err);
+    if (rc == 0)
+        rc = object_lock_index (op, id, old, NULL, err);
+    if (rc == 0 && table_size (op->view, T_EXPIRY) > 0)
+        rc = expiry_set (op, id, EXPIRY_NEVER, err);
     if (rc < 0)
         return rc;
     if (old->type == DFS__FILE_TYPE__FILE_DIRECTORY)

@@ -301,6 +301,18 @@ static const rule_t rules[] = {
     {"", "job", NUMBER, 2, a_job},
     {"", "sessions", NUMBER, 100, a_session},
     {"", "max_records", NUMBER, 100, a_step_size},
+    {"", "imported", NESTED, 5, by_type},
+    {"Import", "alias", TEXT, 70, a_name},
+    {"Import", "marker", NUMBER, 10, by_type},
+    {"", "version_id", TEXT, 10, a_name},
+    {"Bucket", "retention", NESTED, 0, zero}, /* see lock_hints.c */
+    {"Bucket", "lifecycle", NESTED, 0, zero},
+    {"Bucket", "versioning", NUMBER, 70, by_type},
+    {"Bucket", "object_lock", NUMBER, 50, by_type},
+    {"Bucket", "split_links", NUMBER, 70, by_type},
+    {"", "bypass", NUMBER, 50, by_type},
+    {"", "draft", NUMBER, 30, by_type},
+    {"", "merge", NUMBER, 30, by_type},
     {"", "mode", NUMBER, 40, a_mode},
     {"", "page", NUMBER, 100, zero},
     {"", "chunk_size", NUMBER, 100, a_size},
@@ -371,6 +383,8 @@ Dfs__Op *draw_operation (world_t *w, const operation_t *row)
 
     if (leader_operation (w, row, &op))
         return op;
+    if (row->kind == DFS__OP__OP_BUCKET && !w->has_buckets)
+        return NULL;
     for (int i = 0; i < ATTEMPTS; i++) {
         op = world_op (w, draw_message (w, field->descriptor));
         hints_complete (w, op);

@@ -68,7 +68,7 @@ static void clear_target (Dfs__OpSetattr *set)
     if (!set)
         return;
     ns_text (&set->path, "");
-    set->has_path_base = set->has_policy = false;
+    set->has_path_base = set->has_policy = set->has_version_id = false;
     set->owner = NULL;
 }
 
@@ -127,10 +127,127 @@ static void complete_key (world_t *w, Dfs__OpDirKey *request)
     }
 }
 
+/* --- buckets and versions --- */
+
+static Dfs__RetentionMode draw_mode (world_t *w)
+{
+    return chance (w, 50) ? DFS__RETENTION_MODE__RETENTION_GOVERNANCE
+                          : DFS__RETENTION_MODE__RETENTION_COMPLIANCE;
+}
+
+Dfs__ObjectLock *hints_lock (world_t *w)
+{
+    Dfs__ObjectLock *lock = message_new (w->arena, object_lock);
+
+    if (chance (w, 80)) {
+        message_set (lock, mode, draw_mode (w));
+        message_set (lock, until_ns, w->time + (1 + below (w, 12)) * HOUR);
+    }
+    if (chance (w, 30))
+        message_set (lock, hold, chance (w, 50));
+    return lock;
+}
+
+static Dfs__Lifecycle *draw_lifecycle (world_t *w)
+{
+    Dfs__Lifecycle *lifecycle = message_new (w->arena, lifecycle);
+
+    message_set (lifecycle, day_ns, HOUR);
+    while (chance (w, lifecycle->n_rules ? 40 : 80)) {
+        Dfs__LifecycleRule *rule = message_new (w->arena, lifecycle_rule);
+        rule->has_prefix = true;
+        ns_text (&rule->prefix, chance (w, 70) ? "" : "a");
+        message_tell (rule, days, (uint32_t)below (w, 4));
+        message_tell (rule, expired_markers, !rule->days);
+        message_tell (rule, noncurrent_days, (uint32_t)below (w, 3));
+        message_tell (rule, newer_noncurrent,
+                      chance (w, 50) ? 0 : (uint32_t)below (w, 3));
+        message_add (w->arena, lifecycle, rules, rule);
+    }
+    return lifecycle;
+}
+
+static void complete_bucket (world_t *w, Dfs__OpBucket *request)
+{
+    address_t address;
+
+    if (chance (w, 40) && versions_draw (w, &address)) {
+        ns_text (&request->path, address.path);
+        request->path.len = (size_t)(strrchr (address.path, '/') - address.path);
+        request->has_path_base = false;
+    }
+    if (request->object_lock && chance (w, 40)) {
+        request->retention = message_new (w->arena, default_retention);
+        request->retention->mode = draw_mode (w);
+        message_set (request->retention, days, 1);
+    }
+    request->lifecycle = chance (w, 50) ? draw_lifecycle (w) : NULL;
+}
+
+/* Usually directs a request at an existing version. */
+static void choose_version (world_t *w, ProtobufCBinaryData *path,
+                            protobuf_c_boolean *has_base, ProtobufCBinaryData *id)
+{
+    address_t address;
+
+    if (!chance (w, 90) || !versions_draw (w, &address))
+        return;
+    ns_text (path, address.path);
+    *has_base = false;
+    ns_text (id, address.id);
+}
+
+static void complete_lock (world_t *w, Dfs__OpObjectLock *request)
+{
+    const Dfs__ObjectLock *lock = hints_lock (w);
+
+    request->has_version_id = chance (w, 80);
+    choose_version (w, &request->path, &request->has_path_base, &request->version_id);
+    message_tell (request, set_retention, chance (w, 70));
+    message_tell (request, mode, lock->mode);
+    message_tell (request, until_ns, lock->until_ns);
+    request->has_hold = lock->has_hold;
+    request->hold = lock->hold;
+}
+
+/* Only a bucket with object lock accepts a lock, so most requests have none. */
+static void complete_new_version (world_t *w, Dfs__ObjectLock **lock,
+                                  Dfs__VersionImport **imported)
+{
+    *lock = w->has_buckets && chance (w, 20) ? hints_lock (w) : NULL;
+    if (!w->has_buckets)
+        *imported = NULL;
+    if (!*imported)
+        return;
+    (*imported)->written_ns = w->time - below (w, 4) * HOUR;
+    if (chance (w, 30))
+        ns_text (&(*imported)->alias, "null");
+}
+
+static void complete_versions (world_t *w, Dfs__Op *op)
+{
+    if (op->op_case == DFS__OP__OP_BUCKET)
+        complete_bucket (w, op->bucket);
+    else if (op->op_case == DFS__OP__OP_OBJECT_LOCK)
+        complete_lock (w, op->object_lock);
+    else if (op->op_case == DFS__OP__OP_VERSION_DELETE)
+        choose_version (w, &op->version_delete->path,
+                        &op->version_delete->has_path_base,
+                        &op->version_delete->version_id);
+    else if (op->op_case == DFS__OP__OP_SETATTR && op->setattr->has_version_id)
+        choose_version (w, &op->setattr->path, &op->setattr->has_path_base,
+                        &op->setattr->version_id);
+    else if (op->op_case == DFS__OP__OP_COMMIT)
+        complete_new_version (w, &op->commit->lock, &op->commit->imported);
+    else if (op->op_case == DFS__OP__OP_CLONE)
+        complete_new_version (w, &op->clone->lock, &op->clone->imported);
+}
+
 void hints_complete (world_t *w, Dfs__Op *op)
 {
     uint64_t size;
 
+    complete_versions (w, op);
     if (op->op_case == DFS__OP__OP_COMMIT)
         complete_commit (w, op->commit);
     else if (op->op_case == DFS__OP__OP_WRITE)

@@ -128,6 +128,15 @@ static void take_scheduled_snapshot (world_t *w)
     world_apply (w, LEADER, world_op (w, body));
 }
 
+static void expire_objects (world_t *w)
+{
+    Dfs__OpExpire *body = message_new (w->arena, op_expire);
+
+    body->max_records = step_size (w);
+    if (namespace_expiry_due (w->fx.ns, log_time (w)))
+        world_apply (w, LEADER, world_op (w, body));
+}
+
 bool leader_work (world_t *w)
 {
     const uint64_t before = w->index;
@@ -137,6 +146,7 @@ bool leader_work (world_t *w)
 
     if (step)
         world_apply (w, LEADER, step);
+    expire_objects (w);
     take_scheduled_snapshot (w);
     if (namespace_snapshot_ended (w->fx.ns, log_time (w), name))
         remove_snapshot (w, LEADER, name);
@@ -179,6 +189,26 @@ static void stop_clients (world_t *w)
     }
 }
 
+/* Rules would keep adding to the history. */
+static void remove_rules (world_t *w)
+{
+    const tree_t *tree = w->tree;
+
+    for (size_t i = 1; w->has_buckets && i < tree->n; i++) {
+        Dfs__OpBucket *body = message_new (w->arena, op_bucket);
+        uint8_t key[KEY_MAX];
+        const void *value;
+        size_t len;
+
+        ns_text (&body->path, tree->nodes[i].path);
+        body->lifecycle = message_new (w->arena, lifecycle);
+        assert_ok (state_begin (w->fx.ns, NULL));
+        if (table_fetch (&w->fx.ns->view, T_BUCKET, key,
+                         key_id (key, tree->nodes[i].inode), &value, &len, NULL) > 0)
+            world_apply (w, LEADER, world_op (w, body));
+    }
+}
+
 static void remove_files (world_t *w)
 {
     const tree_t *tree = w->tree;
@@ -199,6 +229,7 @@ void leader_settle (world_t *w)
     namespace_totals_t totals;
 
     stop_clients (w);
+    remove_rules (w);
     remove_files (w);
     idle (w, 2 * DURATION_MAX); /* a shortened lock lasts for up to two periods */
     assert_ok (namespace_snapshots (w->fx.ns, &request, w->arena, &snapshots, NULL));

@@ -73,8 +73,8 @@ static const char *check_extent (world_t *w, const Dfs__Extent *extent, bool red
     return redundant && facts.replicas < 2 ? "a chunk has only one replica" : NULL;
 }
 
-static const char *hash_content (world_t *w, const Dfs__Attr *attr, bool redundant,
-                                 uint64_t *hash)
+const char *read_content (world_t *w, const Dfs__Attr *attr, bool redundant,
+                          uint64_t *hash)
 {
     Dfs__Extent **list;
     size_t n;
@@ -128,7 +128,7 @@ static bool describe (world_t *w, const char *path, const Dfs__Attr *attr, node_
                      .base = policy->variant_of ? policy->variant_of : attr->policy,
                      .attributes = hash_attributes (attr),
                      .recounting = read_is_recounting (w, attr->inode, w->index)};
-    const char *fault = hash_content (w, attr, false, &node->content);
+    const char *fault = read_content (w, attr, false, &node->content);
     if (fault)
         world_fail (w, "the current file %s is damaged: %s", path, fault);
     w->versions++;
@@ -200,7 +200,7 @@ const char *read_version (world_t *w, const node_t *node, uint64_t at, bool redu
         return dfs_error_name (rc);
     if (hash_attributes (attr) != node->attributes)
         return "its attributes differ";
-    const char *fault = hash_content (w, attr, redundant, &content);
+    const char *fault = read_content (w, attr, redundant, &content);
     return fault || content == node->content ? fault : "its content differs";
 }
 

@@ -2,7 +2,8 @@
 /* Tests that no log entry makes retained or locked history unreadable at its path. Each
  * seed draws random operations from the table of operations, as users and as an
  * administrator, on nested trees with mixed policies, while time passes and the clock
- * jumps. lock_promises.c states what must hold after each entry.
+ * jumps. lock_promises.c states what must hold after each entry, and lock_versions.c
+ * does the same for the locked versions of objects.
  *
  * SIM_SEED is the first seed, SIM_SEEDS is the number of seeds, and SIM_BUG plants a
  * bug from enum planted_history. */
@@ -91,6 +92,38 @@ static void add_directory (world_t *w, int n)
     while (n-- > 0) {
         snprintf (file, sizeof file, "%s/f%d", path, n);
         world_apply (w, BOB, hints_new_file (w, file));
+    }
+}
+
+/* Creates a bucket with object lock and a few locked files, perhaps encrypted. */
+static void add_bucket (world_t *w)
+{
+    Dfs__OpDirKey *encrypt = message_new (w->arena, op_dir_key);
+    Dfs__OpSetattr *assign = message_new (w->arena, op_setattr);
+    Dfs__OpBucket *settings = message_new (w->arena, op_bucket);
+    const char *path = chance (w, 50) ? "/e" : "/a/e";
+    char file[16];
+
+    encrypt->step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE;
+    ns_text (&encrypt->path, path);
+    message_set (encrypt, parents, true);
+    hints_complete (w, world_op (w, encrypt));
+    if (chance (w, 60))
+        world_apply (w, ADMIN, world_op (w, encrypt));
+    snprintf (file, sizeof file, "%s/a", path);
+    world_apply (w, ADMIN, hints_new_file (w, file));
+    assign->path = settings->path = encrypt->path;
+    message_set (assign, policy, draw_policy (w));
+    world_apply (w, ADMIN, world_op (w, assign));
+    message_set (settings, versioning, DFS__VERSIONING__VERSIONING_ENABLED);
+    message_set (settings, object_lock, true);
+    world_apply (w, ADMIN, world_op (w, settings));
+    for (int i = 0; i < 5; i++) {
+        snprintf (file, sizeof file, "%s/%s", path, i % 2 ? "b" : "c/a");
+        Dfs__Op *op = hints_new_file (w, file);
+        message_set (op->commit, replace, true);
+        op->commit->lock = hints_lock (w);
+        world_apply (w, ADMIN, op);
     }
 }
 
@@ -185,7 +218,8 @@ static void run_steps (world_t *w, int n)
 }
 
 /* Every third seed starts before the upgrade. A few have a directory that is too large
- * to restore, or also to remove, in one entry. */
+ * to restore, or also to remove, in one entry. Every other seed gets buckets as soon as
+ * its format level allows them. */
 static world_t *run (uint64_t seed, tally_t *tally)
 {
     const bool old = seed % 3 == 0;
@@ -198,11 +232,16 @@ static world_t *run (uint64_t seed, tally_t *tally)
         add_policy (w, id);
     for (int i = 0; i < 4; i++)
         add_directory (w, i == 3 && large ? large : 3);
+    w->has_buckets = seed % 2 == 1;
+    if (w->has_buckets && !old)
+        add_bucket (w);
     run_steps (w, large ? DRAWS / 6 : DRAWS / 2);
     w->may_upgrade = true;
     for (size_t i = 0; i < n_operations; i++)
         if (operations[i].kind == DFS__OP__OP_LEVEL)
             run_row (w, &operations[i]);
+    if (w->has_buckets && old)
+        add_bucket (w);
     run_steps (w, large ? DRAWS / 6 : DRAWS / 2);
     world_reopen (w, true);
     leader_settle (w);
@@ -227,12 +266,15 @@ static void assert_coverage (const tally_t *tally)
                    " promises were upgraded; restores hid %" PRIu64 " trees\n",
                    tally->checks, tally->locked, tally->redundant, tally->snapshots,
                    tally->upgraded, tally->hidden);
+    print_message ("# %" PRIu64 " checks of locked versions; %" PRIu64
+                   " locks were bypassed or released\n",
+                   tally->versions, tally->weakened);
     if (!covered)
         fail_msg (
             "an operation was never valid, or never succeeded: add a rule or a hint "
             "for its fields to lock_draw.c or lock_hints.c");
     assert_true (tally->locked && tally->redundant && tally->snapshots &&
-                 tally->upgraded);
+                 tally->upgraded && tally->versions && tally->weakened);
 }
 
 static void promises_hold (void **state)
@@ -296,6 +338,10 @@ int main (void)
         PLANTED (LOCK_BUG_EXPIRES_PATH),
         PLANTED (LOCK_BUG_SHORTENS_AT_ONCE),
         PLANTED (LOCK_BUG_LOSES_REPLICAS),
+        PLANTED (LOCK_BUG_TRUSTS_CLOCK),
+        PLANTED (LOCK_BUG_BYPASSES_COMPLIANCE),
+        PLANTED (LOCK_BUG_SHREDS_VERSIONS),
+        PLANTED (LOCK_BUG_VERSIONS_LOSE_REPLICAS),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);

@@ -45,10 +45,17 @@ typedef struct step {
 typedef struct tally {
     uint64_t drawn[ROWS_MAX], succeeded[ROWS_MAX]; /* by row of `operations` */
     uint64_t checks, locked, redundant, snapshots, upgraded, hidden;
+    uint64_t versions, weakened; /* checks of locked versions, and legal weakenings */
 } tally_t;
 
 typedef struct promises promises_t;
 typedef struct erasure erasure_t;
+typedef struct version_promise version_promise_t;
+
+/* The address of an object version. */
+typedef struct address {
+    const char *path, *id;
+} address_t;
 
 typedef struct world {
     ns_fixture_t fx; /* its time is the clock, and its arena lasts for one entry */
@@ -68,6 +75,9 @@ typedef struct world {
     uint64_t stepped, job_steps; /* the job of the last steps, and their number */
     uint64_t versions;           /* observed so far */
     bool may_upgrade;
+    bool has_buckets; /* operations may give directories versioning or rules */
+    version_promise_t **locked;
+    size_t n_locked;
     promises_t *promises;
     erasure_t **erasures; /* whose jobs are running */
     size_t n_erasures;
@@ -115,6 +125,8 @@ void chunk_digest (uint64_t number, uint8_t digest[32]);
 void hints_complete (world_t *w, Dfs__Op *op);
 /* Returns a commit that creates PATH with random content. */
 Dfs__Op *hints_new_file (world_t *w, const char *path);
+/* Returns a random lock that ends within a few hours. */
+Dfs__ObjectLock *hints_lock (world_t *w);
 
 /* --- lock_leader.c: the entries that depend on the leader's own checks --- */
 
@@ -133,6 +145,9 @@ node_t *tree_find (const tree_t *tree, const char *path);
 /* Returns NULL if NODE is intact at log index AT, or a description of the fault. If
  * REDUNDANT, its chunks need two replicas. */
 const char *read_version (world_t *w, const node_t *node, uint64_t at, bool redundant);
+/* Hashes the extents of the file ATTR. Returns like read_version. */
+const char *read_content (world_t *w, const Dfs__Attr *attr, bool redundant,
+                          uint64_t *hash);
 /* Returns 0 if the listing of its directory at AT shows NODE, or else the error. */
 int read_listing (world_t *w, const node_t *node, uint64_t at);
 bool read_is_current (world_t *w, const node_t *node);
@@ -149,6 +164,13 @@ bool erasure_reaches (const world_t *w, const erasure_t *self, const node_t *nod
                       uint64_t at);
 /* Returns true if an ancestor of NODE has had another policy after log index AT. */
 bool erasures_saw_new_policy (const world_t *w, const node_t *node, uint64_t at);
+
+/* --- lock_versions.c: the oracle for object locks --- */
+
+/* Updates the promises of versions after the last entry, and checks them. */
+void versions_check (world_t *w);
+/* Chooses a version, preferably a locked one. Returns false if there is none. */
+bool versions_draw (world_t *w, address_t *out);
 
 /* --- lock_promises.c: the oracle --- */
 

@@ -126,6 +126,7 @@ const Dfs__OpResult *world_apply (world_t *w, enum actor actor, Dfs__Op *op)
         w->sessions[actor] += ACTORS;
     w->job = result->job > w->job ? result->job : w->job;
     promises_check (w, result->job);
+    versions_check (w);
     return result;
 }
 
