@@ -259,6 +259,12 @@ UNIT_TESTS += t/unit/broker/namespace/records/ns_open_files
 t_unit_broker_namespace_records_ns_open_files_SOURCES = \
 	t/unit/broker/namespace/records/ns_open_files.c $(ns_fixture)
 t_unit_broker_namespace_records_ns_open_files_LDADD = $(ns_libs)
+UNIT_TESTS += t/unit/broker/namespace/ops/ns_versions
+t_unit_broker_namespace_ops_ns_versions_SOURCES = t/unit/broker/namespace/ops/ns_versions.c \
+	t/unit/broker/namespace/ns_users.c t/unit/broker/namespace/ns_users.h \
+	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_versioning.h \
+	$(ns_fixture)
+t_unit_broker_namespace_ops_ns_versions_LDADD = $(ns_libs)
 UNIT_TESTS += t/unit/broker/namespace/ops/ns_objects
 t_unit_broker_namespace_ops_ns_objects_SOURCES = t/unit/broker/namespace/ops/ns_objects.c \
 	$(ns_fixture)

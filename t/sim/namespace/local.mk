@@ -25,3 +25,9 @@ UNIT_TESTS += t/sim/namespace/lock_sim
 t_sim_namespace_lock_sim_SOURCES = t/sim/namespace/lock_sim.c $(lock_world) $(ns_plantable)
 t_sim_namespace_lock_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_lock_sim_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/sim/namespace/version_sim
+t_sim_namespace_version_sim_SOURCES = t/sim/namespace/version_sim.c \
+	t/unit/broker/namespace/ns_versioning.c t/unit/broker/namespace/ns_versioning.h \
+	$(ns_fixture)
+t_sim_namespace_version_sim_LDADD = $(ns_libs)
