@@ -84,7 +84,8 @@ static void add_note (op_t *op, uint64_t inode, bool rescan)
 
     if (inode == 0 || (last && last->inode == inode && last->rescan == rescan))
         return;
-    expiry_note_t *note = arena_need (op->scratch, sizeof *note);
+    /* Jobs replace op->scratch with arenas that end before the entry. */
+    expiry_note_t *note = arena_need (op->ns->scratch, sizeof *note);
     *note = (expiry_note_t){inode, rescan, op->notes};
     op->notes = note;
 }
