@@ -425,6 +425,7 @@ const level_field_t level_fields[] = {
     {&dfs__op_write__descriptor, "draft", LEVEL_FIRST},
     {&dfs__op_make__descriptor, "draft", LEVEL_FIRST},
     {&dfs__op_release__descriptor, "drafts", 4},
+    {&dfs__entry__descriptor, "old_gateway", 4},
     {&dfs__op_clone__descriptor, "lock", 4},
     {&dfs__op_clone__descriptor, "imported", 4},
     {&dfs__op_setattr__descriptor, "version_id", 4},

@@ -732,6 +732,9 @@
     X (293, RESTORE_GUARD_STAYS, (), \
        "the directory is private or has its own encryption key, and stays unchanged " \
        "to protect the versions below it", NOT_FROZEN) \
+    X (294, GATEWAY_LACKS_VERSIONS, (), \
+       "the bucket has versioning, which this gateway does not support: upgrade the " \
+       "gateway", NOT_FROZEN) \
     /* Object locks. */ \
     X (320, OBJECT_LOCK_DISABLED, (), "the bucket does not have object lock", \
        NOT_FROZEN) \

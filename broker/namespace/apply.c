@@ -82,6 +82,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     if (rc == 0)
         rc = permissions_check_op (op, what, &refusal);
+    if (rc == 0 && entry->old_gateway)
+        rc = permissions_check_old_gateway (op, what, &refusal);
     if (rc == 0)
         rc = apply_op (op, what, &refusal);
     op->view->changing = false;

@@ -11,6 +11,7 @@
 #include "broker/namespace/lifecycle/expiry.h"
 #include "broker/namespace/ops/label.h"
 #include "broker/namespace/ops/upload.h"
+#include "broker/namespace/records/dir_path.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/recount.h"
@@ -35,14 +36,18 @@ static uint64_t fingerprint (const op_t *op, const Dfs__RecJob *job)
 
 static int step_label (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
 {
+    ProtobufCBinaryData path;
     int rc = label_step (op, id, job, err);
 
     if (rc <= 0 || !job->split)
         return rc;
-    rc = audit_write (op, 0,
-                      REASON (REASON_AUDIT_LINKS_SPLIT,
-                              reason_path (job->to_base, "", 0), job->split),
-                      err);
+    rc = dir_path_join (op->view, op->ns->item, op->scratch, job->to_base,
+                        &(ProtobufCBinaryData){0, &(uint8_t){0}}, &path, err);
+    if (rc >= 0)
+        rc = audit_write (op, 0,
+                          REASON (REASON_AUDIT_LINKS_SPLIT,
+                                  reason_path (0, path.data, path.len - 1), job->split),
+                          err);
     return rc < 0 ? rc : 1;
 }
 

@@ -204,6 +204,8 @@ void change_propose (links_t *links, pending_change_t *change)
     entry.has_user = change->session || change->user;
     entry.user = change->user;
     message_tell (&entry, program, change->program);
+    message_tell (&entry, old_gateway,
+                  change->old_gateway && links->level >= FEATURE_VERSIONS);
     if (change->hash_index) {
         message_set (&entry, hash_index, change->hash_index);
         entry.has_hash = true;
@@ -266,6 +268,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->session = session->id;
     change->user = session->user;
     change->program = session->acts_for != session->user ? session->acts_for : 0;
+    change->old_gateway = change->program && session->level < FEATURE_VERSIONS;
     change->request = request->request;
     change->seq = job->env->seq;
     change->done_below = done_below;

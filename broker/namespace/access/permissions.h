@@ -73,6 +73,8 @@ int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
                                dfs_error_t *err);
 /* Returns 0 if the user of OP may perform the operation WHAT. Also sets op->proves. */
 int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err);
+/* Applies version_check_old_gateway to the paths of the operation WHAT. */
+int permissions_check_old_gateway (op_t *op, const Dfs__Op *what, dfs_error_t *err);
 
 /* Sets *RIGHT to the permission of USER on the directory DIR, or to 0 if USER has none.
  * An administrator has RIGHT_MANAGE. */

@@ -255,3 +255,14 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
                : permissions_check_at (op->view, op->scratch, op->user, &need.to,
                                        need.to_flags, need.other, op->time, err);
 }
+
+int permissions_check_old_gateway (op_t *op, const Dfs__Op *what, dfs_error_t *err)
+{
+    const need_t need = need_of (what);
+    const int rc =
+        version_check_old_gateway (op->view, op->scratch, op->user, &need.where, err);
+
+    return rc < 0 ? rc
+                  : version_check_old_gateway (op->view, op->scratch, op->user,
+                                               &need.to, err);
+}

@@ -15,6 +15,10 @@ int version_permission (view_t *view, arena_t *arena, uint32_t user,
  * object WHERE. */
 int version_check_change (op_t *op, const where_t *where, const ProtobufCBinaryData *id,
                           bool deletes, dfs_error_t *err);
+/* Checks a request from a gateway that predates versions, and would misreport them.
+ * Returns DFS_EVERSION if USER is an access key and WHERE is in a versioned bucket. */
+int version_check_old_gateway (view_t *view, arena_t *arena, uint32_t user,
+                               const where_t *where, dfs_error_t *err);
 /* Refuses WHERE if it is a current or former inode of a version tree. */
 int version_refuse_hidden (view_t *view, arena_t *arena, const where_t *where,
                            dfs_error_t *err);

@@ -13,6 +13,7 @@
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "broker/namespace/records/recent_versions.h"
 #include "msgs/transport/envelope.h"
 
 enum {
@@ -260,6 +261,7 @@ int label_step (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
     if (rc > 0) {
         message_tell (bucket.rec, label_job, 0);
         inode_touch (op, bucket.dir);
+        recent_versions_note_all (op, bucket.dir);
         rc = bucket_write (op, &bucket, err);
         return rc < 0 ? rc : 1;
     }

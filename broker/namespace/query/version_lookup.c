@@ -9,7 +9,6 @@
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
-#include "broker/namespace/db/tables.h"
 #include "broker/namespace/versions/version.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
@@ -90,27 +89,15 @@ int version_lookup (view_t *view, arena_t *arena, uint32_t user, const where_t *
 int namespace_check_gateway (namespace_t *self, uint32_t user, uint32_t level,
                              const where_t *where, dfs_error_t *err)
 {
-    const Dfs__User *key = principal_program_key (&self->catalog, user);
     view_t *view = &self->view;
-    tracked_t bucket;
-    dfs_error_t why;
-    place_t at;
 
-    if (level >= FEATURE_VERSIONS || !key || !key->access ||
-        state_begin (self, &why) < 0 || table_size (view, T_BUCKET) == 0)
+    if (level >= FEATURE_VERSIONS || state_begin (self, NULL) < 0)
         return 0;
     arena_reset (self->scratch);
-    if (permissions_check (view, self->scratch, user, where, WALK_FOLLOW, USE_STAT,
-                           &why) < 0 ||
-        walk (view, self->scratch, where, WALK_FOLLOW | WALK_PARENTS | WALK_LIFT, &at,
-              &why) < 0)
-        return 0; /* the request itself reports that */
-    const bool is_dir = at.inode && at.type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    return bucket_find (view, self->scratch, is_dir ? at.inode : at.parent, &bucket,
-                        &why) > 0 &&
-                   bucket_is_versioned (&bucket)
-               ? fail (err, DFS_EVERSION,
-                       "the bucket has versioning, which this gateway does not "
-                       "support: upgrade the gateway")
+    const int rc = version_check_old_gateway (view, self->scratch, user, where, err);
+    /* A user without permission must not learn that the bucket exists. */
+    return rc < 0 && permissions_check (view, self->scratch, user, where, WALK_FOLLOW,
+                                        USE_STAT, &(dfs_error_t){0}) == 0
+               ? rc
                : 0;
 }
