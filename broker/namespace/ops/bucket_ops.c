@@ -248,17 +248,20 @@ int bucket_check_move (op_t *op, const place_t *from, bool leaves, bool enters,
     return rc < 0 ? rc : check_unguarded (op, from, err);
 }
 
+/* A mirror must repeat the key roots of its primary, which may be older than the
+ * settings. They are harmless while no version lies below them. */
 int bucket_check_key_root (op_t *op, const place_t *at, dfs_error_t *err)
 {
-    tracked_t bucket;
-    const int rc = bucket_find (op->view, op->scratch,
-                                at->inode ? at->inode : at->parent, &bucket, err);
+    version_key_t key;
+    uint64_t dir;
+    int rc = version_key_of_place (op->view, op->scratch, at, NULL, &key, err);
 
     if (rc <= 0)
-        return rc;
-    return bucket.dir == at->inode
-               ? check_no_versions (op, at->inode, err)
-               : fail_reason (err, DFS_EINVAL, REASON_BUCKET_KEY_ROOT);
+        return rc < 0 || !at->inode ? rc : check_no_versions (op, at->inode, err);
+    rc = mirror_contains (op->view, op->scratch, key.bucket.dir, err);
+    if (rc > 0 && (rc = version_dir (op->view, op->scratch, &key, &dir, err)) == 0)
+        return 0;
+    return rc < 0 ? rc : fail_reason (err, DFS_EINVAL, REASON_BUCKET_KEY_ROOT);
 }
 
 int bucket_check_link (op_t *op, const Dfs__RecInode *rec, const place_t *to,

@@ -87,7 +87,7 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rec->policy = then->policy;
     }
     if (rc == 0)
-        rc = version_plan (op, &at, &change, err);
+        rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
         rc = version_check_quota (op, &change, then->size, usage_owner (rec), err);
     if (rc == 0)
@@ -129,8 +129,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
                                .lock = clone->lock,
                                .imported = clone->imported,
                                .type = rec->type};
-    if ((rc = version_plan (op, &to, &change, err)) < 0 ||
-        (rc = version_check_import (op, &to, &change, err)) < 0)
+    if ((rc = version_prepare (op, &to, &change, err)) < 0)
         return rc;
     if (to.inode == from.inode && !change.versioned)
         return fail_reason (err, DFS_EINVAL, REASON_SAME_FILE);

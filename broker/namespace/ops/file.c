@@ -89,8 +89,7 @@ static int plan_version (op_t *op, plan_t *plan, dfs_error_t *err)
     plan->new_inode =
         !plan->old || (!plan->append && inherit_breaks_link (op, &plan->at, plan->old));
     plan->version.in_place = !plan->new_inode;
-    const int rc = version_plan (op, &plan->at, &plan->version, err);
-    return rc < 0 ? rc : version_check_import (op, &plan->at, &plan->version, err);
+    return version_prepare (op, &plan->at, &plan->version, err);
 }
 
 int check_placed (const op_t *op, uint32_t placed, uint32_t policy, dfs_error_t *err)

@@ -78,7 +78,7 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     if (rc == 0 && at.inode)
         return open_existing (op, make, &at, err);
     if (rc == 0)
-        rc = version_plan (op, &at, &change, err);
+        rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)

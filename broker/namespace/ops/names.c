@@ -137,7 +137,7 @@ int op_mkdir (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     Dfs__RecInode rec;
     version_change_t change = {.hint = WHERE (mkdir),
                                .type = DFS__FILE_TYPE__FILE_DIRECTORY};
-    rc = version_plan (op, &at, &change, err);
+    rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
         rc = quota_check_new (op, &at, &(sums_t){.n[D_DIRECTORIES] = 1}, err);
     if (rc == 0)
@@ -216,7 +216,7 @@ int op_unlink (op_t *op, const Dfs__OpUnlink *unlink, dfs_error_t *err)
     version_change_t change = {.hint = WHERE (unlink), .type = at.type};
     if (rc == 0)
         rc = directory ? bucket_check_remove_tree (op, &at, err)
-                       : version_plan (op, &at, &change, err);
+                       : version_prepare (op, &at, &change, err);
     if (rc < 0)
         return rc;
     answer (op, at.inode, rec);
@@ -260,7 +260,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
                                .type = DFS__FILE_TYPE__FILE_SYMLINK};
     rc = check_named (&at, err);
     if (rc == 0)
-        rc = version_plan (op, &at, &change, err);
+        rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)

@@ -273,7 +273,7 @@ int object_folder (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
         rc = walk_key (op, &key, &at, err);
     version_change_t change = {.hint = WHERE (mkdir)};
     if (rc == 0)
-        rc = version_plan (op, &at, &change, err);
+        rc = version_prepare (op, &at, &change, err);
     /* A mirror marks a directory as implicit that it needs without a folder object. */
     if (rc == 0 && change.versioned && !(mkdir->mode & DIR_IMPLICIT))
         return commit_folder (op, &key, &at, err);
@@ -339,7 +339,7 @@ int object_remove_folder (op_t *op, const Dfs__OpRmdir *rmdir, dfs_error_t *err)
         return fail_reason (err, DFS_EINUSE, REASON_FOLDER_HAS_SETTINGS);
     version_change_t change = {.hint = WHERE (rmdir), .type = data_file.type};
     if (has_data || !data_file.inode)
-        rc = version_plan (op, &data_file, &change, err);
+        rc = version_prepare (op, &data_file, &change, err);
     if (rc == 0 && (has_data || !data_file.inode))
         rc = version_take_away (op, &data_file, &change, err);
     if (rc == 0 && !empty)

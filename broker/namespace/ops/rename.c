@@ -93,9 +93,9 @@ static int plan_versions (op_t *op, keys_t *keys, const place_t *from,
                           const Dfs__RecInode *rec, const place_t *to, dfs_error_t *err)
 {
     keys->from.type = keys->to.type = from->type;
-    int rc = version_plan (op, from, &keys->from, err);
+    int rc = version_prepare (op, from, &keys->from, err);
     if (rc == 0)
-        rc = version_plan (op, to, &keys->to, err);
+        rc = version_prepare (op, to, &keys->to, err);
     if (rc < 0)
         return rc;
     if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY)

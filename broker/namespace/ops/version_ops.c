@@ -7,12 +7,12 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_path.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/open_files.h"
-#include "broker/namespace/records/usage.h"
 #include "broker/namespace/versions/version_tree.h"
 
 static int prune_key (op_t *op, const version_key_t *key, dfs_error_t *err)
@@ -159,7 +159,7 @@ int version_mark_missing (op_t *op, const place_t *at, const where_t *hint,
                           dfs_error_t *err)
 {
     version_change_t change = {.hint = hint};
-    const int rc = version_plan (op, at, &change, err);
+    const int rc = version_prepare (op, at, &change, err);
 
     if (rc < 0 || !change.versioned)
         return rc < 0 ? rc : refuse (err, DFS_ENOENT);
@@ -177,7 +177,7 @@ int version_unlink (op_t *op, const version_key_t *key, dfs_error_t *err)
         return refuse (err, DFS_ENOENT);
     if (rc < 0 || !at.inode)
         return rc < 0 ? rc : version_mark_missing (op, &at, &hint, err);
-    rc = version_plan (op, &at, &change, err);
+    rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
         rc = version_take_away (op, &at, &change, err);
     return rc < 0 ? rc : prune_key (op, key, err);
@@ -185,19 +185,26 @@ int version_unlink (op_t *op, const version_key_t *key, dfs_error_t *err)
 
 /* --- new versions --- */
 
-int version_check_import (op_t *op, const place_t *at, const version_change_t *change,
-                          dfs_error_t *err)
+/* A user who may only add could otherwise destroy the version "null" behind a marker. A
+ * public grant to put an object includes replacing it. */
+int version_prepare (op_t *op, const place_t *at, version_change_t *change,
+                     dfs_error_t *err)
 {
-    int right;
+    int right, rc = version_plan (op, at, change, err);
+    const bool destroys = rc == 0 && change->replaced.inode &&
+                          !change->replaced.rec->marker &&
+                          !principal_is_anonymous (&op->ns->catalog, op->user);
 
-    if (!change->imported)
-        return 0;
-    int rc = check_named (at, err);
-    if (rc == 0)
-        rc = permissions_at (op->view, op->scratch, op->user, at->parent, &right, err);
-    if (rc == 0 && right < DFS__RIGHT__RIGHT_MANAGE)
+    if (rc == 0 && change->imported)
+        rc = check_named (at, err);
+    if (rc < 0 || (!change->imported && !destroys))
+        return rc;
+    rc = permissions_at (op->view, op->scratch, op->user,
+                         at->name_len ? at->parent : change->current.rec->parent,
+                         &right, err);
+    if (rc == 0 && change->imported && right < DFS__RIGHT__RIGHT_MANAGE)
         return fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
-    return rc;
+    return rc == 0 && right < DFS__RIGHT__RIGHT_WRITE ? refuse (err, DFS_EPERM) : rc;
 }
 
 int version_import_marker (op_t *op, const place_t *at, version_change_t *change,

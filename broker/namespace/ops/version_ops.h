@@ -26,11 +26,12 @@ int version_delete (op_t *op, const version_key_t *key, const version_t *version
  * directories. A versioned bucket gets a marker. */
 int version_unlink (op_t *op, const version_key_t *key, dfs_error_t *err);
 
-/* --- the steps of operations on files, after version_plan for CHANGE and AT --- */
+/* --- the steps of operations on files --- */
 
-/* Checks the permission for change->imported, if there is one. */
-int version_check_import (op_t *op, const place_t *at, const version_change_t *change,
-                          dfs_error_t *err);
+/* Calls version_plan, and checks the permission for an import and for the deletion of a
+ * replaced version. The other steps follow it, with the same AT and CHANGE. */
+int version_prepare (op_t *op, const place_t *at, version_change_t *change,
+                     dfs_error_t *err);
 /* If the bucket keeps one more version, checks that its quota, those above it and that
  * of OWNER admit a new version of SIZE bytes. */
 int version_check_quota (op_t *op, const version_change_t *change, uint64_t size,

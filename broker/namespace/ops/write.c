@@ -231,7 +231,7 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
         rc = plan_edits (op, &plan, err);
     const bool new_content = plan.n > 0 && !write->merge;
     if (rc == 0 && new_content)
-        rc = version_plan (op, &plan.at, &change, err);
+        rc = version_prepare (op, &plan.at, &change, err);
     if (rc == 0)
         rc = version_check_quota (op, &change, plan.end, usage_owner (plan.rec), err);
     if (rc == 0)

@@ -261,6 +261,8 @@ static void operations_that_would_bypass_versions_are_refused (void **state)
     assert_code (ns_mv (fx, "/c", "/b"), DFS_ENOTEMPTY);
     assert_code (ns_code (ns_rm_tree (fx, "/b")), DFS_ENOTEMPTY);
     assert_versions ("/b/d/k", "- b a");
+    assert_done (ns_rm_tree (fx, "/c"));
+    assert_int_equal (table_size (&fx->ns->view, T_BUCKET), 1);
 }
 
 static void new_names_must_map_to_keys (void **state)
@@ -412,7 +414,29 @@ static void settings_and_imports_need_a_manager (void **state)
     assert_code (apply_as (fx, user, &import), DFS_EROFS);
     assert_code (apply_as (fx, user, &remove), DFS_EROFS);
     assert_ok (apply_as (fx, keeper, &change));
+    assert_done (delete_object (fx, "/b//old/k"));
+    assert_code (encrypt_directory (fx, "/b/old", 11), DFS_EINVAL);
+    assert_ok (encrypt_directory (fx, "/b/vault", 11));
     assert_ok (apply_as (fx, keeper, &remove));
+}
+
+static void adding_cannot_replace_the_null_version (void **state)
+{
+    ns_fixture_t *fx = *state;
+    const uint32_t user = add_user (fx, "ann");
+    Dfs__Op put = DFS__OP__INIT;
+
+    assert_ok (ns_put (fx, "cp", "/b/k", "a"));
+    assert_ok (set_versioning (fx, "/b", ENABLED));
+    assert_ok (ns_rm (fx, "/b/k"));
+    assert_ok (set_versioning (fx, "/b", SUSPENDED));
+    put.op_case = DFS__OP__OP_COMMIT;
+    put.commit = object_commit (fx, "/b//k", "");
+    assert_ok (share (fx, 0, "/b", "ann", ADD));
+    assert_code (apply_as (fx, user, &put), DFS_EPERM);
+    assert_ok (share (fx, 0, "/b", "ann", WRITE));
+    assert_ok (apply_as (fx, user, &put));
+    assert_versions ("/b/k", "null=0 -");
 }
 
 static void a_repeated_request_reports_the_same_version (void **state)
@@ -493,6 +517,7 @@ int main (void)
         TEST (versions_count_for_quotas),
         TEST (an_import_keeps_ids_times_and_order),
         TEST (settings_and_imports_need_a_manager),
+        TEST (adding_cannot_replace_the_null_version),
         TEST (a_repeated_request_reports_the_same_version),
         TEST (a_request_costs_the_same_in_a_large_bucket),
         cmocka_unit_test_setup_teardown (level_3_has_no_versions, ns_setup_level_3,
