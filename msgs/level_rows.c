@@ -419,6 +419,7 @@ const level_field_t level_fields[] = {
     {&dfs__rights_reply__descriptor, "policy", LEVEL_FIRST},
 
     /* Object versions. Below level 4 no bucket has any, so a draft is a plain write. */
+    {&dfs__below__descriptor, "*", LEVEL_FIRST},
     {&dfs__op_commit__descriptor, "lock", 4},
     {&dfs__op_commit__descriptor, "imported", 4},
     {&dfs__op_commit__descriptor, "draft", LEVEL_FIRST},

@@ -856,7 +856,7 @@
     X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \
        "bucket policy of {1} {2:removed|set, with 1 public grant|set, with {2} public " \
        "grants}", NOT_FROZEN) \
-    X (10036, AUDIT_BUCKET, (PATH, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER), \
+    X (10050, AUDIT_BUCKET, (PATH, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER), \
        "bucket settings of {1}{2?, versioning {2:off|enabled|suspended}}" \
        "{3?, object lock{3:| in governance mode| in compliance mode}}" \
        "{4? for {4} days}{5? for {5} years}{6?, {6} lifecycle rule{6:s||s}}" \
