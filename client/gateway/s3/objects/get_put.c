@@ -9,6 +9,7 @@
 #include "client/gateway/s3/storage/headers.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
+#include "client/gateway/s3/storage/versions.h"
 
 /* --- reading --- */
 
@@ -49,11 +50,9 @@ const failure_t *s3_get (s3_t *s3)
     if (!failure && s3->anonymous && !s3->by_policy &&
         (!s3->grant || strcmp (s3->grant, object.metadata.text[METADATA_GRANT]) != 0))
         failure = &FAILURE_ACCESS_DENIED;
-    /* Public access covers only the current version, and reveals no other. */
-    if (s3->anonymous && object.id &&
-        (failure || (*object.version.id && !object.version.latest)))
+    if (!failure && s3->anonymous && !versions_is_requested (s3, &object.version))
         failure = &FAILURE_ACCESS_DENIED;
-    else if (failure)
+    if (failure)
         headers_describe_missing (s3, &object, failure);
     if (!failure)
         failure = headers_check_conditions (s3->head, "", &object, &unchanged);

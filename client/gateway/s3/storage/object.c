@@ -200,6 +200,12 @@ static const failure_t *explain_missing (const s3_t *self, dfs_t *dfs, object_t 
     return &FAILURE_NO_KEY;
 }
 
+/* Public access covers only the current version. s3_get compares its ID. */
+static const char *selected_id (const s3_t *self)
+{
+    return self->anonymous ? NULL : versions_requested (self);
+}
+
 const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object)
 {
     dfs_error_t err = {0};
@@ -207,7 +213,7 @@ const failure_t *object_require (const s3_t *self, dfs_t *dfs, object_t *object)
     if (!self->key)
         return object_check_bucket (self, dfs);
     object_init (self, self->bucket, self->key, object);
-    object->id = versions_requested (self);
+    object->id = selected_id (self);
     const int rc = object_resolve (dfs, object, &err);
     return rc == DFS_ENOENT ? explain_missing (self, dfs, object)
            : rc < 0         ? failure_from_error (&err, &FAILURE_NO_KEY)
@@ -324,7 +330,7 @@ const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
     bool same;
 
     /* Most objects are plain files, for which one request is enough. */
-    if (!versions_requested (self)) {
+    if (!selected_id (self)) {
         object_init (self, self->bucket, self->key, object);
         int rc = read_all (dfs, (dfs_at_t){0, object->data_path}, object, file,
                            !is_revalidation (self->head), &same, &err);

@@ -6,6 +6,7 @@
 
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/object.h"
+#include "msgs/reason.h"
 
 const failure_t *settings_load (const s3_t *s3, dfs_bucket_t *bucket)
 {
@@ -35,6 +36,8 @@ const failure_t *settings_store (s3_t *s3, const dfs_bucket_t *bucket, int field
     case 0:
         return NULL;
     case DFS_EPERM:
+        if (error_reason (&err) == REASON_RULES_PRIVATE)
+            return s3_refuse (s3, &FAILURE_ACCESS_DENIED, "%s", err.text);
         return s3_refuse (s3, &FAILURE_ACCESS_DENIED,
                           "Changing versioning, object lock or lifecycle rules needs "
                           "the manage permission. Use a key from 'dfs-client key add "

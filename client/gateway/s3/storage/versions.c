@@ -24,6 +24,13 @@ const char *versions_requested (const s3_t *s3)
     return id && *id ? id : NULL;
 }
 
+bool versions_is_requested (const s3_t *s3, const dfs_version_info_t *version)
+{
+    const char *id = versions_requested (s3);
+
+    return !id || strcmp (id, *version->id ? version->id : VERSION_NULL) == 0;
+}
+
 bool versions_is_null (const char *id)
 {
     return id && strcmp (id, VERSION_NULL) == 0;

@@ -16,6 +16,8 @@
 
 /* Returns the query parameter versionId, or NULL if it is missing or empty. */
 const char *versions_requested (const s3_t *s3);
+/* Returns true if the request names VERSION, or names no version. */
+bool versions_is_requested (const s3_t *s3, const dfs_version_info_t *version);
 bool versions_is_null (const char *id);
 /* Returns true if the request asks to bypass governance retention. */
 bool versions_bypass (const s3_t *s3);
