@@ -1,9 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
 test_description="S3: versions, object lock and lifecycle rules through boto3, mc, rclone and aws"
-. "${srcdir:-.}/t/lib/cluster.sh"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "$srcdir/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
+fuse_prereq
 test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
 test -x "$mc_program" && test_set_prereq MC
 command -v rclone >/dev/null && test_set_prereq rclone
@@ -21,6 +23,13 @@ test_expect_success 'a cluster has a short lifecycle day, and a key of an ordina
 
 test_expect_success BOTO3 'the cases of versions.py pass' '
     "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/versions.py" "$s3"
+'
+
+test_expect_success FUSE 'the refusal of a bucket with hard links names them' '
+    mkdir m && mount_at m && mkdir m/linked && cp one m/linked/first && ln m/linked/first m/linked/twin && umount m &&
+    echo "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>" >enable &&
+    ! s3_curl -T enable "$s3/linked?versioning=" >out && grep "InvalidBucketState.*twin.*--split-links" out &&
+    s3_curl "$s3/linked?versioning=" >out && test_must_fail grep Status out
 '
 
 mc_version () { # PATH N: prints the ID of the Nth newest version.

@@ -257,13 +257,5 @@ def case_rules_expire_versions_markers_and_uploads(s3: Any, bucket: str) -> None
     assert [content(s3, **version) for version in kept] == [b"", b""]
 
 
-def case_hard_links_are_named(s3: Any, bucket: str) -> None:
-    put(s3, bucket, "one")
-    dfs("ln", f"/{bucket}/one", f"/{bucket}/two")
-    status, _, body = signed(s3, "PUT", f"{bucket}?versioning", b"<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
-    assert status == 409 and b"one" in body and b"--split-links" in body, body
-    assert "Status" not in s3.get_bucket_versioning(Bucket=bucket)
-
-
 if __name__ == "__main__":
     main(globals())

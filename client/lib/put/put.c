@@ -14,9 +14,9 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#define PAGES_MAX   8          /* of one file, not yet staged */
-#define BESIDE_NS   (40 * MS)  /* that a chunk waits for each other one, to be hashed */
-#define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
+#define PAGES_MAX 8         /* of one file, not yet staged */
+#define BESIDE_NS (40 * MS) /* that a chunk waits for each other one, to be hashed */
+#define LAST_NS   (3 * MS)  /* … the last of a put, while there are other puts */
 
 void put_submit (put_t *put, job_t *job)
 {
@@ -55,6 +55,14 @@ void put_file_failed (put_file_t *file, int code, const char *text)
     if (file->task->code < 0)
         return;
     file->task->code = fail (file->task->error, code, "%.500s", text);
+    file->ended = true;
+}
+
+void put_file_refused (put_file_t *file, int code, const dfs_error_t *err)
+{
+    if (file->task->code < 0)
+        return;
+    file->task->code = fail_from (file->task->error, code, err);
     file->ended = true;
 }
 

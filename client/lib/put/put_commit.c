@@ -285,7 +285,7 @@ static void commit_done (change_t *change, int code, const Dfs__OpResult *result
             result->attr->policy != conn_facts (file->put->dfs->conn)->policy)
             client_ask_policies (file->put->dfs);
     } else if (!page || !recover (page, code, result))
-        put_file_failed (file, code, err->text);
+        put_file_refused (file, code, err);
     put_file_step (file);
 }
 

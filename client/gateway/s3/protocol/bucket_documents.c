@@ -34,7 +34,7 @@ bool documents_retain_until (const char *text, uint64_t *ns)
 {
     if (!iso_time_parse (text, ns))
         return false;
-    *ns -= *ns % (SEC / 1000);
+    *ns -= *ns % MS;
     return true;
 }
 
@@ -141,8 +141,8 @@ const failure_t *documents_read_retention (const char *text, size_t len,
 {
     static const schema_element_t elements[] = {
         {"Mode", .id = MODE}, {"RetainUntilDate", .id = UNTIL}, {0}};
-    schema_reader_t reader = {"Retention", "ObjectLockRetention", elements,
-                              on_lock,     .arg = out,            .err = err};
+    schema_reader_t reader = {
+        "Retention", "ObjectLockRetention", elements, on_lock, .arg = out, .err = err};
     const failure_t *failure = schema_parse (&reader, text, len);
 
     if (failure || !out->mode == !out->until_ns)
@@ -157,8 +157,8 @@ const failure_t *documents_read_legal_hold (const char *text, size_t len,
 {
     static const schema_element_t elements[] = {
         {"Status", STATUS, .flags = SCHEMA_REQUIRED}, {0}};
-    schema_reader_t reader = {"LegalHold", "ObjectLockLegalHold", elements,
-                              on_lock,     .arg = out,            .err = err};
+    schema_reader_t reader = {
+        "LegalHold", "ObjectLockLegalHold", elements, on_lock, .arg = out, .err = err};
 
     return schema_parse (&reader, text, len);
 }

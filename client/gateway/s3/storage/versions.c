@@ -134,5 +134,5 @@ void versions_describe (const s3_t *s3, const dfs_version_info_t *version)
     strftime (when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r (&seconds, &tm));
     reply_field (s3->request, MODE, "%s", documents_mode_name (lock->mode));
     reply_field (s3->request, UNTIL, "%s.%03uZ", when,
-                 (unsigned)(lock->until_ns % SEC / (SEC / 1000)));
+                 (unsigned)(lock->until_ns % SEC / MS));
 }

@@ -10,6 +10,7 @@
 #include "client/gateway/s3/storage/settings.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "client/gateway/s3/subresources/operations.h"
+#include "common/units.h"
 
 #define BODY_MAX (16 * 1024)
 
@@ -33,7 +34,7 @@ static const failure_t *get (s3_t *s3, enum dfs_object_lock_fields field)
 }
 
 /* The lookup selects the version, so that a concurrent upload does not get the lock. */
-static const failure_t *set_lock (s3_t *s3, const dfs_object_lock_t *lock, int fields)
+static const failure_t *set_lock (s3_t *s3, dfs_object_lock_t *lock, int fields)
 {
     object_t object = {0};
     dfs_error_t err = {0};
@@ -43,6 +44,9 @@ static const failure_t *set_lock (s3_t *s3, const dfs_object_lock_t *lock, int f
         failure = s3_refuse (s3, &FAILURE_INVALID_REQUEST,
                              "The key is a directory, which cannot be locked. Upload "
                              "the key to make it a version.");
+    /* Replies omit fractions of a millisecond, so this date is the present one. */
+    if (lock->until_ns / MS == object.version.lock.until_ns / MS)
+        lock->until_ns = object.version.lock.until_ns;
     if (!failure && dfs_version_set_lock (s3->dfs, object.data_path, object.version.id,
                                           lock, fields, &err) < 0)
         failure = versions_lock_failure (s3, lock, &err, &FAILURE_NO_VERSION);
