@@ -14,9 +14,9 @@
 #include "common/rng.h"
 #include "common/units.h"
 
-#define PAGES_MAX 8         /* of one file, not yet staged */
-#define BESIDE_NS (40 * MS) /* that a chunk waits for each other one, to be hashed */
-#define LAST_NS   (3 * MS)  /* … the last of a put, while there are other puts */
+#define PAGES_MAX   8          /* of one file, not yet staged */
+#define BESIDE_NS   (40 * MS)  /* that a chunk waits for each other one, to be hashed */
+#define LAST_NS     (3 * MS)   /* … the last of a put, while there are other puts */
 
 void put_submit (put_t *put, job_t *job)
 {

@@ -76,17 +76,17 @@ struct put_chunk {
     uint32_t *crcs;  /* one per DIGEST_BLOCK */
     slice_t **slices;
     size_t n_slices;
-    bool held;           /* there are bytes in slices */
-    bool compress;       /* the broker has asked for that with the grant */
-    bool encoded;        /* the form of the slices is final */
+    bool held;         /* there are bytes in slices */
+    bool compress;     /* the broker has asked for that with the grant */
+    bool encoded;      /* the form of the slices is final */
     uint64_t stored_len; /* of the slices, once they are ENCODED; below SIZE if
                             compressed */
-    bool unhashed;       /* of a stream: one job reads them, another hashes them */
-    bool cut_short;      /* of a stream that goes on: there was no memory for more */
+    bool unhashed;     /* of a stream: one job reads them, another hashes them */
+    bool cut_short;    /* of a stream that goes on: there was no memory for more */
     put_memory_t memory;
-    bool durable;   /* told so while a job had it */
-    uint64_t due;   /* WAIT: ask then; PLACING, SENT: ask again then */
-    uint64_t asked; /* seq of the Place */
+    bool durable;      /* told so while a job had it */
+    uint64_t due;      /* WAIT: ask then; PLACING, SENT: ask again then */
+    uint64_t asked;    /* seq of the Place */
     uint32_t attempts;
     uint64_t failing_since; /* see is_out_of_time */
     uint64_t failing_bytes; /* the progress of the put at that time */
@@ -248,8 +248,7 @@ void put_file_read (put_file_t *file, uint64_t offset, uint64_t length,
 bool put_open (put_t *put);
 
 /* put_memory.c */
-/* Claims the memory to read LENGTH bytes of FILE. Returns false if it is not free now.
- */
+/* Claims the memory to read LENGTH bytes of FILE. Returns false if it is not free now. */
 bool put_memory_claim (const put_file_t *file, uint64_t length, put_memory_t *memory);
 /* Ends the claim of CHUNK, which keeps its slices. */
 void put_memory_release (put_chunk_t *chunk);

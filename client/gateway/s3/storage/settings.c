@@ -48,12 +48,8 @@ const failure_t *settings_store (s3_t *s3, const dfs_bucket_t *bucket, int field
     case DFS_ETOOBIG:
         return s3_refuse (s3, &FAILURE_INVALID_ARGUMENT, "%s", err.text);
     case DFS_ECONFLICT:
+    case DFS_EXDEV: /* hard links */
         return s3_refuse (s3, &FAILURE_BUCKET_STATE, "%s", err.text);
-    case DFS_EXDEV:
-        return s3_refuse (s3, &FAILURE_BUCKET_STATE,
-                          "%s. To turn hard links into separate files, use "
-                          "'dfs-client bucket set' with --split-links.",
-                          err.text);
     default:
         return failure_from_error (&err, &FAILURE_NO_BUCKET);
     }
