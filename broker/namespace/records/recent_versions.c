@@ -10,9 +10,11 @@
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 
+enum { RECORD_BUDGET = 16 << 20 };
+
 /* Builds the path of REC below its bucket at the end of BUFFER. Returns NULL if a label
  * is missing. */
-static const char *path_of (op_t *op, const Dfs__RecInode *rec,
+static const char *path_of (op_t *op, arena_t *arena, const Dfs__RecInode *rec,
                             char buffer[PATH_MAX_LEN + 1])
 {
     const uint64_t bucket = rec->bucket;
@@ -31,7 +33,9 @@ static const char *path_of (op_t *op, const Dfs__RecInode *rec,
         if (rec->parent == bucket)
             return *start ? start + 1 : NULL;
         Dfs__RecInode *parent;
-        if (inode_read (op->view, op->scratch, rec->parent, &parent, &err) <= 0)
+        const uint64_t dir = rec->parent;
+        arena_reset (arena);
+        if (inode_read (op->view, arena, dir, &parent, &err) <= 0)
             return NULL;
         rec = parent;
     }
@@ -43,7 +47,9 @@ void recent_versions_note (op_t *op, const Dfs__RecInode *rec)
 
     if (!rec->bucket || rec->type != DFS__FILE_TYPE__FILE_REGULAR || rec->orphan)
         return;
-    const char *path = path_of (op, rec, buffer);
+    arena_t *arena = arena_new (RECORD_BUDGET); /* an entry can change many deep keys */
+    const char *path = path_of (op, arena, rec, buffer);
+    arena_destroy (&arena);
     char *key = path ? key_path_decode (path) : NULL;
     if (key)
         recent_changes_put (op->ns->changed_versions, op->ns->applied + 1, rec->bucket,

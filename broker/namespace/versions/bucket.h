@@ -8,6 +8,8 @@
 
 #include "broker/namespace/records/dentry.h"
 
+enum { BUCKET_ARENA = 64 << 20 }; /* a budget that holds any row, with its rules */
+
 typedef struct tracked {
     uint64_t dir; /* 0: there is no tracked bucket, and REC is NULL */
     Dfs__RecBucket *rec;

@@ -14,20 +14,25 @@
  * those that lie in a bucket. */
 static int check_links (op_t *op, uint64_t id, dfs_error_t *err)
 {
+    arena_t *arena = arena_new (BUCKET_ARENA);
     uint8_t key[KEY_MAX];
+    tracked_t bucket = {0};
+    uint64_t dir = 0;
+    int rc;
 
-    for (uint64_t dir = 0;;) {
-        tracked_t bucket;
+    do {
         MDB_val k, v;
-        int rc = table_seek (op->view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v,
-                             err);
+        rc = table_seek (op->view, T_LINK, key, key_pair (key, id, dir + 1), &k, &v,
+                         err);
         if (rc <= 0 || k.mv_size != 16 || get_be64 (k.mv_data) != id)
-            return rc < 0 ? rc : 0;
+            break;
         dir = get_be64 ((const uint8_t *)k.mv_data + 8);
-        arena_reset (op->ns->item);
-        if ((rc = bucket_find (op->view, op->ns->item, dir, &bucket, err)) != 0)
-            return rc < 0 ? rc : fail_reason (err, DFS_EAGAIN, REASON_BUCKET_LABELING);
-    }
+        arena_reset (arena);
+    } while ((rc = bucket_find (op->view, arena, dir, &bucket, err)) == 0);
+    arena_destroy (&arena);
+    if (rc >= 0 && bucket.dir)
+        return fail_reason (err, DFS_EAGAIN, REASON_BUCKET_LABELING);
+    return rc < 0 ? rc : 0;
 }
 
 static int read_current (op_t *op, const place_t *at, version_change_t *change,

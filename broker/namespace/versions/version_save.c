@@ -25,15 +25,17 @@ void version_end_draft (op_t *op, const tracked_t *bucket, Dfs__RecInode *rec)
 
 int version_finish_draft (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
+    arena_t *arena = arena_new (BUCKET_ARENA); /* one entry can finish many drafts */
     tracked_t bucket;
-    const int rc = bucket_read (op->view, op->scratch, rec->bucket, &bucket, err);
+    const int rc = bucket_read (op->view, arena, rec->bucket, &bucket, err);
 
-    if (rc <= 0)
-        return rc < 0 ? rc
-                      : broken (op->view, err, DFS_EDAMAGED,
-                                "the bucket of a draft is missing", id);
-    version_end_draft (op, &bucket, rec);
-    return inode_amend (op, id, rec, err);
+    if (rc > 0)
+        version_end_draft (op, &bucket, rec);
+    arena_destroy (&arena);
+    if (rc == 0)
+        return broken (op->view, err, DFS_EDAMAGED, "the bucket of a draft is missing",
+                       id);
+    return rc < 0 ? rc : inode_amend (op, id, rec, err);
 }
 
 int version_save (op_t *op, version_change_t *change, dfs_error_t *err)

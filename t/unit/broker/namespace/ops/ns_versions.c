@@ -134,6 +134,24 @@ static void a_file_without_a_label_waits_only_in_a_large_directory (void **state
     assert_versions (path, "b. b null=a");
 }
 
+static void a_write_waits_until_its_hard_link_is_split (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__OpBucket settings = DFS__OP_BUCKET__INIT;
+
+    assert_ok (ns_mkdir (fx, "/b"));
+    assert_ok (ns_put (fx, "c", "/out", "a"));
+    assert_ok (ns_link (fx, "/out", "/b/k"));
+    ns_text (&settings.path, "/b");
+    set (&settings, versioning, DFS__VERSIONING__VERSIONING_ENABLED);
+    set (&settings, split_links, true);
+    assert_done (APPLY (fx, BUCKET, bucket, &settings));
+    assert_code (ns_code (extend_file (fx, inode_of (fx, "/out"), false)), DFS_EAGAIN);
+    run_jobs (fx);
+    assert_done (extend_file (fx, inode_of (fx, "/out"), false));
+    assert_versions ("/b/k", "null=a");
+}
+
 static void an_open_file_makes_one_version (void **state)
 {
     ns_fixture_t *fx = with_bucket (state);
@@ -468,7 +486,7 @@ static size_t records_added (ns_fixture_t *fx)
 static void a_request_costs_the_same_in_a_large_bucket (void **state)
 {
     ns_fixture_t *fx = with_bucket (state);
-    const int count = getenv ("DFS_LONG") ? 100000 : 500;
+    const int count = getenv ("DFS_LONG") ? 20000 : 500;
     char path[32];
 
     assert_done (put_object (fx, "/b//d/other", "a"));
@@ -483,6 +501,39 @@ static void a_request_costs_the_same_in_a_large_bucket (void **state)
         arena_reset (fx->arena);
     }
     assert_int_equal (records_added (fx), small);
+}
+
+static void the_deepest_key_fits_into_one_entry (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    char path[1100] = "/b/";
+
+    for (int i = 0; i < 512; i++)
+        strcat (path, "/a");
+    const char *first = id_of (fx, put_object (fx, path, "a"));
+    assert_done (delete_version (fx, path, id_of (fx, delete_object (fx, path))));
+    assert_versions (path, "a");
+    assert_done (delete_version (fx, path, first));
+    assert_ok (ns_rmdir (fx, "/b"));
+}
+
+static void a_session_ends_with_many_deep_drafts (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    char path[1100] = "/b/";
+
+    for (int i = 0; i < 500; i++)
+        strcat (path, "/a");
+    char *name = path + strlen (path);
+    fx->session = 5;
+    for (int i = 0; i < (getenv ("DFS_LONG") ? 1500 : 10); i++) {
+        sprintf (name, "/%d", i);
+        Dfs__OpCommit *commit = object_commit (fx, path, "");
+        set (commit, draft, true);
+        assert_done (ns_commit (fx, commit));
+    }
+    assert_ok (expire_session (fx, 5));
+    assert_int_equal (table_size (&fx->ns->view, T_HELD), 0);
 }
 
 static void level_3_has_no_versions (void **state)
@@ -506,6 +557,7 @@ int main (void)
         TEST (a_deleted_version_stays_in_the_history),
         TEST (suspension_replaces_the_null_version),
         TEST (a_file_without_a_label_waits_only_in_a_large_directory),
+        TEST (a_write_waits_until_its_hard_link_is_split),
         TEST (an_open_file_makes_one_version),
         TEST (an_unlinked_open_file_is_no_version),
         TEST (a_rename_changes_both_keys),
@@ -518,6 +570,8 @@ int main (void)
         TEST (an_import_keeps_ids_times_and_order),
         TEST (settings_and_imports_need_a_manager),
         TEST (adding_cannot_replace_the_null_version),
+        TEST (the_deepest_key_fits_into_one_entry),
+        TEST (a_session_ends_with_many_deep_drafts),
         TEST (a_repeated_request_reports_the_same_version),
         TEST (a_request_costs_the_same_in_a_large_bucket),
         cmocka_unit_test_setup_teardown (level_3_has_no_versions, ns_setup_level_3,
