@@ -12,6 +12,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/recent_versions.h"
 #include "broker/namespace/records/job.h"
 #include "broker/namespace/records/recent_versions.h"
 #include "msgs/transport/envelope.h"
@@ -260,6 +261,7 @@ int label_step (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
     op->scratch = scratch;
     if (rc > 0) {
         message_tell (bucket.rec, label_job, 0);
+        recent_versions_note_all (op, bucket.dir);
         inode_touch (op, bucket.dir);
         recent_versions_note_all (op, bucket.dir);
         rc = bucket_write (op, &bucket, err);
