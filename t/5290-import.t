@@ -68,6 +68,13 @@ test_expect_success 'odd keys are imported once, with a key from a file' '
     imports 0 "$mock/odd" && counts copied=0 unchanged=31 settings=0 extra=0
 '
 
+test_expect_success 'the import needs the manage permission, and a place outside other buckets' '
+    dfs-client admin user add writer --here --write / &&
+    test_expect_code 1 dfs-client --user writer import "$mock/odd" /new 2>err && grep "manage permission" err &&
+    imports 1 "$mock/odd" /odd/new && grep "inside another bucket" err &&
+    test_must_fail dfs-client stat /new && test_must_fail dfs-client stat /odd/new
+'
+
 test_expect_success 'the lifecycle rules wait for a missing version, which the next run inserts' '
     imports 1 "$mock/retry" && counts copied=2 failed=2 && grep "cannot import the lifecycle rules" err &&
     test "$(s3_status "$s3/retry?lifecycle=")" = 404 &&
@@ -77,10 +84,11 @@ test_expect_success 'the lifecycle rules wait for a missing version, which the n
 test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
 
 test_expect_success 'each loss is named, and no damaged data is stored' '
-    imports 1 "$mock/faulty" && counts complete=False copied=5 unverified=3 failed=14 &&
+    imports 1 "$mock/faulty" && counts complete=False copied=5 unverified=3 failed=15 &&
     for text in "bad-checksum.*has the checksum" "bad-data.*has the ETag" "bad-id.*its ID" "bad-parts.*has the ETag" \
         "big-metadata.*exceeds" "denied-tags.*the tags.*AccessDenied" "encrypted.*stored unencrypted" "long.*more than" \
-        "nul.*NUL byte" "other-etag.*the ETag" "short.*2 of 4" "lifecycle.*Transition" "policy.*Effect" notifications; do
+        "nul.*NUL byte" "other-etag.*the ETag" "short.*2 of 4" "lifecycle.*Transition" "policy.*Effect" \
+        notifications MfaDelete; do
         grep "$text" err || return 1
     done &&
     test "$(dfs-client ls /faulty | xargs)" = "denied-tags encrypted good other-etag unknown-parts"

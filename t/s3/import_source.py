@@ -102,7 +102,7 @@ def page_of(bucket: str, start: int) -> tuple[list[Version], bool]:
         numbers = range(start, min(start + 1000, total))
         rows = [Version(f"k/{max(i, deep - 1):09}", f"{i:036}", None, latest=not 0 < i < deep) for i in numbers]
         return rows, numbers.stop < total
-    rows = sorted(BUCKETS[bucket][start : start + 7], key=lambda version: version.body is None)
+    rows = sorted(BUCKETS[bucket][start:start + 7], key=lambda version: version.body is None)
     return rows, start + 7 < len(BUCKETS[bucket]) or bucket == "endless"
 
 
@@ -138,7 +138,8 @@ class Mock(BaseHTTPRequestHandler):
                 "<EncodingType>url</EncodingType></ListVersionsResult>",
             )
         elif "versioning" in query:
-            self.reply(200, "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
+            option = "<MfaDelete>Enabled</MfaDelete>" if bucket == "faulty" else ""
+            self.reply(200, f"<VersioningConfiguration>{option}<Status>Enabled</Status></VersioningConfiguration>")
         elif text := SETTINGS.get((bucket, next(iter(query)))):
             self.reply(200, text)
         else:

@@ -51,7 +51,7 @@ typedef struct import_bucket {
     bool rules_known;          /* SOURCE has the source's lifecycle rules */
     bool has_acls;             /* the source supports ACLs */
     bool encrypted;            /* the destination has a directory key */
-    atomic_bool incomplete;    /* a version could not be copied */
+    atomic_bool incomplete;    /* a version or a lock could not be copied */
     pthread_mutex_t lock;      /* guards RULES_PAUSED while tasks run */
     bool rules_paused;
     uint64_t *seen; /* see extras.c; only the main thread uses it */

@@ -4,13 +4,16 @@
  * run on the main thread, except for import_settings_pause. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/cli/import/import.h"
 #include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/bucket_policy.h"
 #include "client/gateway/s3/protocol/cors_rules.h"
 #include "client/gateway/s3/protocol/tags.h"
+#include "client/gateway/s3/protocol/xml.h"
 #include "client/lib/dfs_encryption.h"
+#include "client/tool/paths.h"
 #include "common/memory.h"
 
 #define RULES "the lifecycle rules"
@@ -66,13 +69,77 @@ static int set_fields (import_bucket_t *self, int fields, const char *name,
                     name);
 }
 
+static int read_status (const char *path, const char *text, void *arg)
+{
+    enum dfs_versioning *versioning = arg;
+
+    if (text && strcmp (path, "VersioningConfiguration/Status") == 0)
+        *versioning = strcmp (text, "Enabled") == 0     ? DFS_VERSIONING_ENABLED
+                      : strcmp (text, "Suspended") == 0 ? DFS_VERSIONING_SUSPENDED
+                                                        : DFS_VERSIONING_OFF;
+    return 0;
+}
+
+/* An option that dfs lacks, such as MFA delete, does not prevent the import. */
+static int read_versioning (import_bucket_t *self, dfs_error_t *err)
+{
+    dfs_bucket_t *source = &self->source;
+    import_document_t doc;
+    int rc = import_source_setting (self, NULL, NULL, "versioning", &doc, err);
+
+    if (doc.text && documents_read_versioning (doc.text, doc.len, source, err)) {
+        if (xml_read (doc.text, doc.len, read_status, &source->versioning) == 0 &&
+            source->versioning != DFS_VERSIONING_OFF)
+            import_report_failure (self, NULL, NULL, "an option of the versioning",
+                                   err);
+        else
+            rc = DFS_EPROTO;
+    }
+    free (doc.text);
+    return rc;
+}
+
+/* Checks the bucket, or else the deepest existing directory above it. */
+static int check_dest (const import_bucket_t *self, dfs_error_t *err)
+{
+    dfs_t *dfs = self->import->dfs;
+    char *path = memory_strdup (self->path);
+    dfs_bucket_t outer = {0};
+    dfs_rights_t rights;
+    dfs_attr_t attr;
+    int rc;
+
+    while ((rc = dfs_xattr_many (dfs, (dfs_at_t){0, path}, NULL, 0, &attr, err)) ==
+               DFS_ENOENT &&
+           path[1]) {
+        char *above = path_above (path);
+
+        free (path);
+        path = above;
+    }
+    if (rc == 0 && !S_ISDIR (attr.mode))
+        rc = fail (err, DFS_ENOTDIR, "%s is not a directory", path);
+    if (rc == 0 && (rc = dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err)) == 0 &&
+        !rights.admin && rights.right < DFS_RIGHT_MANAGE)
+        rc =
+            fail (err, DFS_EPERM, "the import needs the manage permission on %s", path);
+    if (rc == 0 && (rc = dfs_bucket_get (dfs, (dfs_at_t){0, path}, &outer, err)) == 0 &&
+        outer.inode && (outer.inode != attr.inode || strcmp (path, self->path) != 0))
+        rc = fail (err, DFS_EINVAL, "%s is inside another bucket", self->path);
+    dfs_bucket_clear (&outer);
+    free (path);
+    return rc;
+}
+
 static int open_dest (import_bucket_t *self, dfs_error_t *err)
 {
     dfs_t *dfs = self->import->dfs;
     const dfs_at_t at = {0, self->path};
     dfs_key_info_t key = {0};
-    int rc = is_dry_run (self) ? 0 : dfs_mkdir (dfs, self->path, 0755, true, err);
+    int rc = check_dest (self, err);
 
+    if (rc == 0 && !is_dry_run (self))
+        rc = dfs_mkdir (dfs, self->path, 0755, true, err);
     if (rc == 0)
         rc = dfs_bucket_get (dfs, at, &self->dest, err);
     if (rc == 0)
@@ -104,14 +171,15 @@ bool import_settings_begin (import_bucket_t *self)
 {
     dfs_error_t err = {0};
 
-    if (!succeeded (self,
-                    read_setting (self, "versioning", documents_read_versioning, &err),
-                    "the bucket", &err))
+    if (!succeeded (self, read_versioning (self, &err), "the bucket", &err))
         return false;
-    if (self->source.versioning != DFS_VERSIONING_OFF)
-        succeeded (self,
-                   read_setting (self, "object-lock", documents_read_object_lock, &err),
-                   "the object lock", &err);
+    if (self->source.versioning != DFS_VERSIONING_OFF &&
+        !succeeded (
+            self, read_setting (self, "object-lock", documents_read_object_lock, &err),
+            "the object lock", &err)) {
+        self->source = (dfs_bucket_t){.versioning = self->source.versioning};
+        self->incomplete = true;
+    }
     if (!succeeded (self, open_dest (self, &err), "the bucket", &err) ||
         !succeeded (self, copy_versioning (self, &err), "the bucket", &err))
         return false;
@@ -167,8 +235,9 @@ static int copy_rules (import_bucket_t *self, dfs_error_t *err)
     if (!self->rules_known || (same && !self->rules_paused))
         return 0;
     if (self->incomplete && source->n_rules > 0)
-        return fail (err, DFS_EAGAIN,
-                     "they could delete objects whose newer versions are missing");
+        return fail (
+            err, DFS_EAGAIN,
+            "they could delete objects whose locks or newer versions are missing");
     return same ? dfs_bucket_set (self->import->dfs, self->path, source,
                                   DFS_BUCKET_RULES, err)
                 : set_fields (self, DFS_BUCKET_RULES, "lifecycle", err);

@@ -84,6 +84,8 @@ static int read_marks (import_key_t *key, const char *id, import_marks_t *marks,
 
         if (rc == DFS_EUNAVAIL || rc == DFS_ENOENT || rc == DFS_ECANCELED)
             return rc;
+        if (rc < 0 && fields[i])
+            key->bucket->incomplete = true;
         if (rc < 0)
             import_report_failure (key->bucket, key->key, id, names[i], err);
         else
@@ -129,9 +131,10 @@ static void update (import_key_t *key, const char *id, const import_marks_t *mar
     }
     if (fields && !import->args->dry_run) {
         if (dfs_version_set_lock (import->dfs, key->path, id, &marks->lock,
-                                  fields | DFS_OBJECT_BYPASS, &err) < 0)
+                                  fields | DFS_OBJECT_BYPASS, &err) < 0) {
+            bucket->incomplete = true;
             import_report_failure (bucket, key->key, id, "the lock", &err);
-        else
+        } else
             changed = true;
     }
     if (changed)
