@@ -101,7 +101,7 @@ test_expect_success 'an invalid listing or bucket name is reported' '
 
 test_expect_success 'a key with more versions than fit into memory keeps their order' '
     needs_little_memory "$mock/many-310-300" && counts copied=310 &&
-    s3_curl "$s3/many-310-300?versions=" | grep -o "<VersionId>[0-9]*" >ids && test_line_count = 310 ids && sort -c ids
+    s3_curl "$s3/many-310-300?versions=" | grep -o "<VersionId>[0-9]*" >ids && test "$(wc -l <ids)" = 310 && sort -c ids
 '
 
 test_expect_success LONG 'a million versions need less than 256 MiB' '
@@ -129,7 +129,7 @@ test_expect_success MINIO,BOTO3 'a wrong secret and a missing bucket create noth
 
 test_expect_success MINIO,BOTO3 'an import is killed in the middle of a large object' '
     start_source relay "$old" 6000000 && { dfs-client --user s3-user import "$url" & } && importer=$! &&
-    wait_until 300 grep -q stalled relay.out && kill -9 "$importer" "$pid" && { wait "$importer" "$pid" || :; } &&
+    wait_until 120 grep -q stalled relay.out && kill -9 "$importer" "$pid" && { wait "$importer" "$pid" || :; } &&
     dfs-client stat /plain/doc && test_must_fail dfs-client stat /versions/film
 '
 
