@@ -53,6 +53,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/namespace/list_sort.c client/cli/namespace/list_sort.h \
 	client/cli/namespace/inherit_policy.c client/cli/namespace/inherit_policy.h \
 	client/cli/namespace/move_across.c client/cli/namespace/move_across.h \
+	client/cli/namespace/move_marker.c client/cli/namespace/move_marker.h \
 	client/cli/namespace/names.c \
 	client/cli/namespace/stat.c \
 	client/cli/transfer/change.c client/cli/transfer/change.h \

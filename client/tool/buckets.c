@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/tool/output.h"
 #include "common/memory.h"
@@ -15,28 +16,6 @@ const char *const versioning_names[] = {"off", "enabled", "suspended"};
 const char *const retention_mode_names[] = {"none", "governance", "compliance"};
 
 /* --- paths and keys --- */
-
-/* Returns the key of the path REL below its bucket, or NULL if it has none. */
-static char *key_of (const char *rel)
-{
-    char *names = memory_strdup (rel), *key = memory_zalloc (strlen (rel) + 1);
-    char *end = key, *rest = *rel ? names : NULL;
-    bool continues = true;
-
-    while (rest && end) {
-        const char *name = strsep (&rest, "/");
-        if (!rest && strcmp (name, OBJECT_PLAIN) == 0)
-            break;
-        if (!continues)
-            *end++ = '/';
-        const char *part = key_path_decode_name (name, &continues);
-        end = part ? stpcpy (end, part) : NULL;
-    }
-    free (names);
-    if (!end)
-        free (key);
-    return end ? key : NULL;
-}
 
 /* Returns the path of the file of KEY, with SEPARATOR behind the bucket. */
 static char *path_of (const char *bucket, const char *separator, const char *key)
@@ -87,7 +66,7 @@ int bucket_find (dfs_t *dfs, const char *path, bucket_path_t *out, dfs_error_t *
     if (rc == 0 && out->settings.inode &&
         (rc = climb_to (dfs, out->bucket, out->settings.inode, &why)) == 0) {
         const char *rel = path + strlen (out->bucket);
-        out->key = key_of (rel + (*rel == '/'));
+        out->key = *rel ? key_path_decode (rel + 1) : memory_strdup ("");
         rc = out->key ? 1 : fail (&why, DFS_EINVAL, "no object key has this path");
     }
     if (rc > 0) {
@@ -140,10 +119,12 @@ static int list_keys (dfs_t *dfs, const char *bucket, const char *prefix, bool e
     int rc = dir ? 0 : err->code;
 
     while (rc == 0 && (rc = dfs_dir_read (dir, &entry, err)) > 0) {
-        if (exact && strcmp (entry->path, prefix) != 0) {
-            rc = 0;
+        rc = 0;
+        if (exact && strcmp (entry->path, prefix) != 0)
             break;
-        }
+        if (S_ISDIR (
+                entry->attr.mode)) /* S3 shows it as a key, but it has no version */
+            continue;
         char *path = path_of (bucket, "/", entry->path);
         char *object = path_of (bucket, "//", entry->path);
         bucket_version_t version = {

@@ -331,10 +331,59 @@ class Key(Attachment):
         return "none" if not chunks else "kept" if chunks == self.chunks else "new"
 
 
+class Versioning(Attachment):
+    """The directory is a bucket. The setting includes the version of the file that is older than it."""
+    variants = ("versioned",)
+
+    def set_old(self):
+        client("bucket", "set", "--versioning", "enabled", self.cell.dir)
+
+    def set_current(self):
+        client("put", "-", self.cell.file, data=b"current")
+
+    def observe(self):
+        if self.cell.query("bucket", "show", self.dir)["versioning"] == "off":
+            return "none"
+        assert self.cell.ask("version", "cat", self.file, "null").stdout == b"old"
+        return "kept"
+
+
+class ObjectLock(Attachment):
+    """The lock is newer than the restore point. No operation may take the locked version from its address."""
+    variants = ("locked",)
+
+    def set_old(self):
+        client("bucket", "set", "--object-lock", self.cell.dir)
+
+    def set_current(self):
+        client("version", "lock", "--retention", "compliance", "--for", "1d", self.cell.file)
+
+    def observe(self):
+        assert client("version", "cat", self.cell.file, "null").stdout == b"old"
+        assert client("version", "remove", "--bypass-governance", self.cell.file, "null", check=False).returncode == 5
+        return kept_if(self.cell.query("bucket", "show", self.dir)["object_lock"])
+
+
+class Lifecycle(Attachment):
+    variants = ("expiring",)
+
+    def set_old(self):
+        client("bucket", "rule", "add", "--expire-after", "100", self.cell.dir, "rule")
+
+    def set_current(self):
+        client("bucket", "rule", "add", "--expire-after", "200", self.cell.dir, "rule")
+
+    def observe(self):
+        days = [rule["expire_days"] for rule in self.cell.query("bucket", "show", self.dir)["rules"]]
+        assert ("expires" in self.cell.query("stat", self.file)) == bool(days)
+        return outcome(days, [100], [200])
+
+
 ATTACHMENTS = {
     "permissions": Permissions, "private": Private, "revocation": Revocation, "bucket-policy": BucketPolicy, "quota": Quota, "policy": Policy,
     "access-key": AccessKey, "rate-limit": RateLimit,
     "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,
     "code": Code, "compression": Compression, "coded-content": CodedContent, "key": Key,
+    "versioning": Versioning, "object-lock": ObjectLock, "lifecycle": Lifecycle,
 }

@@ -12,9 +12,14 @@ HOME = ("--config", os.path.abspath("home/cluster.cfg"))
 LARGE = 2200 * 1024
 
 
+class Failed(AssertionError):
+    """A command has failed."""
+
+
 def run(*words, data=b"", check=True):
     done = subprocess.run(words, input=data, capture_output=True)
-    assert done.returncode == 0 or not check, (words, done.returncode, done.stderr)
+    if check and done.returncode != 0:
+        raise Failed(words, done.returncode, done.stdout[:200], done.stderr)
     return done
 
 

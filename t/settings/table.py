@@ -8,12 +8,12 @@ import os
 import sys
 
 from attachments import ATTACHMENTS
-from cell import Cell
+from cell import Cell, Failed
 from operations import OPERATIONS
 
 # kept:  the result has the current value    old:   the result has the value of the restore point
 # none:  the result lacks the setting        stuck: the mirror reports that its source is gone
-# new:   the result has another key of the same kind
+# new:   the result has another key of the same kind    refused: the operation fails, and the original keeps the setting
 TABLE = """
                 restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete  empty
 permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept
@@ -36,10 +36,14 @@ code            kept     kept      kept      kept        kept    kept  none     
 compression     kept     kept      kept      kept        kept    kept  kept     none   kept       kept         none    kept
 coded-content   old      kept      old       old         kept    kept  kept     kept   none       none         none    none
 key             kept     kept      kept      kept        kept    new   none     new    kept       kept         none    kept
+versioning      kept     refused   refused   none        kept    none  none     none   kept       kept         refused kept
+object-lock     kept     refused   refused   none        refused none  none     none   kept       kept         refused kept
+lifecycle       kept     none      none      none        kept    none  none     none   kept       kept         none    kept
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}
 VARIANTS = ("small", "keyed", "large")
+BUCKETS = ("versioned", "locked", "expiring")  # further variants, in which the directory is a bucket with one setting
 # Without DFS_LONG, an operation with several interfaces uses one for each variant. That still checks every cell of the table.
 SAMPLE = {
     "undelete": ("web", "mount", "client"),
@@ -61,8 +65,16 @@ def check(operation, interface, variant):
         cell.mark_restore_point()
         for row in rows.values():
             row.set_current()
-        OPERATIONS[operation][interface](cell)
-        seen = {name: row.observe() for name, row in rows.items()}
+        try:
+            OPERATIONS[operation][interface](cell)
+            names = {}
+        except Failed as failure:
+            if any(EXPECTED[name][operation] != "refused" for name in rows):
+                raise
+            assert any(word in str(failure) for word in ("versions", "object lock", "not empty", "Permission denied")), failure
+            cell.result, names = cell.tree, {"kept": "refused"}
+        results = {name: row.observe() for name, row in rows.items()}
+        seen = {name: names.get(result, result) for name, result in results.items()}
     finally:
         for row in rows.values():
             row.release()
@@ -75,9 +87,9 @@ def main(operation):
     if operation == "--list":
         print(*HEADER)
         return
-    runs = [(interface, variant) for interface in OPERATIONS[operation] for variant in VARIANTS]
+    runs = [(interface, variant) for interface in OPERATIONS[operation] for variant in VARIANTS + BUCKETS]
     if operation in SAMPLE and not os.environ.get("DFS_LONG"):
-        runs = list(zip(SAMPLE[operation], VARIANTS, strict=True))
+        runs = list(zip(SAMPLE[operation] * 2, VARIANTS + BUCKETS, strict=True))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         results = [pool.submit(check, operation, interface, variant) for interface, variant in runs]
         wrong = [line for result in results for line in result.result()]

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The copy uses the code of dfs-link, so it also resumes like a mirror. Until the
- * source of a tree is deleted, the copy has the attribute MARKER, which names the inode
- * and the version of the source. Key roots inside the tree keep their keys and are
- * renamed, unless the destination is a vault.
+ * source of a tree is deleted, the copy has the attribute MOVE_MARKER, which names the
+ * inode and the version of the source. Key roots inside the tree keep their keys and
+ * are renamed, unless the destination is a vault.
  *
  * A bucket with settings allows no rename of a tree, so a copy into it starts under its
- * final name. Its MARKER has the version COPYING until it is complete. */
+ * final name. Its MOVE_MARKER has the version MOVE_COPYING until it is complete. */
 #include "client/cli/namespace/move_across.h"
 
 #include <inttypes.h>
@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/namespace/move_marker.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/cli/util/error_path.h"
 #include "client/lib/dfs_past.h"
@@ -22,9 +23,6 @@
 #include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/memory.h"
-
-#define MARKER  "dfs.move"
-#define COPYING UINT64_MAX
 
 enum { BATCH = 128 };
 
@@ -98,6 +96,8 @@ static int plan_tree (const move_t *self, const link_tree_t *from,
                       plan->omitted.paths[i]);
     if (self->keeps_roots)
         link_plan_drop (plan, is_change_in_key_root, plan);
+    for (size_t i = 0; self->in_place && i < plan->n_changes; i++)
+        plan->changes[i].xattrs &= *plan->changes[i].path != 0; /* keeps MOVE_MARKER */
     link_key_dirs_clear (plan);
     return rc;
 }
@@ -278,24 +278,14 @@ static void delete_source (move_t *self, const dfs_stat_t *st,
             report (self->dirs.paths[i], &err, self);
     }
     if (is_tree && !self->unfinished &&
-        dfs_xattr_set (self->now, (dfs_at_t){0, self->to}, MARKER, NULL, 0, 0, &err) <
-            0)
+        dfs_xattr_set (self->now, (dfs_at_t){0, self->to}, MOVE_MARKER, NULL, 0, 0,
+                       &err) < 0)
         report (self->to, &err, self);
     link_paths_clear (&self->dirs);
     free (self->root);
 }
 
 /* --- a move --- */
-
-static int mark (const move_t *self, const char *path, uint64_t inode, uint64_t version,
-                 dfs_error_t *err)
-{
-    char marker[48];
-
-    snprintf (marker, sizeof marker, "%" PRIu64 " %" PRIu64, inode, version);
-    return dfs_xattr_set (self->now, (dfs_at_t){0, path}, MARKER, marker,
-                          strlen (marker), 0, err);
-}
 
 /* Applies the rules of a rename to the destination, and creates it for a tree. */
 static int claim (const move_t *self, const dfs_stat_t *st, bool no_replace,
@@ -313,7 +303,8 @@ static int claim (const move_t *self, const dfs_stat_t *st, bool no_replace,
     if (st->type != DFS_DIRECTORY)
         return 0;
     rc = dfs_mkdir (self->now, self->to, st->mode, false, err);
-    return rc < 0 ? rc : mark (self, self->to, st->inode, COPYING, err);
+    return rc < 0 ? rc
+                  : move_marker_set (self->now, self->to, st->inode, MOVE_COPYING, err);
 }
 
 /* Copies the source to its final name. Returns false after a failure. */
@@ -326,8 +317,11 @@ static bool publish_in_place (move_t *self, const dfs_stat_t *st,
 
     if (rc == 0 && !copy (self, st, extra, self->to))
         return false;
+    if (rc == 0 && st->type == DFS_DIRECTORY && extra->xattrs)
+        rc = remote_copy_xattrs (self->then, self->from, self->now, self->to, NULL,
+                                 NULL, &err);
     if (rc == 0 && st->type == DFS_DIRECTORY)
-        rc = mark (self, self->to, st->inode, version, &err);
+        rc = move_marker_set (self->now, self->to, st->inode, version, &err);
     if (rc < 0)
         self->status = error_path_report (self->now, NULL, self->to, &err);
     return rc == 0;
@@ -344,7 +338,8 @@ static bool publish (move_t *self, const dfs_stat_t *st, const list_extra_t *ext
     char *temporary = path_join (parent, name);
     const bool is_tree = st->type == DFS_DIRECTORY;
     bool done = copy (self, st, extra, temporary);
-    if (done && ((is_tree && mark (self, temporary, st->inode, version, &err) < 0) ||
+    if (done && ((is_tree && move_marker_set (self->now, temporary, st->inode, version,
+                                              &err) < 0) ||
                  dfs_rename (self->now, temporary, self->to, no_replace, &err) < 0)) {
         self->status = error_path_report (self->now, NULL, self->to, &err);
         done = false;
@@ -396,12 +391,12 @@ static int check_buckets (move_t *self, const dfs_stat_t *st, const char *parent
 }
 
 /* Moves FROM to TO, and returns the exit status. If VERSION is not 0, TO already is the
- * copy of FROM at that version, or a partial copy for COPYING. */
+ * copy of FROM at that version, or a partial copy for MOVE_COPYING. */
 static int run (const move_across_t *handles, const char *from, const char *to,
                 uint64_t version, bool no_replace)
 {
     move_t *self = memory_zalloc (sizeof *self);
-    const bool resumes = version == COPYING, copied = version && !resumes;
+    const bool resumes = version == MOVE_COPYING, copied = version && !resumes;
     dfs_moment_t moment = {.version = version};
     char *parent = path_above (to);
     dfs_key_info_t key = {0};
@@ -442,19 +437,6 @@ static int run (const move_across_t *handles, const char *from, const char *to,
     return status;
 }
 
-/* Returns the version at which FROM was copied to COPY by an unfinished move, or 0. */
-static uint64_t find_marker (dfs_t *dfs, const char *from, const char *copy)
-{
-    char marker[48] = "", *end;
-    dfs_attr_t attr;
-
-    if (dfs_xattr_get (dfs, (dfs_at_t){0, copy}, MARKER, marker, sizeof marker - 1,
-                       NULL) <= 0 ||
-        dfs_at_stat (dfs, (dfs_at_t){0, from}, false, &attr, NULL) < 0)
-        return 0;
-    return strtoull (marker, &end, 10) == attr.inode ? strtoull (end, NULL, 10) : 0;
-}
-
 /* The handle has no routing, because the source must be deleted where it was read. */
 static dfs_t *open_handle (void)
 {
@@ -474,9 +456,9 @@ bool move_across (move_across_t *self, dfs_t *dfs, const dfs_change_t *rename,
         return false;
     /* If the copy has its name, the same command now means a move into the copy. */
     char *parent = path_above (rename->other);
-    const uint64_t in_parent = find_marker (dfs, rename->path, parent);
+    const uint64_t in_parent = move_marker_find (dfs, rename->path, parent);
     const uint64_t version =
-        in_parent ? in_parent : find_marker (dfs, rename->path, rename->other);
+        in_parent ? in_parent : move_marker_find (dfs, rename->path, rename->other);
     const bool moves = version || code == DFS_EXDEV;
     if (moves && !self->now)
         *self = (move_across_t){open_handle (), open_handle (), self->decrypt};
