@@ -14,8 +14,12 @@ write () { # PATH TEXT
 id_of () {
     dfs-client version list --json "$1" >ids.json && json "$(($2 - 1)).version_id" ids.json
 }
+# A directory is listed as a key without an ID, and each cluster has its own time of creation.
 state () { # BUCKET
-    dfs-client bucket show --json "$1" && dfs-client version list --json "$1" && names "$1"
+    dfs-client bucket show --json "$1" >bucket.json && cat bucket.json && names "$1" && {
+        test "$(json versioning bucket.json)" = off ||
+            { dfs-client version list --json "$1" >versions.json && sed '/\/", "version_id": ""/d' versions.json; }
+    }
 }
 same () { # BUCKET…
     for same_bucket; do
@@ -59,8 +63,8 @@ test_expect_success 'the first round copies settings, versions, markers and lock
 '
 
 test_expect_success 'cp copies only the current files' '
-    dfs-client cp -r away:/data/docs /copy && dfs-client version list --json /copy >out.json &&
-    test "$(json "" out.json version_id | sort -u)" = null && dfs-client ls /copy >out && ! grep gone out
+    dfs-client cp -r away:/data/docs /copy && test_must_fail dfs-client version list /copy &&
+    test "$(dfs-client cat /copy/old)" = after && test_expect_code 3 dfs-client stat /copy/gone
 '
 
 test_expect_success 'later changes need no listing of a bucket, and known chunks are not fetched' '

@@ -49,10 +49,10 @@ class Bucket:
         versions = self.versions(key)
         return versions[0] if versions and versions[0].data is not None else None
 
-    def write(self, key: str, version: Version) -> Version:
-        """Adds a version or a delete marker."""
+    def write(self, key: str, version: Version, restores: bool = False) -> Version:
+        """Adds a version or a delete marker. A restore never removes a version, so it ignores a suspension."""
         versions = self.versions(key)
-        if self.versioning != "Enabled":
+        if self.versioning is None or (self.versioning == "Suspended" and not restores):
             versions[:] = [old for old in versions if old.id != "null"]
             version.id = "null"
         if version.data is not None and version.retention is None and self.default_mode:

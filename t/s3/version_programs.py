@@ -395,8 +395,9 @@ class Programs:
         if self.random.random() < 0.5:
             keys = [self.pick_key(FILE_KEYS)]
             path += "/" + keys[0]
-            if state[bucket, keys[0]] is None or not os.path.isdir(os.path.dirname(self.path(keys[0]))):
+            if state[bucket, keys[0]] is None:
                 return
+            os.makedirs(os.path.dirname(self.path(keys[0])), exist_ok=True)
         self.note(path, point)
         subprocess.run(["dfs-client", "restore", "-q", "--at", str(point), path], check=True)
         listed = self.listed(bucket)
@@ -408,7 +409,7 @@ class Programs:
                 if next(iter(listed.get(key, ([], []))[0]), {}).get("VersionId") == now.id:
                     continue
             if then or now:
-                bucket.write(key, Version(then and then.data))
+                bucket.write(key, Version(then and then.data), restores=True)
         self.check_bucket(bucket)
 
     # --- the run ---
