@@ -40,7 +40,7 @@ class Bucket:
     versioning: str | None = None  # "Enabled" or "Suspended"
     default_mode: str | None = None
     keys: dict[str, list[Version]] = field(default_factory=dict)  # the newest version comes first
-    used_ids: set[str] = field(default_factory=set)
+    used_ids: set[tuple[str, str]] = field(default_factory=set)
 
     def versions(self, key: str) -> list[Version]:
         return self.keys.setdefault(key, [])
@@ -61,10 +61,10 @@ class Bucket:
             versions.insert(0, version)
         return version
 
-    def identify(self, version: Version, found: str) -> None:
-        """Checks the ID that the cluster reports. An ID never changes, and is never used twice."""
-        if version.id is None and found != "null" and found not in self.used_ids:
-            self.used_ids.add(found)
+    def identify(self, key: str, version: Version, found: str) -> None:
+        """Checks the ID that the cluster reports. An ID never changes, and a key never has it twice."""
+        if version.id is None and found != "null" and (key, found) not in self.used_ids:
+            self.used_ids.add((key, found))
             version.id = found
         if version.id != found:
             raise Violation(f"the version ID is {found}, but should be {version.id or 'a new one'}")

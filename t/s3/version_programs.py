@@ -135,7 +135,7 @@ class Programs:
                    [(len(v.data or b""), v is versions[0]) for v in wanted], what)
             for version, entry in zip(wanted, entries):
                 is_new = version.id is None
-                bucket.identify(version, entry["VersionId"])
+                bucket.identify(key, version, entry["VersionId"])
                 if is_new and not is_marker:
                     self.check_version(bucket, key, version)
 
@@ -170,7 +170,7 @@ class Programs:
 
     def written(self, key: str, version: Version, reply: Any) -> None:
         self.bucket.write(key, version)
-        self.bucket.identify(version, reply.get("VersionId", "null"))
+        self.bucket.identify(key, version, reply.get("VersionId", "null"))
 
     # --- steps through S3 ---
 
@@ -245,7 +245,7 @@ class Programs:
         status, reply = attempt(self.s3().get_object, **self.at(key))
         expect((status, reply["Body"].read() if status == 200 else None), (200, current.data) if current else (404, None), key)
         if current:
-            self.bucket.identify(current, reply.get("VersionId", "null"))
+            self.bucket.identify(key, current, reply.get("VersionId", "null"))
         if version and version.data is None:
             expect(attempt(self.s3().get_object, **self.at(key, version))[0], 405, "the status of a marker")
         elif version:

@@ -340,10 +340,12 @@ int inode_amend (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
 {
     Dfs__RecInode *old = NULL;
     const int rc =
-        rec->type == DFS__FILE_TYPE__FILE_REGULAR && table_size (op->view, T_LOCKED) > 0
+        rec->type == DFS__FILE_TYPE__FILE_REGULAR && table_size (op->view, T_BUCKET) > 0
             ? inode_must (op->view, op->scratch, id, &old, err)
             : 0;
 
+    if (rc == 0 && old) /* REC may have another key, or none */
+        recent_versions_note (op, old);
     return rc < 0 ? rc : overwrite (op, id, old, rec, err);
 }
 
