@@ -95,7 +95,8 @@ int job_remove_below (op_t *op, uint64_t root, uint64_t parent, uint64_t *curren
             return rc < 0 ? rc : 1;
         }
         Dfs__RecInode *rec;
-        rc = inode_must (op->view, op->scratch, *current, &rec, err);
+        arena_reset (op->ns->leaf);
+        rc = inode_must (op->view, op->ns->leaf, *current, &rec, err);
         if (rc < 0)
             return rc;
         *current = rec->parent;
