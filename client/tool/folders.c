@@ -39,9 +39,11 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
                    .mode = st.mode,
                    .implicit = extra.implicit,
                    .is_private = extra.is_private,
+                   .is_bucket = extra.is_bucket,
                    .confidential = extra.is_private || extra.key_id != parent.key_id};
     out->has_settings = out->confidential || extra.shares || extra.quota_bytes ||
-                        extra.quota_files || st.policy != parent.policy;
+                        extra.quota_files || extra.is_bucket ||
+                        st.policy != parent.policy;
     dfs_stat_clear (&st);
     free (copy);
     free (own);

@@ -109,7 +109,8 @@ static bool prepare_folder (batch_t *self, removal_t *item, uint64_t version)
 
     if (rc == 0 && folder.has_settings)
         rc = folder_make_implicit (s3->dfs, &folder, &err);
-    if (rc == 0 && (folder.has_settings || version))
+    /* In a directory that is a bucket itself, this key would be empty. */
+    if (rc == 0 && !folder.is_bucket && (folder.has_settings || version))
         rc = remove_folder_data (s3->dfs, path, version, item, &err);
     if (rc < 0 && !needs_marker)
         set_result (item, &err);
