@@ -135,7 +135,8 @@ test_expect_success 'rm --purge deletes the unlocked versions, and a locked one 
     test_expect_code 5 dfs-client rm -r --purge /locked 2>err && grep /locked/d/f err && versions_are /locked "- two" &&
     bucket /plain/top/b --versioning enabled && store /plain/top/b/d/f one two && store /plain/top/b/g one two &&
     dfs-client rm --purge /plain/top/b/g && versions_are /plain/top/b "two one" &&
-    dfs-client rm -r --purge /plain/top && test_expect_code 3 rita stat /plain/top
+    dfs-client rm -r --purge /plain/top && test_expect_code 3 rita stat /plain/top &&
+    bucket /emptied --versioning enabled && store /emptied/f one && will rm /emptied/f && dfs-client rm -r --purge /emptied
 '
 
 test_expect_success 'a lifecycle rule deletes the files that it matches' '

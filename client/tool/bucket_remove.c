@@ -130,9 +130,16 @@ typedef struct walk {
     size_t n;
 } walk_t;
 
+static bool is_kept_by_versions (const dfs_error_t *err)
+{
+    return err->code < 0 && (error_reason (err) == REASON_BUCKET_HAS_VERSIONS ||
+                             error_reason (err) == REASON_DIRECTORY_GUARDS_VERSIONS);
+}
+
 bool remover_is_needed (const dfs_error_t *err)
 {
-    return err->code < 0 && error_reason (err) == REASON_BUCKET_REMOVE_TREE;
+    return is_kept_by_versions (err) ||
+           (err->code < 0 && error_reason (err) == REASON_BUCKET_REMOVE_TREE);
 }
 
 /* Files come first, and then the directories from the deepest one up. */
@@ -148,12 +155,6 @@ static size_t rank (const dfs_change_t *change)
 static int by_rank (const void *a, const void *b)
 {
     return (rank (a) < rank (b)) - (rank (a) > rank (b));
-}
-
-static bool is_kept_by_versions (const dfs_error_t *err)
-{
-    return err->code < 0 && (error_reason (err) == REASON_BUCKET_HAS_VERSIONS ||
-                             error_reason (err) == REASON_DIRECTORY_GUARDS_VERSIONS);
 }
 
 static void finish_change (remover_t *self, dfs_change_t *change)
