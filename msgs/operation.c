@@ -55,7 +55,8 @@ static operation_content_t content_commit (const Dfs__OpCommit *commit)
         .inline_bytes = inline_data_bytes (commit->inline_, commit->n_inline_),
         .policy = commit->placed_policy ? commit->placed_policy : commit->policy,
         .upload = commit->upload,
-        .needs_key = true,
+        .needs_key =
+            commit->n_inline_ > 0 || !commit->imported || !commit->imported->marker,
         .key_checked = commit->key != NULL,
         .encrypted = commit->key && commit->key->id};
 }

@@ -39,6 +39,10 @@ has_version () {
 mirror_says () {
     dfs-client mirror list >out && grep "$1" out
 }
+link_of_old () {
+    dfs-link --config "$PWD/old/cluster.cfg" --node l1 2>>old/logs/l1.log &
+    link=$!
+}
 stop_link () {
     kill "$link" && wait "$link"
 }
@@ -169,9 +173,16 @@ test_expect_success 'a compliance lock binds dfs-link, which reports it, copies 
 test_expect_success OLD 'a cluster at format level 3 gets the current files, and the versions after its upgrade' '
     away dfs-client remote invite old >old.invitation && release 3 cluster_up old --workers 1 --replicas 1 && release 3 dfs-cluster stop old &&
     export DFS_CONFIG=$PWD/old/cluster.cfg && dfs-cluster start old && dfs-client remote add old.invitation && dfs-client mirror create away:/data/papers /data/papers &&
-    { dfs-link --config "$DFS_CONFIG" --node l1 2>old.log & link=$!; } && caught_up && same_names /data/papers &&
+    link_of_old && caught_up && same_names /data/papers &&
     fails_with 1 "only the current files of 1 bucket" dfs-client mirror check /data/papers &&
-    dfs-client admin upgrade && follows /data/papers && stop_link && cluster_down old
+    dfs-client admin upgrade && follows /data/papers
+'
+
+test_expect_success OLD 'a mirror gets no new versions from a directory that it may not read, and keeps those that it has' '
+    away dfs-client mkdir /data/papers/hr && away write /data/papers/hr/pay 1 && away write /data/papers/hr/pay 2 && follows /data/papers &&
+    away dfs-client share /data/papers/hr --private && away write /data/papers/hr/pay 3 && away write /data/papers/open 1 && caught_up &&
+    dfs-client stat /data/papers/open && stop_link && away write /data/papers/hr/pay 4 && link_of_old && caught_up &&
+    dfs-client version list --json /data/papers/hr/pay >out.json && test "$(json "" out.json size | wc -l)" = 2 && stop_link && cluster_down old
 '
 
 test_expect_success 'the metadata of both clusters is consistent' '

@@ -408,6 +408,10 @@ class Programs:
                 now.tag = None
                 if next(iter(listed.get(key, ([], []))[0]), {}).get("VersionId") == now.id:
                     continue
+            markers = listed.get(key, ([], []))[1]
+            if then and now and key in ("o", "o/") and len(markers) > sum(v.data is None for v in bucket.versions(key)):
+                # The file has moved into or out of the directory of that name, so the restore deleted it first.
+                bucket.write(key, Version(None), restores=True)
             if then or now:
                 bucket.write(key, Version(then and then.data), restores=True)
         self.check_bucket(bucket)
