@@ -113,7 +113,7 @@ test_expect_success 'dfs-link resumes after kill -9, and many deletions of versi
     for round in 1 2; do touch many/* && away dfs-client put -q -r many /data/ || return 1; done &&
     away dfs-client put -q large /data/many/z && random_file new 3000000 N && away dfs-client put -q new /data/many/z &&
     dfs-client mirror create --bandwidth 64KiB away:/data /data && link_up && wait_until 60 dfs-client stat /data/many/1 &&
-    kill -KILL $link && test_must_fail wait $link && ! same /data/many >/dev/null &&
+    kill -KILL $link && test_expect_code 137 wait $link && ! same /data/many >/dev/null &&
     dfs-client mirror create --bandwidth 0 away:/data /data && link_up && follows /data/many && stop_link &&
     away dfs-client version remove -q --all /data/many && link_up && wait_until 60 mirror_says "1042 of 1042 entries" &&
     dfs-client stat /data/many/1 && dfs-client mirror confirm-deletes /data && follows /data/many
@@ -140,7 +140,7 @@ test_expect_success 'S3 keys, tags and a bucket policy reach the mirror; the pol
 test_expect_success 'after a forced takeover, the merge unites the versions and keeps the stronger locks' '
     for file in mine theirs dropped; do away write /data/safe/$file 1 || return 1; done && follows /data/safe && stop_link &&
     dropped=$(id_of /data/safe/dropped 1) && dfs-client mirror promote --lost /data &&
-    away write /data/safe/both away && write /data/safe/both home && away write /data/safe/new/file away &&
+    away write /data/safe/both away && write /data/safe/both home && away dfs-client mkdir /data/safe/new && away write /data/safe/new/file away &&
     away dfs-client version lock -q --retention compliance --for 50d --bypass-governance /data/safe/mine &&
     dfs-client version lock -q --legal-hold on /data/safe/mine && dfs-client version lock -q --retention governance --for 60d /data/safe/theirs &&
     away dfs-client version lock -q --retention none --bypass-governance /data/safe/dropped &&
