@@ -60,10 +60,12 @@ test_expect_success 'the first round copies settings, versions, markers and lock
     for n in 1 2 3; do write /data/safe/db $n || return 1; done &&
     dfs-client version lock -q --legal-hold on /data/safe/db "$(id_of /data/safe/db 2)" &&
     write /data/logs/a a && dfs-client bucket rule add -q --expire-after 7d /data/logs week && write /data/plain/a a &&
-    cluster_up home --workers 1 --replicas 1 --chunk-size 1MiB --master-key --gateways 1 --base-port $((away_port + 15)) >/dev/null &&
+    dfs-client mkdir /data/brief && write /data/brief/a a && dfs-client bucket rule add -q --expire-after 1d /data/brief day &&
+    cluster_make home --workers 1 --replicas 1 --chunk-size 1MiB --master-key --gateways 1 --base-port $((away_port + 15)) >/dev/null &&
+    patient && lifecycle_day "$DFS_CONFIG" 1s && dfs-cluster -q start home &&
     dfs-client remote add home.invitation && dfs-client remote invite --admin away >away.invitation && away dfs-client remote add away.invitation &&
     dfs-client mirror create away:/data /data && link_up && follows /data/docs /data/safe /data/logs && same_names /data &&
-    test "$(dfs-client version cat /data/docs/old null)" = before && dfs-client mirror check /data >out && grep "10 versions" out
+    test "$(dfs-client version cat /data/docs/old null)" = before && dfs-client mirror check /data >out && grep "11 versions" out
 '
 
 test_expect_success 'cp copies only the current files' '
@@ -139,7 +141,7 @@ test_expect_success 'S3 keys, tags and a bucket policy reach the mirror; the pol
 
 test_expect_success 'after a forced takeover, the merge unites the versions and keeps the stronger locks' '
     for file in mine theirs dropped; do away write /data/safe/$file 1 || return 1; done && follows /data/safe && stop_link &&
-    dropped=$(id_of /data/safe/dropped 1) && dfs-client mirror promote --lost /data &&
+    dropped=$(id_of /data/safe/dropped 1) && dfs-client stat /data/brief/a && dfs-client mirror promote --lost /data &&
     away write /data/safe/both away && write /data/safe/both home && away dfs-client mkdir /data/safe/new && away write /data/safe/new/file away &&
     away dfs-client version lock -q --retention compliance --for 50d --bypass-governance /data/safe/mine &&
     dfs-client version lock -q --legal-hold on /data/safe/mine && dfs-client version lock -q --retention governance --for 60d /data/safe/theirs &&
@@ -152,6 +154,10 @@ test_expect_success 'after a forced takeover, the merge unites the versions and 
     test_must_fail dfs-client version cat /data/safe/dropped $dropped && test_must_fail dfs-client stat /data/papers/gone &&
     test_expect_code 5 dfs-client version remove --bypass-governance /data/safe/mine "$(id_of /data/safe/mine 1)" &&
     back_up && wait_until 60 same /data/safe /data/papers /data/fresh && test "$(dfs-client version cat /data/fresh/f "$(id_of /data/fresh/f 2)")" = 1
+'
+
+test_expect_success 'a lifecycle rule that rested in the mirror applies after the takeover' '
+    expired () { ! dfs-client stat /data/brief/a && ! away dfs-client stat /data/brief/a; } && wait_until 120 expired
 '
 
 test_expect_success 'a planned takeover returns the buckets unchanged' '

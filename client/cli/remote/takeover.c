@@ -113,7 +113,8 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
         bool done = rc == 0 && now.version >= last.version;
         /* A large file can take long, and dfs-link reports when it is stuck, so each
          * report without an error extends the deadline. */
-        if (rc == 0 && now.seen_ns != seen && now.files_left > 0 && !now.error)
+        if (rc == 0 && now.seen_ns != seen && now.files_left > 0 &&
+            (!now.error || now.locked))
             until = clock_mono () + STALL_TIMEOUT;
         seen = now.seen_ns;
         if (rc == 0 && show_remaining (&bar, &now) && !done)
