@@ -83,9 +83,8 @@ broker_libbroker_a_SOURCES = \
 	broker/state/lookup_reclaim.c \
 	broker/state/lookup_job.c \
 	broker/state/mail.c broker/state/mail.h \
-	broker/state/lookup_history.c \
+	broker/state/lookup_namespace.c \
 	broker/state/lookup_keys.c broker/state/lookup_lost.c \
-	broker/state/lookup_users.c \
 	broker/state/lookup_mail.c \
 	broker/state/lookup_master_key.c \
 	broker/state/master_keys.c broker/state/master_keys.h \

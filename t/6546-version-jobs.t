@@ -19,9 +19,9 @@ export DFS_CONFIG
 labeling_is () {
     dfs-client bucket show --json /big >bucket.json && test "$(json labeling bucket.json)" = "$1"
 }
-# versions PATH: prints the number of versions and markers at and below PATH.
+# versions PATH: prints the number of versions and markers of the files at and below PATH.
 versions () {
-    dfs-client version list "$1" >versions.out && sed 1d versions.out | wc -l
+    dfs-client version list "$1" >versions.out && grep -c "^\(null\|[0-9a-f]\{16\}\) " versions.out
 }
 level_is_available () {
     dfs-client status --json >status.json && test "$(json level_next status.json)" = $new_level
@@ -65,7 +65,8 @@ test_expect_success 'a restore adds versions, and a copy has none' '
     dfs-client snapshot create before && echo changed | dfs-client put - /big/sub/1 && dfs-client rm /big/sub/2 &&
     dfs-client restore --at before /big/sub && dfs-client cat /big/sub/1 >out && test_cmp tree/sub/1 out &&
     test $(versions /big/sub) = 64 &&
-    dfs-client cp -r /big/sub /copied && test $(versions /copied) = 60
+    dfs-client cp -r /big/sub /copied && test_must_fail dfs-client version list /copied &&
+    dfs-client cat /copied/1 >out && test_cmp tree/sub/1 out
 '
 
 test_expect_success 'history prune keeps the versions, and rm --purge deletes them' '

@@ -199,7 +199,7 @@ int lookup_refuse_directory (tables_t *tables, job_t *job, Dfs__OpenResult *r,
 /* Returns DFS_EVERSION if JOB comes from an old client, and WHERE is encrypted. */
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err);
-/* lookup_users.c */
+/* lookup_namespace.c */
 lookup_f lookup_users, lookup_rights, lookup_audit;
 /* lookup_master_key.c */
 lookup_f lookup_master_key;

@@ -44,9 +44,12 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_SETATTR:
     case DFS__OP__OP_WRITE:
     case DFS__OP__OP_RESTORE:
+    case DFS__OP__OP_VERSION_DELETE:
+    case DFS__OP__OP_OBJECT_LOCK:
         return WRITE;
     case DFS__OP__OP_SHARE:
     case DFS__OP__OP_PUBLISH:
+    case DFS__OP__OP_BUCKET:
         at->path = "/d";
         return MANAGE;
     case DFS__OP__OP_QUOTA_SET:
@@ -79,6 +82,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_POLICY_REMOVE:
     case DFS__OP__OP_LEVEL:
     case DFS__OP__OP_CLUSTER_KEYS:
+    case DFS__OP__OP_EXPIRE:
     case DFS__OP__OP__NOT_SET:
     case _DFS__OP__OP__CASE_IS_INT_SIZE:
         return LEADER;
