@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Provides the fake libdfs with the calls for buckets. No directory of the fake has
  * settings, and every call that needs them fails. */
-#include "client/lib/dfs_bucket.h"
+#include "client/lib/internal.h"
 #include "t/unit/client/cli_fake_private.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -82,6 +82,12 @@ int dfs_version_set_lock (dfs_t *dfs, const char *path, const char *id,
 
 int dfs_object_clone (dfs_t *dfs, dfs_at_t from, uint64_t if_version, const char *path,
                       dfs_attr_t *after, dfs_error_t *err)
+{
+    return no_buckets (err);
+}
+
+int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
+                        dfs_t *base, const char *base_path, dfs_error_t *err)
 {
     return no_buckets (err);
 }
