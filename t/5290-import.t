@@ -81,6 +81,13 @@ test_expect_success 'the lifecycle rules wait for a missing version, which the n
     imports 0 "$mock/retry" && counts copied=1 unchanged=2 && s3_curl "$s3/retry?lifecycle=" | grep tmp/
 '
 
+test_expect_success 'a later run removes the rules before it changes an object' '
+    s3_curl -X DELETE "$s3/retry/k?versionId=1" && s3_curl -X DELETE "$s3/retry/k?versionId=2" &&
+    imports 1 "$mock/retry" && counts copied=1 && test "$(s3_status "$s3/retry?lifecycle=")" = 404 &&
+    imports 0 "$mock/retry" && s3_curl -X DELETE "$s3/retry/k?versionId=1" &&
+    imports 0 "$mock/retry" && counts copied=1 settings=0 && s3_curl "$s3/retry?lifecycle=" | grep tmp/
+'
+
 test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
 
 test_expect_success 'each loss is named, and no damaged data is stored' '

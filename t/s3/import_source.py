@@ -157,8 +157,8 @@ class Mock(BaseHTTPRequestHandler):
             self.reply(206, bytes(size), {"x-amz-mp-parts-count": str(len(version.parts))})
         else:
             body = version.sent or version.body or b""
-            if bucket == "retry":  # the fault occurs only once
-                version.sent = None
+            if (bucket, version.id) == ("retry", "2"):  # every second download is damaged
+                version.sent = None if version.sent else b"x"
             self.reply(200, body, {"ETag": version.tag(), **version.headers})
 
     def do_GET(self) -> None:

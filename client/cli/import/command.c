@@ -22,7 +22,9 @@ const tool_option_t import_options[] = {
      "read the source's access key from FILE instead of the environment"},
     {KEY_REGION, "region", "NAME", "sign requests for this region (default us-east-1)"},
     {KEY_CA, "ca", "FILE", "trust only the certificate authorities in this PEM file"},
-    {'j', "jobs", "N", "copy N objects in parallel (default 8)"},
+    {'j', "jobs", "N",
+     "copy N objects in parallel (default 8); a large one needs about 16 MiB of "
+     "memory"},
     {KEY_DELETE, "delete", NULL,
      "delete or replace the objects and versions that the source does not have"},
     {KEY_SIZE_ONLY, "size-only", NULL,
