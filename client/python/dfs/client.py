@@ -355,7 +355,10 @@ class Client:
             if error.errno != errno.EXDEV:
                 raise
             for entry in self.scandir(path):
-                (self.rmtree if entry.type == "directory" else self.remove)(entry.path)
+                if entry.type == "directory":
+                    self.rmtree(entry.path)
+                else:
+                    self.remove(entry.path)
             self.rmdir(path)
 
     def rename(self, source: Path, path: Path) -> None:
