@@ -294,7 +294,8 @@ static void promises_hold (void **state)
         assert_coverage (&tally);
 }
 
-/* Runs the same seeds with the bug *STATE, until one of them breaks a promise. */
+/* Runs the seeds with the bug *STATE, until one of them breaks a promise. Only the odd
+ * seeds have locked versions. */
 static void the_planted_bug_is_found (void **state)
 {
     static tally_t tally;
@@ -303,7 +304,8 @@ static void the_planted_bug_is_found (void **state)
     if (getenv ("SIM_SEED"))
         skip_because ("SIM_SEED selects the seeds");
     namespace_planted = *(const int *)*state;
-    for (uint64_t seed = 1; !found && seed <= HUNTED_SEEDS; seed++) {
+    for (uint64_t seed = namespace_planted >= LOCK_BUG_TRUSTS_CLOCK ? 1 : 2;
+         !found && seed <= HUNTED_SEEDS; seed += 2) {
         found = strstr (run (seed, &tally)->failure, "broken promise") != NULL;
         if (found)
             print_message ("# seed %" PRIu64 ": %s\n", seed, running->failure);
