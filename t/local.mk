@@ -171,6 +171,7 @@ SHELL_TESTS += \
 	t/6540-erase.t \
 	t/6545-locks.t \
 	t/6546-version-jobs.t \
+	t/6547-object-locks.t \
 	t/6560-administration.t \
 	t/6570-settings.t \
 	t/6575-key-boundaries.t \
