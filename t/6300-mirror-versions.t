@@ -140,17 +140,20 @@ test_expect_success 'S3 keys, tags and a bucket policy reach the mirror; the pol
 '
 
 test_expect_success 'after a forced takeover, the merge unites the versions and keeps the stronger locks' '
-    for file in mine theirs dropped; do away write /data/safe/$file 1 || return 1; done && follows /data/safe && stop_link &&
+    for file in mine theirs longer dropped; do away write /data/safe/$file 1 || return 1; done && follows /data/safe && stop_link &&
     dropped=$(id_of /data/safe/dropped 1) && dfs-client stat /data/brief/a && dfs-client mirror promote --lost /data &&
     away write /data/safe/both away && write /data/safe/both home && away dfs-client mkdir /data/safe/new && away write /data/safe/new/file away &&
     away dfs-client version lock -q --retention compliance --for 50d --bypass-governance /data/safe/mine &&
     dfs-client version lock -q --legal-hold on /data/safe/mine && dfs-client version lock -q --retention governance --for 60d /data/safe/theirs &&
+    away dfs-client version lock -q --retention governance --for 70d /data/safe/longer &&
+    dfs-client stat /data/safe/theirs >locks && away dfs-client stat /data/safe/longer >>locks && grep "governance until" locks >stronger &&
     away dfs-client version lock -q --retention none --bypass-governance /data/safe/dropped &&
     dfs-client version remove --bypass-governance /data/safe/dropped $dropped && away dfs-client rm /data/papers/gone &&
     away dfs-client mkdir /data/fresh && away dfs-client bucket set -q --object-lock /data/fresh && away write /data/fresh/f 1 && away write /data/fresh/f 2 &&
     away dfs-client mirror create home:/data /data >out && grep "with 0 conflicts" out &&
     test "$(dfs-client cat /data/safe/both)" = home && test "$(dfs-client version cat /data/safe/both "$(id_of /data/safe/both 2)")" = away &&
     dfs-client stat /data/safe/mine | grep "compliance until .*legal hold" && dfs-client stat /data/safe/new/file &&
+    dfs-client stat /data/safe/theirs /data/safe/longer >locks && grep "governance until" locks | test_cmp stronger - &&
     test_must_fail dfs-client version cat /data/safe/dropped $dropped && test_must_fail dfs-client stat /data/papers/gone &&
     test_expect_code 5 dfs-client version remove --bypass-governance /data/safe/mine "$(id_of /data/safe/mine 1)" &&
     back_up && wait_until 60 same /data/safe /data/papers /data/fresh && test "$(dfs-client version cat /data/fresh/f "$(id_of /data/fresh/f 2)")" = 1

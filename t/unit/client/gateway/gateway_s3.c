@@ -420,6 +420,15 @@ static void there_and_back (const char *key)
     char *path = key_path_encode (key, &directory);
     char *again = key_of (path, directory);
     assert_string_equal (again, key);
+    for (int lifted = 0; lifted < 2 && *key; lifted++) {
+        char *file =
+            key_path_concat (path, directory ? "/%~" : "", lifted ? "/%=" : "");
+        char *decoded = key_path_decode (file);
+        assert_non_null (decoded);
+        assert_string_equal (decoded, key);
+        free (decoded);
+        free (file);
+    }
     free (path);
     free (again);
 }
