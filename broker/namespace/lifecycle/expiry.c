@@ -83,18 +83,22 @@ static int plan_hidden (view_t *view, arena_t *arena, const key_facts_t *facts,
 }
 
 /* Counts the hidden versions that are newer than REC, but at most MOST. */
-static int count_newer (view_t *view, arena_t *arena, const Dfs__RecInode *rec,
-                        uint32_t most, uint32_t *count, dfs_error_t *err)
+static int count_newer (view_t *view, const Dfs__RecInode *rec, uint32_t most,
+                        uint32_t *count, dfs_error_t *err)
 {
+    arena_t *arena = arena_new (EXPIRY_ARENA);
+    uint64_t number = version_number (rec);
+    version_t newer;
+    int rc = 0;
+
     for (*count = 0; *count < most; ++*count) {
-        version_t newer;
-        const int rc =
-            version_newer (view, arena, rec->parent, version_number (rec), &newer, err);
-        if (rc <= 0)
-            return rc;
-        rec = newer.rec;
+        arena_reset (arena);
+        if ((rc = version_newer (view, arena, rec->parent, number, &newer, err)) <= 0)
+            break;
+        number = version_number (newer.rec);
     }
-    return 0;
+    arena_destroy (&arena);
+    return rc < 0 ? rc : 0;
 }
 
 static uint64_t current_due (const Dfs__Lifecycle *lifecycle, const char *key,
@@ -128,8 +132,7 @@ int expiry_plan (view_t *view, arena_t *arena, uint64_t inode, expiry_plan_t *ou
         out->due = current_due (facts.lifecycle, facts.text, rec, NULL);
         return 0;
     }
-    rc = count_newer (view, arena, rec, rules_newer_max (facts.lifecycle) + 1, &above,
-                      err);
+    rc = count_newer (view, rec, rules_newer_max (facts.lifecycle) + 1, &above, err);
     return rc < 0 ? rc : plan_hidden (view, arena, &facts, above, out, err);
 }
 
@@ -182,39 +185,57 @@ static int queue (op_t *op, const expiry_plan_t *plan, dfs_error_t *err)
 
 int expiry_update (op_t *op, uint64_t inode, dfs_error_t *err)
 {
+    arena_t *arena = arena_new (EXPIRY_ARENA);
     expiry_plan_t plan;
+    int rc = expiry_plan (op->view, arena, inode, &plan, err);
 
-    arena_reset (op->ns->leaf);
-    const int rc = expiry_plan (op->view, op->ns->leaf, inode, &plan, err);
-    if (rc < 0)
-        return op->view->broken
-                   ? rc
-                   : expiry_set (op, inode, op->time + EXPIRY_RETRY_NS, err);
-    return queue (op, &plan, err);
+    if (rc == 0)
+        rc = queue (op, &plan, err);
+    else if (!op->view->broken)
+        rc = expiry_set (op, inode, op->time + EXPIRY_RETRY_NS, err);
+    arena_destroy (&arena);
+    return rc;
 }
 
-/* Recomputes the rows of the newest hidden versions of the key of CHANGED. */
-static int update_newest (op_t *op, arena_t *arena, const version_t *changed,
+/* Recomputes the rows of the newest versions in the hidden directory DIR. */
+static int update_newest (op_t *op, const key_facts_t *facts, uint64_t dir,
                           dfs_error_t *err)
 {
-    expiry_plan_t plan = {0};
+    const uint32_t n = rules_newer_max (facts->lifecycle) + 2;
+    arena_t *arena = arena_new (EXPIRY_ARENA);
+    uint64_t number = UINT64_MAX;
+    int rc = 0;
+
+    for (uint32_t i = 0; rc == 0 && i < n; i++) {
+        expiry_plan_t plan = {0};
+        arena_reset (arena);
+        if ((rc = version_older (op->view, arena, dir, number, &plan.version, err)) <=
+            0)
+            break;
+        number = version_number (plan.version.rec);
+        rc = plan_hidden (op->view, arena, facts, i, &plan, err);
+        if (rc == 0)
+            rc = queue (op, &plan, err);
+    }
+    arena_destroy (&arena);
+    return rc;
+}
+
+/* Recomputes the rows of other versions that CHANGED may have made due earlier. */
+static int update_key (op_t *op, const version_t *changed, dfs_error_t *err)
+{
+    arena_t *arena = arena_new (EXPIRY_ARENA);
+    version_key_t key;
     key_facts_t facts;
-    uint64_t dir, number = UINT64_MAX;
-    int rc = read_key (op->view, arena, changed, &plan.key, &facts, err);
+    uint64_t dir;
+    int rc = read_key (op->view, arena, changed, &key, &facts, err);
 
     if (rc > 0)
-        rc = version_dir (op->view, arena, &plan.key, &dir, err);
-    if (rc <= 0)
-        return op->view->broken ? rc : 0;
-    for (uint32_t i = 0, n = rules_newer_max (facts.lifecycle) + 2; i < n; i++) {
-        rc = version_older (op->view, arena, dir, number, &plan.version, err);
-        if (rc <= 0 ||
-            (rc = plan_hidden (op->view, arena, &facts, i, &plan, err)) < 0 ||
-            (rc = queue (op, &plan, err)) < 0)
-            return rc;
-        number = version_number (plan.version.rec);
-    }
-    return 0;
+        rc = version_dir (op->view, arena, &key, &dir, err);
+    if (rc > 0)
+        rc = update_newest (op, &facts, dir, err);
+    arena_destroy (&arena);
+    return op->view->broken ? rc : 0;
 }
 
 /* Without rules, a row that the inode may still have stays until its time. */
@@ -225,11 +246,14 @@ static int follow_change (op_t *op, uint64_t inode, dfs_error_t *err)
 
     arena_reset (arena);
     int rc = inode_read (op->view, arena, inode, &changed.rec, err);
-    if (rc > 0 && changed.rec->type != DFS__FILE_TYPE__FILE_SYMLINK &&
-        (rc = has_rules (op->view, arena, changed.rec, err)) > 0 &&
-        update_newest (op, arena, &changed, err) < 0)
-        return err ? err->code : DFS_EINTERNAL;
-    return rc <= 0 ? rc : expiry_update (op, inode, err);
+    if (rc <= 0)
+        return rc;
+    if (changed.rec->type != DFS__FILE_TYPE__FILE_SYMLINK) {
+        rc = has_rules (op->view, arena, changed.rec, err);
+        if (rc <= 0 || (rc = update_key (op, &changed, err)) < 0)
+            return rc;
+    }
+    return expiry_update (op, inode, err);
 }
 
 int expiry_finish (op_t *op, dfs_error_t *err)

@@ -10,6 +10,8 @@
 /* The delay after which a rule is tried again that could not be evaluated or applied.
  */
 #define EXPIRY_RETRY_NS (30 * 1000000000ULL)
+/* The budget for the lookups of one inode. It equals that of a client's operation. */
+#define EXPIRY_ARENA ((size_t)256 << 20)
 
 /* Says when and how the rules apply to an inode. */
 typedef struct expiry_plan {
@@ -33,9 +35,10 @@ uint64_t expiry_plan_time (const expiry_plan_t *plan, uint64_t time, uint64_t ru
 int expiry_describe (view_t *view, arena_t *scratch, const Dfs__RecInode *rec,
                      arena_t *arena, Dfs__Attr *attr, dfs_error_t *err);
 
-/* Recomputes the row of INODE. Resets ns->leaf, as the following functions do. */
+/* Recomputes the row of INODE. */
 int expiry_update (op_t *op, uint64_t inode, dfs_error_t *err);
-/* Recomputes the rows that the notes of OP affect, and starts the noted scans. */
+/* Recomputes the rows that the notes of OP affect, and starts the noted scans. Like the
+ * functions of the scan, it resets ns->leaf. */
 int expiry_finish (op_t *op, dfs_error_t *err);
 
 /* --- expiry_upload.c --- */

@@ -6,8 +6,9 @@
 
 #include "msgs/lifecycle.h"
 
-#define TAGS_XATTR "user.s3.tags" /* in which gateways store tags, as a query string   \
-                                   */
+#define TAGS_XATTR                                                                     \
+    "user.s3.tags" /* in which gateways store tags, as a query string                  \
+                    */
 
 enum { FIELD_MAX = 1024 }; /* no rule has a longer tag key or value */
 

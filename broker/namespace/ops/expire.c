@@ -10,10 +10,7 @@
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/version_ops.h"
 
-enum {
-    ROW_RECORDS = 16,       /* the charge for a row, which may write nothing */
-    PLAN_BUDGET = 64 << 20, /* bytes */
-};
+enum { ROW_RECORDS = 16 }; /* the charge for a row, which may write nothing */
 
 bool namespace_expiry_due (namespace_t *self, uint64_t now)
 {
@@ -48,11 +45,10 @@ static int carry_out (op_t *op, const expiry_plan_t *plan, dfs_error_t *err)
 }
 
 /* Adds the cost of the lookups along the key to *COST. */
-static int expire (op_t *op, arena_t *arena, uint64_t inode, unsigned *cost,
-                   dfs_error_t *err)
+static int expire (op_t *op, uint64_t inode, unsigned *cost, dfs_error_t *err)
 {
     expiry_plan_t plan;
-    int rc = expiry_plan (op->view, arena, inode, &plan, err);
+    int rc = expiry_plan (op->view, op->scratch, inode, &plan, err);
     const uint64_t due =
         expiry_plan_time (&plan, op->time, op->ns->counters[C_RUNNING]);
 
@@ -72,22 +68,24 @@ int op_expire (op_t *op, const Dfs__OpExpire *request, dfs_error_t *err)
     const unsigned limit =
         request->max_records < ENTRY_RECORDS ? request->max_records : ENTRY_RECORDS;
     const Dfs__OpResult empty = *op->result;
+    arena_t *const scratch = op->scratch;
     unsigned cost = 0;
     uint64_t due, inode;
     int rc = restore_gate_history (op, err);
 
     if (rc < 0)
         return rc;
-    arena_t *arena = arena_new (PLAN_BUDGET);
+    op->scratch = arena_new (EXPIRY_ARENA); /* holds the records of one row */
     do {
         rc = expiry_first (op->view, &due, &inode, err);
         if (rc <= 0 || due > op->time)
             break;
-        arena_reset (arena);
-        rc = expire (op, arena, inode, &cost, err);
+        arena_reset (op->scratch);
+        rc = expire (op, inode, &cost, err);
         cost += ROW_RECORDS;
     } while (rc == 0 && op->records + cost < limit);
-    arena_destroy (&arena);
+    arena_destroy (&op->scratch);
+    op->scratch = scratch;
     *op->result = empty;
     return rc < 0 ? rc : 0;
 }

@@ -212,6 +212,26 @@ static void the_newest_noncurrent_versions_stay (void **state)
     assert_string_equal (versions_of (fx, "/b/k"), "F E D");
 }
 
+/* Together, the records exceed the arenas that hold a single page or content. */
+static void many_versions_may_have_large_attributes (void **state)
+{
+    enum { TAGS_LEN = 60000 };
+    ns_fixture_t *fx = *state;
+    Dfs__LifecycleRule *rule = rule_for (fx, "", 0);
+
+    message_set (rule, newer_noncurrent, LIFECYCLE_NEWER_MAX);
+    enable_versions (fx, "/b", false);
+    put (fx, "/b/k", "A");
+    set_tags (fx, "/b/k", memset (arena_need (fx->arena, TAGS_LEN + 1), 'x', TAGS_LEN));
+    for (int i = 0; i < LIFECYCLE_NEWER_MAX; i++)
+        put (fx, "/b/k", "A");
+    set_rule (fx, rule);
+    assert_int_equal (stay_idle (fx, 0), 0);
+    put (fx, "/b/k", "A");
+    assert_int_equal (stay_idle (fx, 0), 1);
+    assert_int_equal (ns_stat (fx, "/b")->below->versions, LIFECYCLE_NEWER_MAX);
+}
+
 static void locked_versions_are_queued_again (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -417,6 +437,7 @@ int main (void)
         CASE (a_versioned_key_disappears_in_three_steps),
         CASE (a_marker_expires_when_it_remains_alone),
         CASE (the_newest_noncurrent_versions_stay),
+        CASE (many_versions_may_have_large_attributes),
         CASE (locked_versions_are_queued_again),
         CASE (rules_change_during_the_scan),
         CASE (removed_and_disabled_rules_delete_nothing),
