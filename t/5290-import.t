@@ -106,9 +106,9 @@ test_expect_success 'an invalid listing or bucket name is reported' '
     imports 1 "$mock" /below && grep "escape.*its name" err && test_must_fail dfs-client stat /escape
 '
 
-test_expect_success 'a key with more versions than fit into memory keeps their order' '
-    needs_little_memory "$mock/many-310-300" && counts copied=310 &&
-    s3_curl "$s3/many-310-300?versions=" | grep -o "<VersionId>[0-9]*" >ids && test "$(wc -l <ids)" = 310 && sort -c ids
+test_expect_success 'versions keep their order beyond the memory of a key, and beyond a page of either side' '
+    needs_little_memory "$mock/many-4100-300" && counts copied=4100 extra=0 &&
+    dfs-client version list /many-4100-300 | grep -o "^[0-9]\{36\}" >ids && test "$(wc -l <ids)" = 4100 && sort -cu ids
 '
 
 test_expect_success LONG 'a million versions need less than 256 MiB' '

@@ -39,6 +39,7 @@ struct dfs_dir {
     size_t next;         /* index in the page's entries, or offset in its rows */
     listing_entry_t row; /* the row that was read last */
     char *cursor;        /* the next page starts after it; NULL: at the start */
+    size_t cursor_len;   /* the cursor of a version listing may contain zeros */
     uint64_t index;      /* the version that is listed; 0: the current one */
     bool ended;
     bool has_self; /* SELF is valid */
@@ -91,7 +92,7 @@ static void build_request (dfs_dir_t *self, Dfs__List *body)
         body->prefix = at_path ((dfs_at_t){0, self->options.prefix});
     body->has_cursor = self->cursor != NULL;
     if (body->has_cursor)
-        body->cursor = at_path ((dfs_at_t){0, self->cursor});
+        body->cursor = (ProtobufCBinaryData){self->cursor_len, (uint8_t *)self->cursor};
     body->has_index = self->index != 0;
     body->index = self->index;
 }
@@ -143,6 +144,7 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
     self->options.prefix = copy_of (self->options.prefix);
     self->options.xattr = copy_of (self->options.xattr);
     self->cursor = copy_of (self->options.after);
+    self->cursor_len = self->cursor ? strlen (self->cursor) : 0;
     self->arena = arena_new (MESSAGE_ARENA);
     if (self->options.ahead)
         /* after a failure, the first read retries and reports it */
@@ -255,10 +257,11 @@ static int next_page (dfs_dir_t *self, dfs_error_t *err)
     self->index = page->index;
     self->ended = !page->has_cursor || page->cursor.len == 0;
     free (self->cursor);
-    self->cursor = page->cursor.len > 0
-                       ? strndup ((const char *)page->cursor.data, page->cursor.len)
-                       : strdup ("");
+    self->cursor_len = page->cursor.len;
+    self->cursor = calloc (1, self->cursor_len + 1);
     assert (self->cursor);
+    if (self->cursor_len > 0)
+        memcpy (self->cursor, page->cursor.data, self->cursor_len);
     return 0;
 }
 
