@@ -121,7 +121,7 @@ def render(outputs: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
         "options": table(["Measurement", "Relative speed"],
                          [[title, f"{find(outputs['space'] + outputs['encryption'], f'{key} +#')[0]:.2f}"] for key, title in OPTIONS.items()]),
         "s3": table(["Workload", *stores.values(), "dfs against the best other"],
-                    [[work, *(number(rates[name]) for name in stores), verdict(rates)] for work, rates in s3.items()]),
+                    [[work, *(number(rates[name]) if name in rates else "–" for name in stores), verdict(rates)] for work, rates in s3.items()]),
         "headline": table(["Measurement", "Result"], [rows[i][:2] for i in (0, 1, 2, 4, 6, 7)]),
     }
     charts = {

@@ -14,7 +14,7 @@ import pytest
 # These pass, although a pattern below matches them.
 PASSING = (
     "*_enc?unencrypted-unencrypted-* *_sse_c_no_key *_sse_c_no_md5 *_sse_kms_no_key test_get_bucket_encryption_s3"
-    " test_put_bucket_encryption_s3 *_sse_s3_default_*upload* *_sse_s3_default_post_* *_get_obj_lock_invalid_bucket"
+    " test_put_bucket_encryption_s3 *_sse_s3_default_*upload* *_sse_s3_default_post_*"
     " test_bucket_policy test_bucketv2_policy *_allow_notprincipal *_undefined_public_block *_on_a_bucket_with_policy"
     " test_post_object_*policy* test_set_get_del_bucket_policy test_put_bucket_acl_grant_group_read"
 )
@@ -22,16 +22,11 @@ PASSING = (
 LEFT_OUT: dict[str, tuple[str, str]] = {
     # reason: (markers, names)
     "access logging": ("bucket_logging bucket_logging_cleanup", "*logging*"),
-    "lifecycle rules": (
-        "lifecycle lifecycle_expiration lifecycle_transition cloud_transition cloud_restore",
-        "*lifecycle* test_restore_* test_read_through",
+    "lifecycle transitions": (
+        "lifecycle_transition cloud_transition cloud_restore", "*_transition* test_restore_* test_read_through",
     ),
-    "object lock": ("object_lock", "*object_lock*"),
-    "versioning": (
-        "versioning delete_marker",
-        "*versioned* *versioning* *_version_* *delete_marker* *current_if_match* *current_if_none_match*"
-        " *put_current_object_if_* test_object_put_acl_mtime",
-    ),
+    # The case expects to list an object after its expiry date, but dfs deletes it at once.
+    "a delay before an expiry": ("", "test_lifecycle_expiration_date"),
     "other kinds of encryption": ("encryption bucket_encryption sse_s3", "*encrypt* *_sse_* *_enc *_enc_*"),
     "other policies, and public access blocks": ("bucket_policy", "*policy* *public_block* *block_public* *ignore_public*"),
     "other ACLs, and ownership": (
@@ -39,9 +34,7 @@ LEFT_OUT: dict[str, tuple[str, str]] = {
         "*_acl_grant* *_authenticatedread *_acl_revoke_all *_acl_canned_bucketowner* *_acl_full_control_* test_object_acl_read*"
         " test_object_acl_write* test_bucket_recreate_*_acl *ownership* *_not_owned_* *_nonowner *_multipart_upload_owner",
     ),
-    "Ceph's extensions, torrents, and deletes by size or time": (
-        "", "*_usage *_head_extended *_unordered *_torrent *_if_match_size *_if_match_last_modified_time",
-    ),
+    "Ceph's extensions, and torrents": ("", "*_usage *_head_extended *_unordered *_torrent"),
     "other replies to invalid or anonymous requests, and encoded metadata": (
         "",
         "*_bad_authorization_* test_object_create_bad_contentlength_none *_mismatch_below_aws2 *_date_before_epoch_aws2"
