@@ -113,7 +113,7 @@ test_expect_success 'versions keep their order beyond the memory of a key, and b
 
 test_expect_success LONG 'a million versions need less than 256 MiB' '
     needs_little_memory "$mock/many-100000-20000" && counts copied=100000 &&
-    needs_little_memory -n "$mock/many-1000000-500000" && counts copied=1000000
+    needs_little_memory -n "$mock/many-1000000-100000" && counts copied=1000000
 '
 
 test_expect_success 'a source that is down is reported' '
