@@ -326,18 +326,22 @@ static bool is_revalidation (const head_t *head)
 const failure_t *object_read (const s3_t *self, dfs_t *dfs, object_t *object,
                               dfs_file_t **file)
 {
+    const char *id = selected_id (self);
     dfs_error_t err = {0};
     bool same;
 
-    /* Most objects are plain files, for which one request is enough. */
-    if (!selected_id (self)) {
+    /* Most objects are plain files, for which one request is enough. So are most
+     * versions "null". */
+    if (!id || versions_is_null (id)) {
         object_init (self, self->bucket, self->key, object);
         int rc = read_all (dfs, (dfs_at_t){0, object->data_path}, object, file,
                            !is_revalidation (self->head), &same, &err);
-        if (same)
+        if (same && (!id || versions_is_requested (self, &object->version)))
             return NULL;
-        if ((rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder)
+        if ((rc == DFS_ENOENT || rc == DFS_ENOTDIR) && !object->folder && !id)
             return explain_missing (self, dfs, object);
+        if (file)
+            dfs_file_close (file);
         object_clear (object);
     }
     const failure_t *failure = object_require (self, dfs, object);
