@@ -52,7 +52,12 @@ static void print_text (const nodes_t *nodes, const node_view_t *views,
         size_t first = 0;
         while (strcmp (nodes->all[first].config->host, node->host))
             first++;
-        if (views[i].differs && i == first)
+        if (views[i].bare && i == first)
+            printf ("%s has no configuration: install dfs there, and run 'dfs-cluster "
+                    "apply' if the host is new, or 'dfs-cluster host replace DIR %s' "
+                    "if it was reinstalled\n",
+                    node->host, node->host);
+        else if (views[i].differs && i == first)
             printf ("the configuration on %s differs from %s: run 'dfs-cluster apply' "
                     "to update it\n",
                     node->host, nodes->cluster->path);

@@ -26,6 +26,7 @@ test_expect_success 'three hosts run two gateways, a link and an alarm' '
 test_expect_success 'an unreachable machine and a dry run change nothing' '
     ws "cat office/cluster.cfg office/keys/*" >before && host_power_cut store3 && noticed 3 &&
     ! ws dfs-cluster host replace office store3 && host_create spare store3 && host_boot spare && host_install spare &&
+    { ws dfs-cluster status office >out; grep "store3 has no configuration: .* host replace DIR store3" out; } &&
     ws dfs-cluster host replace --dry-run office store3 && ws "cat office/cluster.cfg office/keys/*" | cmp - before
 '
 

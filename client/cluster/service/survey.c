@@ -116,6 +116,7 @@ static bool read_host (const nodes_t *nodes, const remote_t *host, node_view_t *
         if (strcmp (nodes->all[i].config->host, host->host) != 0)
             continue;
         views[i].state = "stopped";
+        views[i].bare = json_object_size (report) == 0;
         views[i].differs =
             strcmp (text_of (json_object_get (report, "config_sha256")), own) != 0;
         views[i].config = views[i].differs && config ? memory_strdup (config) : NULL;

@@ -14,6 +14,7 @@ typedef struct node_view {
     long pid;          /* 0: the node has no process */
     char endpoint[320];
     bool differs; /* the host has another cluster.cfg */
+    bool bare;    /* the host has no cluster.cfg at all; DIFFERS is also set */
     bool systemd; /* the host runs its nodes under systemd */
     bool labeled; /* the host has labeled a data directory of the node */
     /* The process lags behind the files on its host. Both can be true. */
