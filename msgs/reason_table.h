@@ -781,7 +781,8 @@
        "admin user {1:?|add|invite|disable|enable|remove|?} {2}{3:| --admin}" \
        "{4:| --gateway}", FROZEN) \
     X (10003, AUDIT_USER_FORGET, (TEXT, NUMBER, NUMBER, TEXT), \
-       "admin user forget {1}{2:| --admin}{3:| --gateway} {4?{4}|''}", FROZEN) \
+       "admin user revoke {1}{2:| --admin}{3:| --gateway}{4? {4}}", \
+       "admin user forget {1}{2:| --admin}{3:| --gateway} {4?{4}|''}") \
     X (10004, AUDIT_USER_KEY, (TEXT), "key of user {1} registered", \
        "key of {1} entered") \
     X (10005, AUDIT_JOIN, (TEXT), "join from machine {1?{1}|?}", \
@@ -849,6 +850,9 @@
     X (10032, AUDIT_RETENTION_VALUES, (NUMBER, TEXT, DURATION, DURATION), \
        "policy {2?{2}|{1}}: history of {3}, {4:without a lock|with a lock of {4}}", \
        NOT_FROZEN) \
+    X (10060, AUDIT_SCHEDULE, (NUMBER, TEXT, DURATION, DURATION, TEXT), \
+       "policy {2?{2}|{1}}: history of {3}, {4:without a lock|with a lock of {4}}, " \
+       "scheduled snapshots: {5?{5}|none}", NOT_FROZEN) \
     X (10033, AUDIT_MUTE, (TEXT, TEXT, DURATION), \
        "admin health {3?mute|unmute} {1}{2? {2.300}}{3? --for {3}}", NOT_FROZEN) \
     X (10034, AUDIT_MAINTENANCE, (TEXT, DURATION), \

@@ -51,6 +51,7 @@ test_expect_success 'a policy that is assigned through a symlink reaches the dir
 
 test_expect_success 'the previews of the policy commands change nothing' '
     dfs-client admin policy create gold --replicas 3 --min-replicas 1 --history 30d --keep daily=7 &&
+    dfs-client admin audit >out && grep "policy gold: history of 30d00h, .* scheduled snapshots: daily=7$" out &&
     dfs-client mkdir -p /gold/sub && dfs-client admin policy assign -r gold /gold &&
     dfs-client admin policy create unused --replicas 1 && dfs-client admin policy list >before &&
     dfs-client admin policy set --dry-run gold --replicas 1 --history 2d --keep daily=2 --bucket-after 0 >out && cat out &&

@@ -41,6 +41,7 @@ test_expect_success 'forgetting a machine ends its session and its login links, 
     open_link "$web/#login=$(on laptop login | sed -n "s/.*#login=//p")" && unused=$(on laptop login | sed -n "s/.*#login=//p") &&
     replies 200 GET "file?path=/team/sub/f" && dfs-client admin user forget anna "$(hostname)" &&
     replies 401 POST "keys?name=backdoor&dir=/team" && replies 401 GET "file?path=/team/sub/f" &&
+    dfs-client admin audit >out && grep "admin user revoke anna $(hostname)" out &&
     ! open_link "$web/#login=$unused" && cp desktop cookies && replies 200 GET "file?path=/team/sub/f"
 '
 

@@ -191,6 +191,22 @@ static int audit_policy_remove (op_t *op, const Dfs__OpPolicyRemove *remove,
     return RECORD (REASON_AUDIT_POLICY_REMOVE, remove->id, (int)remove->step);
 }
 
+/* Writes KEEP in the syntax of the option --keep. Returns NULL if it keeps nothing. */
+static const char *format_schedule (const Dfs__PolicyKeep *keep,
+                                    char out[REASON_TEXT_SIZE])
+{
+    const char *const names[] = {"hourly", "daily", "weekly", "monthly", "yearly"};
+    const uint32_t counts[] = {keep->hourly, keep->daily, keep->weekly, keep->monthly,
+                               keep->yearly};
+    size_t at = 0;
+
+    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++)
+        if (counts[i])
+            at += snprintf (out + at, REASON_TEXT_SIZE - at, "%s%s=%u", at ? "," : "",
+                            names[i], counts[i]);
+    return at ? out : NULL;
+}
+
 static int audit_policy_past (op_t *op, const Dfs__OpPolicyPast *request,
                               dfs_error_t *err)
 {
@@ -198,9 +214,16 @@ static int audit_policy_past (op_t *op, const Dfs__OpPolicyPast *request,
 
     if (!policy || namespace_level (op->ns) < FEATURE_REASONS)
         return RECORD (REASON_AUDIT_RETENTION, request->id);
-    return RECORD (REASON_AUDIT_RETENTION_VALUES, request->id, policy->name,
-                   request->has_history_ns ? request->history_ns : policy->history_ns,
-                   request->has_lock_ns ? request->lock_ns : policy->lock_ns);
+    const uint64_t history =
+        request->has_history_ns ? request->history_ns : policy->history_ns;
+    const uint64_t lock = request->has_lock_ns ? request->lock_ns : policy->lock_ns;
+    char schedule[REASON_TEXT_SIZE];
+
+    if (request->keep)
+        return RECORD (REASON_AUDIT_SCHEDULE, request->id, policy->name, history, lock,
+                       format_schedule (request->keep, schedule));
+    return RECORD (REASON_AUDIT_RETENTION_VALUES, request->id, policy->name, history,
+                   lock);
 }
 
 static int audit_setattr (op_t *op, const Dfs__OpSetattr *set, dfs_error_t *err)
