@@ -13,7 +13,8 @@ test_expect_success 'files beyond the budget are stored all the same' '
     dfs-cluster start "$PWD/c" && DFS_CONFIG=$PWD/c/cluster.cfg && export DFS_CONFIG &&
     mkdir many && for i in $(seq 40); do random_file many/$i 4000 $i || return 1; done &&
     dfs-client put -r many /many && dfs-client get -r /many back && diff -r many back &&
-    n=$(inlined) && test $n -gt 0 && test $n -le 65536
+    n=$(inlined) && test $n -gt 0 && test $n -le 65536 &&
+    dfs-client verify /many >out && grep "small chunks in the metadata.*: $((n / 4000))$" out
 '
 
 test_expect_success 'one by one, replaced, and after a removal: history still counts' '

@@ -42,6 +42,7 @@ typedef struct verifier {
     dfs_t *dfs;
     pthread_mutex_t lock; /* of everything below: many files are verified at a time */
     idset_t seen; /* hashes of the chunks counted so far, which files can share */
+    uint64_t inlined; /* chunks that the metadata holds */
     uint64_t files, chunks, replicas, bytes, corrupt, missing, unreachable, repaired;
     uint64_t shards, complete, degraded, unreadable; /* the last three count stripes */
     broken_t *broken;
@@ -137,6 +138,7 @@ static void count_chunk (verifier_t *v, const char *path, const dfs_layout_t *la
     if (!idset_add (&v->seen, idset_text (0, chunk->id, strlen (chunk->id))))
         return;
     v->chunks++;
+    v->inlined += chunk->inlined;
     v->bytes += chunk->size;
     if (chunk->n_replicas == 0 && !chunk->inlined) {
         v->missing++;
@@ -356,6 +358,10 @@ static void verify_report (const verifier_t *v, const char *cipher)
         return;
     }
     damage_text (v);
+    if (v->inlined > 0)
+        tool_say ("small chunks in the metadata, which need no replica on a worker: "
+                  "%" PRIu64 "\n",
+                  v->inlined);
     if (v->shards > 0) {
         snprintf (shards, sizeof shards, ", %" PRIu64 " shards", v->shards);
         tool_say ("stripes as found: %" PRIu64 " complete, %" PRIu64
