@@ -261,7 +261,6 @@ int label_step (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
     op->scratch = scratch;
     if (rc > 0) {
         message_tell (bucket.rec, label_job, 0);
-        recent_versions_note_all (op, bucket.dir);
         inode_touch (op, bucket.dir);
         recent_versions_note_all (op, bucket.dir);
         rc = bucket_write (op, &bucket, err);

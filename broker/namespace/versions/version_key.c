@@ -12,7 +12,10 @@
 #include "msgs/path.h"
 #include "msgs/unpack.h"
 
-enum { NAMES_SCANNED = 1024 }; /* in the directory of an inode without a label */
+enum {
+    NAMES_SCANNED = 1024,     /* in the directory of an inode without a label */
+    RECORD_BUDGET = 16 << 20, /* bytes */
+};
 
 /* A path that grows toward the front. One that overflows maps to no key. */
 typedef struct trail {
@@ -111,6 +114,27 @@ static int prepend_inode (view_t *view, arena_t *arena, uint64_t id,
     return rc < 0 ? rc : 0;
 }
 
+/* Prepends the names from the inode ID up to the directory TOP. Large attributes can
+ * make the records of a deep path exceed any arena, so only one is kept at a time. */
+static int prepend_inodes (view_t *view, uint64_t id, uint64_t top, const where_t *hint,
+                           trail_t *trail, dfs_error_t *err)
+{
+    if (id == top)
+        return 0;
+    arena_t *arena = arena_new (RECORD_BUDGET);
+    Dfs__RecInode *rec;
+    int rc = 0;
+
+    while (id != top && !trail->overflow &&
+           (rc = inode_must (view, arena, id, &rec, err)) == 0 &&
+           (rc = prepend_inode (view, arena, id, rec, hint, trail, err)) == 0) {
+        id = rec->parent;
+        arena_reset (arena);
+    }
+    arena_destroy (&arena);
+    return rc;
+}
+
 static version_key_t copy_key (arena_t *arena, const tracked_t *bucket,
                                const char *path, size_t len)
 {
@@ -133,7 +157,7 @@ int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
                           const where_t *hint, version_key_t *out, dfs_error_t *err)
 {
     bool directory = at->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    uint64_t id = at->name_len ? at->parent : at->inode;
+    const uint64_t id = at->name_len ? at->parent : at->inode;
     Dfs__RecInode *rec = NULL;
     tracked_t bucket;
     trail_t trail;
@@ -151,10 +175,8 @@ int version_key_of_place (view_t *view, arena_t *arena, const place_t *at,
     trail.overflow = false;
     prepend_path (&trail, at->rest, at->rest_len);
     prepend (&trail, at->name, at->name_len);
-    for (; id != bucket.dir && !trail.overflow; id = rec->parent)
-        if ((rc = inode_must (view, arena, id, &rec, err)) < 0 ||
-            (rc = prepend_inode (view, arena, id, rec, hint, &trail, err)) < 0)
-            return rc;
+    if ((rc = prepend_inodes (view, id, bucket.dir, hint, &trail, err)) < 0)
+        return rc;
     const size_t len = trail.overflow ? 0 : sizeof trail.text - trail.start;
     *out = directory ? copy_key (arena, &bucket, trail.text + trail.start, len)
                      : version_key_make (arena, &bucket, trail.text + trail.start, len);
