@@ -8,7 +8,13 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/open_files.h"
 #include "broker/namespace/versions/version_tree.h"
+#include "common/units.h"
 #include "msgs/transport/envelope.h"
+
+/* How far the cluster's counter of version numbers may run ahead of the log time. An
+ * import can raise the numbers of its own key further. If the counter followed, other
+ * buckets would get numbers that no mirror accepts. */
+#define COUNTER_LEAD_NS (366 * 24 * 3600 * SEC)
 
 static uint64_t written_time (const op_t *op, const version_change_t *change)
 {
@@ -77,7 +83,7 @@ static void identify (op_t *op, const version_change_t *change, Dfs__RecInode *r
     }
     if (version_change_is_null (change))
         set_field (rec, alias, ((ProtobufCBinaryData){sizeof null - 1, null}));
-    if (change->number > *last)
+    if (change->number > *last && change->number <= op->time + COUNTER_LEAD_NS)
         *last = change->number;
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/versions/version_key.h"
 #include "msgs/check.h"
 #include "msgs/crypto/keywrap.h"
 #include "t/unit/broker/namespace/ns_users.h"
@@ -536,6 +537,52 @@ static void a_session_ends_with_many_deep_drafts (void **state)
     assert_int_equal (table_size (&fx->ns->view, T_HELD), 0);
 }
 
+static void add_large_attribute (ns_fixture_t *fx, const char *path)
+{
+    static uint8_t value[60000];
+    Dfs__OpSetattr request = DFS__OP_SETATTR__INIT;
+    Dfs__Xattr xattr = DFS__XATTR__INIT, *list[] = {&xattr};
+
+    ns_text (&xattr.name, "user.large");
+    xattr.has_value = true;
+    xattr.value = (ProtobufCBinaryData){sizeof value, value};
+    ns_text (&request.path, path);
+    request.xattrs = list;
+    request.n_xattrs = 1;
+    assert_done (APPLY (fx, SETATTR, setattr, &request));
+}
+
+static void the_memory_for_a_key_does_not_grow_with_its_directories (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    arena_t *arena = arena_new (128 * 1024);
+    char path[100] = "/b";
+    version_key_t key;
+
+    for (int i = 0; i < 8; i++) {
+        assert_ok (ns_mkdir (fx, strcat (path, "/a")));
+        add_large_attribute (fx, path);
+    }
+    assert_ok (ns_put (fx, "c", strcat (path, "/f"), "a"));
+    const uint64_t inode = inode_of (fx, path);
+    assert_ok (state_begin (fx->ns, NULL));
+    assert_int_equal (version_key_of_inode (&fx->ns->view, arena, inode, &key, NULL),
+                      1);
+    assert_string_equal (key.path, path + strlen ("/b/"));
+    arena_destroy (&arena);
+}
+
+static void an_import_does_not_raise_the_numbers_of_other_keys (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+
+    assert_done (import_version (fx, "/b//k", "a", NULL, 1ULL << 62, 1));
+    assert_done (put_object (fx, "/b//k", "b"));
+    assert_versions ("/b/k", "b a");
+    assert_in_range (put_object (fx, "/b//other", "c")->object->number, 1,
+                     fx->time + SECOND);
+}
+
 static void level_3_has_no_versions (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -572,6 +619,8 @@ int main (void)
         TEST (adding_cannot_replace_the_null_version),
         TEST (the_deepest_key_fits_into_one_entry),
         TEST (a_session_ends_with_many_deep_drafts),
+        TEST (the_memory_for_a_key_does_not_grow_with_its_directories),
+        TEST (an_import_does_not_raise_the_numbers_of_other_keys),
         TEST (a_repeated_request_reports_the_same_version),
         TEST (a_request_costs_the_same_in_a_large_bucket),
         cmocka_unit_test_setup_teardown (level_3_has_no_versions, ns_setup_level_3,
