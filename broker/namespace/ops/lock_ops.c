@@ -10,6 +10,8 @@
 #include "broker/namespace/records/open_files.h"
 #include "msgs/retention.h"
 
+/* The key's directory cannot decide alone. A user who may write in the bucket can
+ * replace it with a directory that the user manages. */
 int version_may_manage (op_t *op, const version_key_t *key, dfs_error_t *err)
 {
     int right = 0;
@@ -18,6 +20,9 @@ int version_may_manage (op_t *op, const version_key_t *key, dfs_error_t *err)
 
     if (rc >= 0)
         rc = permissions_at (op->view, op->scratch, op->user, at.parent, &right, err);
+    if (rc >= 0 && right == DFS__RIGHT__RIGHT_MANAGE)
+        rc = permissions_at (op->view, op->scratch, op->user, key->bucket.dir, &right,
+                             err);
     return rc < 0 ? rc : right == DFS__RIGHT__RIGHT_MANAGE;
 }
 

@@ -202,6 +202,11 @@ int version_prepare (op_t *op, const place_t *at, version_change_t *change,
     rc = permissions_at (op->view, op->scratch, op->user,
                          at->name_len ? at->parent : change->current.rec->parent,
                          &right, err);
+    /* An import escapes the default retention, which is a setting of the bucket. */
+    if (rc == 0 && change->imported && change->versioned &&
+        change->key.bucket.rec->settings->object_lock &&
+        (rc = version_may_manage (op, &change->key, err)) >= 0)
+        return rc ? 0 : fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
     if (rc == 0 && change->imported && right < DFS__RIGHT__RIGHT_MANAGE)
         return fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
     return rc == 0 && right < DFS__RIGHT__RIGHT_WRITE ? refuse (err, DFS_EPERM) : rc;
