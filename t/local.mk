@@ -176,6 +176,7 @@ SHELL_TESTS += \
 	t/6570-settings.t \
 	t/6575-key-boundaries.t \
 	t/6580-versions.t \
+	t/6585-locked-versions.t \
 	t/7000-release-1.t \
 	t/7001-release-2.t \
 	t/7002-release-3.t \

@@ -368,6 +368,7 @@ typedef struct policy_use {
     uint32_t policy;
     uint64_t removing; /* log index of the entry that began to remove it, or 0 */
     uint64_t files, directories, past, uploads, chunks; /* past: kept by history */
+    uint64_t versions;                                  /* noncurrent, or markers */
     unsigned table;                                     /* how far it was looked */
     namespace_place_t at;
 } policy_use_t;

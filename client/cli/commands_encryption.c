@@ -89,7 +89,8 @@ const tool_verb_t encryption_verbs[] = {
          "with it, and existing data stays readable. For a vault, the command prints a "
          "new token, which every other machine must import.\n\n"
          "The old key still decrypts existing data, until --rewrite has encrypted the "
-         "files again and their history has expired.",
+         "files again and their history has expired. In a bucket with versioning, "
+         "--rewrite skips the noncurrent versions, and fails for a locked file.",
      .details =
          "The command needs the manage permission. A machine cannot write to a vault "
          "until it has imported the new token. If the cluster has lost generations in "

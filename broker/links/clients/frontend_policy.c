@@ -144,6 +144,9 @@ static bool describe_use (const policy_use_t *use, char *text, size_t cap)
     text[0] = 0;
     len = append_count (text, len, cap, use->directories, "directory", "directories");
     len = append_count (text, len, cap, use->files, "file", "files");
+    len = append_count (text, len, cap, use->versions,
+                        "noncurrent version or delete marker",
+                        "noncurrent versions or delete markers");
     len = append_count (text, len, cap, use->past, "old file version",
                         "old file versions");
     len = append_count (text, len, cap, use->uploads, "upload", "uploads");
@@ -154,7 +157,7 @@ static bool describe_use (const policy_use_t *use, char *text, size_t cap)
 int frontend_policy_remove_round (links_t *self, job_t *job, const mail_totals_t *mail)
 {
     const policy_use_t *use = &mail->use;
-    char what[200];
+    char what[300];
 
     if (!self->leads)
         return reply_not_leader (self, job);

@@ -105,6 +105,8 @@ static void count_one (policy_use_t *use, enum table table, const void *rec)
             break;
         if (inode->type == DFS__FILE_TYPE__FILE_DIRECTORY)
             use->directories++;
+        else if (inode->hidden)
+            use->versions++;
         else
             use->files++;
     }

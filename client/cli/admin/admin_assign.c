@@ -10,32 +10,86 @@
 #include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/internal.h"
+#include "client/tool/buckets.h"
 #include "client/tool/paths.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 typedef struct tree {
     struct {
         char *path;
         uint64_t inode;
+        bool directory;
     } * entries;
     size_t n, cap;
     const char *top;
 } tree_t;
 
-static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
+/* Takes ownership of PATH. */
+static void add_entry (tree_t *tree, char *path, uint64_t inode, bool directory)
 {
-    tree_t *tree = arg;
-
-    if (st->type != DFS_FILE && st->type != DFS_DIRECTORY)
-        return 0;
     if (tree->n == tree->cap) {
         tree->cap = tree->cap ? 2 * tree->cap : 256;
         tree->entries = realloc (tree->entries, tree->cap * sizeof *tree->entries);
         assert (tree->entries);
     }
-    tree->entries[tree->n].inode = st->inode;
-    tree->entries[tree->n++].path = path_join (tree->top, rel);
+    tree->entries[tree->n].inode = inode;
+    tree->entries[tree->n].directory = directory;
+    tree->entries[tree->n++].path = path;
+}
+
+static int add_path (const char *rel, const dfs_stat_t *st, void *arg)
+{
+    tree_t *tree = arg;
+
+    if (st->type == DFS_FILE || st->type == DFS_DIRECTORY)
+        add_entry (tree, path_join (tree->top, rel), st->inode,
+                   st->type == DFS_DIRECTORY);
     return 0;
+}
+
+static int add_version (const bucket_version_t *version, void *arg)
+{
+    if (!version->info.latest || version->info.marker)
+        add_entry (arg, memory_strdup (version->path), version->attr->inode, false);
+    return 0;
+}
+
+/* Adds the noncurrent versions and the markers at and below PATH, if it is or lies in
+ * a bucket. Returns 1 in that case, else 0 or a negative code. */
+static int add_versions_at (dfs_t *dfs, const char *path, tree_t *tree,
+                            dfs_error_t *err)
+{
+    bucket_path_t at;
+    int rc = bucket_find (dfs, path, &at, err);
+
+    if (rc <= 0) /* a path that maps to no key has no versions */
+        return rc == DFS_EINVAL ? 0 : rc;
+    if (at.settings.versioning != DFS_VERSIONING_OFF)
+        rc = bucket_versions (dfs, &at, true, add_version, tree, err);
+    bucket_path_clear (&at);
+    return rc < 0 ? rc : 1;
+}
+
+/* Adds the versions of the bucket around the tree, or of the buckets in it. */
+static int add_versions (dfs_t *dfs, tree_t *tree, dfs_error_t *err)
+{
+    int rc = add_versions_at (dfs, tree->top, tree, err);
+
+    for (size_t i = 0, n = rc == 0 ? tree->n : 0; rc >= 0 && i < n; i++) {
+        const uint64_t inode = tree->entries[i].inode;
+        dfs_bucket_t bucket;
+        if (!tree->entries[i].directory)
+            continue;
+        rc = dfs_bucket_get (dfs, (dfs_at_t){inode, ""}, &bucket, err);
+        if (rc == 0) {
+            if (bucket.inode == inode)
+                rc = add_versions_at (dfs, tree->entries[i].path, tree, err);
+            dfs_bucket_clear (&bucket);
+        } else if (rc == DFS_ENOENT || rc == DFS_ESTALE || rc == DFS_EVERSION)
+            rc = 0;
+    }
+    return rc;
 }
 
 /* A bucket stores chunks as they are, and usually belongs to somebody else. */
@@ -97,6 +151,8 @@ int admin_assign (dfs_t *dfs, const char *path, uint32_t policy, bool recursive)
     warn_of_retention (dfs, path, st.policy, policy);
     if (recursive && st.type == DFS_DIRECTORY &&
         dfs_list (dfs, path, &options, add_path, &tree, &err) < 0)
+        status = tool_fail (path, &err);
+    if (recursive && status == 0 && add_versions (dfs, &tree, &err) < 0)
         status = tool_fail (path, &err);
     for (size_t i = 0; i < tree.n; i++) {
         /* An entry that was deleted since the listing needs no policy. */

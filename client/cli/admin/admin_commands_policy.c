@@ -169,7 +169,9 @@ const tool_verb_t admin_policy_commands[] = {
      .options = assign_options,
      .description = "Assign the policy NAME to each PATH. New files inherit the policy "
                     "of their directory. Existing files in a directory keep their "
-                    "policy unless you use --recursive.",
+                    "policy unless you use --recursive. That option also reaches the "
+                    "noncurrent versions and delete markers of buckets, which "
+                    "--dry-run does not count.",
      .details =
          "The replicas and the code of the new policy also apply to the old versions "
          "of a file that have the same content. --dry-run counts the paths that would "
