@@ -15,6 +15,7 @@
 #include "msgs/level.h"
 
 #define SCRATCH_BUDGET (256 << 20)  /* several times what the largest entry takes */
+#define ITEM_BUDGET    (16 << 20)   /* of one inode with the most attributes */
 #define LEAF_BUDGET    (4 << 20)    /* of one page of extents */
 
 static int load (namespace_t *self, dfs_error_t *err)
@@ -51,7 +52,7 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
     assert (n > 0);
     pthread_mutex_init (&self->lock, NULL);
     self->scratch = arena_new (SCRATCH_BUDGET);
-    self->item = arena_new (4 * INLINE_MAX);
+    self->item = arena_new (ITEM_BUDGET);
     self->leaf = arena_new (LEAF_BUDGET);
     self->seed_arena = arena_new (256 * 1024);
     self->digest = digest_new ();

@@ -15,9 +15,10 @@
 #include "msgs/path.h"
 
 enum {
-    RELEASE_MAX = 1024, /* inodes in one entry */
-    DROP_RECORDS = 8,   /* records written to release one inode, apart from its pages */
-    LOCKS_MAX = 1024,   /* locks of one session on one inode */
+    RELEASE_MAX = 1024,         /* inodes in one entry */
+    RELEASE_BUDGET = 256 << 20, /* bytes for one inode */
+    DROP_RECORDS = 8, /* records written to release one inode, apart from its pages */
+    LOCKS_MAX = 1024, /* locks of one session on one inode */
 };
 
 static int exists (op_t *op, enum table table, uint64_t a, uint64_t b, dfs_error_t *err)
@@ -162,6 +163,21 @@ static int release_draft (op_t *op, uint64_t id, draft_finish_f *finish,
     return rc < 0 ? rc : open_files_end_draft (op, op->session, id, err);
 }
 
+/* Releases the inode ID, or with DRAFT only ends its draft. One entry releases more
+ * inodes than the scratch arena may hold, so each gets an arena of its own. */
+static int release_one (op_t *op, uint64_t session, uint64_t id, bool draft,
+                        draft_finish_f *finish, dfs_error_t *err)
+{
+    arena_t *const scratch = op->scratch;
+
+    op->scratch = arena_new (RELEASE_BUDGET);
+    const int rc = draft ? release_draft (op, id, finish, err)
+                         : release_inode (op, session, id, finish, err);
+    arena_destroy (&op->scratch);
+    op->scratch = scratch;
+    return rc;
+}
+
 int open_files_release (op_t *op, const Dfs__OpRelease *release, draft_finish_f *finish,
                         dfs_error_t *err)
 {
@@ -169,9 +185,8 @@ int open_files_release (op_t *op, const Dfs__OpRelease *release, draft_finish_f 
     if (release->n_inodes > RELEASE_MAX)
         return fail_reason (err, DFS_ETOOBIG, REASON_INODE_LIMIT);
     for (size_t i = 0; rc == 0 && i < release->n_inodes; i++)
-        rc = release->drafts
-                 ? release_draft (op, release->inodes[i], finish, err)
-                 : release_inode (op, op->session, release->inodes[i], finish, err);
+        rc = release_one (op, op->session, release->inodes[i], release->drafts, finish,
+                          err);
     return rc;
 }
 
@@ -188,7 +203,7 @@ int open_files_drop_session (op_t *op, uint64_t session, draft_finish_f *finish,
         uint64_t id = get_be64 ((const uint8_t *)k.mv_data + 8);
         if (op->records + DROP_RECORDS > op->limit)
             return 1;
-        if ((rc = release_inode (op, session, id, finish, err)) < 0)
+        if ((rc = release_one (op, session, id, false, finish, err)) < 0)
             return rc;
         key_pair (key, session, id + 1);
     }

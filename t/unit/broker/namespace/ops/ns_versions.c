@@ -583,6 +583,59 @@ static void an_import_does_not_raise_the_numbers_of_other_keys (void **state)
                      fx->time + SECOND);
 }
 
+/* Short attributes take much more memory than their names and values. */
+static void add_many_attributes (ns_fixture_t *fx, const char *path)
+{
+    enum { BATCH = 1000, COUNT = 4 * BATCH };
+    static Dfs__Xattr xattrs[BATCH], *list[BATCH];
+    static char names[BATCH][16];
+    Dfs__OpSetattr request = DFS__OP_SETATTR__INIT;
+
+    ns_text (&request.path, path);
+    request.xattrs = list;
+    request.n_xattrs = BATCH;
+    for (int i = 0; i < COUNT; i++) {
+        Dfs__Xattr *xattr = list[i % BATCH] = &xattrs[i % BATCH];
+        dfs__xattr__init (xattr);
+        snprintf (names[i % BATCH], sizeof *names, "user.%04d", i);
+        ns_text (&xattr->name, names[i % BATCH]);
+        xattr->has_value = true;
+        if (i % BATCH == BATCH - 1)
+            assert_done (APPLY (fx, SETATTR, setattr, &request));
+    }
+}
+
+static void an_import_meets_a_version_with_many_attributes (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+
+    assert_done (import_version (fx, "/b//k", "a", NULL, 5, 5));
+    add_many_attributes (fx, "/b/k");
+    assert_done (put_object (fx, "/b//k", "b"));
+    assert_code (ns_code (import_version (fx, "/b//k", "c", NULL, 5, 5)), DFS_EEXIST);
+}
+
+/* The records of all drafts together exceed the reduced scratch arena. */
+static void a_session_ends_with_many_large_drafts (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    arena_t *const scratch = fx->ns->scratch;
+    char path[32];
+
+    fx->session = 5;
+    for (int i = 0; i < 20; i++) {
+        snprintf (path, sizeof path, "/b/%d", i);
+        assert_ok (ns_put (fx, "c", path, "a"));
+        add_large_attribute (fx, path);
+        assert_done (extend_file (fx, inode_of (fx, path), true));
+    }
+    fx->ns->scratch = arena_new (1 << 20);
+    assert_ok (expire_session (fx, 5));
+    arena_destroy (&fx->ns->scratch);
+    fx->ns->scratch = scratch;
+    assert_int_equal (table_size (&fx->ns->view, T_HELD), 0);
+}
+
 static void level_3_has_no_versions (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -621,6 +674,8 @@ int main (void)
         TEST (a_session_ends_with_many_deep_drafts),
         TEST (the_memory_for_a_key_does_not_grow_with_its_directories),
         TEST (an_import_does_not_raise_the_numbers_of_other_keys),
+        TEST (an_import_meets_a_version_with_many_attributes),
+        TEST (a_session_ends_with_many_large_drafts),
         TEST (a_repeated_request_reports_the_same_version),
         TEST (a_request_costs_the_same_in_a_large_bucket),
         cmocka_unit_test_setup_teardown (level_3_has_no_versions, ns_setup_level_3,
