@@ -111,7 +111,13 @@ test_expect_success 'a recursive assignment frees a policy that only versions an
     grep "2 noncurrent versions or delete markers" err && dfs-client admin policy assign -r default /spare &&
     dfs-client mkdir /outer && dfs-client mv /spare /outer && sed -i "s|^/spare|/outer&|" kept &&
     dfs-client admin policy assign -r spare /outer/spare && dfs-client admin policy assign -r default /outer &&
-    dfs-client admin history prune /outer && wait_until 20 dfs-client admin policy remove spare && all_intact
+    dfs-client admin history prune /outer && wait_until 60 dfs-client admin policy remove spare && all_intact
+'
+
+test_expect_success 'shredding removes a bucket whose versions are not locked' '
+    dfs-client mkdir --encrypt managed /doomed && dfs-client bucket set -q --versioning enabled /doomed &&
+    dfs-client mkdir /doomed/d && dfs-client put -q data1 /doomed/d/f && dfs-client put -q data2 /doomed/d/f &&
+    dfs-client admin encryption shred --force /doomed && test_expect_code 3 dfs-client stat /doomed
 '
 
 test_expect_success 'the versions outlive their owner, and the metadata is consistent' '

@@ -11,6 +11,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/mirror_fallback.h"
 #include "client/lib/internal.h"
+#include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
@@ -108,6 +109,30 @@ static int check_nested_locks (dfs_t *dfs, const char *path, bool force,
     return 0;
 }
 
+static void report_removal (const char *path, const dfs_error_t *err, void *arg)
+{
+    (void)arg;
+    tool_fail (path, err);
+}
+
+/* Works like shred_execute, but also removes a tree that overlaps a bucket. */
+static int execute (dfs_t *dfs, const char *path, const shred_plan_t *plan,
+                    dfs_erase_report_t *report, dfs_error_t *err)
+{
+    remover_t remover = {.dfs = dfs, .purge = true, .failed = report_removal};
+    const int rc = shred_execute (dfs, path, plan, report, err);
+
+    if (rc == 0 || !remover_is_needed (err))
+        return rc;
+    remover_tree (&remover, path);
+    if (remover.failures == 0)
+        remover_purge (&remover, path, true);
+    if (remover.failures > 0)
+        return rc;
+    *err = (dfs_error_t){0};
+    return shred_execute (dfs, path, plan, report, err);
+}
+
 int admin_shred (dfs_t *dfs, const char *path, bool force)
 {
     findings_t found = {
@@ -129,7 +154,7 @@ int admin_shred (dfs_t *dfs, const char *path, bool force)
         rc = check_nested_locks (dfs, path, force, &err);
     if (rc == 0 && force) {
         erasure_note_interrupts ();
-        rc = shred_execute (dfs, path, &plan, &report, &err);
+        rc = execute (dfs, path, &plan, &report, &err);
         if (rc == 0 && report.state == DFS_ERASE_NOT_STARTED)
             tool_error (path,
                         "warning: the names stay in the history, because a parent "
