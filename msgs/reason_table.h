@@ -770,7 +770,12 @@
        "the version is locked, so its data cannot be rewritten", NOT_FROZEN) \
     X (334, RULES_PRIVATE, (), \
        "lifecycle rules need the write permission on every private directory in the " \
-       "bucket", NOT_FROZEN)
+       "bucket", NOT_FROZEN) \
+    X (335, REPLICAS_LOCKED_RECOUNT, (TEXT), \
+       "a locked object version is still moving to another policy, and may depend on " \
+       "policy {1}: try again later", NOT_FROZEN) \
+    X (336, BUCKET_CHANGED, (), \
+       "the settings of the bucket have changed since they were read", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

@@ -68,7 +68,8 @@ typedef struct dfs_bucket {
     uint64_t inode;  /* of the bucket; 0: no bucket with settings contains the path */
     bool labeling;   /* the brokers are still applying the settings to existing files */
     uint64_t day_ns; /* the length of a day in RULES */
-    uint64_t reserved[8];
+    uint64_t version; /* changes with the settings */
+    uint64_t reserved[7];
 } dfs_bucket_t;
 
 /* Reads the settings of the bucket that is or contains AT. *BUCKET is zeroed if no such
@@ -83,6 +84,8 @@ enum dfs_bucket_fields {
     DFS_BUCKET_RULES = 4,
     /* Lets the brokers turn each hard link in the bucket into a separate file. */
     DFS_BUCKET_SPLIT_LINKS = 8,
+    /* Fails with DFS_ECONFLICT unless the settings still have the given VERSION. */
+    DFS_BUCKET_IF_VERSION = 16,
 };
 
 /* Changes the FIELDS of the settings of the directory PATH atomically. Requires the

@@ -269,12 +269,19 @@ static int check_redundancy (op_t *op, const Dfs__Policy *old,
                                       policy_name (policy));
         loses = true;
     }
+    int rc =
+        loses ? object_lock_exists (op->ns, LOCKED_BY_RECOUNT, LOCKED_RECOUNTING, err)
+              : 0;
+    if (rc != 0)
+        return rc < 0 ? rc
+                      : fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_RECOUNT,
+                                     policy_name (old));
     if (namespace_level (op->ns) < FEATURE_LOCKED_REPLICAS || !loses)
         return 0;
     if (longest_period (op->ns, base))
         return fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_POLICY,
                             policy_name (base));
-    int rc = find_locked_snapshot (op->ns, 0, &old->id, 1, &row, err);
+    rc = find_locked_snapshot (op->ns, 0, &old->id, 1, &row, err);
     return rc <= 0 ? rc
                    : fail_reason (err, DFS_EPERM, REASON_REPLICAS_LOCKED_SNAPSHOT,
                                   row.name);

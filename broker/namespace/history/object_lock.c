@@ -166,7 +166,10 @@ bool object_lock_row (enum locked_by by, uint64_t id, const Dfs__RecInode *rec,
 {
     if (!rec || object_lock_end (rec) == 0)
         return false;
-    const uint64_t owner = by == LOCKED_BY_KEY ? rec->key_id : rec->policy;
+    const uint64_t owner = by == LOCKED_BY_KEY      ? rec->key_id
+                           : by == LOCKED_BY_POLICY ? rec->policy
+                           : rec->has_recount_from  ? LOCKED_RECOUNTING
+                                                    : 0;
 
     put64 (put64 (put64 (put64 (key, by), owner), object_lock_end (rec)), id);
     return owner != 0;
@@ -177,7 +180,7 @@ int object_lock_index (op_t *op, uint64_t id, const Dfs__RecInode *old,
 {
     int rc = 0;
 
-    for (int by = LOCKED_BY_POLICY; rc == 0 && by <= LOCKED_BY_KEY; by++) {
+    for (int by = LOCKED_BY_POLICY; rc == 0 && by <= LOCKED_BY_RECOUNT; by++) {
         uint8_t before[LOCKED_KEY_LEN], after[LOCKED_KEY_LEN];
         const bool had = object_lock_row ((enum locked_by)by, id, old, before);
         const bool has = object_lock_row ((enum locked_by)by, id, rec, after);

@@ -91,6 +91,7 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
 
     inode_touch (op, dir);
     row->settings = settings;
+    set_field (row, version, op->index);
     if (rc == 0 && settings->versioning && !row->version_tree)
         rc = version_tree_create (op, &bucket, err);
     if (rc == 0 && !is_tracked (old))
@@ -133,6 +134,9 @@ int op_bucket (op_t *op, const Dfs__OpBucket *request, dfs_error_t *err)
         return rc;
     const Dfs__BucketSettings *old = bucket.dir ? bucket.rec->settings : &untracked;
     Dfs__BucketSettings settings = *old;
+    if (request->has_expected_version &&
+        request->expected_version != (bucket.dir ? bucket.rec->version : 0))
+        return fail_reason (err, DFS_ECONFLICT, REASON_BUCKET_CHANGED);
     rc = merge_settings (request, &settings, err);
     if (rc == 0)
         rc = object_lock_check_settings (old, &settings, err);

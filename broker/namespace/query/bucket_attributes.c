@@ -22,6 +22,7 @@ static int add_settings (view_t *view, arena_t *arena, uint64_t dir, Dfs__Attr *
     dfs__bucket_info__init (attr->tracked);
     attr->tracked->inode = dir;
     attr->tracked->settings = bucket.rec->settings;
+    message_tell (attr->tracked, version, bucket.rec->version);
     message_tell (attr->tracked, labeling, bucket.rec->label_job != 0);
     return 0;
 }

@@ -12,6 +12,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
+#include "msgs/reason.h"
 
 enum {
     KEY_VERSIONING = 256,
@@ -328,6 +329,7 @@ static int change_rule (dfs_t *dfs, char *path, const char *id, const dfs_rule_t
                         int fields, const dfs_bucket_t *old, dfs_error_t *err)
 {
     dfs_bucket_t settings = {
+        .version = old->version,
         .rules = memory_zalloc ((old->n_rules + 1) * sizeof *settings.rules)};
 
     for (size_t i = 0; i < old->n_rules; i++)
@@ -335,9 +337,10 @@ static int change_rule (dfs_t *dfs, char *path, const char *id, const dfs_rule_t
             settings.rules[settings.n_rules++] = old->rules[i];
     if (rule)
         settings.rules[settings.n_rules++] = *rule;
+    fields |= DFS_BUCKET_RULES | DFS_BUCKET_IF_VERSION;
     const int rc = !rule && settings.n_rules == old->n_rules
                        ? fail (err, DFS_ENOENT, "the bucket has no such rule")
-                       : store (dfs, path, &settings, fields | DFS_BUCKET_RULES, err);
+                       : store (dfs, path, &settings, fields, err);
     free (settings.rules);
     return rc;
 }
@@ -383,8 +386,11 @@ int verb_bucket (int argc, char **argv)
         check_settings (&request);
     char *path = path_remote (words[is_rule ? 2 : 1]);
     dfs_t *dfs = tool_open ();
-    int rc =
-        changes ? change (dfs, path, &request, is_rule ? words + 1 : NULL, &err) : 0;
+    int rc;
+    do /* each repetition follows the success of another change */
+        rc = changes ? change (dfs, path, &request, is_rule ? words + 1 : NULL, &err)
+                     : 0;
+    while (rc == DFS_ECONFLICT && error_reason (&err) == REASON_BUCKET_CHANGED);
     if (rc == 0 && (!changes || tool_common.json || !tool_common.quiet))
         rc = show (dfs, path, &err);
     const int status = rc < 0 ? tool_fail (path, &err) : 0;

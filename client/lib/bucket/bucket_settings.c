@@ -51,6 +51,7 @@ static int take_bucket (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
         (from->retention && (unsigned)from->retention->mode > DFS_RETENTION_COMPLIANCE))
         return fail (err, DFS_EPROTO, "the broker sent unknown settings of a bucket");
     to->inode = attr->tracked->inode;
+    to->version = attr->tracked->version;
     to->labeling = attr->tracked->labeling;
     to->versioning = (enum dfs_versioning)from->versioning;
     to->object_lock = from->object_lock;
@@ -166,6 +167,8 @@ int dfs_bucket_set (dfs_t *dfs, const char *path, const dfs_bucket_t *bucket,
     if (fields & DFS_BUCKET_RULES)
         body.lifecycle = describe_rules (bucket, arena);
     body.has_split_links = body.split_links = (fields & DFS_BUCKET_SPLIT_LINKS) != 0;
+    body.has_expected_version = (fields & DFS_BUCKET_IF_VERSION) != 0;
+    body.expected_version = bucket->version;
     op.op_case = DFS__OP__OP_BUCKET;
     op.bucket = &body;
     const int rc = at_change (dfs, &op, (dfs_at_t){0, path}, NULL, err);

@@ -266,6 +266,37 @@ static void a_locked_version_keeps_its_redundancy (void **state)
     assert_ok (set_replicas (fx, 2, 1));
 }
 
+static void the_old_policy_stays_redundant_during_a_recount (void **state)
+{
+    ns_fixture_t *fx = *state;
+    char tags[3001] = {0};
+
+    memset (tags, 'B', sizeof tags - 1);
+    assert_ok (ns_put (fx, "a", KEY, tags));
+    assert_ok (ns_put (fx, "a", KEY, tags));
+    finish_jobs (fx);
+    assert_ok (set_hold (fx, writer, KEY, 0, true));
+    assert_ok (assign (fx, 0, 2));
+    assert_code (set_replicas (fx, 1, 1), DFS_EPERM);
+    assert_ok (ns_rm (fx, KEY));
+    assert_code (set_replicas (fx, 1, 1), DFS_EPERM);
+    assert_int_equal (ns_faults (fx), 0);
+    finish_jobs (fx);
+    assert_ok (set_replicas (fx, 1, 1));
+}
+
+static void outdated_settings_are_a_conflict (void **state)
+{
+    ns_fixture_t *fx = *state;
+    Dfs__OpBucket *request = bucket_request (fx, BUCKET);
+
+    message_set (request, expected_version, ns_stat (fx, BUCKET)->tracked->version);
+    assert_ok (submit_as (fx, manager, request));
+    assert_code (submit_as (fx, manager, request), DFS_ECONFLICT);
+    request->expected_version = 0;
+    assert_code (submit_as (fx, manager, request), DFS_ECONFLICT);
+}
+
 static void the_key_of_a_locked_version_cannot_be_shredded (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -310,6 +341,8 @@ int main (void)
         CASE (the_address_of_a_locked_version_stays),
         CASE (a_merge_cannot_replace_locked_data),
         CASE (a_locked_version_keeps_its_redundancy),
+        CASE (the_old_policy_stays_redundant_during_a_recount),
+        CASE (outdated_settings_are_a_conflict),
         CASE (the_key_of_a_locked_version_cannot_be_shredded),
     };
 
