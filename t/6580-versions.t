@@ -133,10 +133,30 @@ test_expect_success 'rm --purge deletes the unlocked versions, and a locked one 
     will version remove --dry-run --all /locked >out && test "$(grep -c ^delete out) $(grep -c "^keep.*locked)" out)" = "3 1" &&
     dfs-client rm -r --purge --dry-run /locked | grep "^keep" && versions_are /locked "three two one four" &&
     test_expect_code 5 dfs-client rm -r --purge /locked 2>err && grep /locked/d/f err && versions_are /locked "- two" &&
+    grep "/locked: none of its history was erased" err &&
     bucket /plain/top/b --versioning enabled && store /plain/top/b/d/f one two && store /plain/top/b/g one two &&
     dfs-client rm --purge /plain/top/b/g && versions_are /plain/top/b "two one" &&
     dfs-client rm -r --purge /plain/top && test_expect_code 3 rita stat /plain/top &&
     bucket /emptied --versioning enabled && store /emptied/f one && will rm /emptied/f && dfs-client rm -r --purge /emptied
+'
+
+test_expect_success 'rekey does not suggest --resume for a locked file' '
+    mia mkdir --encrypt managed /managed/l && mia bucket set -q --object-lock /managed/l && mia put -q long /managed/l/f &&
+    mia version lock -q --legal-hold on /managed/l/f && test_expect_code 5 mia rekey --rewrite /managed/l 2>err &&
+    grep "1 locked file .* before the retention or legal hold has ended" err && ! grep -e --resume err &&
+    mia version lock -q --legal-hold off /managed/l/f && mia rekey --resume /managed/l
+'
+
+test_expect_success 'an empty directory is not listed as a version' '
+    bucket /folders --versioning enabled && will mkdir -p /folders/a/b && store /folders/f one &&
+    rita version list /folders >out && test "$(wc -l <out)" = 2 && grep /folders/f out
+'
+
+test_expect_success 'concurrent commands lose no rule' '
+    directory /rules && pids= && for i in $(seq 12); do
+        mia bucket rule add -q --expire-after 9d /rules r$i & pids="$pids $!"
+    done && for pid in $pids; do wait $pid || return 1; done &&
+    test "$(rita bucket show /rules | grep -c "^  rule ")" = 12
 '
 
 test_expect_success 'a lifecycle rule deletes the files that it matches' '

@@ -15,6 +15,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
+#include "msgs/reason.h"
 
 enum { KEY_REWRITE = 256, KEY_RESUME };
 enum { REWRITE_ATTEMPTS = 3 }; /* of a file that is being written */
@@ -85,6 +86,7 @@ typedef struct rewrite {
     const char *root;
     uint64_t key_id;
     uint64_t files;
+    uint64_t locked; /* files that an object lock protects from the rewrite */
     bool missed; /* a listed file was gone, and may have another name now */
     int status;
 } rewrite_t;
@@ -118,7 +120,10 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st, void *arg)
         rc = rewrite_file (self, path, &err);
     self->files += rc > 0;
     self->missed |= rc == DFS_ENOENT;
-    if (rc < 0 && rc != DFS_ENOENT)
+    if (rc == DFS_EPERM && error_reason (&err) == REASON_MERGE_LOCKED_VERSION) {
+        tool_fail (path, &err);
+        self->locked++;
+    } else if (rc < 0 && rc != DFS_ENOENT)
         tool_worst (&self->status, tool_fail (path, &err));
     free (path);
     return rc < 0 && dfs_error_status ((int)rc) == dfs_error_status (DFS_EUNAVAIL);
@@ -132,6 +137,7 @@ static void rewrite_tree (rewrite_t *self)
     self->missed = true;
     for (int i = 0; i < REWRITE_ATTEMPTS && self->missed && self->status == 0; i++) {
         self->missed = false;
+        self->locked = 0;
         if (dfs_list (self->dfs, self->root, &options, rewrite_entry, self, &err) < 0 &&
             self->status == 0)
             self->status = tool_fail (self->root, &err);
@@ -142,6 +148,13 @@ static void rewrite_tree (rewrite_t *self)
         tool_error (self->root,
                     "some files may still be encrypted with an old key: run "
                     "'dfs-client rekey --resume' to finish");
+    if (self->locked == 0)
+        return;
+    tool_error (self->root,
+                "%" PRIu64 " locked file%s an old key, and cannot be rewritten before "
+                "the retention or legal hold has ended",
+                self->locked, self->locked == 1 ? " may have" : "s may have");
+    tool_worst (&self->status, dfs_error_status (DFS_EPERM));
 }
 
 static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)

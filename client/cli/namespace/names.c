@@ -171,6 +171,10 @@ static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursi
     if (rc < 0)
         return rc;
     int removed = rm_one (rm, operand, path, recursive, err);
+    if (removed == RM_PARTLY)
+        tool_error (path,
+                    "none of its history was erased, because the files or versions "
+                    "named above remain; repeat the command when they can be deleted");
     if (removed != 0 && removed != DFS_ENOENT)
         return removed;
     if (rm->dry_run)

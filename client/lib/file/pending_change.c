@@ -126,6 +126,8 @@ int pending_change_run (call_t *call, pending_change_t *pending, bool *in_flight
     int rc = call_run (call, &wait.op, &kind, err);
 
     *in_flight = wait.in_flight;
+    if (rc < 0 && !wait.in_flight && pending->finished && pending->code == rc)
+        error_set_reason (err, error_reason (&pending->err), NULL, 0);
     return rc;
 }
 
