@@ -61,6 +61,19 @@ test_expect_success 'a volume cut short: the rest and the other copies serve' '
     dfs-cluster start "$PWD/c" w2 && dfs-client get /two two.back && cmp two two.back
 '
 
+test_expect_success 'status, analyze and verify name a lost noncurrent version' '
+    dfs-client mkdir -p /top/b/d && dfs-client bucket set -q --versioning enabled /top/b &&
+    random_file old 5000 3 && dfs-client put old /top/b/d/f && dfs-client version list --json /top/b >v.json &&
+    id=$(json 0.version_id v.json) && dfs-client rm -r /top/b/d && dfs-client rm /big /two &&
+    for path in /top /top/b /top/b/d /top/b/d/f; do
+        dfs-client verify --json $path >v.json && test "$(json versions v.json) $(json chunks v.json)" = "1 1" || return 1
+    done &&
+    dfs-cluster stop "$PWD/c" w1 w2 && wait_until 60 eval "dfs-client status | grep -F \"/top/b/d/f (version $id)\"" &&
+    dfs-client analyze /top/b | grep -F "/top/b/d/f (version $id)" && dfs-client analyze --json >a.json &&
+    test "$(json lost_files.0.path a.json) $(json lost_files.0.version_id a.json)" = "/top/b/d/f $id" &&
+    test_must_fail dfs-client verify /top 2>err && grep -F "/top/b/d/f (version $id)" err && dfs-cluster start "$PWD/c"
+'
+
 test_expect_success 'it stops cleanly' 'cluster_down c'
 
 test_done

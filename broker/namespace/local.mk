@@ -144,6 +144,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/list_content.c \
 	broker/namespace/query/list_deleted.c broker/namespace/query/list_deleted.h \
 	broker/namespace/query/list_history.c \
+	broker/namespace/query/list_lost_versions.c \
 	broker/namespace/query/list_objects.c \
 	broker/namespace/fsck/fsck_versions.c broker/namespace/restore/restore_versions.c \
 	broker/namespace/retention/erase_versions.c broker/namespace/retention/erase_versions.h \
@@ -379,7 +380,7 @@ t_unit_broker_namespace_ops_ns_inherit_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/query/ns_list
 t_unit_broker_namespace_query_ns_list_SOURCES = t/unit/broker/namespace/query/ns_list.c \
-	$(ns_fixture)
+	$(ns_buckets)
 t_unit_broker_namespace_query_ns_list_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/content/ns_reclaim

@@ -171,6 +171,9 @@ const tool_verb_t status_verbs[] = {
          "The exit status is 7 if one was damaged or missing, even if it is now "
          "repaired, and 6 if some were only unreachable.",
      .details =
+         "Without --at, the command also checks the noncurrent versions in buckets, "
+         "even "
+         "if PATH was deleted. It names each of them by its path and its ID.\n\n"
          "A stripe is complete if all its shards are intact, degraded if enough are "
          "intact to read it, and otherwise unreadable. The exit status is 6 if a "
          "stripe has too few shards.\n\n"

@@ -11,6 +11,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
+#include "client/lib/dfs_admin.h"
 #include "client/lib/dfs_bucket.h"
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_past.h"
@@ -34,6 +35,8 @@ typedef struct list_extra {
     bool denied;     /* the user may not read the directory */
     uint64_t shares; /* hash of the permissions that are set on it; 0: none */
     uint64_t quota_bytes, quota_files;
+    /* In a listing of lost files: the borrowed ID of a noncurrent version, or NULL. */
+    const char *noncurrent_id;
 } list_extra_t;
 
 /* A flag for the mode in dfs_mkdir, dfs_setattr and dfs_at_setattr, with which a copy
@@ -84,6 +87,10 @@ typedef struct test_chunk_times {
 /* Stores SIZE random bytes durably on WORKER, and reads them back. */
 int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
                          test_chunk_times_t *times, dfs_error_t *err);
+
+/* Works like dfs_layout for the version ID of PATH. If ID is NULL, it is dfs_layout. */
+int locate_version (dfs_t *dfs, const char *path, const char *id, bool verify,
+                    dfs_layout_f *each, void *arg, dfs_error_t *err);
 
 /* Sends the REPORT of a gateway or a dfs-link, unless the leader is too old for it. */
 int node_report_send (dfs_t *dfs, Dfs__NodeReport *report, dfs_error_t *err);

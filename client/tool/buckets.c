@@ -107,6 +107,11 @@ bool bucket_refused_rename (const dfs_error_t *err)
            reason == REASON_BUCKET_NESTED;
 }
 
+char *bucket_version_name (const char *path, const char *id)
+{
+    return id ? memory_printf ("%s (version %s)", path, id) : memory_strdup (path);
+}
+
 /* --- listing --- */
 
 /* Lists the keys that begin with PREFIX, or only the key PREFIX if EXACT is set. */

@@ -44,6 +44,10 @@ typedef int (bucket_version_f) (const bucket_version_t *version, void *arg);
 int bucket_versions (dfs_t *dfs, const bucket_path_t *at, bool recursive,
                      bucket_version_f *each, void *arg, dfs_error_t *err);
 
+/* Returns the name of the version ID of PATH for messages, which is PATH if ID is NULL.
+ * The caller frees it. */
+char *bucket_version_name (const char *path, const char *id);
+
 /* The names of the values of enum dfs_versioning and enum dfs_retention_mode. */
 extern const char *const versioning_names[], *const retention_mode_names[];
 /* The caller owns the results. */

@@ -8,6 +8,7 @@
 
 #include "broker/links/health/stall.h"
 #include "common/memory.h"
+#include "msgs/version_id.h"
 
 #define PAGE_FILES      4096
 #define PAUSE_MIN       (5 * SEC) /* minimum pause between scans */
@@ -65,7 +66,6 @@ static void request_page (links_t *links, const Dfs__Listing *page)
     envelope_answer (&job->answer, job->env);
     list_request->path = (ProtobufCBinaryData){.len = 1, .data = root};
     list_request->has_recursive = list_request->recursive = true;
-    list_request->has_brief = list_request->brief = true;
     list_request->has_lost = list_request->lost = true;
     message_set (list_request, limit, PAGE_FILES);
     if (page) {
@@ -110,15 +110,19 @@ static void add (lost_tally_t *tally, const Dfs__Listing *page)
 {
     for (size_t i = 0; i < page->n_entries; i++) {
         const ProtobufCBinaryData *path = &page->entries[i]->path;
+        const Dfs__ObjectVersion *version = page->entries[i]->attr->object;
+        char id[VERSION_ID_MAX + 1];
         ProtobufCBinaryData *kept = &tally->paths[tally->n_paths];
 
         tally->files++;
         if (tally->n_paths == LOST_PATHS)
             continue;
-        kept->len = path->len + 1;
-        kept->data = memory_zalloc (kept->len);
-        kept->data[0] = '/';
-        memcpy (kept->data + 1, path->data, path->len);
+        const int len = (int)path->len;
+        char *name = version && version->noncurrent
+                         ? memory_printf ("/%.*s (version %s)", len, (char *)path->data,
+                                          version_id_format (version, id))
+                         : memory_printf ("/%.*s", len, (char *)path->data);
+        *kept = (ProtobufCBinaryData){strlen (name), (uint8_t *)name};
         tally->n_paths++;
     }
 }

@@ -112,7 +112,11 @@ static int add_entry (lister_t *l, uint64_t inode, Dfs__FileType type, uint64_t 
 {
     Dfs__Attr *attr;
     int rc = describe (l, l->arena, inode, type, &attr);
-    return rc < 0 ? rc : list_add_entry (l, attr, lost);
+    if (rc == 0)
+        rc = list_add_entry (l, attr, lost);
+    if (rc == 0 && l->levels[l->depth - 1].versions)
+        list_versions_shorten (&l->out->entries[l->out->n_entries - 1]->path);
+    return rc;
 }
 
 bool list_may_read (lister_t *l, uint64_t dir)
@@ -128,6 +132,8 @@ bool list_may_read (lister_t *l, uint64_t dir)
 /* There is something for who asks in directory DIR, or below it. */
 static bool opens (lister_t *l, uint64_t dir)
 {
+    if (l->levels[l->depth - 1].versions)
+        return list_versions_may_read (l, dir);
     return !l->restricted ||
            permissions_dirs_contain (l->visible_dirs, l->n_visible_dirs, dir) ||
            list_may_read (l, dir);
@@ -164,7 +170,8 @@ static int visit (lister_t *l, const MDB_val *k, const MDB_val *v, uint64_t *bel
     bool wanted = matches (l, name, n) && (!level->hidden || (directory && open));
     if (wanted && (l->asked->lost || l->asked->contents)) {
         bool ended = false;
-        int rc = type == DFS__FILE_TYPE__FILE_REGULAR
+        /* The first level of versions has those of the directory's own key. */
+        int rc = type == DFS__FILE_TYPE__FILE_REGULAR && level->versions != 1
                      ? list_scan_content (l, inode, &lost, &ended)
                      : 0;
         if (rc < 0 || ended)

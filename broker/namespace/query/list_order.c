@@ -183,17 +183,47 @@ static int seek_after (lister_t *l, const char *after, size_t len, MDB_val *k,
 
 static void push_level (lister_t *l, uint64_t dir)
 {
+    const level_t *above = current_level (l);
+    const bool hidden = above->versions
+                            ? above->hidden || !list_versions_may_read (l, dir)
+                            : !list_may_read (l, dir);
+
     if (!l->asked->keys)
         l->path[l->len++] = '/';
     l->levels[l->depth++] =
-        (level_t){.dir = dir, .prefix = l->len, .hidden = !list_may_read (l, dir)};
+        (level_t){.dir = dir,
+                  .prefix = l->len,
+                  .hidden = hidden,
+                  .versions = above->versions + (above->versions > 0)};
+}
+
+/* Enters the versions of the current level, if the listing includes them. Returns 1, 0
+ * or a negative code. */
+static int push_versions (lister_t *l)
+{
+    uint64_t dir;
+    const int rc = list_versions_find (l, &dir);
+
+    if (rc <= 0)
+        return rc;
+    l->path[l->len++] = 0;
+    l->path[l->len++] = '/';
+    l->levels[l->depth++] = (level_t){.dir = dir, .prefix = l->len, .versions = 1};
+    return 1;
+}
+
+static int seek_first (lister_t *l, MDB_val *k, MDB_val *v)
+{
+    const int rc = push_versions (l);
+
+    return rc < 0 ? rc : seek_after (l, "", 0, k, v);
 }
 
 int list_descend (lister_t *l, uint64_t dir, MDB_val *k, MDB_val *v)
 {
     push_level (l, dir);
     int rc = history_names_check_complete (l->view, l->scratch, dir, l->err);
-    return rc < 0 ? rc : seek_after (l, "", 0, k, v);
+    return rc < 0 ? rc : seek_first (l, k, v);
 }
 
 int list_next (lister_t *l, MDB_val *k, MDB_val *v)
@@ -237,6 +267,13 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
         size_t key_len = n + (keys && slash);
         if (!l->asked->recursive && p + n + (slash != NULL) < end)
             return fail (l->err, DFS_EINVAL, "invalid listing cursor");
+        const int entered = n == 1 && *p == 0 ? push_versions (l) : 0;
+        if (entered < 0)
+            return entered;
+        if (entered) {
+            p += n + (slash != NULL);
+            continue;
+        }
         Dfs__RecDentry *dentry = NULL;
         bool down = l->asked->recursive && (!keys || slash) && l->depth < LIST_DEPTH &&
                     l->len + n + 1 <= PATH_MAX_LEN && n >= prefix_len (l) &&
@@ -253,5 +290,5 @@ int list_begin (lister_t *l, MDB_val *k, MDB_val *v)
         push_level (l, dentry->inode);
         p += n + (slash != NULL);
     }
-    return seek_after (l, "", 0, k, v);
+    return seek_first (l, k, v);
 }

@@ -26,6 +26,7 @@ typedef struct level {
     uint64_t dir;
     size_t prefix; /* length of the directory's path, including the final slash */
     bool hidden;   /* unreadable: show only subdirectories that lead to readable ones */
+    size_t versions; /* depth in a version tree, counted from 1; 0: outside of it */
 } level_t;
 
 typedef struct lister {
@@ -91,6 +92,18 @@ int list_history_seek (lister_t *l, const void *key, size_t len, bool inclusive,
                        MDB_val *k, MDB_val *v);
 /* Finds the name after the name that was found last. */
 int list_history_next (lister_t *l, MDB_val *k, MDB_val *v);
+
+/* --- list_lost_versions.c: a listing of lost files visits the noncurrent versions below
+ * a directory before its names. In l->path and in the cursor, they lie in a
+ * subdirectory whose name is one zero byte. --- */
+
+/* Finds the hidden directory that the current level has as that subdirectory. Returns
+ * 1, 0 or a negative code. */
+int list_versions_find (lister_t *l, uint64_t *dir);
+/* Works like list_may_read for the keys below the hidden directory DIR. */
+bool list_versions_may_read (lister_t *l, uint64_t dir);
+/* Turns the PATH of a hidden file into the path of its key. */
+void list_versions_shorten (ProtobufCBinaryData *path);
 
 /* --- list_content.c --- */
 

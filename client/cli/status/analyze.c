@@ -11,6 +11,8 @@
 #include "client/cli/status/what_if.h"
 #include "client/cli/util/status_query.h"
 #include "client/cli/verbs.h"
+#include "client/lib/internal.h"
+#include "client/tool/buckets.h"
 #include "client/tool/output.h"
 #include "client/tool/output_storage.h"
 #include "client/tool/paths.h"
@@ -105,8 +107,10 @@ typedef struct lost_survey {
     uint64_t files;
 } lost_survey_t;
 
-static int lost_entry (const char *rel, const dfs_stat_t *st, void *arg)
+static int lost_entry (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                       void *arg)
 {
+    const char *id = extra->noncurrent_id;
     lost_survey_t *s = arg;
     char *path = path_join (s->top, rel);
     s->files++;
@@ -115,9 +119,11 @@ static int lost_entry (const char *rel, const dfs_stat_t *st, void *arg)
         json_object_set_new (o, "path", out_text (path));
         json_object_set_new (o, "chunks", out_number (st->chunks));
         json_object_set_new (o, "chunks_lost", out_number (st->lost));
+        json_object_set_new (o, "version_id", id ? out_text (id) : json_null ());
         json_array_append_new (s->array, o);
     } else {
-        char *shown = tool_shown (path);
+        char *name = bucket_version_name (path, id), *shown = tool_shown (name);
+        free (name);
         if (!s->table) {
             putchar ('\n');
             s->table = table_new ("rrl", stdout);
@@ -140,7 +146,7 @@ static int survey_lost (dfs_t *dfs, const dfs_status_t *status, const char *top,
     dfs_list_options_t options = {.recursive = true, .lost = true};
     if (status->chunks_lost == 0)
         return 0;
-    int rc = dfs_list (dfs, top, &options, lost_entry, &s, err);
+    int rc = list_with_extra (dfs, top, &options, lost_entry, &s, err);
     table_destroy (&s.table);
     return rc;
 }

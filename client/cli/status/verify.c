@@ -13,16 +13,19 @@
 #include "client/cli/util/idset.h"
 #include "client/cli/util/omitted.h"
 #include "client/cli/verbs.h"
+#include "client/tool/buckets.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 /* A chunk with bad copies: looked at again while the cluster repairs it. */
 typedef struct broken {
-    char *path; /* of the file in which it was found */
+    char *name;           /* of the file or version in which it was found */
+    char *path, *version; /* as in file_job_t */
     char id[88];
     uint64_t index;
     size_t wanted; /* copies that it had or should have had */
@@ -42,6 +45,7 @@ typedef struct verifier {
     dfs_t *dfs;
     pthread_mutex_t lock; /* of everything below: many files are verified at a time */
     idset_t seen; /* hashes of the chunks counted so far, which files can share */
+    uint64_t versions; /* noncurrent ones, which FILES does not count */
     uint64_t inlined; /* chunks that the metadata holds */
     uint64_t files, chunks, replicas, bytes, corrupt, missing, unreachable, repaired;
     uint64_t shards, complete, degraded, unreadable; /* the last three count stripes */
@@ -53,6 +57,8 @@ typedef struct verifier {
 typedef struct file_job {
     verifier_t *v;
     char *path;
+    char *version; /* the ID of a noncurrent version, or NULL */
+    char *name;    /* for messages */
 } file_job_t;
 
 static bool is_intact (const dfs_replica_t *row)
@@ -83,8 +89,8 @@ static void bad_row (verifier_t *v, const char *path, const dfs_layout_t *layout
                                         : "the replica is missing");
 }
 
-static void note_broken (verifier_t *v, const char *path, const dfs_layout_t *layout,
-                         const redundancy_t *intact)
+static void note_broken (verifier_t *v, const file_job_t *file,
+                         const dfs_layout_t *layout, const redundancy_t *intact)
 {
     const dfs_chunk_info_t *chunk = &layout->chunk;
     bool coded = layout_is_coded (layout, intact);
@@ -102,14 +108,16 @@ static void note_broken (verifier_t *v, const char *path, const dfs_layout_t *la
         assert (v->broken);
     }
     broken_t *broken = &v->broken[v->n_broken++];
-    *broken = (broken_t){.path = strdup (path),
-                         .index = chunk->index,
-                         .wanted = coded ? layout_width (layout) : replicas,
-                         .good = coded ? intact->shards : intact->replicas,
-                         .lost = intact->workers == 0};
+    *broken =
+        (broken_t){.name = memory_strdup (file->name),
+                   .path = memory_strdup (file->path),
+                   .version = file->version ? memory_strdup (file->version) : NULL,
+                   .index = chunk->index,
+                   .wanted = coded ? layout_width (layout) : replicas,
+                   .good = coded ? intact->shards : intact->replicas,
+                   .lost = intact->workers == 0};
     if (coded)
         layout_code_text (layout, broken->code);
-    assert (broken->path);
     v->n_lost += broken->lost;
     snprintf (broken->id, sizeof broken->id, "%s", chunk->id);
 }
@@ -130,8 +138,10 @@ static void count_stripe (verifier_t *v, const char *path, const dfs_layout_t *l
                 layout_width (layout), layout->data_shards);
 }
 
-static void count_chunk (verifier_t *v, const char *path, const dfs_layout_t *layout)
+static void count_chunk (verifier_t *v, const file_job_t *file,
+                         const dfs_layout_t *layout)
 {
+    const char *path = file->name;
     const dfs_chunk_info_t *chunk = &layout->chunk;
     redundancy_t intact = layout_redundancy (layout, is_intact);
 
@@ -152,7 +162,7 @@ static void count_chunk (verifier_t *v, const char *path, const dfs_layout_t *la
     }
     if (layout_is_coded (layout, &intact))
         count_stripe (v, path, layout, &intact);
-    note_broken (v, path, layout, &intact);
+    note_broken (v, file, layout, &intact);
     dfs_progress_t now = {.bytes = v->bytes};
     progress_update (&now, NULL);
 }
@@ -163,7 +173,7 @@ static int verify_chunk (const dfs_layout_t *layout, void *arg)
     if (progress_interrupted ())
         return DFS_ECANCELED;
     pthread_mutex_lock (&file->v->lock);
-    count_chunk (file->v, file->path, layout);
+    count_chunk (file->v, file, layout);
     pthread_mutex_unlock (&file->v->lock);
     return 0;
 }
@@ -172,9 +182,9 @@ static int file_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     file_job_t *file = arg;
 
-    return progress_interrupted ()
-               ? DFS_ECANCELED
-               : dfs_layout (dfs, file->path, true, verify_chunk, file, err);
+    return progress_interrupted () ? DFS_ECANCELED
+                                   : locate_version (dfs, file->path, file->version,
+                                                     true, verify_chunk, file, err);
 }
 
 static void file_done (void *arg, int code, const dfs_error_t *err)
@@ -184,31 +194,68 @@ static void file_done (void *arg, int code, const dfs_error_t *err)
 
     pthread_mutex_lock (&v->lock);
     /* Removed since it was listed: nothing to say. */
-    bool gone = code == DFS_ENOENT && strcmp (file->path, v->top);
+    bool gone = code == DFS_ENOENT && strcmp (file->name, v->top);
     if (code < 0 && code != DFS_ECANCELED && !gone)
-        tool_worst (&v->status, tool_fail (file->path, err));
-    v->files += code == 0;
+        tool_worst (&v->status, tool_fail (file->name, err));
+    *(file->version ? &v->versions : &v->files) += code == 0;
     pthread_mutex_unlock (&v->lock);
+    free (file->name);
+    free (file->version);
     free (file->path);
     free (file);
 }
 
 /* Takes PATH. */
-static void verify_file (verifier_t *v, char *path)
+static void verify_file (verifier_t *v, char *path, const char *version)
 {
     file_job_t *file = calloc (1, sizeof *file);
     assert (file && path);
-    *file = (file_job_t){.v = v, .path = path};
+    *file = (file_job_t){.v = v,
+                         .path = path,
+                         .version = version ? memory_strdup (version) : NULL,
+                         .name = bucket_version_name (path, version)};
     tool_start (v->dfs, file_run, file, file_done);
+}
+
+static int verify_version (const bucket_version_t *version, void *arg)
+{
+    if (!version->info.latest && !version->info.marker)
+        verify_file (arg, memory_strdup (version->path), version->info.id);
+    return progress_interrupted () ? DFS_ECANCELED : 0;
+}
+
+/* Verifies the noncurrent versions at and below PATH, if it is in a bucket. */
+static void verify_versions (verifier_t *v, const char *path)
+{
+    bucket_path_t at;
+    dfs_error_t err = {0};
+
+    if (tool_common.at) /* a request for a version ID has no point in time */
+        return;
+    int rc = bucket_find (v->dfs, path, &at, &err);
+    if (at.settings.versioning != DFS_VERSIONING_OFF)
+        rc = bucket_versions (v->dfs, &at, true, verify_version, v, &err);
+    bucket_path_clear (&at);
+    if (rc >= 0 || rc == DFS_ECANCELED)
+        return;
+    wrap (&err, "cannot check the noncurrent versions");
+    pthread_mutex_lock (&v->lock);
+    tool_worst (&v->status, tool_fail (path, &err));
+    pthread_mutex_unlock (&v->lock);
 }
 
 static int verify_entry (const char *rel, const dfs_stat_t *st,
                          const list_extra_t *extra, void *arg)
 {
     verifier_t *v = arg;
-    (void)extra;
+    char *path = path_join (v->top, rel);
+
+    if (extra->is_bucket && !extra->denied)
+        verify_versions (v, path);
     if (st->type == DFS_FILE)
-        verify_file (v, path_join (v->top, rel));
+        verify_file (v, path, NULL);
+    else
+        free (path);
     return progress_interrupted () ? DFS_ECANCELED : 0;
 }
 
@@ -226,7 +273,7 @@ static bool look_again (const dfs_layout_t *layout, broken_t *broken)
 
 typedef struct look {
     verifier_t *v;
-    const char *path;
+    const char *name;
     bool better;
 } look_t;
 
@@ -236,7 +283,7 @@ static int look_chunk (const dfs_layout_t *layout, void *arg)
     for (size_t i = 0; i < look->v->n_broken; i++) {
         broken_t *broken = &look->v->broken[i];
         if (!broken->repaired && !broken->lost &&
-            strcmp (broken->path, look->path) == 0 &&
+            strcmp (broken->name, look->name) == 0 &&
             strcmp (broken->id, layout->chunk.id) == 0)
             look->better |= look_again (layout, broken);
     }
@@ -251,12 +298,13 @@ static bool look_round (verifier_t *v, dfs_t *dfs)
         bool first = !v->broken[i].repaired && !v->broken[i].lost;
         for (size_t k = 0; k < i && first; k++)
             first = v->broken[k].repaired || v->broken[k].lost ||
-                    strcmp (v->broken[k].path, v->broken[i].path) != 0;
+                    strcmp (v->broken[k].name, v->broken[i].name) != 0;
         if (!first)
             continue;
         dfs_error_t err = {0};
-        look.path = v->broken[i].path;
-        dfs_layout (dfs, look.path, false, look_chunk, &look, &err);
+        look.name = v->broken[i].name;
+        locate_version (dfs, v->broken[i].path, v->broken[i].version, false, look_chunk,
+                        &look, &err);
     }
     return look.better;
 }
@@ -287,8 +335,11 @@ static void await_repair (verifier_t *v, dfs_t *dfs)
 
 static void free_broken (verifier_t *v)
 {
-    for (size_t i = 0; i < v->n_broken; i++)
+    for (size_t i = 0; i < v->n_broken; i++) {
+        free (v->broken[i].name);
         free (v->broken[i].path);
+        free (v->broken[i].version);
+    }
     free (v->broken);
 }
 
@@ -300,6 +351,8 @@ static json_t *damage_json (const verifier_t *v)
         const broken_t *b = &v->broken[i];
         json_t *o = json_object ();
         json_object_set_new (o, "path", out_text (b->path));
+        json_object_set_new (o, "version_id",
+                             b->version ? out_text (b->version) : json_null ());
         json_object_set_new (o, "index", out_number (b->index));
         json_object_set_new (o, "id", out_text (b->id));
         json_object_set_new (o, "copies", out_number (b->wanted));
@@ -318,7 +371,7 @@ static void damage_text (const verifier_t *v)
 {
     for (size_t i = 0; i < v->n_broken && i < SHOWN_MAX; i++) {
         const broken_t *b = &v->broken[i];
-        char *shown = tool_shown (b->path);
+        char *shown = tool_shown (b->name);
         tool_say ("%s: chunk %" PRIu64 ": %zu of %zu %s intact, %s\n", shown, b->index,
                   b->good, b->wanted, *b->code ? "shards" : "replicas",
                   b->lost && *b->code ? "too few to rebuild the others"
@@ -341,6 +394,7 @@ static void report_json (const verifier_t *v, const char *cipher)
         (json_int_t)v->repaired, "unreachable", (json_int_t)v->unreachable, "files",
         (json_int_t)v->files, "cipher", cipher, "damaged", damage_json (v));
 
+    json_object_set_new (o, "versions", out_number (v->versions));
     json_object_set_new (o, "shards", out_number (v->shards));
     json_object_set_new (
         o, "stripes",
@@ -358,6 +412,8 @@ static void verify_report (const verifier_t *v, const char *cipher)
         return;
     }
     damage_text (v);
+    if (v->versions > 0)
+        tool_say ("noncurrent versions: %" PRIu64 "\n", v->versions);
     if (v->inlined > 0)
         tool_say ("small chunks in the metadata, which need no replica on a worker: "
                   "%" PRIu64 "\n",
@@ -396,8 +452,12 @@ int verb_verify (int argc, char **argv)
     if (rc == 0 && st.type == DFS_DIRECTORY)
         rc = omitted_list (dfs, top, verify_entry, &v, &v.status, &err);
     else if (rc == 0)
-        verify_file (&v, strdup (top));
+        verify_file (&v, strdup (top), NULL);
+    if (rc == 0 || rc == DFS_ENOENT)
+        verify_versions (&v, top);
     tool_finish (dfs);
+    if (rc == DFS_ENOENT && v.versions > 0) /* a deleted path can have versions */
+        rc = 0;
     await_repair (&v, dfs);
     progress_end ();
     if (rc < 0 && rc != DFS_ECANCELED)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/internal.h"
 #include "client/lib/route/routes.h"
 #include "client/lib/session/client.h"
 #include "common/units.h"
@@ -83,7 +84,8 @@ static int take_open (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
     return 0;
 }
 
-static int open_path (locate_t *self, const char *path, dfs_error_t *err)
+static int open_path (locate_t *self, const char *path, const char *id,
+                      dfs_error_t *err)
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT;
     Dfs__Open body = DFS__OPEN__INIT;
@@ -94,6 +96,9 @@ static int open_path (locate_t *self, const char *path, dfs_error_t *err)
     body.n_paths = 1;
     body.has_verify = true;
     body.verify = true;
+    body.has_version_id = id != NULL;
+    if (id)
+        body.version_id = (ProtobufCBinaryData){strlen (id), (uint8_t *)(uintptr_t)id};
     env.body_case = DFS__ENVELOPE__BODY_OPEN;
     env.open = &body;
     return call_ask (&self->call, &env, 0, take_open, self, err);
@@ -405,8 +410,8 @@ static void give_up (locate_t *self)
     }
 }
 
-static int walk (dfs_t *dfs, const char *path, bool verify, receiver_t receiver,
-                 dfs_error_t *err)
+static int walk (dfs_t *dfs, const char *path, const char *id, bool verify,
+                 receiver_t receiver, dfs_error_t *err)
 {
     locate_t *self = calloc (1, sizeof *self);
 
@@ -419,7 +424,7 @@ static int walk (dfs_t *dfs, const char *path, bool verify, receiver_t receiver,
     self->receiver = receiver;
     self->peek = !verify;
     self->more = true;
-    rc = open_path (self, path, err);
+    rc = open_path (self, path, id, err);
     while (rc == 0 && (self->more || self->at < self->n || self->asked > 0)) {
         if (self->at == self->n && self->more)
             rc = ask_page (self, err);
@@ -440,7 +445,7 @@ int dfs_locate (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
     receiver_t receiver = {.chunk = each, .arg = arg};
     int rc;
 
-    ROUTE (dfs, path, false, rc, err, walk (dfs, path, false, receiver, err));
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, NULL, false, receiver, err));
     return rc;
 }
 
@@ -450,16 +455,22 @@ int dfs_verify (dfs_t *dfs, const char *path, dfs_chunk_f *each, void *arg,
     receiver_t receiver = {.chunk = each, .arg = arg};
     int rc;
 
-    ROUTE (dfs, path, false, rc, err, walk (dfs, path, true, receiver, err));
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, NULL, true, receiver, err));
+    return rc;
+}
+
+int locate_version (dfs_t *dfs, const char *path, const char *id, bool verify,
+                    dfs_layout_f *each, void *arg, dfs_error_t *err)
+{
+    receiver_t receiver = {.layout = each, .arg = arg};
+    int rc;
+
+    ROUTE (dfs, path, false, rc, err, walk (dfs, path, id, verify, receiver, err));
     return rc;
 }
 
 int dfs_layout (dfs_t *dfs, const char *path, bool verify, dfs_layout_f *each,
                 void *arg, dfs_error_t *err)
 {
-    receiver_t receiver = {.layout = each, .arg = arg};
-    int rc;
-
-    ROUTE (dfs, path, false, rc, err, walk (dfs, path, verify, receiver, err));
-    return rc;
+    return locate_version (dfs, path, NULL, verify, each, arg, err);
 }

@@ -9,6 +9,7 @@
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
 #include "common/units.h"
+#include "msgs/version_id.h"
 
 #define PAGE_ENTRIES 8192
 #define BEGIN_MAX    8 /* times that a listing begins anew, before anything was shown */
@@ -71,7 +72,7 @@ static void page_begin (op_t *op)
     body.path.len = strlen (self->path);
     body.has_recursive = body.has_brief = body.has_limit = true;
     body.recursive = self->options->recursive;
-    body.brief = self->options->brief;
+    body.brief = self->options->brief && !self->options->lost; /* for Attr.object */
     body.limit = PAGE_ENTRIES;
     body.pattern = (char *)(uintptr_t)self->options->pattern;
     body.has_cursor = self->cursor_len > 0;
@@ -150,7 +151,7 @@ static int next_page (listing_t *self, dfs_error_t *err)
 
 static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
-    char path[4096 + 1], target[4096 + 1];
+    char path[4096 + 1], target[4096 + 1], id[VERSION_ID_MAX + 1];
     const Dfs__Listing *page = self->pages[0].reply;
     dfs_stat_t st;
 
@@ -173,7 +174,9 @@ static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_
             target[entry->attr->target.len] = 0;
             st.target = target;
         }
-        const list_extra_t extra = attr_to_extra (entry->attr);
+        list_extra_t extra = attr_to_extra (entry->attr);
+        if (entry->attr->object && entry->attr->object->noncurrent)
+            extra.noncurrent_id = version_id_format (entry->attr->object, id);
         int rc = each (path, &st, &extra, arg);
         if (rc != 0) {
             fail (err, rc, "the listing was stopped by the caller");
@@ -257,8 +260,8 @@ static int tell (const char *path, const dfs_stat_t *st, const list_extra_t *ext
 {
     const program_t *program = arg;
 
-    (void)extra;
-    return program->each (path, st, program->arg);
+    /* The program would mistake a noncurrent version for the file at PATH. */
+    return extra->noncurrent_id ? 0 : program->each (path, st, program->arg);
 }
 
 static void tell_content (uint64_t id, uint64_t length, bool inlined, void *arg)

@@ -80,6 +80,12 @@ int dfs_version_set_lock (dfs_t *dfs, const char *path, const char *id,
     return no_buckets (err);
 }
 
+int locate_version (dfs_t *dfs, const char *path, const char *id, bool verify,
+                    dfs_layout_f *each, void *arg, dfs_error_t *err)
+{
+    return id ? no_buckets (err) : dfs_layout (dfs, path, verify, each, arg, err);
+}
+
 int dfs_object_clone (dfs_t *dfs, dfs_at_t from, uint64_t if_version, const char *path,
                       dfs_attr_t *after, dfs_error_t *err)
 {

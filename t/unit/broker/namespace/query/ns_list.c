@@ -7,7 +7,7 @@
 
 #include "broker/namespace/db/state.h"
 #include "msgs/listing_entry.h"
-#include "t/unit/broker/namespace/ns_fixture.h"
+#include "t/unit/broker/namespace/ns_buckets.h"
 
 typedef struct lister {
     ns_fixture_t *fx;
@@ -420,6 +420,40 @@ static void lost_files_are_found (void **state)
     namespace_reader_destroy (&l.reader);
 }
 
+static void lost_versions_are_found (void **state)
+{
+    static const char *const keys[] = {"/b/d/f", "/b/d/f", "/b/d/f", "/b/g", "/b/p/s/h",
+                                       "/b/p/x", "/c"};
+    ns_fixture_t *fx = *state;
+    const uint32_t user = add_user (fx, "reader");
+    lister_t l;
+
+    assert_ok (ns_mkdir (fx, "/b"));
+    enable_versions (fx, "/b", false);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        assert_ok (ns_put (fx, "crp", keys[i], "Z"));
+    assert_ok (ns_rm (fx, "/b/g"));
+    assert_ok (ns_put (fx, "r", "/b/p/s/h", "A"));
+    assert_ok (ns_put (fx, "r", "/b/p/x", "A"));
+    assert_ok (share (fx, 0, "/b", "reader", READ));
+    assert_ok (make_private (fx, "/b/p", true));
+    assert_ok (share (fx, 0, "/b/p/s", "reader", READ));
+    open_list (&l, fx, "/");
+    for (uint32_t limit = 1; limit < 9; limit++) {
+        lose (&l, "Z");
+        set_field (&l.asked, limit, limit);
+        assert_string_equal (all (&l), "b/d/f b/d/f b/g b/p/s/h b/p/x b/d/f c ");
+    }
+    assert_true (l.page->entries[0]->attr->object->noncurrent);
+    ns_text (&l.asked.path, "/b/p");
+    assert_string_equal (all (&l), "s/h x ");
+    ns_text (&l.asked.path, "/b");
+    namespace_reader_ask_as (l.reader, user);
+    set_field (&l.asked, limit, 1);
+    assert_string_equal (all (&l), "d/f d/f g d/f p/s/h ");
+    close_list (&l);
+}
+
 /* A page ends in the middle of a long file, the next one goes on there. */
 static void long_files_take_several_pages (void **state)
 {
@@ -516,6 +550,7 @@ int main (void)
         TEST (another_moment_is_not_mixed_in),    TEST (a_cursor_goes_on_at_its_name),
         TEST (many_names_are_many_short_pages),   TEST (chunks_are_listed_in_key_order),
         TEST (readers_run_beside_the_owner),      TEST (lost_files_are_found),
+        TEST (lost_versions_are_found),
         TEST (long_files_take_several_pages),     TEST (says_what_files_hold),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
