@@ -74,7 +74,7 @@ test_expect_success 'a node that the configuration does not have' '
 '
 
 test_expect_success 'every man page that the help refers to exists' '
-    dfs-client --help | grep -o "dfs-client[a-z-]*(1)" | sed "s/(1)/.1/" >pages && test $(wc -l <pages) -eq 8 &&
+    dfs-client --help | grep -o "dfs-client[a-z-]*(1)" | sed "s/(1)/.1/" >pages && test $(wc -l <pages) -eq 9 &&
     (cd "$srcdir/doc/man" && xargs ls) <pages
 '
 
