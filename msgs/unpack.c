@@ -130,6 +130,20 @@ static bool read_messages (input_t *in, uint64_t tag,
     return true;
 }
 
+/* Reads the message that follows TAG, for a FIELD that is not repeated. */
+static bool read_message (input_t *in, uint64_t tag,
+                          const ProtobufCFieldDescriptor *field, arena_t *arena,
+                          void **to)
+{
+    input_t span;
+
+    if (tag != TAG (field->id, LENGTH_PREFIXED) || !read_span (in, &span))
+        return false;
+    *to = unpack_in_order (field->descriptor, arena, span.at,
+                           (size_t)(span.end - span.at));
+    return *to != NULL;
+}
+
 static bool read_field (input_t *in, uint64_t tag,
                         const ProtobufCFieldDescriptor *field, arena_t *arena,
                         void *message)
@@ -138,6 +152,9 @@ static bool read_field (input_t *in, uint64_t tag,
         return false;
     if (field->label == PROTOBUF_C_LABEL_REPEATED)
         return read_messages (in, tag, field, arena, message);
+    if (field->type == PROTOBUF_C_TYPE_MESSAGE)
+        return read_message (in, tag, field, arena,
+                             (void **)((char *)message + field->offset));
     if (!read_value (in, tag, field, arena, (char *)message + field->offset))
         return false;
     if (field->label == PROTOBUF_C_LABEL_OPTIONAL)

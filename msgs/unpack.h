@@ -12,8 +12,8 @@
 void *unpack_record (const ProtobufCMessageDescriptor *type, arena_t *arena,
                      const void *data, size_t len);
 /* Unpacks in one pass. Returns NULL unless all fields are known, appear in the order of
- * their numbers, and are unsigned integers, enums, booleans, bytes, or repeated
- * messages with such fields. */
+ * their numbers, and are unsigned integers, enums, booleans, bytes, or single or
+ * repeated messages with such fields. */
 void *unpack_in_order (const ProtobufCMessageDescriptor *type, arena_t *arena,
                        const void *data, size_t len);
 

@@ -95,6 +95,11 @@ static void *any_message (const ProtobufCMessageDescriptor *type, arena_t *arena
             *(size_t *)count = rng_below (rng, REPEATS_MAX + 1);
             continue;
         }
+        if (field->type == PROTOBUF_C_TYPE_MESSAGE) {
+            if (rng_below (rng, 2))
+                *(void **)to = any_message (field->descriptor, arena, rng);
+            continue;
+        }
         any_value (field, to, rng);
         if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
             *(protobuf_c_boolean *)count = rng_below (rng, 2) == 0;
