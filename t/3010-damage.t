@@ -68,6 +68,7 @@ test_expect_success 'status, analyze and verify name a lost noncurrent version' 
     for path in /top /top/b /top/b/d /top/b/d/f; do
         dfs-client verify --json $path >v.json && test "$(json versions v.json) $(json chunks v.json)" = "1 1" || return 1
     done &&
+    dfs-client verify --at 0s /top 2>err && grep "/top/b: noncurrent versions are not checked" err &&
     dfs-cluster stop "$PWD/c" w1 w2 && wait_until 60 eval "dfs-client status | grep -F \"/top/b/d/f (version $id)\"" &&
     dfs-client analyze /top/b | grep -F "/top/b/d/f (version $id)" && dfs-client analyze --json >a.json &&
     test "$(json lost_files.0.path a.json) $(json lost_files.0.version_id a.json)" = "/top/b/d/f $id" &&

@@ -230,10 +230,11 @@ static void verify_versions (verifier_t *v, const char *path)
     bucket_path_t at;
     dfs_error_t err = {0};
 
-    if (tool_common.at) /* a request for a version ID has no point in time */
-        return;
     int rc = bucket_find (v->dfs, path, &at, &err);
-    if (at.settings.versioning != DFS_VERSIONING_OFF)
+    const bool versioned = at.settings.versioning != DFS_VERSIONING_OFF;
+    if (versioned && tool_common.at) /* a version ID excludes a point in time */
+        tool_error (path, "noncurrent versions are not checked with --at");
+    else if (versioned)
         rc = bucket_versions (v->dfs, &at, true, verify_version, v, &err);
     bucket_path_clear (&at);
     if (rc >= 0 || rc == DFS_ECANCELED)
