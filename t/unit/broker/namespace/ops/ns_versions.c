@@ -588,7 +588,7 @@ static void add_many_attributes (ns_fixture_t *fx, const char *path)
 {
     enum { BATCH = 1000, COUNT = 4 * BATCH };
     static Dfs__Xattr xattrs[BATCH], *list[BATCH];
-    static char names[BATCH][16];
+    static char names[BATCH][24];
     Dfs__OpSetattr request = DFS__OP_SETATTR__INIT;
 
     ns_text (&request.path, path);
