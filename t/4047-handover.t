@@ -74,6 +74,16 @@ test_expect_success HOSTS 'a leader that loses large packets hands over' '
     begin 3 && port_mtu 3 1300 && hands_over 3 && port_mtu 3 1500
 '
 
+# The rule keeps established connections, as a change of the host's DNS record does.
+refuse_new_clients () {
+    host_run "$1" nft "add table ip refuse; add chain ip refuse in { type filter hook input priority 0; };
+        add rule ip refuse in tcp dport 9000 tcp flags syn reject with tcp reset"
+}
+test_expect_success HOSTS 'a leader that accepts no new client hands over' '
+    begin 1 && wait_until 60 hears_w4 && refuse_new_clients 1 && client mkdir --timeout 120 /after &&
+    more_handovers && host_run 1 nft delete table ip refuse
+'
+
 test_expect_success HOSTS 'the cluster recovers, and stops cleanly' '
     wait_until 120 healthy && on 4 dfs-cluster stop "$S" && site_clean 1 2 3 4
 '

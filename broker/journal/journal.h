@@ -182,20 +182,21 @@ enum journal_trouble {
 
 /* What a broker says to the others of its state machine, twice a second. */
 typedef struct journal_word {
-    uint64_t index;   /* of HASH; 0: none */
-    uint8_t hash[16]; /* of the state machine after that entry */
-    uint8_t level;    /* that it is at; 0: not known */
-    bool unfit;       /* it is not to be believed: this broker does not lead */
-    bool hangs;       /* nor while it does not go on */
-    bool full;        /* no room: it leads only where nobody else has some */
-    uint8_t master_key; /* 7 bits, which only the reactor interprets */
-    bool cannot_restart;      /* a file for the next start is missing or invalid */
-    bool recheck_stalled;     /* the check of those files hangs */
-    bool lacks_cache;         /* its metadata on a rotating disk exceeds the cache */
-    bool locations_complete;  /* all live workers have reported their replicas to it */
-    uint32_t traffic_mbit;    /* on the busiest network interface of its host */
-    uint16_t connectivity;    /* higher is better; 0: not known */
-    uint32_t reads;           /* pieces that it has ordered from workers; wraps */
+    uint64_t index;          /* of HASH; 0: none */
+    uint8_t hash[16];        /* of the state machine after that entry */
+    uint8_t level;           /* that it is at; 0: not known */
+    bool unfit;              /* it is not to be believed: this broker does not lead */
+    bool hangs;              /* nor while it does not go on */
+    bool full;               /* no room: it leads only where nobody else has some */
+    uint8_t master_key;      /* 7 bits, which only the reactor interprets */
+    bool cannot_restart;     /* a file for the next start is missing or invalid */
+    bool recheck_stalled;    /* the check of those files hangs */
+    bool lacks_cache;        /* its metadata on a rotating disk exceeds the cache */
+    bool locations_complete; /* all live workers have reported their replicas to it */
+    bool relays_fail;        /* it cannot open new connections to the leader */
+    uint32_t traffic_mbit;   /* on the busiest network interface of its host */
+    uint16_t connectivity;   /* higher is better; 0: not known */
+    uint32_t reads;          /* pieces that it has ordered from workers; wraps */
 } journal_word_t;
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
  * somebody to take it. */
@@ -217,7 +218,7 @@ typedef struct journal_member {
     uint64_t sent;    /* bytes of a state on its way there... */
     uint64_t to_send; /* ...of these; 0: none */
     journal_word_t word;
-    uint32_t unconnected; /* bit I: it has no TCP connection to members[I] */
+    uint32_t unconnected;          /* bit I: it has no TCP connection to members[I] */
     uint8_t level;                 /* highest that its program knows; 0: not heard */
     char version[JOURNAL_VERSION]; /* of its program; "": release 1, or not heard */
     bool clock_known;              /* it said so lately */

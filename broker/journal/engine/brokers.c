@@ -238,11 +238,12 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     uint64_t network = len >= at + 8 ? get_le64 (note->bytes + HELLO_SIZE + at) : 0;
     known->unconnected = (uint32_t)network;
     known->word.traffic_mbit = (uint32_t)(network >> 32);
-    known->word.cannot_restart = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 1;
-    known->word.recheck_stalled = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 2;
-    known->word.lacks_cache = len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 8;
-    known->word.locations_complete =
-        len > at + 8 && note->bytes[HELLO_SIZE + at + 8] & 4;
+    const uint8_t bits = len > at + 8 ? note->bytes[HELLO_SIZE + at + 8] : 0;
+    known->word.cannot_restart = bits & 1;
+    known->word.recheck_stalled = bits & 2;
+    known->word.locations_complete = bits & 4;
+    known->word.lacks_cache = bits & 8;
+    known->word.relays_fail = bits & 16;
     const uint8_t *more = len >= at + 15 ? note->bytes + HELLO_SIZE + at + 9 : NULL;
     known->word.connectivity = more ? get_le16 (more) : 0;
     known->word.reads = more ? get_le32 (more + 2) : 0;
@@ -373,7 +374,7 @@ void brokers_tick (journal_t *self, uint64_t now)
             put_le32 (hello + len + 5, word.traffic_mbit);
             hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1 |
                                        word.locations_complete << 2 |
-                                       word.lacks_cache << 3);
+                                       word.lacks_cache << 3 | word.relays_fail << 4);
             len += 10;
             if (len + 6 < HELLO_SIZE + JOURNAL_VERSION) {
                 put_le16 (hello + len, word.connectivity);

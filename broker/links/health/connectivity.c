@@ -4,7 +4,11 @@
  * earlier releases send none, so they never receive the leadership for this reason.
  *
  * Nodes on hosts with a wrong MTU do not count. The leader sends them more than a
- * follower does, so every leader in turn would lose them first. */
+ * follower does, so every leader in turn would lose them first.
+ *
+ * The leader does not count a follower whose relays fail. Its established connections
+ * still work, but no new client can reach it, for example because its host name now
+ * belongs to another machine. */
 #include "broker/links/health/connectivity.h"
 
 #include <string.h>
@@ -13,6 +17,7 @@
 #include "broker/links/health/key_check.h"
 #include "broker/links/health/network.h"
 #include "broker/links/health/state_check.h"
+#include "broker/links/transport/relay.h"
 #include "msgs/health/path_fault.h"
 
 #define LATE (2 * SEC) /* a worker with a later heartbeat does not count */
@@ -84,9 +89,12 @@ static uint16_t own_rating (links_t *links, const journal_stats_t *journal)
     find_wrong_mtus (links);
     for (size_t pos = 0; (conn = map_next (links->workers, &pos));)
         nodes += counts (links, running_worker (links, conn));
-    for (size_t i = 0; i < journal->n_members; i++)
-        nodes += journal->members[i].connected &&
-                 counts (links, network_node (links, journal->members[i].name));
+    for (size_t i = 0; i < journal->n_members; i++) {
+        const journal_member_t *m = &journal->members[i];
+
+        nodes += m->connected && counts (links, network_node (links, m->name)) &&
+                 !(links->role == JOURNAL_LEADER && m->word.relays_fail);
+    }
     const size_t rating = 2 * nodes + has_good_link (links, links->config.broker->name);
     return (uint16_t)MIN (MAX (rating, 1), UINT16_MAX);
 }
@@ -136,7 +144,9 @@ void connectivity_tick (links_t *links)
         return;
     journal_stats (links->journal, &journal);
     const uint16_t rating = own_rating (links, &journal);
-    if (rating != self->connectivity) {
+    const bool failing = relays_fail (links);
+    if (rating != self->connectivity || failing != self->relays_fail) {
+        self->relays_fail = failing;
         self->connectivity = rating;
         state_check_publish (links);
     }

@@ -22,10 +22,11 @@ typedef struct state_check {
     bool locations_complete; /* likewise; see location_check.h */
     uint64_t handover_at;    /* earliest time of that module's next handover */
     bool diverged;           /* a majority has a different namespace */
-    bool suspect; /* differs from the log, but no majority has confirmed that */
+    bool suspect;   /* differs from the log, but no majority has confirmed that */
     uint64_t reads; /* pieces that this broker has ordered, as last published */
     /* The state of connectivity.c. The times are monotonic. */
     uint16_t connectivity;      /* this broker's rating */
+    bool relays_fail;           /* as last published */
     uint64_t best_connected_at; /* when there was last no reason for a handover */
     uint64_t network_handover_at, network_pause;
 } state_check_t;

@@ -21,8 +21,10 @@
 #include "common/net/resolve.h"
 #include "msgs/features.h"
 
-#define RELAYS_MAX 256        /* each takes three of ZeroMQ's 1,023 sockets */
-#define QUEUED_MAX (64 * MIB) /* toward the leader, for all relays together */
+#define RELAYS_MAX   256        /* each takes three of ZeroMQ's 1,023 sockets */
+#define QUEUED_MAX   (64 * MIB) /* toward the leader, for all relays together */
+#define FAILURES_MIN 2          /* in a row, before the leader counts as unreachable */
+#define FAILURE_AGE  (10 * SEC) /* longer than a handover takes */
 
 #define END_EVENTS                                                                     \
     (ZMQ_EVENT_CLOSED | ZMQ_EVENT_DISCONNECTED | ZMQ_EVENT_CONNECT_RETRIED)
@@ -30,6 +32,7 @@
 typedef struct relay {
     conn_t *conn;
     void *sock, *monitor;
+    bool replied; /* the leader has sent a message */
     list_t node;
     list_t due_node;
 } relay_t;
@@ -39,6 +42,8 @@ struct relays {
     list_t all;
     list_t due; /* the relays that may have messages or events */
     size_t n;
+    size_t failures;    /* consecutive relays that ended before the leader replied */
+    uint64_t failed_at; /* monotonic time of the last one */
 };
 
 /* ZeroMQ's I/O thread frees the messages, which can outlive their relay. */
@@ -142,6 +147,14 @@ void relays_end (links_t *links)
 {
     LIST_EACH (relay_t, relay, &links->relays->all, node)
         end_relay (links, relay->conn);
+    links->relays->failures = 0;
+}
+
+bool relays_fail (const links_t *links)
+{
+    const relays_t *self = links->relays;
+
+    return self->failures >= FAILURES_MIN && links->now - self->failed_at < FAILURE_AGE;
 }
 
 /* --- toward the leader --- */
@@ -281,11 +294,19 @@ static void pass_replies (links_t *links, relay_t *relay)
             list_remove (&relay->due_node);
             break;
         }
+        if (!relay->replied)
+            links->relays->failures = 0;
+        relay->replied = true;
         if (env && !send_to_client (links, relay->conn, env))
             return;
     }
-    if (ended)
-        end_relay (links, relay->conn);
+    if (!ended)
+        return;
+    if (!relay->replied) {
+        links->relays->failures++;
+        links->relays->failed_at = links->now;
+    }
+    end_relay (links, relay->conn);
 }
 
 bool relays_work (links_t *links, bool readable)

@@ -20,6 +20,9 @@ int relays_fd (const relays_t *self);
 bool relays_work (links_t *links, bool readable);
 /* Ends all relays, and sends their clients the name of the current leader. */
 void relays_end (links_t *links);
+/* Returns true if the latest relays have all failed to connect to the current leader.
+ */
+bool relays_fail (const links_t *links);
 
 /* Returns true if the checked Hello in JOB asks for a relay that this broker offers. */
 bool relay_is_wanted (links_t *links, const job_t *job);
