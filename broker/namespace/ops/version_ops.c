@@ -159,10 +159,17 @@ int version_mark_missing (op_t *op, const place_t *at, const where_t *hint,
                           dfs_error_t *err)
 {
     version_change_t change = {.hint = hint};
-    const int rc = version_prepare (op, at, &change, err);
+    const sums_t marker = {.n[D_FILES] = 1};
+    int rc = version_prepare (op, at, &change, err);
 
     if (rc < 0 || !change.versioned)
         return rc < 0 ? rc : refuse (err, DFS_ENOENT);
+    if (!change.replaced.inode &&
+        (rc = quota_check (op, change.key.bucket.dir, 0, &marker, err)) == 0)
+        rc = quota_check_user (op, principal_owner (&op->ns->catalog, op->user),
+                               &marker, err);
+    if (rc < 0)
+        return rc == DFS_EQUOTA ? refuse (err, DFS_ENOENT) : rc;
     return version_take_away (op, at, &change, err);
 }
 

@@ -47,8 +47,8 @@ int version_take_away (op_t *op, const place_t *at, version_change_t *change,
                        dfs_error_t *err);
 int version_import_marker (op_t *op, const place_t *at, version_change_t *change,
                            dfs_error_t *err);
-/* Plans and adds a marker for the missing file AT. Without versioning, it returns
- * DFS_ENOENT. */
+/* Plans and adds a marker for the missing file AT. It returns DFS_ENOENT without
+ * versioning, or if the marker would exceed a quota. */
 int version_mark_missing (op_t *op, const place_t *at, const where_t *hint,
                           dfs_error_t *err);
 

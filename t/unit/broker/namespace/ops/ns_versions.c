@@ -358,6 +358,23 @@ static void versions_count_for_quotas (void **state)
     assert_versions ("/b/d/k", "- - b");
 }
 
+static void markers_of_missing_keys_stay_within_quotas (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    Dfs__OpQuotaSet quota = DFS__OP_QUOTA_SET__INIT;
+
+    ns_text (&quota.path, "/b");
+    set (&quota, files, 2);
+    assert_done (APPLY (fx, QUOTA_SET, quota_set, &quota));
+    assert_done (put_object (fx, "/b//k", "a"));
+    assert_done (delete_object (fx, "/b//missing"));
+    assert_code (ns_code (delete_object (fx, "/b//missing")), DFS_ENOENT);
+    assert_code (ns_code (delete_object (fx, "/b//other")), DFS_ENOENT);
+    assert_int_equal (ns_stat (fx, "/b")->below->markers, 1);
+    assert_done (delete_object (fx, "/b//k"));
+    assert_versions ("/b/k", "- a");
+}
+
 static void an_import_keeps_ids_times_and_order (void **state)
 {
     ns_fixture_t *fx = with_bucket (state);
@@ -667,6 +684,7 @@ int main (void)
         TEST (new_names_must_map_to_keys),
         TEST (versions_keep_their_private_directory_and_their_key),
         TEST (versions_count_for_quotas),
+        TEST (markers_of_missing_keys_stay_within_quotas),
         TEST (an_import_keeps_ids_times_and_order),
         TEST (settings_and_imports_need_a_manager),
         TEST (adding_cannot_replace_the_null_version),
