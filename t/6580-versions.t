@@ -144,7 +144,12 @@ test_expect_success 'rekey does not suggest --resume for a locked file' '
     mia mkdir --encrypt managed /managed/l && mia bucket set -q --object-lock /managed/l && mia put -q long /managed/l/f &&
     mia version lock -q --legal-hold on /managed/l/f && test_expect_code 5 mia rekey --rewrite /managed/l 2>err &&
     grep "1 locked file .* before the retention or legal hold has ended" err && ! grep -e --resume err &&
-    mia version lock -q --legal-hold off /managed/l/f && mia rekey --resume /managed/l
+    mia version lock -q --legal-hold off /managed/l/f && mia rekey --resume /managed/l 2>err && ! grep noncurrent err
+'
+
+test_expect_success 'rekey warns of noncurrent versions, which keep their key' '
+    mia mkdir /managed/l/d && mia put -q long /managed/l/d/f && mia put -q long /managed/l/d/f &&
+    mia rekey --resume /managed/l/d 2>err && grep "up to 1 noncurrent version keeps an old key" err
 '
 
 test_expect_success 'an empty directory is not listed as a version' '

@@ -12,6 +12,7 @@
 #include <strings.h>
 
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_bucket.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/memory.h"
@@ -87,7 +88,7 @@ typedef struct rewrite {
     uint64_t key_id;
     uint64_t files;
     uint64_t locked; /* files that an object lock protects from the rewrite */
-    bool missed; /* a listed file was gone, and may have another name now */
+    bool missed;     /* a listed file was gone, and may have another name now */
     int status;
 } rewrite_t;
 
@@ -129,6 +130,24 @@ static int rewrite_entry (const char *name, const dfs_stat_t *st, void *arg)
     return rc < 0 && dfs_error_status ((int)rc) == dfs_error_status (DFS_EUNAVAIL);
 }
 
+/* Noncurrent versions cannot be changed. Only a bucket and its ancestors count them. */
+static void warn_of_versions (const rewrite_t *self)
+{
+    dfs_at_t at = {0, self->root};
+    dfs_bucket_t bucket = {0};
+    dfs_usage_t usage;
+
+    if (dfs_bucket_get (self->dfs, at, &bucket, NULL) == 0 && bucket.inode)
+        at = (dfs_at_t){bucket.inode, ""};
+    dfs_bucket_clear (&bucket);
+    if (dfs_usage (self->dfs, at, &usage, NULL) == 0 && usage.versions > 0)
+        tool_error (self->root,
+                    "warning: up to %" PRIu64 " noncurrent version%s an old key until "
+                    "'dfs-client version remove' or a lifecycle rule deletes %s",
+                    usage.versions, usage.versions == 1 ? " keeps" : "s keep",
+                    usage.versions == 1 ? "it" : "them");
+}
+
 static void rewrite_tree (rewrite_t *self)
 {
     const dfs_list_options_t options = {.recursive = true};
@@ -148,6 +167,7 @@ static void rewrite_tree (rewrite_t *self)
         tool_error (self->root,
                     "some files may still be encrypted with an old key: run "
                     "'dfs-client rekey --resume' to finish");
+    warn_of_versions (self);
     if (self->locked == 0)
         return;
     tool_error (self->root,
