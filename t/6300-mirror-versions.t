@@ -179,6 +179,16 @@ test_expect_success 'a compliance lock binds dfs-link, which reports it, copies 
     test_must_fail dfs-client mirror check /data >out && grep "differs: /data/fresh/long, version" out && stop_link
 '
 
+test_expect_success OLD 'the dfs-link of release 3 copies the current files, and its successor adds the versions' '
+    dfs-client mirror remove /data && away dfs-client mkdir /notes && away dfs-client bucket set -q --versioning enabled /notes &&
+    away write /notes/f 1 && away write /notes/f 2 && dfs-client mirror create away:/notes /notes &&
+    cp home/cluster.cfg current.cfg && sed -i "/^objects/d; /lifecycle-day/d" home/cluster.cfg &&
+    PATH=$(release_prefix 3)/bin:$PATH LD_LIBRARY_PATH=$(release_prefix 3)/lib link_up &&
+    caught_up && test "$(dfs-client cat /notes/f)" = 2 &&
+    fails_with 1 "dfs-link copies only the current files" dfs-client mirror check /notes &&
+    stop_link && cp current.cfg home/cluster.cfg && link_up && follows /notes && stop_link
+'
+
 test_expect_success OLD 'a cluster at format level 3 gets the current files, and the versions after its upgrade' '
     away dfs-client remote invite old >old.invitation && release 3 cluster_up old --workers 1 --replicas 1 && release 3 dfs-cluster stop old &&
     export DFS_CONFIG=$PWD/old/cluster.cfg && dfs-cluster start old && dfs-client remote add old.invitation && dfs-client mirror create away:/data/papers /data/papers &&
