@@ -48,7 +48,11 @@ bool path_is_within (const char *path, const char *dir);
 /* As strcmp, but for '/', which comes before all else: a directory, everything in it,
  * and then what is called like it with more behind. */
 int path_order (const char *a, const char *b);
-/* An extended attribute of this name tells of the bytes of its file, and goes with them. */
+/* Gateways store the headers and the tags of an object in these extended attributes. */
+#define HEADERS_XATTR "user.s3"
+#define TAGS_XATTR    "user.s3.tags"
+/* An extended attribute of this name tells of the bytes of its file, and goes with
+ * them. */
 bool path_xattr_of_content (const void *name, size_t len);
 /* Returns true for the name of an extended attribute that holds a setting. A restore
  * keeps its current value, and gateways may read it without any permission. */

@@ -775,7 +775,10 @@
        "a locked object version is still moving to another policy, and may depend on " \
        "policy {1}: try again later", NOT_FROZEN) \
     X (336, BUCKET_CHANGED, (), \
-       "the settings of the bucket have changed since they were read", NOT_FROZEN)
+       "the settings of the bucket have changed since they were read", NOT_FROZEN) \
+    X (337, PERMISSIONS_ENTER_BUCKET, (), \
+       "the directory is shared or private, so giving it a new path in a bucket with " \
+       "versioning needs the manage permission there", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

@@ -73,15 +73,43 @@ test_expect_success OLD 'the client of release 3 adds versions, and destroys non
     test_must_fail old dfs-client rm -r --now /top && all_intact
 '
 
-test_expect_success 'a directory that a writer manages and moves into a bucket gives no power over locks' '
+test_expect_success 'a directory in a bucket that a writer manages gives no power over locks' '
     dfs-client mkdir -p /governed /home/own && dfs-client share -q /governed will --write &&
     dfs-client share -q /home will --manage && will share -q /home/own will --manage &&
     dfs-client bucket set -q --object-lock --retention governance --for 1d /governed &&
     will mkdir /governed/d && keep /governed/d/f data1 && id=$(id_of /governed/d/f 0) &&
-    will version lock -q --legal-hold on /governed/d/f && will rm -r /governed/d && will mv /home/own /governed/d &&
+    will version lock -q --legal-hold on /governed/d/f && will rm -r /governed/d && dfs-client mv /home/own /governed/d &&
     test_expect_code 5 will version lock --legal-hold off /governed/d/f $id &&
     dfs-client version lock -q --legal-hold off /governed/d/f $id &&
     test_expect_code 5 will version remove --bypass-governance /governed/d/f $id && all_intact
+'
+
+test_expect_success 'a shared or private directory neither exposes nor hides the versions of deleted keys' '
+    dfs-client mkdir -p /drop/d /home/tree/shared /home/private /home/plain && dfs-client share -q /drop will --add &&
+    dfs-client bucket set -q --versioning enabled /drop && dfs-client mkdir /drop/d/shared &&
+    dfs-client put -q data1 /drop/d/shared/f && id=$(id_of /drop/d/shared/f 0) && dfs-client rm -r /drop/d &&
+    will share -q /home/tree/shared will --write && will share -q /home/private will --manage &&
+    will share -q --private /home/private && dfs-client snapshot create homes &&
+    for dir in tree/shared private; do
+        test_expect_code 5 will mv /home/$dir /drop/d 2>err && grep "manage permission" err || return 1
+    done &&
+    for dir in tree tree/shared private; do
+        test_must_fail will restore --at homes --to /drop/d /home/$dir 2>err && grep "manage permission" err || return 1
+    done &&
+    test_expect_code 5 will version remove /drop/d/shared/f $id && will mv /home/plain /drop/plain &&
+    dfs-client share -q /drop will --manage && will restore --at homes --to /drop/copy /home/tree &&
+    will mv /home/private /drop/private && dfs-client snapshot remove homes
+'
+
+test_expect_success FUSE 'the S3 headers of a locked version stay, also in a restore, but its tags can change' '
+    dfs-client mkdir /held && dfs-client bucket set -q --object-lock /held && dfs-client put -q data1 /held/f &&
+    mount_at mnt cache=0s && setfattr -n user.s3 -v x-amz-meta-key=1 mnt/held/f && dfs-client snapshot create first &&
+    setfattr -n user.s3 -v x-amz-meta-key=2 mnt/held/f && dfs-client version lock -q --legal-hold on /held/f &&
+    id=$(id_of /held/f 0) && ! setfattr -n user.s3 -v x-amz-meta-key=3 mnt/held/f && ! setfattr -x user.s3 mnt/held/f &&
+    setfattr -n user.s3.tags -v a=b mnt/held/f && chmod 600 mnt/held/f &&
+    dfs-client restore --at first /held && getfattr -n user.s3 mnt/held/f | grep key=1 && cmp data1 mnt/held/f &&
+    test "$(id_of /held/f 1)" = $id && dfs-client version remove /held/f "$(id_of /held/f 0)" &&
+    getfattr -n user.s3 mnt/held/f | grep key=2 && umount mnt && dfs-client snapshot remove first
 '
 
 test_expect_success 'versions follow the current permissions, also in a private directory' '

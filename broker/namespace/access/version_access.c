@@ -7,6 +7,7 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/inode.h"
 
 int version_permission (view_t *view, arena_t *arena, uint32_t user,
@@ -53,6 +54,18 @@ int version_check_change (op_t *op, const where_t *where, const ProtobufCBinaryD
     return permissions_check_at (view, op->scratch, op->user,
                                  &(where_t){found.inode, "", 0}, 0, USE_CHANGE,
                                  op->time, err);
+}
+
+int version_check_arrival (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                           uint64_t parent, dfs_error_t *err)
+{
+    int right, rc = dir_settings_has_permissions (view, arena, dir, err);
+
+    if (rc <= 0 || (rc = permissions_at (view, arena, user, parent, &right, err)) < 0)
+        return rc;
+    return right == DFS__RIGHT__RIGHT_MANAGE
+               ? 0
+               : fail_reason (err, DFS_EPERM, REASON_PERMISSIONS_ENTER_BUCKET);
 }
 
 int version_check_old_gateway (view_t *view, arena_t *arena, uint32_t user,

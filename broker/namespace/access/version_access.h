@@ -15,6 +15,11 @@ int version_permission (view_t *view, arena_t *arena, uint32_t user,
  * object WHERE. */
 int version_check_change (op_t *op, const where_t *where, const ProtobufCBinaryData *id,
                           bool deletes, dfs_error_t *err);
+/* Checks that USER may put the directory DIR, or a copy with its permissions, below
+ * PARENT in a versioned bucket. These permissions would apply to the versions of the
+ * keys that were deleted there, so the user must be allowed to share them. */
+int version_check_arrival (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                           uint64_t parent, dfs_error_t *err);
 /* Checks a request from a gateway that predates versions, and would misreport them.
  * Returns DFS_EVERSION if USER is an access key and WHERE is in a versioned bucket. */
 int version_check_old_gateway (view_t *view, arena_t *arena, uint32_t user,

@@ -5,10 +5,7 @@
 #include <string.h>
 
 #include "msgs/lifecycle.h"
-
-#define TAGS_XATTR                                                                     \
-    "user.s3.tags" /* in which gateways store tags, as a query string                  \
-                    */
+#include "msgs/path.h"
 
 enum { FIELD_MAX = 1024 }; /* no rule has a longer tag key or value */
 

@@ -6,6 +6,7 @@
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/history/lock.h"
+#include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/records/dirkey.h"
@@ -61,16 +62,42 @@ static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode
     return xattrs_change (op, set->xattrs, set->n_xattrs, rec, err);
 }
 
+/* Changes the attributes of REC, which remains the same object version. */
+static int change_in_place (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
+                            dfs_error_t *err)
+{
+    const Dfs__RecInode old = *rec;
+    const int rc = change_attributes (op, set, rec, err);
+
+    return rc < 0 || !old.lock || xattrs_same_object_metadata (&old, rec)
+               ? rc
+               : object_lock_check_delete (op, &old, false, err);
+}
+
+static int check_embedded (const Dfs__OpSetattr *set, dfs_error_t *err)
+{
+    if (set->path_base || set->path.len || set->has_policy || set->owner ||
+        set->has_version_id)
+        return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
+    return 0;
+}
+
 int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                       dfs_error_t *err)
 {
     int rc = xattrs_drop_content (op, rec, err);
     if (rc < 0 || !set)
         return rc;
-    if (set->path_base || set->path.len || set->has_policy || set->owner ||
-        set->has_version_id)
-        return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
-    return change_attributes (op, set, rec, err);
+    rc = check_embedded (set, err);
+    return rc < 0 ? rc : change_attributes (op, set, rec, err);
+}
+
+int amend_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
+                      dfs_error_t *err)
+{
+    const int rc = set ? check_embedded (set, err) : 0;
+
+    return rc < 0 || !set ? rc : change_in_place (op, set, rec, err);
 }
 
 int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *old,
@@ -137,7 +164,7 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     if (rc == 0 && setattr->has_mode)
         rc = setid_check_mode (op, rec, setattr->mode, err);
     if (rc == 0)
-        rc = change_attributes (op, setattr, rec, err);
+        rc = change_in_place (op, setattr, rec, err);
     if (rc == 0 && setattr->owner)
         rc = change_owner (op, setattr->owner, rec, err);
     if (rc < 0)

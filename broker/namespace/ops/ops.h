@@ -69,6 +69,9 @@ int check_version (const Dfs__RecInode *rec, bool asked, uint64_t version,
  * changes as SET (may be NULL) says, which came with the operation. */
 int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                       dfs_error_t *err);
+/* Works like renew_attributes for an operation that keeps the content of REC. */
+int amend_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
+                      dfs_error_t *err);
 /* Whether renew_attributes would refuse SET for OLD, or (NULL) for a new inode. */
 int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *old,
                       dfs_error_t *err);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpRename: two names change, whatever hangs below them. */
 #include "broker/namespace/access/permissions.h"
+#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
 #include "broker/namespace/ops/ops.h"
@@ -98,9 +99,14 @@ static int plan_versions (op_t *op, keys_t *keys, const place_t *from,
         rc = version_prepare (op, to, &keys->to, err);
     if (rc < 0)
         return rc;
-    if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        return bucket_check_move (op, from, keys->from.key.bucket.dir,
-                                  keys->to.key.bucket.dir, err);
+    if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY) {
+        rc = bucket_check_move (op, from, keys->from.key.bucket.dir,
+                                keys->to.key.bucket.dir, err);
+        return rc < 0 || !bucket_is_versioned (&keys->to.key.bucket)
+                   ? rc
+                   : version_check_arrival (op->view, op->scratch, op->user,
+                                            from->inode, to->parent, err);
+    }
     if (keys->to.key.bucket.dir && rec->nlink > 1)
         return fail_reason (err, DFS_EXDEV, REASON_BUCKET_LINK);
     return check_version_quota (op, keys, from, rec, to, err);

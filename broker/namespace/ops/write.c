@@ -218,6 +218,8 @@ static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err
                    : fail_reason (err, DFS_EINVAL, REASON_MERGE_RANGES);
     if (plan->n > 0)
         plan->rec->mtime_ns = op->time;
+    else if (namespace_level (op->ns) >= FEATURE_VERSIONS)
+        return amend_attributes (op, plan->write->set, plan->rec, err);
     return renew_attributes (op, plan->write->set, plan->rec, err);
 }
 

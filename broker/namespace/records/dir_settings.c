@@ -112,17 +112,34 @@ int dir_settings_prune (op_t *op, uint64_t id, dfs_error_t *err)
 
 /* --- permissions --- */
 
+/* Reads the row of DIR, or of its successor. Returns 1, 0 or a negative code. */
+static int read_current (view_t *view, arena_t *arena, uint64_t dir, Dfs__RecAcl **acl,
+                         dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    const int rc = dir_settings_resolve (view, &dir, err);
+
+    return rc < 0 ? rc
+                  : table_read (view, T_ACL, key, key_id (key, dir),
+                                &dfs__rec_acl__descriptor, arena, acl, err);
+}
+
 int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,
                              dfs_error_t *err)
 {
-    uint8_t key[KEY_MAX];
     Dfs__RecAcl *acl;
-    int rc = dir_settings_resolve (view, &dir, err);
+    const int rc = read_current (view, arena, dir, &acl, err);
 
-    if (rc == 0)
-        rc = table_read (view, T_ACL, key, key_id (key, dir), &dfs__rec_acl__descriptor,
-                         arena, &acl, err);
     return rc <= 0 ? rc : acl->closed;
+}
+
+int dir_settings_has_permissions (view_t *view, arena_t *arena, uint64_t dir,
+                                  dfs_error_t *err)
+{
+    Dfs__RecAcl *acl;
+    const int rc = read_current (view, arena, dir, &acl, err);
+
+    return rc <= 0 ? rc : acl->closed || acl->n_shares > 0;
 }
 
 int dir_settings_make_private (op_t *op, uint64_t from, uint64_t to, dfs_error_t *err)

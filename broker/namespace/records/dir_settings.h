@@ -17,6 +17,9 @@ int dir_settings_resolve (view_t *view, uint64_t *dir, dfs_error_t *err);
 /* Returns 1 if DIR, or its successor, is private, else 0 or a negative code. */
 int dir_settings_is_private (view_t *view, arena_t *arena, uint64_t dir,
                              dfs_error_t *err);
+/* Works likewise, but also returns 1 for a shared directory. */
+int dir_settings_has_permissions (view_t *view, arena_t *arena, uint64_t dir,
+                                  dfs_error_t *err);
 
 /* Saves the quota of DIR, which is being deleted, from its dirstat row ROW into its acl
  * row. Does nothing below format level 3. */

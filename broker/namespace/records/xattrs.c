@@ -12,7 +12,7 @@
 static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {
     size_t n = a->len < b->len ? a->len : b->len;
-    int order = memcmp (a->data, b->data, n);
+    int order = n ? memcmp (a->data, b->data, n) : 0;
     return order ? order : (a->len > b->len) - (a->len < b->len);
 }
 
@@ -136,6 +136,33 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
     then->xattrs = list;
     then->n_xattrs = n;
     return 0;
+}
+
+static bool is_object_metadata (const ProtobufCBinaryData *name)
+{
+    return path_xattr_of_content (name->data, name->len) ||
+           (name->len == strlen (HEADERS_XATTR) &&
+            memcmp (name->data, HEADERS_XATTR, name->len) == 0);
+}
+
+/* Returns the next such attribute of REC from position *I on, or NULL. */
+static const Dfs__RecXattr *next_object_metadata (const Dfs__RecInode *rec, size_t *i)
+{
+    while (*i < rec->n_xattrs && !is_object_metadata (&rec->xattrs[*i]->name))
+        ++*i;
+    return *i < rec->n_xattrs ? rec->xattrs[(*i)++] : NULL;
+}
+
+bool xattrs_same_object_metadata (const Dfs__RecInode *a, const Dfs__RecInode *b)
+{
+    for (size_t i = 0, k = 0;;) {
+        const Dfs__RecXattr *x = next_object_metadata (a, &i),
+                            *y = next_object_metadata (b, &k);
+        if (!x || !y)
+            return x == y;
+        if (compare (&x->name, &y->name) != 0 || compare (&x->value, &y->value) != 0)
+            return false;
+    }
 }
 
 uint64_t xattrs_hash (const Dfs__RecInode *rec)

@@ -23,6 +23,9 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
 int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
                      const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err);
 
+/* Returns true if A and B have the same S3 headers and "content." attributes. A lock
+ * protects these, because clients need them to verify and decrypt an object. */
+bool xattrs_same_object_metadata (const Dfs__RecInode *a, const Dfs__RecInode *b);
 /* Returns a hash of all attribute names and values of REC, which must have at least one
  * attribute. The hash is the same in every cluster. */
 uint64_t xattrs_hash (const Dfs__RecInode *rec);

@@ -34,6 +34,8 @@ bool restore_same_content (const restore_t *r, const pair_t *pair)
     const bool merged =
         r->report->rewrites && inode_layout (want) != inode_layout (have);
 
+    if (have->lock && !xattrs_same_object_metadata (want, have))
+        return false;
     return (have->restored && have->restored == r->state->index) ||
            (pair->want.id == pair->have.id && want->version == have->version &&
             !merged) ||

@@ -19,6 +19,7 @@ typedef struct restore {
     Dfs__RestoreReport *report; /* state->report; its notes are those of this entry */
     arena_t *arena;             /* reset for each name */
     bool reads_all;             /* the user may read every directory */
+    uint64_t top_parent;        /* the deepest existing ancestor of the target */
     unsigned top_flags;         /* enum dir_flags of the target's parent */
     unsigned protected;         /* directories that this entry has made private */
 } restore_t;

@@ -2,6 +2,7 @@
 /* Applies the rules of tracked buckets to a restore, on the storage thread. A restore
  * only adds versions and delete markers. It never removes a bucket, and copies no
  * label, version ID or lock from the history. */
+#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/inode.h"
@@ -20,6 +21,7 @@ int restore_find_bucket (restore_t *r, uint64_t dir, dfs_error_t *err)
     tracked_t bucket;
     const int rc = bucket_find (r->op->view, r->op->scratch, dir, &bucket, err);
 
+    r->top_parent = dir;
     r->top_flags = flags_of (&bucket);
     return rc < 0 ? rc : 0;
 }
@@ -82,6 +84,10 @@ int restore_decide_versions (restore_t *r, pair_t *pair, dfs_error_t *err)
     if (rc > 0)
         pair->decision =
             pair->top || pair->flags & DIR_TO_REMOVE ? DECISION_FAIL : DECISION_EXEMPT;
+    if (rc == 0 && pair->flags & DIR_VERSIONED && !r->state->in_place &&
+        side_is_directory (&pair->want))
+        rc = version_check_arrival (r->op->view, r->arena, r->state->user,
+                                    pair->want.id, r->top_parent, err);
     if (rc != 0 || !(pair->flags & DIR_TRACKED) || pair->decision != DECISION_REPLACE)
         return rc < 0 ? rc : 0;
     rc = has_own_key (r, &r->then, &pair->want, err);

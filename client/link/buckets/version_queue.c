@@ -157,7 +157,8 @@ static bool is_locked (const task_t *task)
 {
     const int reason = error_reason (&task->error);
 
-    return task->code == DFS_EPERM && reason == REASON_VERSION_RETAINED;
+    return task->code == DFS_EPERM &&
+           (reason == REASON_VERSION_RETAINED || reason == REASON_VERSION_HELD);
 }
 
 static void count_waiting (version_queue_t *self, const task_t *task, int by)

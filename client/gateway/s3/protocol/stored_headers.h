@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 #include "client/gateway/http/url.h"
+#include "msgs/path.h"
 
-#define HEADERS_XATTR     "user.s3"
 #define STORED_MTIME      "x-amz-meta-mtime" /* also stored as the file's mtime */
 #define STORED_FIELDS_MAX 40
 #define STORED_HEADERS    6

@@ -6,8 +6,7 @@
 #define CLIENT_GATEWAY_S3_PROTOCOL_TAGS_H
 
 #include "client/gateway/s3/protocol/failure.h"
-
-#define TAGS_XATTR "user.s3.tags"
+#include "msgs/path.h"
 
 enum { TAGS_MAX_OBJECT = 10, TAGS_MAX_BUCKET = 50 }; /* the limits of S3 */
 
