@@ -56,9 +56,10 @@ struct promises {
     snapshot_t **snapshots;
     size_t n_snapshots;
     uint64_t observed; /* the log index of w->tree */
-    uint64_t erased,
-        upgraded; /* earlier states may have lost versions without notice */
-    bool binding; /* the format level keeps the promises */
+    /* Earlier states may have lost versions without notice. */
+    uint64_t erased, upgraded;
+    uint64_t pruned; /* the last prune before the upgrade that ignored the locks */
+    bool binding;    /* the format level keeps the promises */
 };
 
 promises_t *promises_new (void)
@@ -200,9 +201,10 @@ static void check (world_t *w, const promise_t *p)
 static bool accept_losses (world_t *w, promise_t *p)
 {
     p->encrypted = read_has_key (w, p->node);
-    /* After an erasure, the listing may depend on another snapshot of the same index.
-     */
+    /* After an erasure or an old prune, the listing may depend on another snapshot of
+     * the same index. */
     p->incomplete |= (p->at < w->promises->erased && !(p->snapshot && p->spared)) ||
+                     (p->at < w->promises->pruned && !p->snapshot) ||
                      find_listing_fault (w, p) != NULL;
     return !read_version (w, p->node, p->at, false);
 }
@@ -388,6 +390,9 @@ void promises_check (world_t *w, uint64_t job)
     if (upgraded)
         self->upgraded = w->index;
     self->binding |= upgraded;
+    if (!self->binding && step->op && step->code == 0 &&
+        step->op->op_case == DFS__OP__OP_PRUNE && !step->op->prune->has_now_ns)
+        self->pruned = w->index;
     observe_policies (w);
     observe_tree (w);
     observe_snapshots (w);
