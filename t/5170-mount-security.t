@@ -134,6 +134,17 @@ test_expect_success FUSE 'a chown during buffered writes fails if the key may no
     test "$(stat -c %u:%g:%s m/owned)" = 7:8:7
 '
 
+test_expect_success FUSE,python3 'snapshots=gmt lists each time once, and a time opens its snapshot' '
+    test_expect_code 2 dfs-mount -u office -o snapshots=gtm /work "$PWD/f" &&
+    TZ=XYZ-9 dfs-mount -u office -o snapshots=gmt /work "$PWD/f" && test_when_finished "umount f" &&
+    dfs-client snapshot create earlier && echo kept >f/letter && dfs-client snapshot create later && echo new >f/letter &&
+    ls f/.at >times && test -z "$(uniq -d times)" && ! grep -vxE "@GMT-[0-9.]{10}-[0-9.]{8}" times &&
+    old=f/.at/$(tail -n 1 times)/letter && test "$(cat "$old" f/.at/later/letter | xargs)" = "kept kept" &&
+    dfs-client stat --at "$(tail -n 1 times)" /work/letter && flock -s "$old" true && ! flock -x "$old" true &&
+    python3 -c "import fcntl, os; fcntl.lockf(0, fcntl.LOCK_SH); os.lockf(0, os.F_TEST, 0)" <"$old" &&
+    dfs-client snapshot remove earlier && dfs-client snapshot remove later
+'
+
 test_expect_success FUSE,python3 'a file handle never opens another file' '
     mkdir m/handles && remount="setarch -R dfs-mount -u office /work/handles \"\$PWD/f\"" && sh -c "$remount" &&
     test_when_finished "umount f" && python3 -B "$srcdir/t/mount/handles.py" f "umount f && $remount"

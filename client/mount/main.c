@@ -320,6 +320,7 @@ int main (int argc, char **argv)
                      .source = options.source,
                      .shared = options.shared,
                      .indexed = options.indexed,
+                     .gmt_names = options.gmt_names,
                      .cache_ns = options.cache_ns};
     mount.session = new_session (&mount, &options);
     if (!mount.session)

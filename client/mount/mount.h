@@ -43,6 +43,7 @@ typedef struct mount {
     uint64_t cache_ns; /* how long the kernel may cache names and attributes */
     bool shared;       /* other local users can access the mount */
     bool indexed;      /* updatedb may list the mount */
+    bool gmt_names;    /* .at lists the snapshots by their times */
     node_table_t *nodes;
     walk_retry_t *walk_retry;
     open_files_t *open_files;

@@ -45,6 +45,7 @@ static const char help[] =
     "  ro            mount read-only\n"
     "  connect=MODE  mount only once the cluster replies ('wait'), or also before\n"
     "                ('background', the default for /etc/fstab and systemd)\n"
+    "  snapshots=gmt list the snapshots in .at by their times, as Samba expects\n"
     "  updatedb      let updatedb(8) index the mount\n"
     "  wait=TIME     fail a call with EIO if the cluster is unavailable for TIME\n"
     "                (default: 2m); 'forever' keeps waiting\n"
@@ -263,6 +264,10 @@ static void parse_mount_option (options_t *self, char *option)
         self->close_behind = strcmp (value, "behind") == 0;
         if (!self->close_behind && strcmp (value, "wait") != 0)
             usage_error ("close=%s: must be wait or behind", value);
+    } else if (match_option (option, "snapshots", &value)) {
+        self->gmt_names = strcmp (value, "gmt") == 0;
+        if (!self->gmt_names && strcmp (value, "name") != 0)
+            usage_error ("snapshots=%s: must be name or gmt", value);
     } else if (!is_ignored (option) && !parse_privilege (&self->suid, "suid", option) &&
                !parse_privilege (&self->dev, "dev", option))
         add_fuse_option (self, option);
@@ -322,8 +327,8 @@ static void parse_flag (options_t *self, int key)
 
 static void check_action (const options_t *self, int operands)
 {
-    static const char *const fixed[] = {"cache", "close",    "merge",
-                                        "wait",  "updatedb", NULL};
+    static const char *const fixed[] = {"cache",    "close",     "merge", "wait",
+                                        "updatedb", "snapshots", NULL};
     const bool installs =
         self->action == ACTION_INSTALL || self->action == ACTION_UNINSTALL;
 

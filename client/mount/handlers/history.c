@@ -48,8 +48,7 @@ static int stat_history (request_t *request, const char *name, node_origin_t *or
     if (rc < 0)
         return rc;
     if (origin->time_id == TIME_ID_AT_DIR) {
-        rc = history_reader_resolve (request->mount->history, name, origin,
-                                     &request->err);
+        rc = history_reader_resolve (request, name, origin);
         at.path = "";
         dfs_read_at (dfs, origin->version);
     }

@@ -4,6 +4,7 @@
  * threads. */
 #include <errno.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "client/mount/handlers/history_private.h"
 
@@ -56,15 +57,12 @@ REFUSE (setxattr, is_history_node (req, node), EROFS,
         (req, node, name, value, size, flags))
 REFUSE (removexattr, is_history_node (req, node), EROFS,
         (fuse_req_t req, fuse_ino_t node, const char *name), (req, node, name))
-REFUSE (getlk, is_history_node (req, node), ENOLCK,
-        (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi,
-         struct flock *lock),
-        (req, node, fi, lock))
-REFUSE (setlk, is_history_node (req, node), ENOLCK,
+/* No program can hold an exclusive lock, so shared locks need no record. */
+REFUSE (setlk, is_history_node (req, node), lock->l_type == F_WRLCK ? ENOLCK : 0,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, struct flock *lock,
          int wait),
         (req, node, fi, lock, wait))
-REFUSE (flock, is_history_node (req, node), ENOLCK,
+REFUSE (flock, is_history_node (req, node), (op & LOCK_EX) ? ENOLCK : 0,
         (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi, int op),
         (req, node, fi, op))
 REFUSE (flush, is_history_node (req, node), 0,
@@ -78,6 +76,15 @@ REFUSE (copy_file_range, is_history_node (req, from) || is_history_node (req, to
          struct fuse_file_info *from_fi, fuse_ino_t to, off_t to_offset,
          struct fuse_file_info *to_fi, size_t length, int flags),
         (req, from, from_offset, from_fi, to, to_offset, to_fi, length, flags))
+
+static void guard_getlk (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *fi,
+                         struct flock *lock)
+{
+    if (is_history_node (req, node))
+        fuse_reply_lock (req, &(struct flock){.l_type = F_UNLCK});
+    else
+        history_live_ops.getlk (req, node, fi, lock);
+}
 
 void history_readonly_register (struct fuse_lowlevel_ops *ops)
 {

@@ -18,6 +18,7 @@
 #include "client/mount/state/readdir_index.h"
 #include "common/clock.h"
 #include "common/memory.h"
+#include "common/units.h"
 
 #define DOT_ENTRIES 2 /* . and .. precede the numbered names */
 #define PAGE_BACK                                                                      \
@@ -33,6 +34,7 @@ typedef struct dir {
     uint64_t next;          /* the number of ENTRY, plus 1 */
     dfs_entry_t *snapshots; /* the entries of a .at directory */
     size_t n_snapshots, cap_snapshots;
+    uint64_t latest_second; /* of these snapshots */
 } dir_t;
 
 /* A reply that is being filled. */
@@ -112,15 +114,33 @@ static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t num
 
 /* --- opening and closing --- */
 
-static int add_snapshot (const dfs_snapshot_t *snapshot, void *arg)
+static void add_name (dir_t *self, const char *name)
 {
-    dir_t *self = arg;
-    char *name = strdup (snapshot->name);
-
-    assert (name);
     ARRAY_GROW (self->snapshots, self->cap_snapshots, self->n_snapshots);
     self->snapshots[self->n_snapshots++] =
-        (dfs_entry_t){.path = name, .attr = {.mode = S_IFDIR | 0555}};
+        (dfs_entry_t){.path = memory_strdup (name), .attr = {.mode = S_IFDIR | 0555}};
+}
+
+static int add_snapshot (const dfs_snapshot_t *snapshot, void *self)
+{
+    add_name (self, snapshot->name);
+    return 0;
+}
+
+/* Several snapshots can have the same time. */
+static int add_snapshot_time (const dfs_snapshot_t *snapshot, void *arg)
+{
+    dir_t *self = arg;
+    const uint64_t second = snapshot->time_ns / SEC;
+    char name[GMT_NAME_SIZE];
+
+    history_reader_gmt_name (snapshot, name);
+    for (size_t i = self->n_snapshots; second <= self->latest_second && i-- > 0;)
+        if (strcmp (self->snapshots[i].path, name) == 0)
+            return 0;
+    if (second > self->latest_second)
+        self->latest_second = second;
+    add_name (self, name);
     return 0;
 }
 
@@ -152,7 +172,9 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     self->name_index = readdir_index_new ();
     if (request.node->origin.time_id == TIME_ID_AT_DIR &&
         (rc = history_reader_acquire (&request, request.node->origin, &dfs)) == 0) {
-        rc = dfs_snapshots (dfs, add_snapshot, self, &request.err);
+        rc = dfs_snapshots (dfs,
+                            request.mount->gmt_names ? add_snapshot_time : add_snapshot,
+                            self, &request.err);
         history_reader_release (&request, dfs);
     }
     if (rc < 0) {

@@ -6,10 +6,12 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/mount/request/entry.h"
 #include "common/map.h"
 #include "common/memory.h"
+#include "common/units.h"
 
 #define TIME_IDS   0xfffe /* after this many IDs, the oldest is reused */
 #define NAME_SLOTS 4096
@@ -121,12 +123,22 @@ bool history_reader_recall (const request_t *request, const char *name,
     return true;
 }
 
+void history_reader_gmt_name (const dfs_snapshot_t *snapshot, char name[GMT_NAME_SIZE])
+{
+    const time_t second = (time_t)(snapshot->time_ns / SEC);
+    struct tm tm;
+
+    strftime (name, GMT_NAME_SIZE, "@GMT-%Y.%m.%d-%H.%M.%S", gmtime_r (&second, &tm));
+}
+
 typedef struct search {
     const char *name;
+    uint32_t policy; /* of the directory that contains .at */
     uint64_t version;
+    bool covers; /* the snapshot of VERSION includes POLICY */
 } search_t;
 
-static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
+static int match_name (const dfs_snapshot_t *snapshot, void *arg)
 {
     search_t *search = arg;
     if (strcmp (snapshot->name, search->name) == 0)
@@ -134,13 +146,38 @@ static int match_snapshot (const dfs_snapshot_t *snapshot, void *arg)
     return 0;
 }
 
-int history_reader_resolve (history_reader_t *self, const char *name,
-                            node_origin_t *origin, dfs_error_t *err)
+/* The scheduled snapshots of several policies have the same second. The newest snapshot
+ * that includes the directory wins. */
+static int match_time (const dfs_snapshot_t *snapshot, void *arg)
 {
-    search_t search = {.name = name};
-    dfs_moment_t moment = {0};
-    int rc = dfs_snapshots (self->dfs, match_snapshot, &search, err);
+    search_t *search = arg;
+    char name[GMT_NAME_SIZE];
+    bool covers = snapshot->n_policies == 0;
 
+    for (size_t i = 0; i < snapshot->n_policies; i++)
+        covers |= snapshot->policies[i] == search->policy;
+    history_reader_gmt_name (snapshot, name);
+    if (strcmp (name, search->name) == 0 && (covers || !search->covers)) {
+        search->version = snapshot->version;
+        search->covers = covers;
+    }
+    return 0;
+}
+
+int history_reader_resolve (request_t *request, const char *name, node_origin_t *origin)
+{
+    history_reader_t *self = request->mount->history;
+    const bool by_time = request->mount->gmt_names && *name == '@';
+    dfs_error_t *err = &request->err;
+    dfs_moment_t moment = {0};
+    dfs_attr_t dir = {0};
+    int rc =
+        by_time ? dfs_at_stat (self->dfs, at_name (request->node, ""), false, &dir, err)
+                : 0;
+    search_t search = {.name = name, .policy = dir.policy};
+
+    if (rc == 0)
+        rc = dfs_snapshots (self->dfs, by_time ? match_time : match_name, &search, err);
     if (rc == 0 && search.version == 0) {
         rc = dfs_moment (self->dfs, name, &moment, err);
         search.version = moment.version;

@@ -26,10 +26,13 @@ void history_reader_remember (const request_t *request, const char *name,
 bool history_reader_recall (const request_t *request, const char *name,
                             dfs_attr_t *attr);
 
+#define GMT_NAME_SIZE 32
+/* Writes the time of SNAPSHOT in the form that Samba expects. */
+void history_reader_gmt_name (const dfs_snapshot_t *snapshot, char name[GMT_NAME_SIZE]);
 /* Sets the version and the time ID of ORIGIN from NAME, which is a snapshot or a point
  * in time. The caller has acquired the reader. */
-int history_reader_resolve (history_reader_t *self, const char *name,
-                            node_origin_t *origin, dfs_error_t *err);
+int history_reader_resolve (request_t *request, const char *name,
+                            node_origin_t *origin);
 /* Like dfs_at_readlink, for the request's node at VERSION. TARGET has space for
  * PATH_MAX bytes. */
 ssize_t history_reader_readlink (request_t *request, uint64_t version, char *target);
