@@ -109,6 +109,16 @@ test_expect_success FUSE 'what was written in small pieces is put together when 
     stat -c %y merged/pieces >now && test_cmp then now && umount merged
 '
 
+log_is_merged () {
+    dfs-client stat /short-lived/log --json >s.json && test "$(json chunks s.json)" -lt 10
+}
+test_expect_success FUSE 'an unmount merges a fragmented file, even after small writes to many others' '
+    mount_at merged && mkdir merged/short-lived && head -c 7000 whole >log &&
+    dd if=log of=merged/short-lived/log bs=100 oflag=sync && ! log_is_merged &&
+    others=${DFS_LONG:+12000} && seq ${others:-10} | split -a 4 -l 1 - merged/short-lived/ &&
+    umount merged && wait_until 60 log_is_merged && dfs-client cat /short-lived/log | cmp - log && dfs-client rm -r /short-lived
+'
+
 are_half () {
     dfs-client stat /steady --json >s.json && lines=$(dfs-client cat /steady | wc -l) && test $lines -ge 30 &&
     test "$(json chunks s.json)" -lt $((lines / 2))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The candidates are kept in a direct-mapped table of a fixed size. Merging is only an
- * optimization, so a file may evict another file from its slot. */
+/* The candidates are kept in a set-associative table of a fixed size. If a set is full,
+ * the file with the fewest fragments leaves it. */
 #include "client/mount/background/extent_merge.h"
 
 #include <assert.h>
@@ -11,19 +11,25 @@
 #include "client/mount/background/periodic_task.h"
 #include "common/clock.h"
 #include "common/map.h"
+#include "common/thread/thread.h"
 #include "common/units.h"
 
 #define SLOTS       4096
+#define WAYS        8
 #define SMALL_WRITE (64 * KIB)
 /* A file that is written continuously, such as a log, is merged after this many idle
  * periods. */
 #define MAX_DELAY_FACTOR 6
+/* After the unmount, files with so many fragments are merged, for at most this time. */
+#define EXIT_FRAGMENTS 64
+#define EXIT_TIMEOUT   (5 * SEC)
 
-/* A slot holds the most recently written of the files that hash to it. */
 typedef struct slot {
     uint64_t inode;          /* 0 if the slot is empty */
     uint64_t last_write_at;  /* monotonic */
     uint64_t first_write_at; /* monotonic; the first write since the last merge */
+    uint64_t fragments;      /* the small writes that began a new extent */
+    uint64_t end;            /* of the last small write */
 } slot_t;
 
 struct extent_merge {
@@ -32,21 +38,37 @@ struct extent_merge {
     open_files_t *open_files;
     uint64_t idle_ns;
     periodic_task_t *task; /* NULL if merging is disabled */
-    pthread_mutex_t lock;  /* protects the slots */
+    pthread_mutex_t lock;  /* protects the following members */
+    bool exiting, drained;
+    pthread_cond_t became_drained;
     slot_t slots[SLOTS];
 };
 
-/* Makes INODE a candidate that has been fragmented for at least AGE ns. */
-static void schedule_merge (extent_merge_t *self, uint64_t inode, uint64_t age)
+/* Makes INODE a candidate, and returns its slot. The caller holds the lock. */
+static slot_t *claim_slot (extent_merge_t *self, uint64_t inode)
 {
-    slot_t *slot = &self->slots[map_hash (inode) % SLOTS];
-    uint64_t now = clock_mono ();
+    slot_t *set = &self->slots[map_hash (inode) % (SLOTS / WAYS) * WAYS], *slot = set;
+    const uint64_t now = clock_mono ();
 
-    pthread_mutex_lock (&self->lock);
-    if (slot->inode != inode || now - slot->first_write_at < age)
-        slot->first_write_at = now - age;
-    slot->inode = inode;
+    for (size_t i = 1; i < WAYS && slot->inode != inode; i++)
+        if (set[i].inode == inode || set[i].fragments < slot->fragments)
+            slot = &set[i];
+    if (slot->inode != inode)
+        *slot = (slot_t){.inode = inode, .first_write_at = now, .end = UINT64_MAX};
     slot->last_write_at = now;
+    return slot;
+}
+
+/* Tries the file of OLD again after one idle period. */
+static void postpone (extent_merge_t *self, const slot_t *old)
+{
+    pthread_mutex_lock (&self->lock);
+    if (!self->exiting) {
+        slot_t *slot = claim_slot (self, old->inode);
+        slot->fragments += old->fragments;
+        slot->first_write_at =
+            slot->last_write_at - (MAX_DELAY_FACTOR - 1) * self->idle_ns;
+    }
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -64,8 +86,9 @@ static bool commit_buffered (extent_merge_t *self, uint64_t inode)
     return done;
 }
 
-static void merge_file (extent_merge_t *self, uint64_t inode)
+static void merge_file (extent_merge_t *self, const slot_t *slot)
 {
+    const uint64_t inode = slot->inode;
     bool committed = commit_buffered (self, inode);
     dfs_file_t *file =
         dfs_file_open_at (self->dfs, (dfs_at_t){inode, ""}, O_RDWR, NULL, NULL);
@@ -73,41 +96,62 @@ static void merge_file (extent_merge_t *self, uint64_t inode)
     if (!file) /* the file was deleted */
         return;
     if (!committed || dfs_file_merge (file, NULL) == DFS_ECONFLICT)
-        /* still being written */
-        schedule_merge (self, inode, (MAX_DELAY_FACTOR - 1) * self->idle_ns);
+        postpone (self, slot); /* it is still being written */
     dfs_file_close (&file);
 }
 
-/* Removes the next file that is due from the table. Returns its inode, or 0 if no file
- * is due. */
-static uint64_t pop_due (extent_merge_t *self)
+static bool is_due (const extent_merge_t *self, const slot_t *slot, uint64_t now)
 {
-    uint64_t inode = 0;
+    if (self->exiting)
+        return slot->fragments >= EXIT_FRAGMENTS;
+    return slot->inode != 0 &&
+           (now - slot->last_write_at >= self->idle_ns ||
+            now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns);
+}
 
-    pthread_mutex_lock (&self->lock);
-    uint64_t now = clock_mono ();
-    for (size_t i = 0; i < SLOTS && inode == 0; i++) {
-        slot_t *slot = &self->slots[i];
-        if (slot->inode != 0 &&
-            (now - slot->last_write_at >= self->idle_ns ||
-             now - slot->first_write_at >= MAX_DELAY_FACTOR * self->idle_ns)) {
-            inode = slot->inode;
-            slot->inode = 0;
-        }
-    }
-    pthread_mutex_unlock (&self->lock);
-    return inode;
+/* Returns the most fragmented file that is due, or NULL. The caller holds the lock. */
+static slot_t *find_due (extent_merge_t *self)
+{
+    const uint64_t now = clock_mono ();
+    slot_t *best = NULL;
+
+    for (slot_t *slot = self->slots; slot < self->slots + SLOTS; slot++)
+        if (is_due (self, slot, now) && (!best || slot->fragments > best->fragments))
+            best = slot;
+    return best;
 }
 
 static uint64_t merge_next (void *arg)
 {
     extent_merge_t *self = arg;
-    uint64_t inode = pop_due (self);
+    slot_t next = {0};
 
-    if (inode == 0)
+    pthread_mutex_lock (&self->lock);
+    slot_t *due = find_due (self);
+    if (due) {
+        next = *due;
+        *due = (slot_t){0};
+    } else if (self->exiting) {
+        self->drained = true;
+        pthread_cond_signal (&self->became_drained);
+    }
+    pthread_mutex_unlock (&self->lock);
+    if (!due)
         return self->idle_ns / 4 + SEC / 10;
-    merge_file (self, inode);
+    merge_file (self, &next);
     return 0;
+}
+
+static void drain (extent_merge_t *self)
+{
+    pthread_mutex_lock (&self->lock);
+    self->exiting = true;
+    self->drained = !find_due (self);
+    periodic_task_wake (self->task);
+    while (!self->drained &&
+           thread_cond_wait (&self->became_drained, &self->lock, EXIT_TIMEOUT))
+        continue;
+    pthread_mutex_unlock (&self->lock);
 }
 
 extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
@@ -120,6 +164,7 @@ extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
     self->open_files = open_files;
     self->idle_ns = idle_ns;
     pthread_mutex_init (&self->lock, NULL);
+    thread_cond_init (&self->became_drained);
     if (idle_ns > 0)
         self->task = periodic_task_new (dfs, merge_next, self);
     return self;
@@ -130,14 +175,23 @@ void extent_merge_destroy (extent_merge_t **self_p)
     extent_merge_t *self = *self_p;
     if (!self)
         return;
+    if (self->task)
+        drain (self);
     periodic_task_destroy (&self->task);
+    pthread_cond_destroy (&self->became_drained);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
 }
 
-void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length)
+void extent_merge_note_write (extent_merge_t *self, const open_file_t *file,
+                              uint64_t offset, size_t length)
 {
-    if (self->idle_ns > 0 && length < SMALL_WRITE)
-        schedule_merge (self, inode, 0);
+    if (self->idle_ns == 0 || length >= SMALL_WRITE)
+        return;
+    pthread_mutex_lock (&self->lock);
+    slot_t *slot = claim_slot (self, file->node->inode);
+    slot->fragments += !file->dirty_since || offset != slot->end;
+    slot->end = offset + length;
+    pthread_mutex_unlock (&self->lock);
 }

@@ -13,9 +13,10 @@ typedef struct extent_merge extent_merge_t;
  * merging. */
 extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
                                   open_files_t *open_files, uint64_t idle_ns);
-/* Files that are still waiting stay fragmented. */
+/* First merges the most fragmented of the waiting files, for a few seconds. */
 void extent_merge_destroy (extent_merge_t **self_p);
-/* Records a write of LENGTH bytes to INODE. */
-void extent_merge_note_write (extent_merge_t *self, uint64_t inode, size_t length);
+/* Records a write of LENGTH bytes at OFFSET, before FILE is marked as dirty. */
+void extent_merge_note_write (extent_merge_t *self, const open_file_t *file,
+                              uint64_t offset, size_t length);
 
 #endif

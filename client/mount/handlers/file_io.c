@@ -71,9 +71,10 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
         request_reply (&request, rc);
         return;
     }
+    extent_merge_note_write (request.mount->merge, file_of (fi), (uint64_t)offset,
+                             size);
     note_change (req, fi, (uint64_t)offset + size);
     request.mount->counters.written += size;
-    extent_merge_note_write (request.mount->merge, request.node->inode, size);
     request_end (&request);
     fuse_reply_write (req, size);
 }
