@@ -443,6 +443,8 @@ const level_field_t level_fields[] = {
     {&dfs__rec_inode__descriptor, "version_tree", 4},
     {&dfs__rec_job__descriptor, "split", 4},
     {&dfs__stat__descriptor, "version_id", LEVEL_PROGRAM | 4},
+    {&dfs__stat__descriptor, "below", LEVEL_PROGRAM | 4},
+    {&dfs__op_rename__descriptor, "exchange", 4},
     {&dfs__stat__descriptor, "bucket", LEVEL_FIRST},
     {&dfs__stat__descriptor, "changed_versions", LEVEL_PROGRAM | 4},
     {&dfs__open__descriptor, "version_id", LEVEL_PROGRAM | 4},

@@ -778,7 +778,10 @@
        "the settings of the bucket have changed since they were read", NOT_FROZEN) \
     X (337, PERMISSIONS_ENTER_BUCKET, (), \
        "the directory is shared or private, so giving it a new path in a bucket with " \
-       "versioning needs the manage permission there", NOT_FROZEN)
+       "versioning needs the manage permission there", NOT_FROZEN) \
+    X (380, BUCKET_EXCHANGE, (), \
+       "only regular files without hard links can be exchanged in a bucket with " \
+       "versioning or lifecycle rules", NOT_FROZEN)
 
 /* Audit records. Their numbers start at 10001. */
 #define REASON_AUDITS(X) \

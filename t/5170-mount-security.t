@@ -145,11 +145,6 @@ test_expect_success FUSE,python3 'snapshots=gmt lists each time once, and a time
     dfs-client snapshot remove earlier && dfs-client snapshot remove later
 '
 
-test_expect_success FUSE,python3 'a file handle never opens another file' '
-    mkdir m/handles && remount="setarch -R dfs-mount -u office /work/handles \"\$PWD/f\"" && sh -c "$remount" &&
-    test_when_finished "umount f" && python3 -B "$srcdir/t/mount/handles.py" f "umount f && $remount"
-'
-
 # append TEXT: commits a line through descriptor 8.
 append () {
     echo "$1" | dd conv=fsync status=none >&8

@@ -142,6 +142,10 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
 int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
                        unsigned how, arena_t *arena, Dfs__Attr **attr,
                        dfs_error_t *err);
+/* Returns DFS_ESTALE unless the inode of ATTR, a result of namespace_stat, has a name
+ * below the directory TOP. Adds the parent of a directory to ATTR. */
+int namespace_check_below (namespace_t *self, uint64_t top, Dfs__Attr *attr,
+                           dfs_error_t *err);
 /* Works like namespace_stat for the version ID of the object WHERE. An empty ID selects
  * the newest version or delete marker. */
 int namespace_stat_version (namespace_t *self, const where_t *where,

@@ -38,6 +38,19 @@ int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *e
     return rc < 0 ? rc : DFS_OK;
 }
 
+/* Running mounts still use the inode numbers that the lost log has assigned. The new
+ * numbers follow the clock, like the incarnation, because a backup can be restored
+ * twice. They stay below 2^40, since clients use the higher bits. */
+static void skip_lost_inodes (namespace_t *ns, uint32_t incarnation)
+{
+    enum { FIRST_SECOND = 1700000000, INODES_PER_SECOND = 256 };
+    const uint64_t seconds =
+        incarnation > FIRST_SECOND ? incarnation - FIRST_SECOND : 0;
+
+    if (ns->counters[C_NEXT_INODE] < seconds * INODES_PER_SECOND)
+        ns->counters[C_NEXT_INODE] = seconds * INODES_PER_SECOND;
+}
+
 /* Stores the new incarnation and pauses reclaim. No other record may differ from the
  * state that the old log produced. */
 static int write_changes (op_t *op, uint32_t incarnation, dfs_error_t *err)
@@ -84,6 +97,7 @@ int namespace_renew (namespace_t *ns, uint64_t index, uint32_t incarnation,
         ns->view.broken = true;
         return rc;
     }
+    skip_lost_inodes (ns, incarnation);
     ns->applied = index;
     ns->dirty = true;
     state_hash_remember (ns);

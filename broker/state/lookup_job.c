@@ -54,6 +54,9 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     const ProtobufCBinaryData *id = ask->has_version_id ? &ask->version_id : NULL;
     size_t room = ANSWER_ROOM;
 
+    if (ask->below && (ask->at || id))
+        return fail (err, DFS_EINVAL,
+                     "only the current tree can be searched for an inode");
     for (size_t i = 0; i < ask->n_paths; i++) {
         Dfs__StatResult *r =
             message_add (job->out, reply, results, message_new (job->out, stat_result));
@@ -62,6 +65,8 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
         r->code = room ? stat_one (tables, job, &where, ask->at, id, how, &r->attr, err)
                        : fail (err, DFS_ETOOBIG,
                                "the reply is full: request the remaining paths again");
+        if (r->code == 0 && ask->below)
+            r->code = namespace_check_below (tables->ns, ask->below, r->attr, err);
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if ((r->code == 0 || r->code == DFS_ENOENT) &&

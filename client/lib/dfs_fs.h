@@ -23,6 +23,20 @@ extern "C" {
 int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
                      uint64_t *other_inode, dfs_error_t *err);
 
+/* Returns a number that differs between clusters, and changes when the metadata is
+ * restored from a backup. An inode number identifies a file only together with it. The
+ * function sends no request. */
+uint64_t dfs_inode_epoch (dfs_t *dfs);
+/* Works like dfs_at_stat for INODE, but returns DFS_ESTALE unless INODE has a name
+ * below the directory TOP. *PARENT receives its directory, or one of them if it has
+ * hard links. Returns DFS_EVERSION if the broker is older than dfs 0.4.0. */
+int dfs_inode_stat (dfs_t *dfs, uint64_t top, uint64_t inode, dfs_attr_t *attr,
+                    uint64_t *parent, dfs_error_t *err);
+
+/* Swaps the files or directories A and B atomically. Both must exist. Returns
+ * DFS_EVERSION below format level 4. */
+int dfs_at_exchange (dfs_t *dfs, dfs_at_t a, dfs_at_t b, dfs_error_t *err);
+
 /* Removes the file AT if it still has VERSION. Otherwise returns DFS_ECONFLICT. */
 int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err);
 

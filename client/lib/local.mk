@@ -71,6 +71,7 @@ libdfs_sources = \
 	client/lib/keys/secret_memory.c client/lib/keys/secret_memory.h \
 	client/lib/namespace/at_ops.c client/lib/namespace/at_ops.h \
 	client/lib/namespace/dir.c \
+	client/lib/namespace/handles.c \
 	client/lib/namespace/list.c \
 	client/lib/namespace/names.c client/lib/namespace/names.h \
 	client/lib/namespace/object.c \

@@ -6,6 +6,8 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
 	client/mount/state/name_cache.c client/mount/state/name_cache.h \
 	client/mount/state/node_table.c client/mount/state/node_table.h \
+	client/mount/state/node_attr.c client/mount/state/node_table_private.h \
+	client/mount/state/offset_names.c client/mount/state/offset_names.h \
 	client/mount/state/open_files.c client/mount/state/open_files.h \
 	client/mount/state/readdir_index.c client/mount/state/readdir_index.h \
 	client/mount/state/walk_retry.c client/mount/state/walk_retry.h \
@@ -26,6 +28,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/vaults.c client/mount/request/vaults.h \
 	client/mount/request/watchdog.c client/mount/request/watchdog.h \
 	client/mount/handlers/attr.c \
+	client/mount/handlers/export.c \
 	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
 	client/mount/handlers/handlers.h \
 	client/mount/handlers/history.c \

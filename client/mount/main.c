@@ -115,7 +115,7 @@ static void do_init (void *arg, struct fuse_conn_info *conn)
     conn->want &= ~(unsigned)FUSE_CAP_WRITEBACK_CACHE;
     conn->want |= conn->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS |
                                    FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
-                                   FUSE_CAP_READDIRPLUS_AUTO |
+                                   FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_EXPORT_SUPPORT |
                                    FUSE_CAP_PARALLEL_DIROPS | FUSE_CAP_AUTO_INVAL_DATA);
 }
 
@@ -169,6 +169,7 @@ static struct fuse_session *new_session (mount_t *mount, const options_t *option
     xattr_register (&ops);
     history_register (&ops);
     stats_register (&ops);
+    export_register (&ops);
     snprintf (line, sizeof line, "-o%s", options->fuse + 1);
     fuse_opt_add_arg (&args, "dfs-mount");
     fuse_opt_add_arg (&args, line);
@@ -189,7 +190,8 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     dfs_attr_t attr;
 
     mount->dfs = connector_finish (&connector, &attr);
-    mount->nodes = node_table_new (&attr, mount->cache_ns);
+    mount->nodes = node_table_new (mount->dfs, &attr, mount->cache_ns);
+    mount->offset_names = options->dir32 ? NULL : offset_names_new ();
     mount->walk_retry = walk_retry_new ();
     mount->name_cache = name_cache_new (mount->cache_ns);
     mount->open_files = open_files_new (mount->dfs, mount->nodes, mount->name_cache);
@@ -219,6 +221,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     async_tasks_destroy (&mount->tasks);
     name_cache_destroy (&mount->name_cache);
     walk_retry_destroy (&mount->walk_retry);
+    offset_names_destroy (&mount->offset_names);
     node_table_destroy (&mount->nodes);
     shutdown_destroy (&shutdown);
     dfs_close (&mount->dfs);

@@ -20,6 +20,7 @@
 #include "client/mount/state/dir_attr_cache.h"
 #include "client/mount/state/name_cache.h"
 #include "client/mount/state/node_table.h"
+#include "client/mount/state/offset_names.h"
 #include "client/mount/state/open_files.h"
 #include "client/mount/state/walk_retry.h"
 
@@ -45,6 +46,7 @@ typedef struct mount {
     bool indexed;      /* updatedb may list the mount */
     bool gmt_names;    /* .at lists the snapshots by their times */
     node_table_t *nodes;
+    offset_names_t *offset_names; /* NULL if offsets must fit into 32 bits */
     walk_retry_t *walk_retry;
     open_files_t *open_files;
     statfs_cache_t *statfs_cache;

@@ -38,6 +38,7 @@ typedef struct options {
     bool permanent;  /* the mount comes from /etc/fstab or a mount unit */
     bool indexed;    /* updatedb may list the mount */
     bool gmt_names;  /* .at lists the snapshots by their times */
+    bool dir32;      /* directory offsets fit into 32 bits */
     bool has_source; /* the command line has a PATH */
     const char *config, *user;
     const char *plain_user; /* of user=, which mount(8) may add itself */

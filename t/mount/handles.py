@@ -1,48 +1,73 @@
 # SPDX-License-Identifier: MPL-2.0
-"""Checks that a file handle opens its own file or is stale. usage: handles.py DIR REMOUNT-COMMAND"""
+"""Uses a mount as an NFS server does. usage: handles.py FUNCTION ARGUMENT…"""
 import ctypes
 import errno
+import itertools
 import os
 import struct
-import subprocess
 import sys
 from pathlib import Path
 
 AT_FDCWD = -100
 libc = ctypes.CDLL(None, use_errno=True)
-top = Path(sys.argv[1])
 
 
-def create(name: str) -> bytes:
-    (top / name).write_text(name)
-    handle = ctypes.create_string_buffer(struct.pack("I", 128), 136)
-    assert libc.name_to_handle_at(AT_FDCWD, bytes(top / name), handle, ctypes.byref(ctypes.c_int()), 0) == 0
-    return handle.raw
+def save(*paths: str) -> None:
+    """Prints the handle of each path."""
+    for path in paths:
+        handle = ctypes.create_string_buffer(struct.pack("I", 24), 32)
+        assert libc.name_to_handle_at(AT_FDCWD, os.fsencode(path), handle, ctypes.byref(ctypes.c_int()), 0) == 0
+        print(handle.raw.hex())
 
 
-def count_valid(handles: dict[str, bytes]) -> int:
-    mount, valid = os.open(top, os.O_RDONLY), 0
-    for name, handle in handles.items():
-        fd = libc.open_by_handle_at(mount, handle, os.O_RDONLY)
+def show(mount: str) -> None:
+    """Prints the content of a file, the path of a directory or an error for each handle on standard input."""
+    top = os.open(mount, os.O_RDONLY)
+    for line in sys.stdin:
+        fd = libc.open_by_handle_at(top, bytes.fromhex(line), os.O_RDONLY)
         if fd < 0:
-            assert ctypes.get_errno() == errno.ESTALE, ctypes.get_errno()
-            continue
-        with open(fd) as file:
-            assert (content := file.read()) == name, f"the handle of {name} opened {content}"
-        valid += 1
-    os.close(mount)
-    return valid
+            print(errno.errorcode[ctypes.get_errno()])
+        elif os.path.isdir(fd):
+            print(os.path.relpath(os.readlink(f"/proc/self/fd/{fd}")))
+        else:
+            print(os.read(fd, 100).decode().strip())
 
 
-old = {f"old{number}": create(f"old{number}") for number in range(30)}
-held = [os.open(top / name, os.O_PATH) for name in old]
-assert count_valid(old) == len(old)
-for descriptor, name in zip(held, old):
-    os.close(descriptor)
-    (top / name).unlink()  # the kernel evicts the inode
-new = {f"new{number}": create(f"new{number}") for number in range(30)}
-count_valid(old)
-subprocess.run(sys.argv[2], shell=True, check=True)
-for name in reversed(new):
-    (top / name).stat()
-count_valid(old | new)
+def append(mount: str, text: str) -> None:
+    fd = libc.open_by_handle_at(os.open(mount, os.O_RDONLY), bytes.fromhex(input()), os.O_WRONLY | os.O_APPEND)
+    os.write(fd, text.encode())
+    os.close(fd)
+
+
+def read_page(directory: str, offset: int) -> tuple[list[str], int]:
+    """Returns a few names after OFFSET, and the next offset."""
+    fd, buffer, names, at = os.open(directory, os.O_RDONLY), ctypes.create_string_buffer(200), [], 0
+    os.lseek(fd, offset, os.SEEK_SET)
+    size = libc.getdents64(fd, buffer, len(buffer))
+    assert size >= 0
+    while at < size:
+        _, offset, length = struct.unpack_from("QqH", buffer.raw, at)
+        names.append(buffer.raw[at + 19:].split(b"\0")[0].decode())
+        at += length
+    os.close(fd)
+    return names, offset
+
+
+def drain(*directories: str) -> None:
+    """Prints the names of a directory, with a new descriptor on the next mount for each page. Removes the names that end in x."""
+    offset = 0
+    for directory in itertools.cycle(directories):
+        names, offset = read_page(directory, offset)
+        if not names:
+            return
+        for name in names:
+            print(name)
+            if name.endswith("x"):
+                Path(directory, name).unlink()
+
+
+def first_offset(directory: str) -> None:
+    print(read_page(directory, 0)[1])
+
+
+globals()[sys.argv[1]](*sys.argv[2:])

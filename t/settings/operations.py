@@ -3,7 +3,7 @@
 import os
 import sys
 
-from cell import HOME, client, run
+from cell import HOME, Cell, client, run
 
 
 def s3(method, path, data=b"", *options):
@@ -82,6 +82,12 @@ def rename(interface, cell):
     RENAME[interface](cell.tree, elsewhere(cell))
 
 
+def exchange(cell: Cell) -> None:
+    client("mkdir", elsewhere(cell))
+    run(sys.executable, "-BS", os.path.dirname(__file__) + "/../mount/exchange.py", "mnt" + cell.result, "mnt" + cell.tree)
+    client("rmdir", cell.tree)
+
+
 def fetch(cell):
     """Copies to another cluster."""
     cell.cluster = HOME
@@ -129,4 +135,5 @@ OPERATIONS = {
     "rename-over": through(("client", "mount", "python"), rename_over),  # the web interface never replaces by a rename
     "delete": through(REMOVE, delete),
     "empty": {"s3": empty},
+    "exchange": {"mount": exchange},
 }

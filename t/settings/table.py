@@ -15,30 +15,30 @@ from operations import OPERATIONS
 # none:  the result lacks the setting        stuck: the mirror reports that its source is gone
 # new:   the result has another key of the same kind    refused: the operation fails, and the original keeps the setting
 TABLE = """
-                restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete  empty
-permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept
-private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept
-revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept
-bucket-policy   kept     kept      none      none        kept    none  none     none   kept       kept         none    kept
-quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept
-policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept
-access-key      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept
-rate-limit      kept     kept      kept      kept        kept    kept  kept     none   kept       kept         kept    kept
-mount           kept     kept      none      none        kept    none  none     none   kept       kept         none    kept
-mirror          kept     kept      kept      kept        stuck   kept  kept     kept   kept       kept         kept    kept
-file-replicas   kept     kept      kept      old         kept    kept  none     none   kept       none         none    none
-file-owner      kept     kept      kept      kept        kept    none  none     none   kept       none         none    none
-file-lock       kept     kept      kept      none        kept    none  none     none   kept       none         none    none
-file-mode       old      kept      old       old         kept    kept  kept     kept   kept       none         none    none
-file-attribute  old      kept      old       old         kept    kept  none     kept   kept       none         none    none
-content         old      kept      old       old         kept    kept  kept     kept   none       none         none    none
-code            kept     kept      kept      kept        kept    kept  none     none   kept       kept         none    kept
-compression     kept     kept      kept      kept        kept    kept  kept     none   kept       kept         none    kept
-coded-content   old      kept      old       old         kept    kept  kept     kept   none       none         none    none
-key             kept     kept      kept      kept        kept    new   none     new    kept       kept         none    kept
-versioning      kept     refused   refused   none        kept    none  none     none   kept       kept         refused kept
-object-lock     kept     refused   refused   none        refused none  none     none   kept       kept         refused kept
-lifecycle       kept     none      none      none        kept    none  none     none   kept       kept         none    kept
+                restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete  empty  exchange
+permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept   kept
+private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept   kept
+revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept   kept
+bucket-policy   kept     kept      none      none        kept    none  none     none   kept       kept         none    kept   kept
+quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept   kept
+policy          kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept   kept
+access-key      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept   kept
+rate-limit      kept     kept      kept      kept        kept    kept  kept     none   kept       kept         kept    kept   kept
+mount           kept     kept      none      none        kept    none  none     none   kept       kept         none    kept   kept
+mirror          kept     kept      kept      kept        stuck   kept  kept     kept   kept       kept         kept    kept   stuck
+file-replicas   kept     kept      kept      old         kept    kept  none     none   kept       none         none    none   kept
+file-owner      kept     kept      kept      kept        kept    none  none     none   kept       none         none    none   kept
+file-lock       kept     kept      kept      none        kept    none  none     none   kept       none         none    none   kept
+file-mode       old      kept      old       old         kept    kept  kept     kept   kept       none         none    none   kept
+file-attribute  old      kept      old       old         kept    kept  none     kept   kept       none         none    none   kept
+content         old      kept      old       old         kept    kept  kept     kept   none       none         none    none   kept
+code            kept     kept      kept      kept        kept    kept  none     none   kept       kept         none    kept   kept
+compression     kept     kept      kept      kept        kept    kept  kept     none   kept       kept         none    kept   kept
+coded-content   old      kept      old       old         kept    kept  kept     kept   none       none         none    none   kept
+key             kept     kept      kept      kept        kept    new   none     new    kept       kept         none    kept   kept
+versioning      kept     refused   refused   none        kept    none  none     none   kept       kept         refused kept   kept
+object-lock     kept     refused   refused   none        refused none  none     none   kept       kept         refused kept   refused
+lifecycle       kept     none      none      none        kept    none  none     none   kept       kept         none    kept   kept
 """
 HEADER, *ROWS = (line.split() for line in TABLE.strip().splitlines())
 EXPECTED = {row[0]: dict(zip(HEADER, row[1:], strict=True)) for row in ROWS}

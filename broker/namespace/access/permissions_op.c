@@ -132,6 +132,8 @@ static need_t need_unlink (const Dfs__OpUnlink *unlink)
 
 static need_t need_rename (const Dfs__OpRename *rename)
 {
+    if (rename->exchange)
+        return FROM_TO (rename, USE_REMOVE, USE_REMOVE);
     return FROM_TO (rename, USE_REMOVE, rename->no_replace ? USE_ENSURE : USE_PUT);
 }
 

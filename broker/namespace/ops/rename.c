@@ -139,6 +139,120 @@ static int write_moved (op_t *op, const keys_t *keys, const place_t *to, uint64_
     return rc < 0 ? rc : inode_supersede (op, id, rec, err);
 }
 
+/* Removes the name FROM, and accounts for its inode REC at TO. */
+static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecInode *rec,
+                  const place_t *to, dfs_error_t *err)
+{
+    int subdirs = from->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    bool elsewhere = from->parent != to->parent;
+    op->to = to;
+    int rc = dentry_remove (op, from->parent, from->name, from->name_len, err);
+    op->to = NULL;
+    if (rc == 0 && (elsewhere || subdirs))
+        rc = touch_directory (op, from->parent, NULL, -subdirs, err);
+    if (rc == 0 && subdirs)
+        rc = permissions_note_move (op, from->parent, to->parent, err);
+    if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */
+        rc = acl_unpublish (op, from->inode, err);
+    if (rc == 0)
+        rc = subdirs
+                 ? dirstat_move (op, from->inode, from->parent, to->parent, err)
+                 : hardlinks_move (op, from->inode, rec, from->parent, to->parent, err);
+    if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
+        if (subdirs)
+            set_field (rec, parent, to->parent);
+        rc = write_moved (op, keys, to, from->inode, rec, err);
+    }
+    return rc;
+}
+
+/* Gives the inode that has left FROM the name TO. */
+static int arrive (op_t *op, const place_t *from, const place_t *to, dfs_error_t *err)
+{
+    op->from = from;
+    const int rc = place_inode (op, to, from->inode, from->type, err);
+    op->from = NULL;
+    return rc;
+}
+
+/* --- an exchange: two moves in one entry, which replace nothing --- */
+
+typedef struct side {
+    place_t at;
+    Dfs__RecInode *rec;
+    version_change_t key;
+} side_t;
+
+/* Checks that the inode of SELF may take the name of OTHER. */
+static int check_side (op_t *op, const side_t *self, const side_t *other,
+                       dfs_error_t *err)
+{
+    const place_t *from = &self->at, *to = &other->at;
+    int rc;
+
+    if (from->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+        ((rc = check_above (op, from->inode, to->parent, err)) < 0 ||
+         (rc = bucket_check_move (op, from, false, false, err)) < 0))
+        return rc;
+    if ((self->key.key.bucket.dir || other->key.key.bucket.dir) &&
+        (from->type != DFS__FILE_TYPE__FILE_REGULAR || self->rec->nlink > 1))
+        return fail_reason (err, DFS_EXDEV, REASON_BUCKET_EXCHANGE);
+    rc = dirkey_check_name (op, self->rec, from->parent, to, err);
+    return rc < 0 ? rc : check_quota (op, from, self->rec, to, err);
+}
+
+/* Checks the quotas for the version that stays behind at SELF. The saved versions of
+ * both sides are counted together, which can be too strict if they have different
+ * buckets. */
+static int check_saved (op_t *op, const side_t *self, const side_t *other,
+                        dfs_error_t *err)
+{
+    const sums_t own = sums_of (self->rec), incoming = sums_of (other->rec);
+    const uint64_t bucket = self->key.key.bucket.dir;
+    const uint32_t owner = usage_owner (self->rec);
+    sums_t saved = own;
+
+    if (!self->key.saves)
+        return 0;
+    for (int i = 0; other->key.saves && i < D_SUMS; i++)
+        saved.n[i] += incoming.n[i];
+    int rc = quota_check (op, bucket, other->at.parent, &incoming, err);
+    if (rc == 0)
+        rc = quota_check (op, bucket, 0, &saved, err);
+    return rc < 0 ? rc
+                  : quota_check_user (op, owner,
+                                      owner == usage_owner (other->rec) ? &saved : &own,
+                                      err);
+}
+
+static int exchange (op_t *op, side_t sides[2], dfs_error_t *err)
+{
+    int rc = inode_must (op->view, op->scratch, sides[1].at.inode, &sides[1].rec, err);
+
+    for (int i = 0; rc == 0 && i < 2; i++) {
+        sides[i].key.type = sides[!i].at.type;
+        rc = version_prepare (op, &sides[i].at, &sides[i].key, err);
+    }
+    for (int i = 0; rc == 0 && i < 2; i++)
+        rc = check_side (op, &sides[i], &sides[!i], err);
+    for (int i = 0; rc == 0 && i < 2; i++)
+        rc = check_saved (op, &sides[i], &sides[!i], err);
+    for (int i = 0; rc == 0 && i < 2; i++)
+        rc = version_save (op, &sides[i].key, err);
+    for (int i = 0; rc == 0 && i < 2; i++)
+        rc = leave (op, &(keys_t){sides[i].key, sides[!i].key}, &sides[i].at,
+                    sides[i].rec, &sides[!i].at, err);
+    for (int i = 0; rc == 0 && i < 2; i++) {
+        place_t vacant = sides[!i].at;
+        vacant.inode = 0;
+        rc = arrive (op, &sides[i].at, &vacant, err);
+    }
+    op->result->object = NULL;
+    return rc;
+}
+
+/* --- the operation --- */
+
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 {
     keys_t keys = {.from.hint = WHERE_FROM (rename), .to.hint = WHERE_TO (rename)};
@@ -157,6 +271,8 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
                         err);
     if (rc < 0)
         return rc;
+    if (!to.inode && rename->exchange)
+        return refuse (err, DFS_ENOENT);
     if (to.inode && rename->no_replace)
         return refuse (err, DFS_EEXIST);
     if (from.type == DFS__FILE_TYPE__FILE_DIRECTORY && to.inode != from.inode &&
@@ -165,6 +281,9 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     answer (op, from.inode, rec);
     if (to.inode == from.inode) /* the same name, or two names of one file */
         return 0;
+    if (rename->exchange)
+        return exchange (op, (side_t[]){{from, rec, keys.from}, {to, NULL, keys.to}},
+                         err);
     if (to.inode && (rc = check_target (op, &from, &to, err)) < 0)
         return rc;
     if ((rc = dirkey_check_name (op, rec, from.parent, &to, err)) < 0 ||
@@ -175,29 +294,6 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 
     op->keep = rename->keep;
     op->n_keep = op->session ? rename->n_keep : 0;
-    int subdirs = from.type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    bool elsewhere = from.parent != to.parent;
-    op->to = &to;
-    rc = dentry_remove (op, from.parent, from.name, from.name_len, err);
-    op->to = NULL;
-    if (rc == 0 && (elsewhere || subdirs))
-        rc = touch_directory (op, from.parent, NULL, -subdirs, err);
-    if (rc == 0 && subdirs)
-        rc = permissions_note_move (op, from.parent, to.parent, err);
-    if (rc == 0 && subdirs) /* a bucket policy is for one bucket name */
-        rc = acl_unpublish (op, from.inode, err);
-    if (rc == 0)
-        rc = subdirs
-                 ? dirstat_move (op, from.inode, from.parent, to.parent, err)
-                 : hardlinks_move (op, from.inode, rec, from.parent, to.parent, err);
-    if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
-        if (subdirs)
-            set_field (rec, parent, to.parent);
-        rc = write_moved (op, &keys, &to, from.inode, rec, err);
-    }
-    op->from = &from;
-    if (rc == 0)
-        rc = place_inode (op, &to, from.inode, from.type, err);
-    op->from = NULL;
-    return rc;
+    rc = leave (op, &keys, &from, rec, &to, err);
+    return rc < 0 ? rc : arrive (op, &from, &to, err);
 }

@@ -19,6 +19,7 @@
 #include "broker/namespace/quota/quota.h"
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/restore/restore.h"
 
@@ -69,6 +70,25 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
                : quota_list_user (&self->view,
                                   principal_owner (&self->catalog, self->asker), arena,
                                   *attr, err);
+}
+
+/* A user who can see a directory can see its ancestors, so the parent is no secret. */
+int namespace_check_below (namespace_t *self, uint64_t top, Dfs__Attr *attr,
+                           dfs_error_t *err)
+{
+    Dfs__RecInode *rec;
+    int rc = check (self, &self->view, &(where_t){top, "", 0}, 0, err);
+
+    if (rc < 0 ||
+        (rc = inode_must (&self->view, self->scratch, attr->inode, &rec, err)) < 0)
+        return rc;
+    if (!rec->hidden && attr->inode != top)
+        rc = hardlinks_within (&self->view, self->scratch, attr->inode, rec, top,
+                               HARDLINKS_FOUND, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : refuse (err, DFS_ESTALE);
+    set_field (attr, parent, rec->parent);
+    return 0;
 }
 
 /* Many questions in a row are about one moment: its time is looked for once. */

@@ -275,6 +275,24 @@ static int add_end (history_gather_t *g, const last_name_t *last)
     return 0;
 }
 
+/* Removes the last row, which is a move, if the reply has it already. Several holders
+ * of a name can be the same file, as after repeated exchanges. */
+static bool drop_repeated_move (history_gather_t *g)
+{
+    const Dfs__HistoryRow *move = g->out->rows[g->out->n_rows - 1];
+
+    for (size_t i = 0; i + 1 < g->out->n_rows; i++) {
+        const Dfs__HistoryRow *row = g->out->rows[i];
+        if (row->index == move->index && row->what == move->what &&
+            row->path.len == move->path.len && row->path.len > 0 &&
+            memcmp (row->path.data, move->path.data, row->path.len) == 0) {
+            g->out->n_rows--;
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds the versions of the file that LAST names, and follows the file's renames back to
  * its creation. With BY_NAME, the search stops at the move that gave the file this
  * name. */
@@ -290,9 +308,11 @@ static int follow_renames (history_gather_t *g, arena_t *names, last_name_t last
                         d->from_dir, &d->from_name);
         if (rc < 0 || by_name || (rc = may_read (g, d->from_dir)) <= 0)
             return rc;
+        if (g->out->n_rows > 0 && drop_repeated_move (g))
+            return 0;
         uint64_t since = d->since;
-        rc = last_name_in_dir (g->view, names, since, d->from_dir, d->from_name.data,
-                               d->from_name.len, &last, g->err);
+        rc = last_name_in_dir (g->view, names, since - 1, d->from_dir,
+                               d->from_name.data, d->from_name.len, &last, g->err);
         if (rc <= 0 || last.end != since)
             return rc < 0 ? rc : 0;
     }

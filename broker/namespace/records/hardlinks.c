@@ -145,7 +145,7 @@ int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
             return rc < 0 ? rc : which == HARDLINKS_ALL;
         dir = get_be64 ((const uint8_t *)k.mv_data + 8);
         rc = dirstat_is_within (view, arena, dir, top, err);
-        if (rc < 0 || rc == (which == HARDLINKS_ANY))
+        if (rc < 0 || rc == (which != HARDLINKS_ALL))
             return rc;
     }
     return which == HARDLINKS_ANY;

@@ -26,9 +26,10 @@ int hardlinks_move (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t from,
 int hardlinks_backfill (op_t *op, uint64_t id, Dfs__RecInode *rec, uint64_t dir,
                         dfs_error_t *err);
 
-enum hardlinks_which { HARDLINKS_ANY, HARDLINKS_ALL };
+enum hardlinks_which { HARDLINKS_ANY, HARDLINKS_ALL, HARDLINKS_FOUND };
 /* Returns 1 if any or all of the names of file ID lie below the directory TOP, else 0
- * or a negative code. A file in more than 1,000 directories counts as partly inside. */
+ * or a negative code. A file in more than 1,000 directories counts as partly inside.
+ * HARDLINKS_FOUND is HARDLINKS_ANY without that assumption. */
 int hardlinks_within (view_t *view, arena_t *arena, uint64_t id,
                       const Dfs__RecInode *rec, uint64_t top,
                       enum hardlinks_which which, dfs_error_t *err);

@@ -89,3 +89,16 @@ int dfs_at_rename (dfs_t *dfs, dfs_at_t from, dfs_at_t to, bool no_replace,
     op.rename = &body;
     return remove_name (dfs, &op, err);
 }
+
+int dfs_at_exchange (dfs_t *dfs, dfs_at_t a, dfs_at_t b, dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpRename body = DFS__OP_RENAME__INIT;
+
+    AT_PUT (body, from, a);
+    AT_PUT (body, to, b);
+    body.has_exchange = body.exchange = true;
+    op.op_case = DFS__OP__OP_RENAME;
+    op.rename = &body;
+    return at_change (dfs, &op, a, NULL, err);
+}

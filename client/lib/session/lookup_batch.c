@@ -22,6 +22,7 @@ typedef struct lookup {
     dfs_at_t at;
     bool follow, xattrs, bucket;
     const char *version_id;
+    uint64_t below;
     at_lookup_f *stat; /* either STAT or OPEN receives the result */
     lookup_open_f *open;
     void *arg;
@@ -186,7 +187,7 @@ static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
            lookup->xattrs == first->xattrs && !lookup->prefetch == !first->prefetch &&
            lookup->follow == first->follow && !lookup->open == !first->open &&
            !lookup->generation == !first->generation &&
-           lookup->bucket == first->bucket &&
+           lookup->bucket == first->bucket && lookup->below == first->below &&
            (lookup->version_id && first->version_id
                 ? strcmp (lookup->version_id, first->version_id) == 0
                 : lookup->version_id == first->version_id);
@@ -253,6 +254,8 @@ static void send_bundle (dfs_t *dfs, uint64_t now)
     stat.has_bucket = stat.bucket = first->bucket;
     stat.has_version_id = first->version_id != NULL;
     stat.version_id = at_path ((dfs_at_t){0, first->version_id});
+    stat.has_below = first->below != 0;
+    stat.below = first->below;
     if (first->prefetch) {
         open.has_prefetch = open.has_cipher = true;
         open.prefetch = first->prefetch->piece;
@@ -378,6 +381,7 @@ int lookup_batch_stat (call_t *call, dfs_at_t at, stat_options_t options,
                        .xattrs = options.xattrs,
                        .bucket = options.bucket,
                        .version_id = options.version_id,
+                       .below = options.below,
                        .stat = use,
                        .arg = arg};
 

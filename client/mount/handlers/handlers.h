@@ -17,5 +17,7 @@ void xattr_register (struct fuse_lowlevel_ops *ops);
 /* Adds the .at directories. OPS must already hold the handlers of the live tree, which
  * this function wraps. */
 void history_register (struct fuse_lowlevel_ops *ops);
+/* Wraps the lookup handler, and must be called last. */
+void export_register (struct fuse_lowlevel_ops *ops);
 
 #endif

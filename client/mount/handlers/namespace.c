@@ -130,15 +130,17 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
 {
     request_t request;
     request_begin (&request, req, parent);
-    if (flags & ~(unsigned)RENAME_NOREPLACE) {
+    const bool exchange = flags == RENAME_EXCHANGE;
+    if (!exchange && flags & ~(unsigned)RENAME_NOREPLACE) {
         request_reply (&request, DFS_EINVAL);
         return;
     }
     dfs_at_t from = at_name (request.node, name);
     node_t *to_dir = node_of (request.mount, new_parent);
     dfs_at_t to = at_name (to_dir, new_name);
-    int rc = dfs_at_rename (request.mount->dfs, from, to, flags & RENAME_NOREPLACE,
-                            &request.err);
+    int rc = exchange ? dfs_at_exchange (request.mount->dfs, from, to, &request.err)
+                      : dfs_at_rename (request.mount->dfs, from, to,
+                                       flags & RENAME_NOREPLACE, &request.err);
     open_files_links_changed (request.mount->open_files);
     /* the renamed file may be a directory too */
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, 0);
@@ -146,11 +148,16 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     name_cache_invalidate (request.mount->name_cache, to.inode);
     name_cache_invalidate_name (request.mount->name_cache, from);
     name_cache_invalidate_name (request.mount->name_cache, to);
-    if (rc == DFS_EXDEV)
+    if (rc == DFS_EVERSION && exchange) /* programs then fall back to two renames */
+        rc = DFS_EINVAL;
+    if (rc == DFS_EXDEV && !exchange)
         rc = vaults_refuse_rename (&request, from, to.inode);
-    if (rc == 0 && node_table_may_be_directory (request.mount->nodes, from))
-        vaults_follow_rename (&request, name, to_dir, new_name);
-    if (rc == 0)
+    if (rc == 0 &&
+        (exchange || node_table_may_be_directory (request.mount->nodes, from)))
+        vaults_follow_rename (&request, name, to_dir, new_name, exchange);
+    if (rc == 0 && exchange)
+        node_table_swap_names (request.mount->nodes, from, to);
+    else if (rc == 0)
         node_table_move_name (request.mount->nodes, from, &to);
     /* The paths contain no symlink, so DFS_ELOOP means that a directory would move
      * below itself. */

@@ -2,7 +2,10 @@
 /* Lists directories of the live tree and of the history, in the FUSE threads. An offset
  * is the number that a name received when it was first returned
  * (state/readdir_index.h), and it keeps that meaning until the directory is rewound. No
- * name is therefore skipped or repeated when other names are created or removed. */
+ * name is therefore skipped or repeated when other names are created or removed.
+ *
+ * The upper bits of an offset hold the tag of the name (state/offset_names.h). Another
+ * descriptor, even on another machine, can therefore continue after that name. */
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -21,12 +24,15 @@
 #include "common/units.h"
 
 #define DOT_ENTRIES 2 /* . and .. precede the numbered names */
+#define TAG_SHIFT   31
 #define PAGE_BACK                                                                      \
     256 /* names fetched after a backward seek, as more seeks tend to follow */
 
 typedef struct dir {
     pthread_mutex_t lock;
     readdir_index_t *name_index;
+    uint64_t base; /* the names of another descriptor that precede the index */
+    bool adopted;  /* the listing began with the offset of another descriptor */
     dfs_dir_t *cursor;        /* NULL until the first read */
     name_cache_stamp_t stamp; /* taken when the cursor was opened */
     const dfs_entry_t *entry; /* the entry that the cursor returned last, or NULL */
@@ -52,7 +58,8 @@ typedef struct reply {
 static int seek_cursor (request_t *request, dir_t *self, dfs_t *dfs, uint64_t number)
 {
     uint64_t count = readdir_index_count (self->name_index);
-    dfs_dir_options_t options = {.page = number < count ? PAGE_BACK : 0};
+    dfs_dir_options_t options = {.page =
+                                     number < count || self->adopted ? PAGE_BACK : 0};
 
     dfs_dir_close (&self->cursor);
     self->entry = NULL;
@@ -110,6 +117,83 @@ static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t num
     if (rc < 0)
         dfs_dir_close (&self->cursor);
     return rc < 0 ? rc : 1;
+}
+
+/* --- offsets --- */
+
+static void restart (dir_t *self)
+{
+    dfs_dir_close (&self->cursor);
+    readdir_index_destroy (&self->name_index);
+    self->name_index = readdir_index_new ();
+    self->base = 0;
+    self->adopted = false;
+}
+
+/* Returns the offset that follows self->entry. */
+static uint64_t next_offset (const request_t *request, const dir_t *self)
+{
+    offset_names_t *names = request->mount->offset_names;
+    const uint64_t tag =
+        names && request->node->origin.time_id != TIME_ID_AT_DIR
+            ? offset_names_add (names, request->node->inode, self->entry->path)
+            : 0;
+
+    return tag << TAG_SHIFT |
+           (DOT_ENTRIES + self->base + self->next) % (1U << TAG_SHIFT);
+}
+
+/* Sets *NAME to an owned copy of the name with TAG, or to NULL if it is unknown. */
+static int find_tag (request_t *request, dfs_t *dfs, uint32_t tag, char **name)
+{
+    const dfs_entry_t *entry;
+    int rc = 0;
+
+    *name = offset_names_find (request->mount->offset_names, request->node->inode, tag);
+    if (*name)
+        return 0;
+    dfs_dir_t *dir = dfs_dir_open (dfs, at_name (request->node, ""),
+                                   &(dfs_dir_options_t){.basic = true}, &request->err);
+    if (!dir)
+        return request->err.code;
+    while (!*name && (rc = dfs_dir_read (dir, &entry, &request->err)) > 0)
+        if (offset_names_tag (entry->path) == tag)
+            *name = memory_strdup (entry->path);
+    dfs_dir_close (&dir);
+    return rc < 0 ? rc : 0;
+}
+
+/* Sets *NUMBER to the number of the first name after OFFSET. If the name of a foreign
+ * offset is unknown, the listing starts again, because it must not skip a name. */
+static int resolve_offset (request_t *request, dir_t *self, dfs_t *dfs, uint64_t offset,
+                           uint64_t *number)
+{
+    const uint32_t tag = (uint32_t)(offset >> TAG_SHIFT);
+    const uint64_t position = (offset - DOT_ENTRIES) % (1U << TAG_SHIFT);
+    char *name;
+
+    if (tag == 0 || !request->mount->offset_names ||
+        request->node->origin.time_id == TIME_ID_AT_DIR) {
+        if (self->adopted)
+            restart (self);
+        *number = offset - DOT_ENTRIES;
+        return 0;
+    }
+    *number = position - self->base;
+    const char *own = *number - 1 < readdir_index_count (self->name_index)
+                          ? readdir_index_get (self->name_index, *number - 1)
+                          : NULL;
+    if (own && offset_names_tag (own) == tag)
+        return 0;
+    restart (self);
+    int rc = find_tag (request, dfs, tag, &name);
+    *number = self->adopted = name != NULL;
+    if (name) {
+        readdir_index_add (self->name_index, name);
+        self->base = position - 1;
+    }
+    free (name);
+    return rc;
 }
 
 /* --- opening and closing --- */
@@ -258,8 +342,12 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
         if (!add_entry (request, self, reply, offset == 0 ? "." : "..", &dot_attr,
                         offset + 1))
             return 0;
-    for (;; offset = DOT_ENTRIES + self->next) {
-        int rc = find_entry (request, self, dfs, offset - DOT_ENTRIES);
+    uint64_t number;
+    int rc = resolve_offset (request, self, dfs, offset, &number);
+    if (rc < 0)
+        return rc;
+    for (;; number = self->next) {
+        rc = find_entry (request, self, dfs, number);
         if (rc <= 0)
             return rc;
         const dfs_entry_t *entry = self->entry;
@@ -269,7 +357,7 @@ static int fill_reply (request_t *request, dir_t *self, dfs_t *dfs, reply_t *rep
         else if (request->node->origin.time_id != TIME_ID_AT_DIR)
             history_reader_remember (request, entry->path, &entry->attr);
         if (!add_entry (request, self, reply, entry->path, &entry->attr,
-                        DOT_ENTRIES + self->next))
+                        next_offset (request, self)))
             return 0;
     }
 }
@@ -285,11 +373,8 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
     assert (reply.buf);
     request_begin (&request, req, id);
     pthread_mutex_lock (&self->lock);
-    if (offset == 0) { /* rewinddir starts a new listing */
-        dfs_dir_close (&self->cursor);
-        readdir_index_destroy (&self->name_index);
-        self->name_index = readdir_index_new ();
-    }
+    if (offset == 0) /* rewinddir starts a new listing */
+        restart (self);
     int rc = history_reader_acquire (&request, request.node->origin, &dfs);
     if (rc == 0) {
         rc = fill_reply (&request, self, dfs, &reply, (uint64_t)offset);

@@ -70,7 +70,7 @@ static void stats_lookup (fuse_req_t req, fuse_ino_t parent, const char *name)
     node_t *node = node_table_get_history (mount->nodes, 0, origin,
                                            node_table_root (mount->nodes), "");
     struct fuse_entry_param entry = {
-        .ino = id_of (mount, node), .generation = node->serial, .attr = attributes ()};
+        .ino = node->id, .generation = node->epoch, .attr = attributes ()};
     if (fuse_reply_entry (req, &entry) < 0)
         node_table_put (mount->nodes, node, 1);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The kernel's ID of a node is the node's address, except for the root. */
+/* Builds the entries and attributes of replies. */
 #include "client/mount/request/entry.h"
 
 #include <string.h>
@@ -11,13 +11,7 @@
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id)
 {
-    return id == FUSE_ROOT_ID ? node_table_root (mount->nodes)
-                              : (node_t *)(uintptr_t)id;
-}
-
-fuse_ino_t id_of (const mount_t *mount, const node_t *node)
-{
-    return node == node_table_root (mount->nodes) ? FUSE_ROOT_ID : (uintptr_t)node;
+    return node_table_borrow (mount->nodes, id);
 }
 
 dfs_at_t at_name (const node_t *parent, const char *name)
@@ -95,6 +89,19 @@ enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
     return result;
 }
 
+void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t cache_ns,
+                      struct fuse_entry_param *entry)
+{
+    bool cacheable = entry_report_attr (mount, node, &attr) == REPORT_OK;
+
+    memset (entry, 0, sizeof *entry);
+    entry_fill_stat (mount, &attr, &entry->attr);
+    entry->ino = node->id;
+    entry->generation = node->epoch;
+    entry->entry_timeout = seconds (cache_ns);
+    entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
+}
+
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,
                  struct fuse_entry_param *entry)
 {
@@ -103,13 +110,7 @@ bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_
 
     if (renamed.former.path)
         invalidate_name (mount, renamed.former);
-    bool cacheable = entry_report_attr (mount, node, &attr) == REPORT_OK;
-    memset (entry, 0, sizeof *entry);
-    entry_fill_stat (mount, &attr, &entry->attr);
-    entry->ino = id_of (mount, node);
-    entry->generation = node->serial;
-    entry->entry_timeout = seconds (cache_ns);
-    entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
+    entry_fill_node (mount, node, attr, cache_ns, entry);
     return renamed.needs_retry;
 }
 
@@ -135,8 +136,8 @@ node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *na
     node_t *node = node_table_get_history (mount->nodes, attr->inode, origin, parent,
                                            same_time ? name : "");
 
-    *entry = (struct fuse_entry_param){.ino = id_of (mount, node),
-                                       .generation = node->serial,
+    *entry = (struct fuse_entry_param){.ino = node->id,
+                                       .generation = node->epoch,
                                        .attr_timeout = seconds (mount->cache_ns),
                                        .entry_timeout = seconds (mount->cache_ns)};
     /* All users share the kernel's names, but each needs a check (history_access.h). */

@@ -7,7 +7,6 @@
 #include "client/mount/mount.h"
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id);
-fuse_ino_t id_of (const mount_t *mount, const node_t *node);
 dfs_at_t at_name (const node_t *parent, const char *name);
 double seconds (uint64_t ns);
 void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
@@ -16,6 +15,9 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
  * return. Unless the result is REPORT_OK, the kernel has stale pages. It must not cache
  * ATTR then, so that its next read sends a getattr, which invalidates the pages. */
 enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr);
+/* Fills ENTRY for NODE, which has ATTR. The kernel may cache the entry for CACHE_NS. */
+void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t cache_ns,
+                      struct fuse_entry_param *entry);
 /* Fills ENTRY for NAME, which has ATTR, and takes a reference to its node. The kernel
  * may cache the entry for CACHE_NS. Returns rename_effect_t.needs_retry. */
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,

@@ -18,7 +18,7 @@ typedef struct drop {
 
 void invalidate_attr (mount_t *mount, const node_t *node)
 {
-    fuse_lowlevel_notify_inval_inode (mount->session, id_of (mount, node), -1, 0);
+    fuse_lowlevel_notify_inval_inode (mount->session, node->id, -1, 0);
 }
 
 static void drop_pages (void *arg)
@@ -26,7 +26,7 @@ static void drop_pages (void *arg)
     drop_t *self = arg;
     mount_t *mount = fuse_req_userdata (self->req);
 
-    fuse_lowlevel_notify_inval_inode (mount->session, id_of (mount, self->node), 0, 0);
+    fuse_lowlevel_notify_inval_inode (mount->session, self->node->id, 0, 0);
     node_table_set_cached (mount->nodes, self->node, self->version);
     if (self->has_stat)
         fuse_reply_attr (self->req, &self->st, 0);
@@ -60,8 +60,8 @@ static void drop_name (void *arg)
     node_t *parent = node_table_find (mount->nodes, self->at.inode);
 
     if (parent) {
-        fuse_lowlevel_notify_inval_entry (mount->session, id_of (mount, parent),
-                                          self->at.path, strlen (self->at.path));
+        fuse_lowlevel_notify_inval_entry (mount->session, parent->id, self->at.path,
+                                          strlen (self->at.path));
         node_table_put (mount->nodes, parent, 1);
     }
     free ((char *)(uintptr_t)self->at.path);

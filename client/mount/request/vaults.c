@@ -2,6 +2,7 @@
 /* Builds cluster paths from the node table, and passes them to libdfs. */
 #include "client/mount/request/vaults.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +12,7 @@
 #include "common/log.h"
 #include "common/map.h"
 #include "common/memory.h"
+#include "common/rng.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
@@ -43,23 +45,37 @@ static void log_failure (const mount_t *mount, const char *event, const char *pa
     free (line);
 }
 
-static int note_vault (const char *path, uint64_t id, uint32_t generation, void *found)
+typedef struct vault_search {
+    char top[PATH_MAX_LEN + 1];
+    uint64_t key_id;
+    bool found; /* a vault below TOP has another key */
+} vault_search_t;
+
+static int note_vault (const char *path, uint64_t id, uint32_t generation, void *arg)
 {
-    (void)path;
-    (void)id;
+    vault_search_t *search = arg;
+
     (void)generation;
-    *(bool *)found = true;
-    return 1;
+    search->found |= id != search->key_id && path_is_within (path, search->top);
+    return 0;
 }
 
-/* A file without a known path may lie in any vault. DFS_ESTALE makes the kernel look up
- * the path again. */
-static int check_without_path (request_t *request)
+/* A file without a known path, such as that of a file handle, may lie in any vault of
+ * the mount. DFS_ESTALE makes the kernel or the NFS client look up the path again. */
+static int check_without_path (request_t *request, dfs_file_t *file)
 {
-    bool has_vaults = false;
-    int rc = dfs_vaults (request->mount->dfs, note_vault, &has_vaults, &request->err);
+    const char *source = request->mount->source;
+    dfs_attr_t attr = {0};
 
-    return rc == 0 && has_vaults ? DFS_ESTALE : rc;
+    dfs_file_stat (file, &attr, NULL);
+    vault_search_t search = {.key_id = attr.key_id};
+    int rc = path_normalise (source, strlen (source), search.top, &request->err);
+    if (rc < 0 ||
+        (rc = dfs_vaults (request->mount->dfs, note_vault, &search, &request->err)) < 0)
+        return rc;
+    return search.found || dfs_file_check_key (file, source, &request->err) < 0
+               ? DFS_ESTALE
+               : 0;
 }
 
 int vaults_check_file (request_t *request, const char *name, dfs_file_t *file)
@@ -67,7 +83,7 @@ int vaults_check_file (request_t *request, const char *name, dfs_file_t *file)
     char *path = path_of (request->mount, request->node, name);
 
     if (!path)
-        return check_without_path (request);
+        return check_without_path (request, file);
     /* A mount has no limit on the depth, but the path of a vault has one. */
     char *end =
         strlen (path) > PATH_MAX_LEN ? memrchr (path, '/', PATH_MAX_LEN + 1) : NULL;
@@ -78,14 +94,29 @@ int vaults_check_file (request_t *request, const char *name, dfs_file_t *file)
     return rc;
 }
 
+static int swap_keys (dfs_t *dfs, const char *a, const char *b, dfs_error_t *err)
+{
+    char *aside = memory_printf ("/.exchange-%016" PRIx64, rng_secret_u64 ());
+    int rc = dfs_vault_move (dfs, a, aside, err);
+
+    if (rc >= 0)
+        rc = dfs_vault_move (dfs, b, a, err);
+    if (rc >= 0)
+        rc = dfs_vault_move (dfs, aside, b, err);
+    free (aside);
+    return rc;
+}
+
 void vaults_follow_rename (request_t *request, const char *name, node_t *new_parent,
-                           const char *new_name)
+                           const char *new_name, bool exchange)
 {
     mount_t *mount = request->mount;
     char *from = path_of (mount, request->node, name);
     char *to = path_of (mount, new_parent, new_name);
 
-    if (from && to && dfs_vault_move (mount->dfs, from, to, &request->err) < 0)
+    if (from && to &&
+        (exchange ? swap_keys : dfs_vault_move) (mount->dfs, from, to, &request->err) <
+            0)
         log_failure (mount, "vault_key_not_moved", to, &request->err);
     free (from);
     free (to);

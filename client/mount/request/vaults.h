@@ -13,7 +13,7 @@ int vaults_check_file (request_t *request, const char *name, dfs_file_t *file);
 /* Updates the key files after the directory NAME of the request's node has become
  * NEW_NAME in NEW_PARENT. */
 void vaults_follow_rename (request_t *request, const char *name, node_t *new_parent,
-                           const char *new_name);
+                           const char *new_name, bool exchange);
 /* Returns the error for a rename of FROM across keys, into the directory TO. mv(1)
  * copies the data after DFS_EXDEV, so a move to weaker encryption gets DFS_EPERM. */
 int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to);

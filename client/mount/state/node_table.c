@@ -1,16 +1,14 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Three maps index the entries, and one lock protects the maps and the entries. An
  * entry is freed with its last reference. */
-#include "client/mount/state/node_table.h"
+#include "client/mount/state/node_table_private.h"
 
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "common/clock.h"
-#include "common/map.h"
 #include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
@@ -18,45 +16,6 @@
 /* The longest expected time between the kernel's use of a name and its next request. */
 #define WALK_SLACK (2 * SEC)
 #define DEPTH_MAX  65536
-
-typedef struct entry {
-    node_t node; /* must be first, because callers get a pointer to it */
-    uint64_t refs;
-    /* The last name that the kernel received. NAME is NULL if there is none. */
-    uint64_t parent;
-    const char *name;
-    /* The same name and its directory, which remain after the name has expired. */
-    char *last_name;
-    node_t last_parent;
-    uint64_t named_until;     /* monotonic; the kernel may cache the name until then */
-    uint64_t ambiguous_until; /* the kernel may have an earlier name until then */
-    /* The last attributes that the kernel received. */
-    uint64_t size, version;
-    int64_t mtime_ns, ctime_ns;
-    uint32_t mode, uid, gid;
-    bool retired, open;
-    bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
-    uint64_t generation;     /* of the open file */
-    uint64_t cached_version; /* see node_table_set_cached */
-    uint64_t kernel_size;    /* the reported size, raised by later writes */
-    uint64_t silent_change;  /* the last version that the kernel did not notice */
-    char *target;
-} entry_t;
-
-struct node_table {
-    uint64_t cache_ns, seed;
-    entry_t *root;
-    pthread_mutex_t lock;
-    uint32_t next_serial;
-    map_t *current; /* by node_t */
-    map_t *named;   /* by parent and name */
-    map_t *retired; /* by address */
-};
-
-static entry_t *entry_of (node_t *node)
-{
-    return (entry_t *)node;
-}
 
 /* --- the maps; callers hold the lock --- */
 
@@ -138,16 +97,38 @@ static entry_t *find (const node_table_t *self, const node_t *key)
     return map_find (self->current, hash_key (key), key);
 }
 
+static uint64_t choose_id (node_table_t *self, const node_t *key)
+{
+    if (!self->root)
+        return NODE_ID_ROOT;
+    for (uint64_t id = key->inode; key->origin.time_id == 0 && id < NODE_ID_TRANSIENT;
+         id += NODE_ID_ALIAS)
+        if (!map_get (self->all, id))
+            return id;
+    return NODE_ID_TRANSIENT | self->next_transient++;
+}
+
+/* Adds an entry, which is retired if KEY has a current entry already. */
+static entry_t *add (node_table_t *self, const node_t *key, uint64_t id)
+{
+    entry_t *entry = memory_zalloc (sizeof *entry);
+
+    entry->node = *key;
+    entry->node.id = id;
+    entry->node.epoch = id == NODE_ID_ROOT ? 0 : (uint32_t)dfs_inode_epoch (self->dfs);
+    entry->retired = find (self, key) != NULL;
+    if (!entry->retired)
+        map_add (self->current, hash_key (key), entry);
+    map_put (self->all, id, entry);
+    return entry;
+}
+
 static entry_t *find_or_add (node_table_t *self, const node_t *key)
 {
     entry_t *entry = find (self, key);
 
-    if (!entry) {
-        entry = memory_zalloc (sizeof *entry);
-        entry->node = *key;
-        entry->node.serial = self->next_serial++;
-        map_add (self->current, hash_key (key), entry);
-    }
+    if (!entry)
+        entry = add (self, key, choose_id (self, key));
     entry->refs++;
     return entry;
 }
@@ -158,7 +139,6 @@ static void retire (node_table_t *self, entry_t *entry)
         return;
     entry->retired = true;
     map_take (self->current, hash_key (&entry->node), &entry->node);
-    map_put (self->retired, (uintptr_t)entry, entry);
 }
 
 static void free_entry (void *arg)
@@ -172,17 +152,18 @@ static void free_entry (void *arg)
 
 /* --- life cycle --- */
 
-node_table_t *node_table_new (const dfs_attr_t *root, uint64_t cache_ns)
+node_table_t *node_table_new (dfs_t *dfs, const dfs_attr_t *root, uint64_t cache_ns)
 {
     node_table_t *self = memory_zalloc (sizeof *self);
 
     self->cache_ns = cache_ns;
     self->seed = rng_secret_u64 ();
-    self->next_serial = (uint32_t)rng_secret_u64 ();
+    self->dfs = dfs;
+    self->next_transient = rng_secret_u64 ();
     pthread_mutex_init (&self->lock, NULL);
     self->current = map_new_keyed (has_key);
     self->named = map_new_keyed (has_name);
-    self->retired = map_new (self->seed);
+    self->all = map_new (self->seed);
     self->root = find_or_add (self, &(node_t){.inode = root->inode});
     node_table_report_attr (self, &self->root->node, root, false);
     return self;
@@ -195,8 +176,8 @@ void node_table_destroy (node_table_t **self_p)
     if (!self)
         return;
     map_destroy (&self->named, NULL);
-    map_destroy (&self->current, free_entry);
-    map_destroy (&self->retired, free_entry);
+    map_destroy (&self->current, NULL);
+    map_destroy (&self->all, free_entry);
     pthread_mutex_destroy (&self->lock);
     free (self);
     *self_p = NULL;
@@ -249,6 +230,27 @@ node_t *node_table_get_history (node_table_t *self, uint64_t inode,
     return &entry->node;
 }
 
+node_t *node_table_get_by_id (node_table_t *self, uint64_t id, uint64_t parent)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *entry = map_get (self->all, id);
+    if (!entry) {
+        entry = add (self, &(node_t){.inode = id % NODE_ID_ALIAS}, id);
+        entry->parent = parent;
+    }
+    entry->refs++;
+    pthread_mutex_unlock (&self->lock);
+    return &entry->node;
+}
+
+node_t *node_table_borrow (node_table_t *self, uint64_t id)
+{
+    pthread_mutex_lock (&self->lock);
+    node_t *node = map_get (self->all, id);
+    pthread_mutex_unlock (&self->lock);
+    return node;
+}
+
 node_t *node_table_find (node_table_t *self, uint64_t inode)
 {
     pthread_mutex_lock (&self->lock);
@@ -274,9 +276,8 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count)
     entry->refs -= count < entry->refs ? count : entry->refs;
     if (entry->refs == 0 && entry != self->root) {
         clear_name (self, entry);
-        if (entry->retired)
-            map_remove (self->retired, (uintptr_t)entry);
-        else
+        map_remove (self->all, node->id);
+        if (!entry->retired)
             map_take (self->current, hash_key (node), node);
         free_entry (entry);
     }
@@ -294,6 +295,17 @@ bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to
     bool had = entry || expire_name (self, from);
     pthread_mutex_unlock (&self->lock);
     return had;
+}
+
+void node_table_swap_names (node_table_t *self, dfs_at_t a, dfs_at_t b)
+{
+    pthread_mutex_lock (&self->lock);
+    entry_t *first = detach_name (self, a), *second = detach_name (self, b);
+    if (first)
+        set_name (self, first, b);
+    if (second)
+        set_name (self, second, a);
+    pthread_mutex_unlock (&self->lock);
 }
 
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path)
@@ -393,108 +405,4 @@ void node_table_retire (node_table_t *self, node_t *node)
     pthread_mutex_lock (&self->lock);
     retire (self, entry_of (node));
     pthread_mutex_unlock (&self->lock);
-}
-
-/* --- the kernel's caches --- */
-
-enum report node_table_report_attr (node_table_t *self, node_t *node,
-                                    const dfs_attr_t *attr, bool from_file)
-{
-    entry_t *entry = entry_of (node);
-    enum report result = REPORT_OPEN;
-
-    pthread_mutex_lock (&self->lock);
-    if (from_file || !entry->open) {
-        /* The kernel drops the pages itself when the size or the mtime changes. */
-        bool silent_change = entry->version != attr->version &&
-                             entry->size == attr->size &&
-                             entry->mtime_ns == attr->mtime_ns;
-        if (entry->open && silent_change)
-            entry->silent_change = attr->version;
-        result = entry->cached_version >= entry->silent_change ? REPORT_OK
-                 : attr->size > entry->kernel_size             ? REPORT_GROWN
-                                                               : REPORT_STALE_PAGES;
-        entry->size = entry->kernel_size = attr->size;
-        entry->version = attr->version;
-        entry->mtime_ns = attr->mtime_ns;
-        entry->ctime_ns = attr->ctime_ns;
-        entry->mode = attr->mode;
-        entry->uid = attr->uid;
-        entry->gid = attr->gid;
-    }
-    pthread_mutex_unlock (&self->lock);
-    return result;
-}
-
-void node_table_note_write (node_table_t *self, node_t *node, uint64_t size)
-{
-    pthread_mutex_lock (&self->lock);
-    if (size > entry_of (node)->kernel_size)
-        entry_of (node)->kernel_size = size;
-    pthread_mutex_unlock (&self->lock);
-}
-
-void node_table_note_setattr (node_table_t *self, node_t *node, uint64_t version)
-{
-    pthread_mutex_lock (&self->lock);
-    if (entry_of (node)->version != version)
-        entry_of (node)->silent_change = version;
-    pthread_mutex_unlock (&self->lock);
-}
-
-void node_table_last_attr (node_table_t *self, node_t *node, dfs_attr_t *attr)
-{
-    const entry_t *entry = entry_of (node);
-
-    pthread_mutex_lock (&self->lock);
-    *attr = (dfs_attr_t){.inode = node->inode,
-                         .size = entry->size,
-                         .version = entry->version,
-                         .mode = entry->mode,
-                         .uid = entry->uid,
-                         .gid = entry->gid,
-                         .mtime_ns = entry->mtime_ns,
-                         .atime_ns = entry->mtime_ns,
-                         .ctime_ns = entry->ctime_ns};
-    pthread_mutex_unlock (&self->lock);
-}
-
-void node_table_set_open (node_table_t *self, node_t *node, bool open,
-                          uint64_t generation)
-{
-    pthread_mutex_lock (&self->lock);
-    entry_of (node)->open = open;
-    entry_of (node)->generation = generation;
-    entry_of (node)->silent_change = 0;
-    pthread_mutex_unlock (&self->lock);
-}
-
-bool node_table_is_cached (node_table_t *self, node_t *node, uint64_t version)
-{
-    pthread_mutex_lock (&self->lock);
-    bool same = entry_of (node)->cached_version == version &&
-                entry_of (node)->version == version;
-    pthread_mutex_unlock (&self->lock);
-    return same;
-}
-
-void node_table_set_cached (node_table_t *self, node_t *node, uint64_t version)
-{
-    pthread_mutex_lock (&self->lock);
-    if (version == 0 || version > entry_of (node)->cached_version)
-        entry_of (node)->cached_version = version;
-    pthread_mutex_unlock (&self->lock);
-}
-
-const char *node_table_symlink_target (node_table_t *self, node_t *node,
-                                       const char *target)
-{
-    entry_t *entry = entry_of (node);
-
-    pthread_mutex_lock (&self->lock);
-    if (target && !entry->target)
-        entry->target = memory_strdup (target);
-    target = entry->target;
-    pthread_mutex_unlock (&self->lock);
-    return target;
 }

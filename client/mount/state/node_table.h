@@ -23,13 +23,20 @@ typedef struct node_origin {
 #define TIME_ID_AT_DIR 0xffff /* the time ID of the .at directories themselves */
 #define TIME_ID_SHIFT  48     /* st_ino holds the time ID above this many inode bits */
 
+/* The ID of a live node is its inode number, so it has the same meaning in every mount.
+ * Each further node of the inode adds NODE_ID_ALIAS. Nodes of the history have IDs from
+ * NODE_ID_TRANSIENT on, which are never used again. NFS clients store these IDs. */
+#define NODE_ID_ROOT      1
+#define NODE_ID_ALIAS     (1ULL << 48)
+#define NODE_ID_TRANSIENT (1ULL << 63)
+
 /* The public part of a node, which never changes. */
 typedef struct node {
     uint64_t inode;
     node_origin_t origin;
-    /* Distinguishes the nodes that have had the same address, in this process or in an
-     * earlier one. The kernel puts both values into a file handle. */
-    uint32_t serial;
+    /* The kernel puts these two values into a file handle. */
+    uint64_t id;
+    uint32_t epoch; /* from dfs_inode_epoch */
 } node_t;
 
 /* The path along which the kernel may reach a node without sending a lookup. */
@@ -40,7 +47,7 @@ typedef struct cached_path {
 } cached_path_t;
 
 /* ROOT is the mounted directory. The kernel caches a name for at most CACHE_NS. */
-node_table_t *node_table_new (const dfs_attr_t *root, uint64_t cache_ns);
+node_table_t *node_table_new (dfs_t *dfs, const dfs_attr_t *root, uint64_t cache_ns);
 void node_table_destroy (node_table_t **self_p);
 node_t *node_table_root (node_table_t *self);
 
@@ -65,6 +72,11 @@ node_t *node_table_get (node_table_t *self, const dfs_attr_t *attr, dfs_at_t nam
 node_t *node_table_get_history (node_table_t *self, uint64_t inode,
                                 node_origin_t origin, const node_t *parent,
                                 const char *name);
+/* Returns a reference to the live node ID, for a file handle. A new node has no name,
+ * and lies in the directory PARENT. */
+node_t *node_table_get_by_id (node_table_t *self, uint64_t id, uint64_t parent);
+/* Returns the node ID, to which the kernel or the caller holds a reference. */
+node_t *node_table_borrow (node_table_t *self, uint64_t id);
 /* Returns a reference to the current node of INODE, or NULL. */
 node_t *node_table_find (node_table_t *self, uint64_t inode);
 void node_table_ref (node_table_t *self, node_t *node);
@@ -75,6 +87,8 @@ void node_table_put (node_table_t *self, node_t *node, uint64_t count);
 /* Records that the kernel is about to rename FROM to TO, or to drop FROM if TO is NULL.
  * Returns true if a node had the name FROM. */
 bool node_table_move_name (node_table_t *self, dfs_at_t from, const dfs_at_t *to);
+/* Records that the kernel is about to exchange the names A and B. */
+void node_table_swap_names (node_table_t *self, dfs_at_t a, dfs_at_t b);
 /* Fills in PATH for NODE. Returns false if the path cannot validate NODE, because the
  * node is retired or the kernel may have cached it under several names. */
 bool node_table_cached_path (node_table_t *self, node_t *node, cached_path_t *path);

@@ -45,6 +45,9 @@ static int random_change (world_t *w)
     do
         ns_random_op (&w->fx, &w->rng, &op);
     while (op.op_case == DFS__OP__OP_PRUNE && !(w->prunes && one_in (w, 8)));
+    if (op.op_case == DFS__OP__OP_RENAME && namespace_level (w->fx.ns) >= 4 &&
+        one_in (w, 2))
+        set_field (op.rename, exchange, true);
     int code = ns_code (ns_apply (&w->fx, &op));
     arena_reset (w->fx.arena);
     return code;

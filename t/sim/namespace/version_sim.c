@@ -40,7 +40,7 @@ typedef struct world {
 } world_t;
 
 static struct {
-    unsigned promoted, renamed, drafts_replaced, nulls_replaced, inserted;
+    unsigned promoted, renamed, exchanged, drafts_replaced, nulls_replaced, inserted;
 } seen;
 
 static size_t pick (world_t *w, size_t n)
@@ -251,6 +251,19 @@ static void rename_file (world_t *w, size_t key)
     seen.renamed++;
 }
 
+static void exchange_files (world_t *w, size_t key)
+{
+    const size_t other = pick (w, KEYS);
+    const expected_t a = w->objects[key].versions[0], b = w->objects[other].versions[0];
+
+    if (other == key || !has_file (&w->objects[key]) || !has_file (&w->objects[other]))
+        return;
+    assert_ok (ns_exchange (&w->fx, file_path (w, key), file_path (w, other)));
+    add (w, key, (expected_t){.size = b.size, .tag = b.tag});
+    add (w, other, (expected_t){.size = a.size, .tag = a.tag});
+    seen.exchanged++;
+}
+
 static void import (world_t *w, size_t key)
 {
     object_t *object = &w->objects[key];
@@ -373,6 +386,7 @@ static void run (uint64_t seed)
                                                         close_file,
                                                         copy_version,
                                                         rename_file,
+                                                        exchange_files,
                                                         import,
                                                         change_mode,
                                                         administer};
@@ -411,8 +425,8 @@ static void versions_follow_the_model (void **state)
     }
     for (uint64_t i = getenv ("DFS_LONG") ? 200 : 6; i > 0; i--)
         run (i);
-    assert_true (seen.promoted && seen.renamed && seen.drafts_replaced &&
-                 seen.nulls_replaced && seen.inserted);
+    assert_true (seen.promoted && seen.renamed && seen.exchanged &&
+                 seen.drafts_replaced && seen.nulls_replaced && seen.inserted);
 }
 
 int main (void)

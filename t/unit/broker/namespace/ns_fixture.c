@@ -379,6 +379,16 @@ int ns_mv (ns_fixture_t *fx, const char *from, const char *to)
     return ns_code (ns_apply (fx, &op));
 }
 
+int ns_exchange (ns_fixture_t *fx, const char *a, const char *b)
+{
+    BEGIN (RENAME, Dfs__OpRename, rename);
+    dfs__op_rename__init (&what);
+    ns_text (&what.from, a);
+    ns_text (&what.to, b);
+    what.has_exchange = what.exchange = true;
+    return ns_code (ns_apply (fx, &op));
+}
+
 int ns_cp (ns_fixture_t *fx, const char *from, const char *to)
 {
     BEGIN (CLONE, Dfs__OpClone, clone);

@@ -58,6 +58,7 @@ int ns_rmdir (ns_fixture_t *fx, const char *path);
 int ns_rm (ns_fixture_t *fx, const char *path);
 Dfs__OpResult *ns_rm_tree (ns_fixture_t *fx, const char *path);
 int ns_mv (ns_fixture_t *fx, const char *from, const char *to);
+int ns_exchange (ns_fixture_t *fx, const char *a, const char *b);
 int ns_cp (ns_fixture_t *fx, const char *from, const char *to);
 int ns_symlink (ns_fixture_t *fx, const char *target, const char *path);
 int ns_link (ns_fixture_t *fx, const char *from, const char *to);

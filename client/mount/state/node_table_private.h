@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The types that node_table.c shares with node_attr.c. The table's lock protects the
+ * maps and the entries. */
+#ifndef CLIENT_MOUNT_STATE_NODE_TABLE_PRIVATE_H
+#define CLIENT_MOUNT_STATE_NODE_TABLE_PRIVATE_H
+
+#include <pthread.h>
+
+#include "client/mount/state/node_table.h"
+#include "common/map.h"
+
+typedef struct entry {
+    node_t node; /* must be first, because callers get a pointer to it */
+    uint64_t refs;
+    /* The last name that the kernel received. NAME is NULL if there is none. */
+    uint64_t parent;
+    const char *name;
+    /* The same name and its directory, which remain after the name has expired. */
+    char *last_name;
+    node_t last_parent;
+    uint64_t named_until;     /* monotonic; the kernel may cache the name until then */
+    uint64_t ambiguous_until; /* the kernel may have an earlier name until then */
+    /* The last attributes that the kernel received. */
+    uint64_t size, version;
+    int64_t mtime_ns, ctime_ns;
+    uint32_t mode, uid, gid;
+    bool retired, open;
+    bool renamed;            /* rename_effect_t.needs_retry has yet to be reported */
+    uint64_t generation;     /* of the open file */
+    uint64_t cached_version; /* see node_table_set_cached */
+    uint64_t kernel_size;    /* the reported size, raised by later writes */
+    uint64_t silent_change;  /* the last version that the kernel did not notice */
+    char *target;
+} entry_t;
+
+struct node_table {
+    uint64_t cache_ns, seed;
+    entry_t *root;
+    pthread_mutex_t lock;
+    dfs_t *dfs;
+    uint64_t next_transient;
+    map_t *current; /* by node_t */
+    map_t *named;   /* by parent and name */
+    map_t *all;     /* by ID, including the retired entries */
+};
+
+static inline entry_t *entry_of (node_t *node)
+{
+    return (entry_t *)node;
+}
+
+#endif
