@@ -280,6 +280,13 @@ const level_field_t level_fields[] = {
     {&dfs__envelope__descriptor, "job_state", LEVEL_PROGRAM | 4},
     {&dfs__envelope__descriptor, "job_state_reply", LEVEL_FIRST},
 
+    /* The web interface. */
+    {&dfs__user__descriptor, "web", 4},
+    {&dfs__envelope__descriptor, "account", LEVEL_PROGRAM | 4},
+    {&dfs__envelope__descriptor, "account_reply", LEVEL_FIRST},
+    {&dfs__worker_status__descriptor, "disks", LEVEL_FIRST},
+    {&dfs__cluster_status_reply__descriptor, "backup_age_ns", LEVEL_FIRST},
+
     /* Flushing the mounts. */
     {&dfs__envelope__descriptor, "mount_state", LEVEL_PROGRAM | 4},
     {&dfs__envelope__descriptor, "flush_order", LEVEL_FIRST},

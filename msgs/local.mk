@@ -56,6 +56,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/auth/invitation.c msgs/auth/invitation.h \
 	msgs/auth/keys.c msgs/auth/keys.h msgs/auth/names.h \
 	msgs/auth/text_token.c msgs/auth/text_token.h \
+	msgs/auth/account.c msgs/auth/account.h \
 	msgs/auth/token.c msgs/auth/token.h \
 	msgs/frames/aead.c msgs/frames/aead.h \
 	msgs/frames/bundle.c msgs/frames/bundle.h \

@@ -127,6 +127,9 @@
     X (LOGOUT, logout, 3, BY_CLIENT, check_nothing, admit_all, \
        content_none, cost_request, need_nothing, LOCKS_UNAFFECTED, \
        CATALOG_CHANGES, op_logout, not_audited) \
+    X (ACCOUNT, account, 4, BY_CLIENT, check_nothing, admit_account, \
+       content_none, cost_removal, need_nothing, LOCKS_UNAFFECTED, \
+       CATALOG_CHANGES, op_account, audit_account) \
     X (SHARE, share, 2, BY_CLIENT, check_one_path, admit_all, \
        content_none, cost_request, need_share, LOCKS_RETIRE, \
        CATALOG_CHANGES, op_share, audit_share) \

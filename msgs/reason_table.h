@@ -779,6 +779,15 @@
     X (337, PERMISSIONS_ENTER_BUCKET, (), \
        "the directory is shared or private, so giving it a new path in a bucket with " \
        "versioning needs the manage permission there", NOT_FROZEN) \
+    X (360, PASSWORD_WRONG, (), "the user name or the password is wrong", NOT_FROZEN) \
+    X (361, INVITATION_LINK_INVALID, (), \
+       "this invitation link is invalid, has expired or was already used: ask an " \
+       "administrator for a new one", NOT_FROZEN) \
+    X (362, NO_WEB_SESSION, (), "this session has already ended", NOT_FROZEN) \
+    X (363, ACCOUNT_NOT_PERSON, (), \
+       "a group, key, gateway or remote user cannot have a password", NOT_FROZEN) \
+    X (364, ACCOUNT_MALFORMED, (), \
+       "the password, invitation or session in the request is malformed", NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
        "versioning or lifecycle rules", NOT_FROZEN)
@@ -871,6 +880,10 @@
     X (10035, AUDIT_PUBLISH, (PATH, NUMBER), \
        "bucket policy of {1} {2:removed|set, with 1 public grant|set, with {2} public " \
        "grants}", NOT_FROZEN) \
+    X (10040, AUDIT_BYPASS_DELETE, (PATH, TEXT), \
+       "version {2} of {1} deleted, bypassing its lock", NOT_FROZEN) \
+    X (10041, AUDIT_LOCK_WEAKENED, (PATH, TEXT, NUMBER, NUMBER), \
+       "version {2} of {1}{3:|, lock bypassed}{4:|, legal hold released}", NOT_FROZEN) \
     X (10050, AUDIT_BUCKET, (PATH, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER, NUMBER), \
        "bucket settings of {1}{2?, versioning {2:off|enabled|suspended}}" \
        "{3?, object lock{3:| in governance mode| in compliance mode}}" \
@@ -879,10 +892,12 @@
     X (10037, AUDIT_LINKS_SPLIT, (PATH, NUMBER), \
        "turned {2} hard link{2:s||s} in the bucket {1} into separate files", \
        NOT_FROZEN) \
-    X (10040, AUDIT_BYPASS_DELETE, (PATH, TEXT), \
-       "version {2} of {1} deleted, bypassing its lock", NOT_FROZEN) \
-    X (10041, AUDIT_LOCK_WEAKENED, (PATH, TEXT, NUMBER, NUMBER), \
-       "version {2} of {1}{3:|, lock bypassed}{4:|, legal hold released}", NOT_FROZEN)
+    X (10054, AUDIT_WEB_INVITE, (TEXT), "admin user invite --web {1}", NOT_FROZEN) \
+    X (10051, AUDIT_WEB_LOGIN, (NUMBER, TEXT, TEXT), \
+       "web login with {1:an invitation, which set the password,|a password|a link} " \
+       "at {2}{3? from {3}}", NOT_FROZEN) \
+    X (10052, AUDIT_PASSWORD_CHANGE, (), "password changed", NOT_FROZEN) \
+    X (10053, AUDIT_SESSION_END, (), "web session ended", NOT_FROZEN)
 
 /* The causes of a pause of reclaim. Their numbers start at 20001. */
 #define REASON_PAUSES(X) \

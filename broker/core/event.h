@@ -71,6 +71,11 @@ typedef struct event_hello {
     size_t n_stores; /* at most CORE_STORES */
 } event_hello_t;
 
+typedef struct event_disk {
+    uint32_t disk_class;
+    uint64_t capacity, used;
+} event_disk_t;
+
 typedef struct event_heartbeat {
     uint32_t worker;
     uint64_t incarnation; /* of another process than the hello's: ignored */
@@ -87,6 +92,8 @@ typedef struct event_heartbeat {
     char trouble[CORE_TROUBLE_MAX]; /* of a disk, for a person; empty: none */
     tier_usage_t usage;             /* summed over its disks */
     bool has_usage;                 /* false for an older worker */
+    event_disk_t disks[CORE_STORES]; /* only for the status */
+    size_t n_disks;
     const core_store_t *stores;     /* last_seq of each, may be NULL */
     size_t n_stores;
 } event_heartbeat_t;

@@ -68,6 +68,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
 	broker/namespace/access/logout.c \
+	broker/namespace/access/accounts.c \
 	broker/namespace/access/rate_limit.c \
 	broker/namespace/access/mirror.c broker/namespace/access/mirror.h \
 	broker/namespace/access/multipart.c broker/namespace/access/multipart.h \

@@ -288,6 +288,11 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *ask, uint32_t asker,
 /* What administrators did, by index; for them. */
 int namespace_audit (namespace_t *self, const Dfs__Audit *ask, uint32_t asker,
                      arena_t *arena, Dfs__AuditReply *out, dfs_error_t *err);
+/* Serves an Account request. Sessions and invitations that end before NOW are omitted.
+ */
+int namespace_account (namespace_t *self, const Dfs__Account *request, uint32_t asker,
+                       uint64_t now, arena_t *arena, Dfs__AccountReply *out,
+                       dfs_error_t *err);
 /* USER may read everything: to them it is no secret which contents there are. */
 bool namespace_reads_all (namespace_t *self, uint32_t user);
 /* OUT[i]: the same of each of the N USERS, who are all there are, by id. */

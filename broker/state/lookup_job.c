@@ -451,11 +451,14 @@ static const struct {
      &dfs__master_key_reply__descriptor},
     {DFS__ENVELOPE__BODY_ADMIN, lookup_explain, &dfs__admin_reply__descriptor},
     {DFS__ENVELOPE__BODY_MOMENT, lookup_moment, &dfs__moment_reply__descriptor},
-    {DFS__ENVELOPE__BODY_SNAPSHOTS, lookup_snapshots, &dfs__snapshots_reply__descriptor},
-    {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state, &dfs__job_state_reply__descriptor},
+    {DFS__ENVELOPE__BODY_SNAPSHOTS, lookup_snapshots,
+     &dfs__snapshots_reply__descriptor},
+    {DFS__ENVELOPE__BODY_JOB_STATE, lookup_job_state,
+     &dfs__job_state_reply__descriptor},
     {DFS__ENVELOPE__BODY_USERS, lookup_users, &dfs__users_reply__descriptor},
     {DFS__ENVELOPE__BODY_RIGHTS, lookup_rights, &dfs__rights_reply__descriptor},
     {DFS__ENVELOPE__BODY_AUDIT, lookup_audit, &dfs__audit_reply__descriptor},
+    {DFS__ENVELOPE__BODY_ACCOUNT, lookup_account, &dfs__account_reply__descriptor},
 };
 
 void lookup_job (tables_t *tables, job_t *job)

@@ -3,6 +3,8 @@
  * and the audit log from the namespace alone, on the storage thread. */
 #include "broker/state/storage_private.h"
 
+#include "common/clock.h"
+
 int lookup_moment (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_moment (tables->ns, job->env->moment, job->log_time, out, err);
@@ -47,4 +49,10 @@ int lookup_rights (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 int lookup_audit (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_audit (tables->ns, job->env->audit, job->user, job->out, out, err);
+}
+
+int lookup_account (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
+{
+    return namespace_account (tables->ns, job->env->account, job->user, clock_wall (),
+                              job->out, out, err);
 }

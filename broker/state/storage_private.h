@@ -200,7 +200,7 @@ int lookup_refuse_directory (tables_t *tables, job_t *job, Dfs__OpenResult *r,
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err);
 /* lookup_namespace.c */
-lookup_f lookup_users, lookup_rights, lookup_audit;
+lookup_f lookup_users, lookup_rights, lookup_audit, lookup_account;
 /* lookup_master_key.c */
 lookup_f lookup_master_key;
 keys_in_force_t lookup_keys_in_force (const tables_t *tables);

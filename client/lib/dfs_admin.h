@@ -192,7 +192,9 @@ typedef struct dfs_storage {
     uint64_t stripes_degraded; /* they lack a shard, and count as under-replicated */
     /* the bytes that repair may still add; UINT64_MAX: the leader has no fill limit */
     uint64_t repair_space;
-    uint64_t reserved[7];
+    /* the age of the newest metadata backup on a worker; UINT64_MAX: not known */
+    uint64_t backup_age_ns;
+    uint64_t reserved[6];
 } dfs_storage_t;
 /* Fills *STORAGE. */
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err);
@@ -208,6 +210,15 @@ const dfs_storage_t *dfs_status_storage (const dfs_status_t *status);
 /* Works like dfs_status_storage for one WORKER of STATUS. */
 const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
                                                 const dfs_worker_info_t *worker);
+/* A usable disk, as of the last heartbeat of its worker. */
+typedef struct dfs_disk {
+    enum dfs_tier tier;
+    uint64_t capacity, used;
+} dfs_disk_t;
+/* Returns the disk with the given INDEX, from 0, of one WORKER of STATUS, or NULL after
+ * the last one. The result is valid until dfs_status_clear. */
+const dfs_disk_t *dfs_worker_disk (const dfs_status_t *status,
+                                   const dfs_worker_info_t *worker, size_t index);
 
 /* The readable chunks that files, history or snapshots refer to, and the predicted
  * effect of a failure on them. Sizes are before compression, unless noted. */

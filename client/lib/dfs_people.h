@@ -52,6 +52,9 @@ typedef struct dfs_user {
     /* the user's files and quota; only that user and administrators receive them */
     dfs_usage_t usage;
     bool gateway; /* acts for other users, and has no permissions of its own */
+    /* Only that user and administrators receive the next two members. */
+    bool password; /* the user has a password for the web interface */
+    bool invited;  /* the user has an open invitation link */
 } dfs_user_t;
 /* Calls EACH for every user, group and program key. Removed users are included, so that
  * their names in the history can be resolved. */

@@ -6,7 +6,7 @@ libdfs_sources = \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
-	client/lib/access/login.c \
+	client/lib/access/account.c client/lib/access/login.c \
 	client/lib/access/permissions.c \
 	client/lib/access/program_keys.c \
 	client/lib/access/rate_limits.c \
@@ -158,7 +158,7 @@ EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
-	client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h
+	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \
 	t/unit/client/lib/fake/lib_fake.c t/unit/client/lib/fake/lib_fake.h \
 	t/unit/client/lib/fake/lib_fake_data.c t/unit/client/lib/fake/lib_fake_names.c \
@@ -246,7 +246,7 @@ t_unit_client_lib_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += $(api_man_pages)
-api_man_pages = doc/man/dfs_bucket.3 doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
+api_man_pages = doc/man/dfs_account.3 doc/man/dfs_bucket.3 doc/man/dfs_encryption.3 doc/man/dfs_admin.3 doc/man/dfs_at.3 doc/man/dfs_error.3 doc/man/dfs_file_open.3 \
 	doc/man/dfs_file_open_at.3 doc/man/dfs_fs.3 doc/man/dfs_get.3 doc/man/dfs_lock.3 doc/man/dfs_object.3 doc/man/dfs_open.3 \
 	doc/man/dfs_put.3 doc/man/dfs_start.3 doc/man/dfs_stat.3 doc/man/dfs_status.3 \
 	doc/man/dfs_past.3 doc/man/dfs_people.3 doc/man/dfs_upload.3 doc/man/dfs_usage.3 doc/man/dfs_watch.3 \

@@ -69,6 +69,7 @@ static const link_handler_entry_t handlers[] = {
     [DFS__ENVELOPE__BODY_USERS] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_RIGHTS] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_AUDIT] = {frontend_query, LINK_AUTHENTICATED, false},
+    [DFS__ENVELOPE__BODY_ACCOUNT] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_HISTORY] = {frontend_query, LINK_AUTHENTICATED, false},
     [DFS__ENVELOPE__BODY_LIST] = {frontend_list, LINK_AUTHENTICATED, true},
     [DFS__ENVELOPE__BODY_WATCH] = {frontend_watch, LINK_AUTHENTICATED, false},
@@ -398,6 +399,7 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
     memcpy (session->login_key, machine, sizeof machine);
     if (target && !target->owner)
         token_parse (hello->as, &session->login_id, &session->login_expires);
+    session->login_recorded = target && login_is_recorded (self, target, hello->as);
     event_t event = {.type = EVENT_SESSION_OPEN, .u.session = {.id = session->id}};
     record_address (conn, hello);
     memcpy (event.u.session.address, conn->address, sizeof conn->address);

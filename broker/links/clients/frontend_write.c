@@ -7,6 +7,7 @@
 
 #include "broker/links/clients/feed.h"
 #include "broker/links/clients/frontend.h"
+#include "broker/links/clients/login.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/proposals/pending.h"
@@ -98,6 +99,15 @@ static int admit_user_edit (const admission_t *self, const Dfs__OpUserEdit *edit
                      "admin upgrade', or disable the user until the invitation expires",
                      FEATURE_UNINVITE);
     return DFS_OK;
+}
+
+static int admit_account (const admission_t *self, Dfs__OpAccount *request,
+                          dfs_error_t *err)
+{
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_INVITE &&
+        check_secure (self, err) < 0)
+        return err->code;
+    return login_admit (self->links, self->session, self->job, request, err);
 }
 
 static int admit_join (const admission_t *self, const Dfs__OpJoin *join,

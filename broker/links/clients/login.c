@@ -2,7 +2,10 @@
 /* Implements login links and session tokens. Both are signed with the handle key and
  * expire, so the broker does not store them. The signature also covers the public key
  * of the machine that requested the link, so they are valid only while the user has
- * that key. */
+ * that key.
+ *
+ * From format level 4 on, gateways record each session with OpAccount instead, and its
+ * token is valid while that record exists. */
 #include "broker/links/clients/login.h"
 
 #include <stdio.h>
@@ -12,14 +15,17 @@
 #include "broker/links/transport/reply.h"
 #include "common/hash/digest.h"
 #include "common/units.h"
+#include "msgs/auth/account.h"
 #include "msgs/auth/keys.h"
 #include "msgs/auth/token.h"
 #include "msgs/check.h"
+#include "msgs/reason.h"
 
 #define LINK_SECONDS    (5 * 60)
 #define TOKEN_SECONDS   (12 * 3600)
 #define NAME_LEN        63
 #define SESSION_PURPOSE "speaks"
+#define LINK_PURPOSE    "login at %s"
 
 /* Derives the key that signs the tokens of the machine with the public key MACHINE. */
 static void signing_key (const links_t *self, const uint8_t machine[32],
@@ -66,13 +72,31 @@ static const Dfs__User *check_token (links_t *self, const char *purpose,
     return NULL;
 }
 
+bool login_is_recorded (links_t *self, const Dfs__User *user, const char *token)
+{
+    uint64_t id, expires;
+    uint8_t digest[DIGEST_LEN];
+    const Dfs__WebSession *session =
+        token_parse (token, &id, &expires)
+            ? account_session (user, id, links_log_time (self))
+            : NULL;
+
+    digest_sha256 (token, strlen (token), digest);
+    return session &&
+           account_digests_match (&session->digest,
+                                  &(ProtobufCBinaryData){sizeof digest, digest});
+}
+
 const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
                                      const char *as, uint8_t machine[32],
                                      dfs_error_t *err)
 {
     const Dfs__User *user = check_token (self, SESSION_PURPOSE, as, machine);
-    const Dfs__User *target =
-        user ? user : registry_user_by_access_key (self->registry, as);
+    const Dfs__User *named = registry_user_by_id (self->registry, token_user (as));
+    const Dfs__User *target = user ? user
+                              : login_is_recorded (self, named, as)
+                                  ? named
+                                  : registry_user_by_access_key (self->registry, as);
     uint64_t id = 0, expires = 0;
 
     if (user)
@@ -131,7 +155,7 @@ int login_request (links_t *self, conn_t *conn, job_t *job)
         return fail (&job->err, DFS_ENOENT, "the cluster has no gateway");
     if (check_text (name, NAME_LEN, "the gateway name", &job->err) < 0)
         return job->err.code;
-    snprintf (purpose, sizeof purpose, "login at %s", name);
+    snprintf (purpose, sizeof purpose, LINK_PURPOSE, name);
     if (!request->link) {
         make_token (self, purpose, job->user, conn->session->key, LINK_SECONDS, token);
         return send_token (self, job, token, node);
@@ -143,4 +167,75 @@ int login_request (links_t *self, conn_t *conn, job_t *job)
                      "'dfs-client login'");
     make_token (self, SESSION_PURPOSE, target->id, machine, TOKEN_SECONDS, token);
     return send_token (self, job, token, NULL);
+}
+
+/* --- OpAccount --- */
+
+/* Checks the texts of a new session, and limits its lifetime. */
+static int admit_session (links_t *self, Dfs__OpAccount *request, dfs_error_t *err)
+{
+    Dfs__WebSession *session = request->session;
+    const char *texts[] = {request->gateway, session->address, session->browser};
+    const uint64_t latest = links_log_time (self) / SEC +
+                            (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN
+                                 ? TOKEN_SECONDS
+                                 : ACCOUNT_SESSION_DAYS * 24 * 3600);
+
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        if (texts[i] && *texts[i] &&
+            check_text (texts[i], ACCOUNT_TEXT_MAX, "a text of the session", err) < 0)
+            return err->code;
+    session->has_machine = false;
+    if (session->expires > latest)
+        session->expires = latest;
+    return DFS_OK;
+}
+
+/* Binds the new session to the machine that has requested the login link. */
+static int admit_link (links_t *self, job_t *job, Dfs__OpAccount *request,
+                       dfs_error_t *err)
+{
+    char purpose[NAME_LEN + 16], link[TOKEN_USER] = "";
+    uint8_t *machine = arena_need (job->out, 32);
+
+    if (!request->session || !request->gateway || request->secret.len == 0 ||
+        request->secret.len >= sizeof link)
+        return fail_reason (err, DFS_EINVAL, REASON_ACCOUNT_MALFORMED);
+    memcpy (link, request->secret.data, request->secret.len);
+    snprintf (purpose, sizeof purpose, LINK_PURPOSE, request->gateway);
+    const Dfs__User *user = check_token (self, purpose, link, machine);
+    if (!user || user->id != request->user || user->disabled)
+        return fail (err, DFS_EPERM, "this login link is invalid or has expired");
+    request->session->has_machine = self->config.cluster->secure;
+    request->session->machine = (ProtobufCBinaryData){32, machine};
+    return DFS_OK;
+}
+
+int login_admit (links_t *self, const session_t *session, job_t *job,
+                 Dfs__OpAccount *request, dfs_error_t *err)
+{
+    const Dfs__User *sender = registry_user_by_id (self->registry, job->user);
+
+    /* Other users must not be able to test passwords, or to prolong their session. */
+    if ((request->session || request->step == DFS__ACCOUNT_STEP__ACCOUNT_LOGIN) &&
+        (session->acts_for || !sender || !(sender->gateway || sender->admin)))
+        return fail (err, DFS_EPERM, "only a gateway may start a web session");
+    if (request->session && admit_session (self, request, err) < 0)
+        return err->code;
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN &&
+        admit_link (self, job, request, err) < 0)
+        return err->code;
+    if (request->step != DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION)
+        message_set (request, session_id, session->login_id);
+    if (request->secret.len > 0) {
+        uint8_t *digest = arena_need (job->out, DIGEST_LEN);
+
+        digest_sha256 (request->secret.data, request->secret.len, digest);
+        request->secret = (ProtobufCBinaryData){DIGEST_LEN, digest};
+    }
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_LOGIN &&
+        !account_password_matches (registry_user_by_id (self->registry, request->user),
+                                   &request->secret))
+        return fail_reason (err, DFS_EPERM, REASON_PASSWORD_WRONG);
+    return DFS_OK;
 }

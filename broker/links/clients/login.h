@@ -17,5 +17,11 @@ link_handler_f login_request;
 const Dfs__User *login_resolve_user (links_t *self, const Dfs__User *gateway,
                                      const char *as, uint8_t machine[32],
                                      dfs_error_t *err);
+/* Returns true if TOKEN belongs to a live session in the record of USER. */
+bool login_is_recorded (links_t *self, const Dfs__User *user, const char *token);
+/* Prepares an OpAccount of SESSION for the log. It replaces the credential by its
+ * digest, and refuses a wrong password or login link without a log entry. */
+int login_admit (links_t *self, const session_t *session, job_t *job,
+                 Dfs__OpAccount *request, dfs_error_t *err);
 
 #endif

@@ -12,6 +12,7 @@
 #include "broker/links/membership/seed.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
+#include "msgs/auth/account.h"
 #include "msgs/auth/keys.h"
 #include "msgs/features.h"
 #include "msgs/flush.h"
@@ -155,13 +156,15 @@ static void allow_keys (const links_t *links, const char *domain, bool complete,
 
 /* Returns true if the login or access key that GATEWAY uses in SESSION is still valid.
  */
-static bool may_still_act (const links_t *links, const Dfs__User *gateway,
+static bool may_still_act (links_t *links, const Dfs__User *gateway,
                            const session_t *session)
 {
     const Dfs__User *target = registry_user_by_id (links->registry, session->acts_for);
 
     if (!target || !registry_can_act_for (links->registry, gateway, target))
         return false;
+    if (session->login_recorded)
+        return account_session (target, session->login_id, links_log_time (links));
     return target->owner ||
            (keyring_status (links, target, session->login_key) == KEYRING_VALID &&
             !registry_logged_out (target, session->login_id, session->login_expires));

@@ -56,6 +56,14 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
                 links_add (
                     self, out, usage,
                     usage_row (self, tier, form, &beat->usage.forms[tier][form]));
+    for (size_t i = 0; i < beat->n_disks && !w->member.bucket; i++) {
+        Dfs__DiskStatus *disk =
+            links_add (self, out, disks, links_new_message (self, disk_status));
+
+        disk->disk_class = beat->disks[i].disk_class;
+        disk->capacity = beat->disks[i].capacity;
+        disk->used = beat->disks[i].used;
+    }
     if (beat->trouble[0])
         out->trouble = links_strdup (self, beat->trouble);
     out->has_heard_ago_ns = w->heard > 0;
@@ -250,6 +258,8 @@ Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail,
     for (size_t i = 0; i < out->n_workers; i++)
         if (out->workers[i]->id == core->fill_farthest_worker)
             out->fill_farthest_worker = out->workers[i]->name;
+    if (self->leads && self->backup_confirmed_at > self->role_at)
+        message_set (out, backup_age_ns, self->now - self->backup_confirmed_at);
     upgrade_fill_status (self, out);
     conditions_fill_status (self, mail, show_paths, out);
     status_notes (self, mail, out);

@@ -92,6 +92,7 @@ struct session {
     uint32_t acts_for;                /* user for whom a gateway acts, or 0 */
     uint64_t login_id, login_expires; /* token of that user's web session, or 0 */
     uint8_t login_key[32];            /* the machine key that requested the token */
+    bool login_recorded;              /* the web session is in User.web */
     bool stale;                       /* the client accepts stale reads */
     bool on_follower; /* the second connection of a session, for linearizable reads */
     unsigned contention; /* of its recent lookups (frontend_follower.c) */

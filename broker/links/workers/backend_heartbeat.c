@@ -28,6 +28,8 @@ static bool key_matches (const links_t *self, uint32_t worker,
 /* Adds the counters of STORE to OUT. Unknown classes and forms are skipped. */
 static void add_usage (const Dfs__Store *store, event_heartbeat_t *out)
 {
+    out->disks[out->n_disks++] =
+        (event_disk_t){store->disk_class, store->capacity, store->used};
     if (store->disk_class == DISK_AUTO || store->disk_class >= DISK_CLASSES)
         return;
     out->has_usage = true;

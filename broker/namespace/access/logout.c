@@ -5,6 +5,7 @@
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
 #include "common/units.h"
+#include "msgs/auth/account.h"
 #include "msgs/transport/envelope.h"
 
 enum { LOGOUTS_MAX = 64 };
@@ -15,6 +16,13 @@ int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err)
 
     if (!old || old->owner)
         return fail_reason (err, DFS_EINVAL, REASON_LOGOUT_OF_KEY);
+    if (account_session (old, request->id, op->time)) { /* a recorded session */
+        Dfs__OpAccount end = DFS__OP_ACCOUNT__INIT;
+
+        end.step = DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION;
+        end.session_id = request->id;
+        return op_account (op, &end, err);
+    }
     Dfs__User user = *old;
     Dfs__OpLogout **list =
         arena_need (op->scratch, (old->n_logouts + 1) * sizeof *list);

@@ -224,7 +224,7 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
 
     op->proves = false;
     if (principal_is_gateway (op->view->catalog, op->user) &&
-        what->op_case != DFS__OP__OP_JOIN)
+        what->op_case != DFS__OP__OP_JOIN && what->op_case != DFS__OP__OP_ACCOUNT)
         return fail_reason (err, DFS_EPERM, REASON_GATEWAY_ALONE);
     if (what->op_case == DFS__OP__OP_RESTORE &&
         restore_gate_is_decided (op, what->restore))

@@ -201,6 +201,9 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     user->n_keys = n;
     if (!*label)
         user->has_key = 0;
+    if (strcmp (label, NAMES_INVITATIONS) == 0 && accounts_uninvite (op, user) &&
+        n == old->n_keys)
+        return 0;
     if (n == old->n_keys && user->has_key == old->has_key)
         return fail_reason (err, DFS_ENOENT, REASON_NO_MACHINE_KEY, old->name, label);
     return can_authenticate (user) ? 0 : check_last_admin (&op->ns->catalog, old, err);
@@ -239,6 +242,7 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         rc = check_last_admin (catalog, old, err);
         set_field (&user, removed, true);
         user.has_key = user.has_secret = 0;
+        user.web = NULL;
         user.n_keys = 0;
         user.access = NULL;
         if (rc == 0)
@@ -428,6 +432,7 @@ int namespace_people (namespace_t *self, const Dfs__Users *request, uint32_t ask
         if (user.id <= request->from || (!admin && user.removed))
             continue;
         user.n_logouts = 0;
+        user.web = admin || user.id == asker ? accounts_summary (&user, arena) : NULL;
         user.has_secret = false;
         if (!admin && user.limit && !limit_concerns (catalog, &user, asker))
             user.limit = NULL;

@@ -9,6 +9,12 @@
 
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err);
+int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err);
+/* Revokes the invitation link of USER, which is a copy. Returns false if it has none.
+ */
+bool accounts_uninvite (op_t *op, Dfs__User *user);
+/* Returns an account that tells only whether USER has a password or an invitation. */
+Dfs__WebAccount *accounts_summary (const Dfs__User *user, arena_t *arena);
 int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);
 /* Creates or updates a remote user, whose keys are replaced by those in REQUEST. */
 int users_set_remote (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);

@@ -38,6 +38,22 @@ static int audit_join (op_t *op, const Dfs__OpJoin *join, dfs_error_t *err)
     return RECORD (REASON_AUDIT_JOIN, join->label);
 }
 
+/* A gateway sends a login, but the record names the user who has logged in. */
+static int audit_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
+{
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION)
+        return RECORD (REASON_AUDIT_SESSION_END);
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_INVITE)
+        return RECORD (REASON_AUDIT_WEB_INVITE, request->name);
+    if (request->step == DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD)
+        return RECORD (REASON_AUDIT_PASSWORD_CHANGE);
+    const uint32_t credential = request->step - DFS__ACCOUNT_STEP__ACCOUNT_ACCEPT;
+    return audit_write (op, request->user,
+                        REASON (REASON_AUDIT_WEB_LOGIN, credential, request->gateway,
+                                request->session->address),
+                        err);
+}
+
 static int audit_group_edit (op_t *op, const Dfs__OpGroupEdit *edit, dfs_error_t *err)
 {
     char members[REASON_TEXT_SIZE];

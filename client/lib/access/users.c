@@ -11,6 +11,7 @@
 #include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
+#include "common/clock.h"
 #include "common/units.h"
 #include "msgs/auth/broker_list.h"
 #include "msgs/auth/invitation.h"
@@ -62,24 +63,26 @@ static int report_user (const Dfs__User *from, const char *dir,
         keys[n++] = (dfs_key_t){.label = ""};
     for (size_t i = 0; i < from->n_keys; i++)
         keys[n++] = key_of (from->keys[i]);
-    const dfs_user_t user = {.name = from->name,
-                             .id = from->id,
-                             .admin = from->admin,
-                             .disabled = from->disabled,
-                             .removed = from->removed,
-                             .group = from->group,
-                             .members = from->members,
-                             .n_members = from->n_members,
-                             .owner = from->owner,
-                             .dir = dir,
-                             .most = from->has_most ? (enum dfs_right)from->most
-                                                    : DFS_RIGHT_NONE,
-                             .access = from->access,
-                             .mount = from->mount,
-                             .usage = *usage,
-                             .gateway = from->gateway,
-                             .keys = keys,
-                             .n_keys = n};
+    const dfs_user_t user = {
+        .name = from->name,
+        .id = from->id,
+        .admin = from->admin,
+        .disabled = from->disabled,
+        .removed = from->removed,
+        .group = from->group,
+        .members = from->members,
+        .n_members = from->n_members,
+        .owner = from->owner,
+        .dir = dir,
+        .most = from->has_most ? (enum dfs_right)from->most : DFS_RIGHT_NONE,
+        .access = from->access,
+        .mount = from->mount,
+        .usage = *usage,
+        .password = from->web && from->web->password,
+        .invited = from->web && from->web->invited_until_ns > clock_wall (),
+        .gateway = from->gateway,
+        .keys = keys,
+        .n_keys = n};
     int rc = each (&user, arg);
     free (keys);
     return rc;

@@ -19,9 +19,13 @@ static const enum dfs_tier tiers[DISK_CLASSES] = {[DISK_SSD] = DFS_TIER_SSD,
                                                   [DISK_HDD] = DFS_TIER_HDD,
                                                   [DISK_BUCKET] = DFS_TIER_BUCKET};
 
+#define DISKS_MAX 16 /* of one worker */
+
 typedef struct worker_details {
     uint32_t id;
     dfs_worker_storage_t storage;
+    dfs_disk_t disks[DISKS_MAX];
+    size_t n_disks;
 } worker_details_t;
 
 typedef struct details {
@@ -62,6 +66,7 @@ static void read_cluster (const Dfs__ClusterStatusReply *reply, dfs_storage_t *s
         .coding_no_space = reply->coding_no_room,
         .bucket_blocked = reply->bucket_blocked,
         .stripes_degraded = reply->stripes_degraded,
+        .backup_age_ns = reply->has_backup_age_ns ? reply->backup_age_ns : UINT64_MAX,
         .repair_space = reply->has_repair_space ? reply->repair_space : UINT64_MAX};
     read_usage (reply->usage, reply->n_usage, storage->usage);
 }
@@ -85,6 +90,10 @@ dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply)
         to->id = from->id;
         to->storage.bucket = from->bucket;
         read_usage (from->usage, from->n_usage, to->storage.usage);
+        for (size_t k = 0; k < from->n_disks && k < DISKS_MAX; k++)
+            to->disks[to->n_disks++] = (dfs_disk_t){
+                from->disks[k]->disk_class == DISK_SSD ? DFS_TIER_SSD : DFS_TIER_HDD,
+                from->disks[k]->capacity, from->disks[k]->used};
     }
     return workers;
 }
@@ -114,20 +123,34 @@ const dfs_storage_t *dfs_status_storage (const dfs_status_t *status)
     return &details_of (status)->cluster;
 }
 
-const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
-                                                const dfs_worker_info_t *worker)
+static const worker_details_t *find_worker (const dfs_status_t *status,
+                                            const dfs_worker_info_t *worker)
 {
-    static const dfs_worker_storage_t none;
+    static const worker_details_t none;
     const worker_details_t *all = details_of (status)->workers;
 
     /* The search is needed only if the caller has sorted or copied the workers. */
     size_t at = ((uintptr_t)worker - (uintptr_t)status->workers) / sizeof *worker;
     if (at < status->n_workers && all[at].id == worker->id)
-        return &all[at].storage;
+        return &all[at];
     for (size_t i = 0; i < status->n_workers; i++)
         if (all[i].id == worker->id)
-            return &all[i].storage;
+            return &all[i];
     return &none;
+}
+
+const dfs_worker_storage_t *dfs_worker_storage (const dfs_status_t *status,
+                                                const dfs_worker_info_t *worker)
+{
+    return &find_worker (status, worker)->storage;
+}
+
+const dfs_disk_t *dfs_worker_disk (const dfs_status_t *status,
+                                   const dfs_worker_info_t *worker, size_t index)
+{
+    const worker_details_t *details = find_worker (status, worker);
+
+    return index < details->n_disks ? &details->disks[index] : NULL;
 }
 
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err)

@@ -38,6 +38,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_MOMENT:
     case DFS__ENVELOPE__BODY_SNAPSHOTS:
     case DFS__ENVELOPE__BODY_USERS:
+    case DFS__ENVELOPE__BODY_ACCOUNT:
     case DFS__ENVELOPE__BODY_WATCH:
     case DFS__ENVELOPE__BODY_MOUNT_STATE:
     case DFS__ENVELOPE__BODY_CANCEL:
@@ -72,6 +73,7 @@ static enum who may_send (Dfs__Envelope__BodyCase body)
     case DFS__ENVELOPE__BODY_DIRECTORY:
     case DFS__ENVELOPE__BODY_CHANGED:
     case DFS__ENVELOPE__BODY_STAT_REPLY:
+    case DFS__ENVELOPE__BODY_ACCOUNT_REPLY:
     case DFS__ENVELOPE__BODY_KEY_LOOKUP_REPLY:
     case DFS__ENVELOPE__BODY_LISTING:
     case DFS__ENVELOPE__BODY_OPENED:

@@ -12,8 +12,11 @@
 
 #include "broker/journal/log/wal.h"
 #include "common/clock.h"
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/units.h"
+#include "msgs/auth/account.h"
+#include "msgs/auth/token.h"
 #include "t/unit/broker/broker_rig.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
@@ -358,6 +361,106 @@ static void gateways_speak_for_who_came (void **state)
     rig_destroy (&rig);
 }
 
+static uint8_t invitation[DIGEST_LEN] = "invitation", hash[DIGEST_LEN] = "hash";
+
+/* Sends STEP for the user "other". A new password has HASH. If TOKEN is not NULL, it
+ * receives the token of a new session that asks never to expire. */
+static int change_account (peer_t *peer, Dfs__AccountStep step, uint8_t *secret,
+                           char *token)
+{
+    static uint64_t request = 100;
+    uint8_t salt[ACCOUNT_SALT_LEN] = {0}, verifier[DIGEST_LEN], digest[DIGEST_LEN];
+    char name[] = "other";
+    Dfs__Op op = DFS__OP__INIT;
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+    Dfs__Password password = DFS__PASSWORD__INIT;
+    Dfs__WebSession session = DFS__WEB_SESSION__INIT;
+
+    digest_sha256 (hash, sizeof hash, verifier);
+    password.salt = (ProtobufCBinaryData){sizeof salt, salt};
+    password.passes = ACCOUNT_PASSES;
+    password.memory_kib = ACCOUNT_MEMORY_KIB;
+    message_set (&password, verifier, ((ProtobufCBinaryData){DIGEST_LEN, verifier}));
+    if (token) {
+        token_make_for_user (hash, "test", OTHER, UINT64_MAX, token);
+        token_parse (token, &session.id, &session.expires);
+        digest_sha256 (token, strlen (token), digest);
+        message_set (&session, digest, ((ProtobufCBinaryData){DIGEST_LEN, digest}));
+        body.session = &session;
+    }
+    body.step = step;
+    body.name = body.gateway = name;
+    body.password = &password;
+    message_set (&body, user, OTHER);
+    message_set (&body, for_ns, 3600 * SEC);
+    message_set (&body, secret, ((ProtobufCBinaryData){DIGEST_LEN, secret}));
+    op.op_case = DFS__OP__OP_ACCOUNT;
+    op.account = &body;
+    return peer_change (peer, request++, &op, NULL);
+}
+
+static void assert_replies_lack_secrets (peer_t *person, peer_t *admin)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Users users = DFS__USERS__INIT;
+
+    envelope_put (&env, &query.base);
+    const Dfs__AccountReply *own = peer_ask (person, &env)->account_reply;
+    assert_int_equal (own->n_sessions, ACCOUNT_SESSIONS_MAX);
+    assert_false (own->password->has_verifier || own->sessions[0]->has_digest);
+    assert_true (own->sessions[0]->expires < clock_wall () / SEC + 31 * 24 * 3600);
+    envelope_put (&env, &users.base);
+    const Dfs__WebAccount *listed =
+        peer_ask (admin, &env)->users_reply->users[OTHER - 1]->web;
+    assert_false (listed->password->has_verifier || listed->n_sessions);
+}
+
+static void only_the_credential_starts_a_session (void **state)
+{
+#define STEP(name) DFS__ACCOUNT_STEP__ACCOUNT_##name
+    rig_t *rig = rig_new (true, 1, 1);
+    char gate[] = "gate", anna[] = "other", first[TOKEN_USER], token[TOKEN_USER];
+    uint8_t stored[DIGEST_LEN];
+
+    (void)state;
+    rig_start (rig);
+    peer_t *admin = peer_new (rig, "user", "admin"), *person = other_user (rig);
+    peer_hello (admin, 0);
+    add_user (admin, 1, gate, true);
+    peer_t *gateway = peer_new (rig, "user", gate),
+           *browser = peer_new (rig, "user", gate);
+    assert_int_equal (hello_of (gateway, gate), 0);
+    assert_int_equal (change_account (gateway, STEP (INVITE), invitation, NULL),
+                      DFS_EPERM);
+    assert_int_equal (change_account (admin, STEP (INVITE), invitation, NULL), 0);
+    assert_int_equal (change_account (gateway, STEP (ACCEPT), hash, token), DFS_EPERM);
+    assert_int_equal (change_account (gateway, STEP (ACCEPT), invitation, first), 0);
+    assert_int_equal (change_account (gateway, STEP (ACCEPT), invitation, token),
+                      DFS_EPERM);
+    assert_int_equal (change_account (gateway, STEP (LINK_LOGIN), hash, token),
+                      DFS_EPERM);
+    digest_sha256 (hash, sizeof hash, stored); /* as a backup would reveal it */
+    assert_int_equal (change_account (gateway, STEP (LOGIN), stored, token), DFS_EPERM);
+    assert_int_equal (hello_as (browser, gate, token), DFS_EAUTH);
+    for (int i = 0; i < ACCOUNT_SESSIONS_MAX; i++)
+        assert_int_equal (change_account (gateway, STEP (LOGIN), hash, token), 0);
+    assert_replies_lack_secrets (person, admin);
+    assert_int_equal (hello_as (browser, gate, first), DFS_EAUTH);
+    token[strlen (token) - 1] ^= 1;
+    assert_int_equal (hello_as (browser, gate, token), DFS_EAUTH);
+    token[strlen (token) - 1] ^= 1;
+    assert_int_equal (hello_as (browser, gate, token), 0);
+    assert_int_equal (change_account (browser, STEP (LOGIN), hash, token), DFS_EPERM);
+    assert_int_equal (edit (admin, 1000, anna, DFS__USER_STEP__USER_DISABLE), 0);
+    assert_int_equal (change_account (gateway, STEP (LOGIN), hash, token), DFS_EPERM);
+    peer_destroy (&browser);
+    peer_destroy (&gateway);
+    peer_destroy (&person);
+    peer_destroy (&admin);
+    rig_destroy (&rig);
+}
+
 /* Assigns policy ID to /d without waiting for the reply. */
 static void give_policy (peer_t *peer, uint64_t request, uint32_t id)
 {
@@ -441,6 +544,7 @@ int main (void)
         cmocka_unit_test_teardown (disabled_users_are_out, rig_cleanup),
         cmocka_unit_test_teardown (rescue_replaces_no_group, rig_cleanup),
         cmocka_unit_test_teardown (gateways_speak_for_who_came, rig_cleanup),
+        cmocka_unit_test_teardown (only_the_credential_starts_a_session, rig_cleanup),
         cmocka_unit_test_teardown (a_policy_is_used_while_it_goes, rig_cleanup),
     };
 

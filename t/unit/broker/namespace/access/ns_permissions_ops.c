@@ -24,6 +24,7 @@ static int needed (Dfs__Op__OpCase kind, any_fields_t *at)
     case DFS__OP__OP_RELEASE:
     case DFS__OP__OP_KEY_EDIT:
     case DFS__OP__OP_LOGOUT:
+    case DFS__OP__OP_ACCOUNT:
         return EVERYBODY;
     case DFS__OP__OP_CLONE:
     case DFS__OP__OP_LOCK:

@@ -1,0 +1,349 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements dfs_account.h. Argon2id runs here, in the calling thread, so a broker
+ * never sees a password or spends time on one. Any thread may call these functions. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/lib/access/users.h"
+#include "client/lib/dfs_account.h"
+#include "client/lib/session/client.h"
+#include "common/clock.h"
+#include "common/hash/digest.h"
+#include "common/memory.h"
+#include "common/rng.h"
+#include "msgs/auth/account.h"
+#include "msgs/auth/token.h"
+#include "msgs/reason.h"
+#include "msgs/transport/envelope.h"
+
+enum { PASSWORD_CHARACTERS_MIN = 10, PASSWORD_BYTES_MAX = 256, INVITATION_LEN = 24 };
+
+#define TEXT(text)  ((char *)(uintptr_t)(text))
+#define BYTES(text) ((ProtobufCBinaryData){strlen (text), (uint8_t *)TEXT (text)})
+
+static int submit (dfs_t *dfs, const Dfs__Op *op, dfs_error_t *err)
+{
+    call_t call;
+    int rc = call_begin (&call, dfs, err);
+
+    if (rc < 0)
+        return rc;
+    rc = call_change (&call, op, NULL, NULL, err);
+    call_end (&call);
+    return rc;
+}
+
+static int change (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount *body,
+                   dfs_error_t *err)
+{
+    Dfs__Op op = DFS__OP__INIT;
+
+    body->step = step;
+    op.op_case = DFS__OP__OP_ACCOUNT;
+    op.account = body;
+    return submit (dfs, &op, err);
+}
+
+/* The caller frees *REPLY after a success. */
+static int look_up (dfs_t *dfs, Dfs__Account *body, Dfs__Envelope **reply,
+                    dfs_error_t *err)
+{
+    Dfs__Envelope env = DFS__ENVELOPE__INIT;
+
+    envelope_put (&env, &body->base);
+    *reply = NULL;
+    int rc = client_query (dfs, &env, reply, err);
+    if (rc == 0 && (*reply)->body_case != DFS__ENVELOPE__BODY_ACCOUNT_REPLY)
+        rc = fail (err, DFS_EPROTO, "unexpected reply type from broker");
+    if (rc < 0 && *reply)
+        dfs__envelope__free_unpacked (*reply, NULL);
+    return rc;
+}
+
+/* --- passwords --- */
+
+typedef struct new_password {
+    Dfs__Password record;
+    uint8_t salt[ACCOUNT_SALT_LEN], verifier[DIGEST_LEN];
+} new_password_t;
+
+static void choose_salt (new_password_t *self)
+{
+    dfs__password__init (&self->record);
+    rng_secret (self->salt, sizeof self->salt);
+    self->record.salt = (ProtobufCBinaryData){sizeof self->salt, self->salt};
+    self->record.passes = ACCOUNT_PASSES;
+    self->record.memory_kib = ACCOUNT_MEMORY_KIB;
+}
+
+static int hash_password (const char *password, const Dfs__Password *cost,
+                          uint8_t hash[DIGEST_LEN], dfs_error_t *err)
+{
+    if (!account_cost_is_valid (cost))
+        return fail (err, DFS_EVERSION,
+                     "the password was set by a later release of dfs");
+    if (sodium_init () < 0 ||
+        crypto_pwhash (hash, DIGEST_LEN, password, strlen (password), cost->salt.data,
+                       cost->passes, (size_t)cost->memory_kib * 1024,
+                       crypto_pwhash_ALG_ARGON2ID13) != 0)
+        return fail (err, DFS_ENOMEM, "out of memory for hashing the password");
+    return 0;
+}
+
+static int make_password (new_password_t *self, const char *password, dfs_error_t *err)
+{
+    uint8_t hash[DIGEST_LEN];
+    size_t characters = 0;
+
+    for (const char *p = password; *p; p++)
+        characters += (*p & 0xc0) != 0x80;
+    if (characters < PASSWORD_CHARACTERS_MIN || strlen (password) > PASSWORD_BYTES_MAX)
+        return fail (err, DFS_EINVAL,
+                     "a password needs at least %d characters, and at most %d bytes",
+                     PASSWORD_CHARACTERS_MIN, PASSWORD_BYTES_MAX);
+    choose_salt (self);
+    const int rc = hash_password (password, &self->record, hash, err);
+    if (rc < 0)
+        return rc;
+    digest_sha256 (hash, sizeof hash, self->verifier);
+    explicit_bzero (hash, sizeof hash);
+    self->record.has_verifier = true;
+    self->record.verifier = (ProtobufCBinaryData){DIGEST_LEN, self->verifier};
+    return 0;
+}
+
+/* Puts the HASH of PASSWORD for the user NAME (NULL: the caller) into BODY. A name
+ * without a password gets a random salt, so that the attempt takes equally long. */
+static int prove (dfs_t *dfs, const char *name, const char *password,
+                  uint8_t hash[DIGEST_LEN], Dfs__OpAccount *body, dfs_error_t *err)
+{
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Envelope *reply;
+    new_password_t decoy;
+
+    query.name = TEXT (name);
+    int rc = look_up (dfs, &query, &reply, err);
+    if (rc < 0)
+        return rc;
+    const Dfs__AccountReply *found = reply->account_reply;
+    choose_salt (&decoy);
+    rc = hash_password (password, found->password ? found->password : &decoy.record,
+                        hash, err);
+    message_set (body, user, found->user);
+    message_set (body, secret, ((ProtobufCBinaryData){DIGEST_LEN, hash}));
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_account_change_password (dfs_t *dfs, const char *current, const char *password,
+                                 dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+    uint8_t hash[DIGEST_LEN];
+    new_password_t next;
+    int rc = make_password (&next, password, err);
+
+    body.password = &next.record;
+    if (rc == 0)
+        rc = prove (dfs, NULL, current, hash, &body, err);
+    if (rc == 0)
+        rc = change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD, &body, err);
+    explicit_bzero (hash, sizeof hash);
+    return rc;
+}
+
+/* --- invitations --- */
+
+int dfs_account_add (dfs_t *dfs, const char *name, bool admin, dfs_error_t *err)
+{
+    Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
+    Dfs__Op op = DFS__OP__INIT;
+    int rc = keys_validate_user (name, err);
+
+    /* No session has the ID 0. The attempt shows whether the user could be invited. */
+    if (rc == 0)
+        rc = dfs_account_end_session (dfs, 0, err);
+    if (rc != DFS_ENOENT)
+        return rc;
+    body.name = TEXT (name);
+    body.step = DFS__USER_STEP__USER_ADD;
+    body.has_admin = body.admin = admin;
+    op.op_case = DFS__OP__OP_USER_EDIT;
+    op.user_edit = &body;
+    return submit (dfs, &op, err);
+}
+
+int dfs_account_invite (dfs_t *dfs, const char *name, uint64_t for_ns, char *secret,
+                        dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+    uint8_t raw[INVITATION_LEN];
+
+    rng_secret (raw, sizeof raw);
+    digest_hex (raw, sizeof raw, secret);
+    explicit_bzero (raw, sizeof raw);
+    body.name = TEXT (name);
+    message_set (&body, secret, BYTES (secret));
+    message_set (&body, for_ns, for_ns ? for_ns : INVITATION_LIFETIME);
+    return change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_INVITE, &body, err);
+}
+
+static int find_invited (dfs_t *dfs, const char *secret, uint32_t *user, char *name,
+                         dfs_error_t *err)
+{
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Envelope *reply;
+    uint8_t digest[DIGEST_LEN];
+
+    digest_sha256 (secret, strlen (secret), digest);
+    message_set (&query, invitation, ((ProtobufCBinaryData){sizeof digest, digest}));
+    int rc = look_up (dfs, &query, &reply, err);
+    if (rc < 0)
+        return rc;
+    *user = reply->account_reply->user;
+    if (reply->account_reply->name)
+        snprintf (name, DFS_ACCOUNT_TEXT, "%s", reply->account_reply->name);
+    else
+        rc = fail_reason (err, DFS_EPERM, REASON_INVITATION_LINK_INVALID);
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_account_invited (dfs_t *dfs, const char *secret, char *name, dfs_error_t *err)
+{
+    return find_invited (dfs, secret, &(uint32_t){0}, name, err);
+}
+
+/* --- sessions --- */
+
+/* The token is signed with a random key that nobody keeps. The brokers recognize it by
+ * its digest. */
+static int start_session (dfs_t *dfs, Dfs__AccountStep step, Dfs__OpAccount body,
+                          const dfs_session_options_t *options, dfs_login_t *login,
+                          dfs_error_t *err)
+{
+    Dfs__WebSession session = DFS__WEB_SESSION__INIT;
+    uint8_t key[32], digest[DIGEST_LEN];
+    dfs_login_t made = {0};
+
+    rng_secret (key, sizeof key);
+    token_make_for_user (key, TOKEN_SESSION, body.user,
+                         clock_wall () / SEC + options->seconds, made.token);
+    token_parse (made.token, &session.id, &session.expires);
+    digest_sha256 (made.token, strlen (made.token), digest);
+    message_set (&session, digest, ((ProtobufCBinaryData){sizeof digest, digest}));
+    session.address = TEXT (options->address);
+    session.browser = TEXT (options->browser);
+    body.gateway = TEXT (options->gateway);
+    body.session = &session;
+    const int rc = change (dfs, step, &body, err);
+    if (rc == 0)
+        *login = made;
+    explicit_bzero (key, sizeof key);
+    explicit_bzero (&made, sizeof made);
+    return rc;
+}
+
+int dfs_account_login (dfs_t *dfs, const char *name, const char *password,
+                       const dfs_session_options_t *options, dfs_login_t *login,
+                       dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+    uint8_t hash[DIGEST_LEN];
+    int rc = prove (dfs, name, password, hash, &body, err);
+
+    if (rc == 0)
+        rc = start_session (dfs, DFS__ACCOUNT_STEP__ACCOUNT_LOGIN, body, options, login,
+                            err);
+    explicit_bzero (hash, sizeof hash);
+    return rc;
+}
+
+int dfs_account_accept (dfs_t *dfs, const char *secret, const char *password,
+                        const dfs_session_options_t *options, dfs_login_t *login,
+                        dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+    char name[DFS_ACCOUNT_TEXT];
+    new_password_t first;
+    int rc = find_invited (dfs, secret, &body.user, name, err);
+
+    if (rc == 0)
+        rc = make_password (&first, password, err);
+    if (rc < 0)
+        return rc;
+    body.has_user = true;
+    body.password = &first.record;
+    message_set (&body, secret, BYTES (secret));
+    return start_session (dfs, DFS__ACCOUNT_STEP__ACCOUNT_ACCEPT, body, options, login,
+                          err);
+}
+
+int dfs_account_login_link (dfs_t *dfs, const char *token,
+                            const dfs_session_options_t *options, dfs_login_t *login,
+                            dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+
+    message_set (&body, user, token_user (token));
+    message_set (&body, secret, BYTES (token));
+    return start_session (dfs, DFS__ACCOUNT_STEP__ACCOUNT_LINK_LOGIN, body, options,
+                          login, err);
+}
+
+int dfs_account_sessions (dfs_t *dfs,
+                          int (*each) (const dfs_web_session_t *session, void *arg),
+                          void *arg, dfs_error_t *err)
+{
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Envelope *reply;
+    int rc = look_up (dfs, &query, &reply, err);
+
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; rc == 0 && i < reply->account_reply->n_sessions; i++) {
+        const Dfs__WebSession *from = reply->account_reply->sessions[i];
+        const dfs_web_session_t session = {
+            .id = from->id,
+            .made_ns = from->made_ns,
+            .expires_ns = from->expires * SEC,
+            .address = from->address ? from->address : "",
+            .browser = from->browser ? from->browser : "",
+            .link = from->has_machine};
+        rc = each (&session, arg);
+    }
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
+
+int dfs_account_end_session (dfs_t *dfs, uint64_t id, dfs_error_t *err)
+{
+    Dfs__OpAccount body = DFS__OP_ACCOUNT__INIT;
+
+    message_set (&body, session_id, id);
+    return change (dfs, DFS__ACCOUNT_STEP__ACCOUNT_END_SESSION, &body, err);
+}
+
+int dfs_account_shared (dfs_t *dfs,
+                        int (*each) (const char *path, enum dfs_right right, void *arg),
+                        void *arg, dfs_error_t *err)
+{
+    Dfs__Account query = DFS__ACCOUNT__INIT;
+    Dfs__Envelope *reply;
+
+    message_set (&query, shared, true);
+    int rc = look_up (dfs, &query, &reply, err);
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; rc == 0 && i < reply->account_reply->n_shared; i++) {
+        const Dfs__SharedDir *dir = reply->account_reply->shared[i];
+        char *path = memory_printf ("%.*s", (int)dir->path.len, (char *)dir->path.data);
+
+        rc = each (path, (enum dfs_right)dir->right, arg);
+        free (path);
+    }
+    dfs__envelope__free_unpacked (reply, NULL);
+    return rc;
+}
