@@ -48,9 +48,10 @@ enum {
     FEATURE_SHARED_UPLOADS = 4,   /* another key of the same user continues an upload */
     FEATURE_CHOSEN_KEYS = 4,      /* an access key can have a chosen ID and secret */
     FEATURE_MANAGE_KEYS = 4,      /* a program key can have the manage permission */
-    FEATURE_VERSIONS = 4,         /* object versions, their locks, and lifecycle rules */
-    FEATURE_FOLLOWER_READS = 4,   /* of a program: it serves reads as a follower */
-    FEATURE_RELAY = 4,            /* of a program: it accepts relayed clients */
+    FEATURE_POSIX_ACLS = 4,       /* ACLs, file capabilities and mapped UIDs */
+    FEATURE_VERSIONS = 4,       /* object versions, their locks, and lifecycle rules */
+    FEATURE_FOLLOWER_READS = 4, /* of a program: it serves reads as a follower */
+    FEATURE_RELAY = 4,          /* of a program: it accepts relayed clients */
 };
 
 #endif

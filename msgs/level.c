@@ -6,6 +6,9 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "msgs/features.h"
+#include "msgs/posix_acl.h"
+
 static const struct level {
     const char *version, *features;
 } levels[LEVEL_MAX + 1] = {
@@ -168,6 +171,19 @@ typedef struct walk {
 
 static bool walk (walk_t *self, ProtobufCMessage *message);
 
+/* A lower level would store an ACL or a capability like any other attribute, and it
+ * would have no effect. */
+static bool sets_acl (const Dfs__OpSetattr *set)
+{
+    for (size_t i = 0; i < set->n_xattrs; i++)
+        if (set->xattrs[i]->has_value &&
+            (posix_acl_is_name (set->xattrs[i]->name.data, set->xattrs[i]->name.len) ||
+             posix_acl_is_capability (set->xattrs[i]->name.data,
+                                      set->xattrs[i]->name.len)))
+            return true;
+    return false;
+}
+
 /* Returns the level that FIELD requires. Enum values count for a check but not for
  * stripping, because an older program preserves values that it does not know. */
 static uint32_t required_level (walk_t *self, const ProtobufCMessage *message,
@@ -183,6 +199,10 @@ static uint32_t required_level (walk_t *self, const ProtobufCMessage *message,
         uint32_t of_value = value_level (field->descriptor, value);
         level = of_value > level ? of_value : level;
     }
+    if (!self->strip && field->descriptor == &dfs__xattr__descriptor &&
+        message->descriptor == &dfs__op_setattr__descriptor &&
+        sets_acl ((const Dfs__OpSetattr *)message))
+        level = FEATURE_POSIX_ACLS;
     if (level > self->level && !self->required) {
         self->message = message->descriptor;
         self->field = field;

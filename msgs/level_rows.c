@@ -411,6 +411,27 @@ const level_field_t level_fields[] = {
     {&dfs__hello__descriptor, "unreachable", LEVEL_FIRST},
     {&dfs__hello__descriptor, "relayed", LEVEL_FIRST},
 
+    /* POSIX ACLs and identities. */
+    {&dfs__op_make__descriptor, "masked_bits", LEVEL_FIRST},
+    {&dfs__op_mkdir__descriptor, "masked_bits", LEVEL_FIRST},
+    {&dfs__op_commit__descriptor, "masked_bits", LEVEL_FIRST},
+    {&dfs__xattr__descriptor, "privileged", LEVEL_FIRST},
+    {&dfs__request__descriptor, "caller_uid", LEVEL_FIRST},
+    {&dfs__stat__descriptor, "small_xattrs", LEVEL_FIRST},
+    {&dfs__list__descriptor, "small_xattrs", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "enforce_modes", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "modes_apply", LEVEL_FIRST},
+    {&dfs__entry__descriptor, "caller_uid", 4},
+    {&dfs__user__descriptor, "uid", 4},
+    {&dfs__user__descriptor, "gid", 4},
+    {&dfs__op_user_edit__descriptor, "uid", 4},
+    {&dfs__op_user_edit__descriptor, "gid", 4},
+    {&dfs__op_share__descriptor, "enforce_modes", 4},
+    {&dfs__rec_xattr__descriptor, "privileged", 4},
+    {&dfs__rec_inode__descriptor, "via", 4},
+    {&dfs__rec_acl__descriptor, "enforce_modes", 4},
+    {&dfs__rec_acl__descriptor, "enforcing", 4},
+
     /* S3. */
     {&dfs__rec_inode__descriptor, "written_ns", 4},
     {&dfs__list__descriptor, "objects", LEVEL_PROGRAM | 4},
@@ -457,20 +478,3 @@ const level_field_t level_fields[] = {
     {&dfs__open__descriptor, "version_id", LEVEL_PROGRAM | 4},
 };
 const size_t level_n_fields = sizeof level_fields / sizeof level_fields[0];
-
-const level_value_t level_values[] = {
-    /* An older leader rejects these actions with an error message. */
-    {&dfs__admin_action__descriptor, "ADMIN_UPGRADE", LEVEL_FIRST},
-    {&dfs__admin_action__descriptor, "ADMIN_BROKERS_REMOVE", LEVEL_FIRST},
-    {&dfs__admin_action__descriptor, "ADMIN_MAINTENANCE", LEVEL_FIRST},
-    {&dfs__job_kind__descriptor, "JOB_RESTORE", 2},
-    {&dfs__job_kind__descriptor, "JOB_SNAPSHOT", 2},
-    {&dfs__job_kind__descriptor, "JOB_ERASE", 2},
-    {&dfs__job_kind__descriptor, "JOB_COPIED", 2},
-    {&dfs__job_kind__descriptor, "JOB_COUNT", 2},
-    {&dfs__job_kind__descriptor, "JOB_ROLLBACK", 3},
-    {&dfs__job_kind__descriptor, "JOB_RECOUNT", 3},
-    {&dfs__job_kind__descriptor, "JOB_LABEL", 4},
-    {&dfs__job_kind__descriptor, "JOB_EXPIRY_SCAN", 4},
-};
-const size_t level_n_values = sizeof level_values / sizeof level_values[0];

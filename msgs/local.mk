@@ -33,6 +33,8 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/key_path.c msgs/key_path.h \
 	msgs/public_grant.h \
 	msgs/path.c msgs/path.h \
+	msgs/posix_acl.c msgs/posix_acl.h \
+	msgs/level_values.c \
 	msgs/reason.c msgs/reason.h msgs/reason_arguments.h msgs/reason_table.h \
 	msgs/reason_text.c \
 	msgs/unpack.c msgs/unpack.h \

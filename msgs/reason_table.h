@@ -779,6 +779,32 @@
     X (337, PERMISSIONS_ENTER_BUCKET, (), \
        "the directory is shared or private, so giving it a new path in a bucket with " \
        "versioning needs the manage permission there", NOT_FROZEN) \
+    X (338, ACL_INVALID, (), \
+       "the ACL is malformed, or has more than 1024 entries", NOT_FROZEN) \
+    X (339, ACL_WRONG_TYPE, (), \
+       "only a directory can have a default ACL, and a symbolic link has no ACL", \
+       NOT_FROZEN) \
+    X (340, XATTR_PRIVILEGED, (), \
+       "only an administrator or a mount key may change 'security.' and 'trusted.' " \
+       "attributes", NOT_FROZEN) \
+    X (341, MOUNT_LACKS_ACLS, (), \
+       "the file has an ACL, which this program cannot enforce: install dfs 0.4.0 " \
+       "or later on this machine", NOT_FROZEN) \
+    X (342, ID_TAKEN, (NUMBER, NUMBER, TEXT), \
+       "{1:U|G}ID {2n} is already mapped to {3}", NOT_FROZEN) \
+    X (343, ID_INVALID, (), \
+       "only a user can have a UID, which must not be 0, and only a user or a group " \
+       "can have a GID", NOT_FROZEN) \
+    X (344, MODE_DENIES, (), "permission denied by a mode or an ACL", NOT_FROZEN) \
+    X (345, MODE_NEEDS_OWNER, (), \
+       "only the owner may change the mode or the ACL", NOT_FROZEN) \
+    X (346, LEAVES_MODES, (), \
+       "modes are enforced only at the source: copy the files instead", NOT_FROZEN) \
+    X (347, MODES_TREE_LIMIT, (NUMBER), \
+       "the modes of more than {1} entries cannot be checked in one step: remove the " \
+       "subdirectories first, or ask an administrator", NOT_FROZEN) \
+    X (348, ROOT_MODES, (), \
+       "modes can be enforced only in a directory below the root", NOT_FROZEN) \
     X (360, PASSWORD_WRONG, (), "the user name or the password is wrong", NOT_FROZEN) \
     X (361, INVITATION_LINK_INVALID, (), \
        "this invitation link is invalid, has expired or was already used: ask an " \
@@ -892,6 +918,10 @@
     X (10037, AUDIT_LINKS_SPLIT, (PATH, NUMBER), \
        "turned {2} hard link{2:s||s} in the bucket {1} into separate files", \
        NOT_FROZEN) \
+    X (10042, AUDIT_ID_MAP, (TEXT, NUMBER, NUMBER), \
+       "{1} has {2?UID {2n}|no UID} and {3?GID {3n}|no GID}", NOT_FROZEN) \
+    X (10043, AUDIT_ENFORCE_MODES, (PATH, NUMBER), \
+       "modes and ACLs are {2:no longer |}enforced in {1}", NOT_FROZEN) \
     X (10054, AUDIT_WEB_INVITE, (TEXT), "admin user invite --web {1}", NOT_FROZEN) \
     X (10051, AUDIT_WEB_LOGIN, (NUMBER, TEXT, TEXT), \
        "web login with {1:an invitation, which set the password,|a password|a link} " \

@@ -16,6 +16,7 @@
 #include "broker/namespace/content/reclaim.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/stored_reason.h"
 #include "broker/namespace/history/time_index.h"
@@ -79,6 +80,8 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
     const Dfs__Op *what = readable (op, entry->op);
     int rc = what ? program_keys_impersonate (op, entry->program, &refusal)
                   : fail_reason (&refusal, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
+    if (entry->has_caller_uid)
+        op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     if (rc == 0)
         rc = permissions_check_op (op, what, &refusal);

@@ -67,6 +67,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
+	broker/namespace/access/users_map.c \
 	broker/namespace/access/logout.c \
 	broker/namespace/access/accounts.c \
 	broker/namespace/access/rate_limit.c \

@@ -128,11 +128,12 @@ typedef struct where {
 void namespace_ask_as (namespace_t *self, uint32_t user);
 
 enum stat_how {
-    STAT_FOLLOW = 1, /* a symlink at the end */
-    STAT_XATTRS = 2, /* extended attributes, too: they may be long */
-    STAT_QUOTAS = 4, /* those that hold there */
-    STAT_OPEN = 8,   /* it is to be read */
-    STAT_BUCKET = 16, /* the settings of the enclosing tracked bucket */
+    STAT_FOLLOW = 1,         /* a symlink at the end */
+    STAT_XATTRS = 2,         /* extended attributes, too: they may be long */
+    STAT_SMALL_XATTRS = 128, /* extended attributes, if they are small */
+    STAT_QUOTAS = 4,         /* those that hold there */
+    STAT_OPEN = 8,           /* it is to be read */
+    STAT_BUCKET = 16,        /* the settings of the enclosing tracked bucket */
 };
 /* Fills ATTR from ARENA. HOW: enum stat_how. */
 int namespace_stat (namespace_t *self, const where_t *where, unsigned how,

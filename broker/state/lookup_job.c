@@ -50,6 +50,7 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
     const Dfs__Stat *ask = job->env->stat;
     Dfs__StatReply *reply = out;
     unsigned how = (ask->follow ? STAT_FOLLOW : 0) | (ask->xattrs ? STAT_XATTRS : 0) |
+                   (ask->small_xattrs ? STAT_SMALL_XATTRS : 0) |
                    (ask->quotas ? STAT_QUOTAS : 0) | (ask->bucket ? STAT_BUCKET : 0);
     const ProtobufCBinaryData *id = ask->has_version_id ? &ask->version_id : NULL;
     size_t room = ANSWER_ROOM;
@@ -70,7 +71,8 @@ static int do_stat (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
         if (r->code == DFS_EAGAIN) /* clients repeat only a whole request */
             return DFS_EAGAIN;
         if ((r->code == 0 || r->code == DFS_ENOENT) &&
-            lookup_refuse_old_client (tables, job, &where, ask->follow, err) < 0)
+            (lookup_refuse_old_client (tables, job, &where, ask->follow, err) < 0 ||
+             lookup_refuse_old_mount (tables, job, &where, ask->at, err) < 0))
             r->code = err->code;
         if (r->code < 0) {
             r->attr = NULL;
@@ -182,6 +184,8 @@ static int find_file (tables_t *tables, job_t *job, size_t i, Dfs__Attr **attr,
     unsigned how = STAT_FOLLOW | STAT_OPEN | (ask->xattrs ? STAT_XATTRS : 0);
     where_t where = where_of (ask->paths, ask->path_bases, i);
 
+    if (lookup_refuse_old_mount (tables, job, &where, ask->at, err) < 0)
+        return err->code;
     if (ask->n_generations > 0 && !ask->at)
         return namespace_stat_generation (tables->ns, ask->path_bases[i],
                                           ask->generations[i], how, job->out, attr,

@@ -2,6 +2,8 @@
 /* Answers the requests about points in time, snapshots, erasures, users, permissions
  * and the audit log from the namespace alone, on the storage thread. */
 #include "broker/state/storage_private.h"
+#include "msgs/features.h"
+#include "msgs/reason.h"
 
 #include "common/clock.h"
 
@@ -55,4 +57,24 @@ int lookup_account (tables_t *tables, job_t *job, void *out, dfs_error_t *err)
 {
     return namespace_account (tables->ns, job->env->account, job->user, clock_wall (),
                               job->out, out, err);
+}
+
+/* A mount below format level 4 would take the mask of an ACL for the permissions of the
+ * owning group. Mounts address files relative to an inode, unlike the other programs.
+ */
+int lookup_refuse_old_mount (tables_t *tables, const job_t *job, const where_t *where,
+                             uint64_t at, dfs_error_t *err)
+{
+    const where_t places[] = {{where->base, "", 0}, *where};
+    Dfs__Attr *attr;
+
+    if (!where->base || job->client_level >= FEATURE_POSIX_ACLS ||
+        namespace_level (tables->ns) < FEATURE_POSIX_ACLS)
+        return 0;
+    for (size_t i = 0; i < (where->len ? 2 : 1); i++)
+        if (namespace_stat_at (tables->ns, at, &places[i], 0, job->out, &attr, err) ==
+                0 &&
+            attr->acl)
+            return fail_reason (err, DFS_EVERSION, REASON_MOUNT_LACKS_ACLS);
+    return 0;
 }

@@ -200,6 +200,10 @@ int lookup_refuse_directory (tables_t *tables, job_t *job, Dfs__OpenResult *r,
 int lookup_refuse_old_client (tables_t *tables, const job_t *job, const where_t *where,
                               bool follow, dfs_error_t *err);
 /* lookup_namespace.c */
+/* Returns DFS_EVERSION if an old mount asks for WHERE, and would ignore an ACL there.
+ */
+int lookup_refuse_old_mount (tables_t *tables, const job_t *job, const where_t *where,
+                             uint64_t at, dfs_error_t *err);
 lookup_f lookup_users, lookup_rights, lookup_audit, lookup_account;
 /* lookup_master_key.c */
 lookup_f lookup_master_key;

@@ -7,6 +7,7 @@
 #include "client/lib/keys/dirkeys.h"
 #include "client/lib/put/store.h"
 #include "client/lib/route/routes.h"
+#include "client/lib/util/xattr_cache.h"
 #include "config.h"
 
 #include <assert.h>
@@ -223,6 +224,7 @@ static dfs_t *open_handle (const dfs_options_t *options, const char *as,
     self->puts = put_engine_new ();
     self->gets = get_engine_new ();
     self->files = file_table_new ();
+    self->xattrs = xattr_cache_new ();
     self->locks = lock_table_new ();
     if (load (self, options, err) < 0 || loop_start (self, err) < 0 ||
         connect_first (self, options, err) < 0) {
@@ -263,6 +265,7 @@ void dfs_close (dfs_t **dfs_p)
     loop_stop (self);
     lock_table_destroy (&self->locks);
     file_table_destroy (&self->files);
+    xattr_cache_destroy (&self->xattrs);
     get_engine_destroy (&self->gets);
     put_engine_destroy (&self->puts);
     dirkeys_destroy (&self->keys);

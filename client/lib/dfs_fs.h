@@ -17,6 +17,31 @@ extern "C" {
  * this happens with its next commit. The field has no effect below format level 4. */
 #define DFS_ATTR_CLEAR_SETID 64
 
+/* Applies UMASK to MODE, for a call that creates a file or directory. If the parent has
+ * a default ACL, that ACL limits MODE instead of the umask. */
+#define DFS_MODE_UMASK(mode, umask)                                                    \
+    (((uint32_t)(mode) & ~(uint32_t)(umask)) | ((uint32_t)(mode) & (umask)&0777) << 20)
+
+/* Attributes the calling thread's later changes, on every handle, to the user who has
+ * UID. That user becomes their author, and the owner of new files. The brokers ignore a
+ * UID that is 0 or not mapped, and the UIDs from a key that may not store owners.
+ * Permissions are always those of the key. */
+void dfs_set_caller (uint32_t uid);
+
+/* Makes the handle report no UID and GID for the files of users with a mapped UID. This
+ * suits a personal computer, on which those numbers mean nothing. */
+void dfs_hide_mapped_ids (dfs_t *dfs);
+
+/* Makes lookups and listings also fetch small extended attributes, for
+ * dfs_xattr_cached. The handle keeps up to 32 MiB of them. */
+void dfs_xattr_cache_enable (dfs_t *dfs);
+/* Works like dfs_xattr_get for INODE or, if NAME is NULL, like dfs_xattr_list. Without
+ * REFRESH, the result may come from the cache, and is then as recent as the last
+ * attributes of INODE that the handle has received. The attributes whose names begin
+ * with "content." are omitted. Below format level 4, so are file capabilities. */
+ssize_t dfs_xattr_cached (dfs_t *dfs, uint64_t inode, bool refresh, const char *name,
+                          void *value, size_t size, dfs_error_t *err);
+
 /* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
  * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. A cache
  * can use it to check that a directory has not been moved. */

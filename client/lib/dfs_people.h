@@ -92,6 +92,22 @@ int dfs_user_forget (dfs_t *dfs, const char *name, const char *machine,
 int dfs_user_quota (dfs_t *dfs, const char *name, uint64_t bytes, uint64_t files,
                     dfs_error_t *err);
 
+#define DFS_ID_NONE UINT32_MAX
+/* Sets the numbers that the user or group NAME has on file servers. GID is the primary
+ * group of a user. For a group, UID must be DFS_ID_NONE. Requires an administrator. */
+int dfs_map_ids (dfs_t *dfs, const char *name, uint32_t uid, uint32_t gid,
+                 dfs_error_t *err);
+/* The numbers of a user or group. The library allocates this struct. */
+typedef struct dfs_ids {
+    const char *name;
+    bool group;
+    uint32_t uid, gid; /* DFS_ID_NONE: none */
+    uint64_t reserved[4];
+} dfs_ids_t;
+/* Calls EACH for every user and group, whether or not it has numbers. */
+int dfs_ids (dfs_t *dfs, int (*each) (const dfs_ids_t *ids, void *arg), void *arg,
+             dfs_error_t *err);
+
 /* Makes the user OWNER the owner of AT, without following a final symlink. */
 int dfs_at_chown (dfs_t *dfs, dfs_at_t at, const char *owner, dfs_error_t *err);
 

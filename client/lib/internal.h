@@ -43,6 +43,7 @@ typedef struct list_extra {
  * of a tree reproduces an implicit directory. */
 #define MODE_IMPLICIT 0x20000000u
 
+#define MODE_MASKED_BITS(mode) ((mode) >> 20 & 0777) /* see DFS_MODE_UMASK */
 #define MODE_SET_ID 06000u /* set-user-ID and set-group-ID */
 
 static inline uint32_t list_copy_mode (const dfs_stat_t *st, const list_extra_t *extra)

@@ -4,6 +4,7 @@ libdfs_sources = \
 	client/lib/internal.h \
 	client/lib/join.c client/lib/test_chunk.c \
 	client/lib/access/encryption.c client/lib/access/vault_files.c \
+	client/lib/access/id_map.c \
 	client/lib/access/shred.c \
 	client/lib/access/invitation.h \
 	client/lib/access/account.c client/lib/access/login.c \
@@ -127,6 +128,8 @@ libdfs_sources = \
 	client/lib/session/loop.c client/lib/session/loop.h \
 	client/lib/session/op.c client/lib/session/op.h \
 	client/lib/session/prefetch.c client/lib/session/prefetch.h \
+	client/lib/session/fs_client.c \
+	client/lib/util/xattr_cache.c client/lib/util/xattr_cache.h \
 	client/lib/session/presence.c client/lib/session/presence.h \
 	client/lib/session/read_version.c client/lib/session/read_version.h \
 	client/lib/session/request.c client/lib/session/request.h \

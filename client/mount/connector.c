@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "client/lib/dfs_admin.h"
+#include "client/mount/mount.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -60,7 +61,7 @@ static int attempt (connector_t *self, dfs_error_t *err)
         return err->code;
     /* Other clusters do not know the users of the mount, so do not follow remote
      * links. */
-    dfs_confine (self->dfs);
+    mount_configure_handle (self->dfs, self->options->shared);
     int rc = dfs_at_stat (self->dfs, (dfs_at_t){.path = source}, true, root, err);
     if (rc == 0 && !S_ISDIR (root->mode))
         rc = fail (err, DFS_ENOTDIR, "%s", dfs_error_text (DFS_ENOTDIR));

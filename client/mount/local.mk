@@ -19,6 +19,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/background/statfs_cache.c client/mount/background/statfs_cache.h \
 	client/mount/background/writeback.c client/mount/background/writeback.h \
 	client/mount/request/caller.c client/mount/request/caller.h \
+	client/mount/request/node_xattrs.c client/mount/request/node_xattrs.h \
 	client/mount/request/entry.c client/mount/request/entry.h \
 	client/mount/request/history_access.c client/mount/request/history_access.h \
 	client/mount/request/history_reader.c client/mount/request/history_reader.h \
@@ -27,7 +28,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/setid.c client/mount/request/setid.h \
 	client/mount/request/vaults.c client/mount/request/vaults.h \
 	client/mount/request/watchdog.c client/mount/request/watchdog.h \
-	client/mount/handlers/attr.c \
+	client/mount/handlers/attr.c client/mount/handlers/attr.h \
 	client/mount/handlers/export.c \
 	client/mount/handlers/file_io.c client/mount/handlers/file_io.h \
 	client/mount/handlers/handlers.h \

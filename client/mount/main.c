@@ -113,6 +113,8 @@ static void do_init (void *arg, struct fuse_conn_info *conn)
     conn->max_background = THREADS;
     /* Other machines write too, so the kernel must not trust its cached file size. */
     conn->want &= ~(unsigned)FUSE_CAP_WRITEBACK_CACHE;
+    /* The kernel enforces ACLs, and the brokers apply default ACLs or the umask. */
+    conn->want |= conn->capable & (FUSE_CAP_POSIX_ACL | FUSE_CAP_DONT_MASK);
     conn->want |= conn->capable & (FUSE_CAP_ATOMIC_O_TRUNC | FUSE_CAP_POSIX_LOCKS |
                                    FUSE_CAP_FLOCK_LOCKS | FUSE_CAP_READDIRPLUS |
                                    FUSE_CAP_READDIRPLUS_AUTO | FUSE_CAP_EXPORT_SUPPORT |

@@ -9,6 +9,7 @@
 #define FUSE_USE_VERSION FUSE_MAKE_VERSION (3, 12)
 #include <fuse_lowlevel.h>
 #include <stdatomic.h>
+#include <unistd.h>
 
 #include "client/lib/dfs.h"
 #include "client/mount/background/async_tasks.h"
@@ -63,5 +64,14 @@ typedef struct mount {
     readahead_t readahead;
     atomic_ullong last_key_error; /* identifies the last one in the log */
 } mount_t;
+
+/* Sets the options that each handle of a mount needs. SHARED is as in mount_t. */
+static inline void mount_configure_handle (dfs_t *dfs, bool shared)
+{
+    dfs_confine (dfs);
+    dfs_xattr_cache_enable (dfs);
+    if (!shared && getuid () != 0)
+        dfs_hide_mapped_ids (dfs);
+}
 
 #endif

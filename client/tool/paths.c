@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "client/tool/paths.h"
+#include "client/lib/dfs_fs.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/filetime.h"
@@ -144,7 +145,7 @@ int path_make (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
     dfs_stat_t st = {0};
     int rc = 0;
     if (dfs_stat (dfs, above, true, &st, NULL) == DFS_ENOENT)
-        rc = path_make (dfs, above, (0777 & ~io_umask ()) | 0300, err);
+        rc = path_make (dfs, above, DFS_MODE_UMASK (0777, io_umask ()) | 0300, err);
     dfs_stat_clear (&st);
     free (above);
     return rc < 0 ? rc : dfs_mkdir (dfs, path, mode, true, err);

@@ -206,6 +206,8 @@ void change_propose (links_t *links, pending_change_t *change)
     message_tell (&entry, program, change->program);
     message_tell (&entry, old_gateway,
                   change->old_gateway && links->level >= FEATURE_VERSIONS);
+    if (links->level >= FEATURE_POSIX_ACLS)
+        message_tell (&entry, caller_uid, change->caller_uid);
     if (change->hash_index) {
         message_set (&entry, hash_index, change->hash_index);
         entry.has_hash = true;
@@ -273,6 +275,7 @@ void pending_request (links_t *links, session_t *session, job_t *job,
     change->seq = job->env->seq;
     change->done_below = done_below;
     change->attr = request->attr;
+    change->caller_uid = request->caller_uid;
     change->job = job;
     change->op = op;
     job->refs++;

@@ -60,8 +60,9 @@ static int is_recent_own (view_t *view, arena_t *arena, uint32_t user, uint64_t 
 
     if (rc <= 0 || !rec->has_born_ns || now >= rec->born_ns + RECENT_NS)
         return rc < 0 ? rc : 0;
-    return principal_program_key (view->catalog, user) ? rec->by == user
-                                                       : inode_owner (rec) == user;
+    return principal_program_key (view->catalog, user)
+               ? (rec->via ? rec->via : rec->by) == user
+               : inode_owner (rec) == user;
 }
 
 static int least (enum use use, const place_t *at)

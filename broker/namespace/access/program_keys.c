@@ -463,7 +463,7 @@ int namespace_settings (namespace_t *self, const ProtobufCBinaryData *path,
     if (rc == 0)
         rc = inode_must (&self->view, self->scratch, at.inode, &rec, err);
     if (rc == 0)
-        rc = xattrs_describe (arena, rec, NULL, &attr, err);
+        rc = xattrs_describe (&self->view, arena, rec, NULL, &attr, err);
     out->settings = attr.xattrs;
     for (size_t i = 0; rc == 0 && i < attr.n_xattrs; i++)
         if (path_xattr_is_setting (attr.xattrs[i]->name.data, attr.xattrs[i]->name.len))

@@ -219,6 +219,8 @@ int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
         return add_user (op, request, err);
     if (request->step == DFS__USER_STEP__USER_GUEST)
         return users_set_remote (op, request, err);
+    if (request->step == DFS__USER_STEP__USER_MAP)
+        return users_map (op, request, err);
     const Dfs__User *old = principal_find (catalog, request->name);
     if (!old || old->group)
         return fail_reason (err, DFS_ENOENT, REASON_NO_USER);

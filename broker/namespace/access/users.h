@@ -27,5 +27,7 @@ int op_join (op_t *op, const Dfs__OpJoin *request, dfs_error_t *err);
 int users_check_key (const catalog_t *catalog, const ProtobufCBinaryData *key,
                      dfs_error_t *err);
 int op_group_edit (op_t *op, const Dfs__OpGroupEdit *request, dfs_error_t *err);
+/* Applies the step USER_MAP. */
+int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 
 #endif

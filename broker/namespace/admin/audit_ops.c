@@ -5,13 +5,14 @@
 
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
 #include "common/units.h"
 #include "msgs/features.h"
 #include "msgs/operation_table.h"
 #include "msgs/version_id.h"
 
 /* Expects the variables `op` and `err`. */
-#define RECORD(...) audit_write (op, op->user, REASON (__VA_ARGS__), err)
+#define RECORD(...) audit_write (op, principal_author (op), REASON (__VA_ARGS__), err)
 #define PATH(message)                                                                  \
     reason_path ((message)->path_base, (message)->path.data, (message)->path.len)
 
@@ -19,6 +20,12 @@
 
 static int audit_user_edit (op_t *op, const Dfs__OpUserEdit *edit, dfs_error_t *err)
 {
+    if (edit->step == DFS__USER_STEP__USER_MAP) {
+        const Dfs__User *user = principal_find (&op->ns->catalog, edit->name);
+        return RECORD (REASON_AUDIT_ID_MAP, edit->name,
+                       reason_if (user->has_uid, user->uid),
+                       reason_if (user->has_gid, user->gid));
+    }
     if (edit->step == DFS__USER_STEP__USER_GUEST)
         return RECORD (REASON_AUDIT_REMOTE_USER, edit->name, edit->n_keys);
     if (edit->step == DFS__USER_STEP__USER_FORGET)

@@ -4,6 +4,7 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "common/map.h"
 #include "msgs/auth/grant.h"
 
 #define TEXT_MAX 255 /* of names */
@@ -44,11 +45,38 @@ int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescripto
     return rc;
 }
 
+static uint64_t posix_key (bool group, uint32_t id)
+{
+    return (uint64_t)group << 32 | id;
+}
+
+/* Adds USER to the index of POSIX IDs, or with REMOVE takes it out. */
+static void index_user (catalog_t *self, Dfs__User *user, bool remove)
+{
+    const uint64_t key = posix_key (user->group, user->group ? user->gid : user->uid);
+
+    if (user->removed || !(user->group ? user->has_gid : user->has_uid))
+        return;
+    if (!self->by_posix_id)
+        self->by_posix_id = map_new (0);
+    if (remove)
+        map_remove (self->by_posix_id, key);
+    else
+        map_put (self->by_posix_id, key, user);
+}
+
+const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_t id)
+{
+    return self->by_posix_id ? map_get (self->by_posix_id, posix_key (group, id))
+                             : NULL;
+}
+
 int catalog_load (catalog_t *self, view_t *view, uint64_t index, dfs_error_t *err)
 {
     if (!self->arena)
         self->arena = arena_new (ROOM);
     arena_reset (self->arena);
+    map_destroy (&self->by_posix_id, NULL);
     void **policies, **users;
     int rc = catalog_all (view, T_POLICY, &dfs__policy__descriptor, self->arena,
                           POLICIES_MAX, &policies, &self->n_policies, err);
@@ -62,6 +90,8 @@ int catalog_load (catalog_t *self, view_t *view, uint64_t index, dfs_error_t *er
     memcpy (&self->policies, &policies, sizeof policies);
     memcpy (&self->users, &users, sizeof users);
     self->cap_users = self->n_users;
+    for (size_t i = 0; i < self->n_users; i++)
+        index_user (self, self->users[i], false);
     self->n_old = 0;
     self->index = index;
     return 0;
@@ -70,6 +100,7 @@ int catalog_load (catalog_t *self, view_t *view, uint64_t index, dfs_error_t *er
 void catalog_clear (catalog_t *self)
 {
     arena_destroy (&self->arena);
+    map_destroy (&self->by_posix_id, NULL);
     memset (self, 0, sizeof *self);
 }
 
@@ -183,12 +214,14 @@ int catalog_reload_user (op_t *op, uint32_t id, dfs_error_t *err)
     if (!user || !make_room (self))
         return rc < 0 ? rc : catalog_reload (op, err);
     size_t at = place_of (self, id);
-    if (at < self->n_users && self->users[at]->id == id)
+    if (at < self->n_users && self->users[at]->id == id) {
         self->n_old++;
-    else
+        index_user (self, self->users[at], true);
+    } else
         memmove (&self->users[at + 1], &self->users[at],
                  (self->n_users++ - at) * sizeof *self->users);
     self->users[at] = user;
+    index_user (self, user, false);
     self->index = op->ns->counters[C_CATALOG] = op->index;
     return 0;
 }

@@ -34,5 +34,8 @@ int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescripto
 /* Returns the policy that decides the retention under policy ID: its base, or ID
  * itself. */
 uint32_t catalog_base (const catalog_t *self, uint32_t id);
+/* Returns the user whose UID is ID or, with GROUP, the group whose GID it is, or NULL.
+ */
+const Dfs__User *catalog_by_posix_id (const catalog_t *self, bool group, uint32_t id);
 
 #endif

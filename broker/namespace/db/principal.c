@@ -87,3 +87,20 @@ bool principal_may_chown (const catalog_t *catalog, uint32_t user)
 
     return program ? program->mount : principal_is_admin (catalog, user);
 }
+
+uint32_t principal_author (const op_t *op)
+{
+    return op->caller ? op->caller : op->user;
+}
+
+uint32_t principal_creator (const op_t *op)
+{
+    return principal_owner (&op->ns->catalog, principal_author (op));
+}
+
+uint32_t principal_of_uid (const catalog_t *catalog, uint32_t user, uint32_t uid)
+{
+    const Dfs__User *found = catalog_by_posix_id (catalog, false, uid);
+
+    return found && principal_may_chown (catalog, user) ? found->id : 0;
+}

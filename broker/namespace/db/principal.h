@@ -33,4 +33,11 @@ uint32_t principal_owner (const catalog_t *catalog, uint32_t user);
  * and keys that were created with --mount may do so. */
 bool principal_may_chown (const catalog_t *catalog, uint32_t user);
 
+/* Returns the principal whom the history and the audit log name as the author of OP. */
+uint32_t principal_author (const op_t *op);
+/* Returns the user who owns the inodes that OP creates. */
+uint32_t principal_creator (const op_t *op);
+/* Returns the user who has UID, if USER may store owners. Otherwise returns 0. */
+uint32_t principal_of_uid (const catalog_t *catalog, uint32_t user, uint32_t uid);
+
 #endif

@@ -152,6 +152,7 @@ typedef struct catalog {
     size_t n_policies;
     Dfs__User **users;
     size_t n_users, cap_users;
+    struct map *by_posix_id; /* the users with a UID, and the groups with a GID */
     size_t n_old; /* users in ARENA that are there in a newer form */
     arena_t *arena;
 } catalog_t;
@@ -264,6 +265,8 @@ typedef struct op {
     uint64_t session;
     uint32_t user;    /* who does it */
     uint32_t asker;   /* whose session it is: the same, or who speaks for a program */
+    uint32_t caller;  /* the user whose UID a mount has passed, or 0 */
+    bool not_owner;   /* modes are enforced, and the file belongs to another user */
     unsigned records; /* written so far */
     unsigned limit;
     arena_t *scratch;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpSetattr, and attributes that come with other operations. */
+#include <sys/stat.h>
+
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
@@ -39,20 +41,49 @@ int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *er
     return rc;
 }
 
+/* Stores the IDs that REC has only through its owner, so that they stay when that owner
+ * or the set-ID bits change. */
+static void store_ids (const op_t *op, Dfs__RecInode *rec)
+{
+    const inode_ids_t ids = inode_ids (&op->ns->catalog, rec);
+
+    if (ids.uid != UINT32_MAX)
+        set_field (rec, uid, ids.uid);
+    if (ids.gid != UINT32_MAX)
+        set_field (rec, gid, ids.gid);
+}
+
+/* A file belongs to the user who has its UID. A file that is given to an unmapped UID
+ * passes to the owner of the key. */
+static void change_uid (const op_t *op, uint32_t uid, Dfs__RecInode *rec)
+{
+    const catalog_t *catalog = &op->ns->catalog;
+    const uint32_t user = principal_of_uid (catalog, op->user, uid);
+
+    if (user || inode_ids (catalog, rec).mapped)
+        set_field (rec, user, user ? user : principal_owner (catalog, op->user));
+    set_field (rec, uid, uid);
+}
+
 static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
                               dfs_error_t *err)
 {
     bool gives = principal_may_chown (&op->ns->catalog, op->user);
     inode_part_owner (op, rec);
+    if (gives && (set->has_uid || (set->has_mode && set->mode & (S_ISUID | S_ISGID))))
+        store_ids (op, rec);
+    if ((set->has_uid || set->has_gid) && rec->type != DFS__FILE_TYPE__FILE_DIRECTORY &&
+        xattrs_drop_capability (op, rec, err) < 0)
+        return DFS_ENOMEM;
     if (set->clear_setid || set->has_uid || set->has_gid)
         setid_clear_executable (op, rec);
-    if (set->has_mode)
+    if (set->has_mode && !op->not_owner)
         inherit_set_mode (rec, set->mode, set->setuid);
     else if (inode_is_implicit (rec) && namespace_level (op->ns) >= 3 &&
              (set->has_uid || set->has_gid || set->n_xattrs))
         rec->mode &= ~(uint32_t)DIR_IMPLICIT; /* it must outlive its objects now */
     if (set->has_uid && gives)
-        set_field (rec, uid, set->uid);
+        change_uid (op, set->uid, rec);
     if (set->has_gid && gives)
         set_field (rec, gid, set->gid);
     if (set->has_mtime_ns)
@@ -113,8 +144,16 @@ int check_attributes (op_t *op, const Dfs__OpSetattr *set, const Dfs__RecInode *
 static int check_ids (const op_t *op, const Dfs__OpSetattr *set,
                       const Dfs__RecInode *rec, dfs_error_t *err)
 {
-    bool same = (!set->has_uid || (rec->has_uid && rec->uid == set->uid)) &&
-                (!set->has_gid || (rec->has_gid && rec->gid == set->gid));
+    const inode_ids_t ids = inode_ids (&op->ns->catalog, rec);
+    bool same =
+        (!set->has_uid || (rec->has_uid && rec->uid == set->uid) ||
+         (ids.mapped && ids.uid == set->uid)) &&
+        (!set->has_gid || ((rec->has_gid || ids.mapped) && ids.gid == set->gid));
+
+    if (op->not_owner && set->has_mode &&
+        (set->mode ^ rec->mode) &
+            (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? 03777 : 01777))
+        return fail_reason (err, DFS_EPERM, REASON_MODE_NEEDS_OWNER);
     return same || principal_may_chown (&op->ns->catalog, op->user)
                ? 0
                : fail_reason (err, DFS_EPERM, REASON_CHOWN_IDS_DENIED);
@@ -130,6 +169,10 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
         return fail_reason (err, DFS_EPERM, REASON_CHOWN_DENIED);
     if (!owner)
         return fail_reason (err, DFS_EINVAL, REASON_OWNER_NOT_USER, name);
+    if (owner->has_uid && rec->has_uid && rec->uid != owner->uid) {
+        setid_revoke (op, rec);
+        rec->uid = owner->uid;
+    }
     set_field (rec, user, owner->id);
     return 0;
 }

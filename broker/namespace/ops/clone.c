@@ -86,6 +86,8 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
+    if (rc == 0 && op->not_owner)
+        rc = inherit_from_replaced (op, rec, true, then, err);
     if (rc == 0)
         rc = version_prepare (op, &at, &change, err);
     if (rc == 0)
@@ -142,8 +144,7 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     if (to.inode && to.type == DFS__FILE_TYPE__FILE_REGULAR && !clone->imported &&
         namespace_level (op->ns) >= FEATURE_MODE_RULES)
         rc = inode_must (op->view, op->scratch, to.inode, &old, err);
-    const uint32_t owner =
-        old ? usage_owner (old) : principal_owner (&op->ns->catalog, op->user);
+    const uint32_t owner = old ? usage_owner (old) : principal_creator (op);
     if (rc == 0)
         rc = version_check_quota (op, &change, rec->size, owner, err);
     if (rc == 0 && !change.older)
@@ -163,8 +164,9 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     hardlinks_set_parent (op, &copy, to.parent);
     answer (op, id, &copy);
     if (old)
-        inherit_from_replaced (op, old, clone->object, &copy);
+        rc =
+            inherit_from_replaced (op, old, clone->object || op->not_owner, &copy, err);
     else
-        rc = inherit_from_directory (op, &to, &copy, err);
+        rc = inherit_from_directory (op, &to, 0, &copy, err);
     return rc < 0 ? rc : version_place (op, &change, &to, id, &copy, err);
 }

@@ -305,8 +305,7 @@ static int plan_quota (op_t *op, const plan_t *plan, dfs_error_t *err)
 {
     uint64_t size = plan->commit->size + (plan->append ? plan->old->size : 0);
     const sums_t its = {.n[D_FILES] = 1, .n[D_BYTES] = size};
-    const uint32_t owner = plan->old ? usage_owner (plan->old)
-                                     : principal_owner (&op->ns->catalog, op->user);
+    const uint32_t owner = plan->old ? usage_owner (plan->old) : principal_creator (op);
     const int rc = version_check_quota (op, &plan->version, size, owner, err);
 
     if (rc < 0 || plan->version.older)
@@ -321,13 +320,16 @@ static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_
 {
     const Dfs__OpCommit *commit = plan->commit;
 
-    if (commit->has_mode &&
+    if (commit->has_mode && !(plan->old && op->not_owner) &&
         (!plan->old || !commit->keep_mode || namespace_level (op->ns) < 3))
         rec->mode = commit->mode & 07777;
     if (!plan->old)
-        return inherit_from_directory (op, &plan->at, rec, err);
-    inherit_from_replaced (op, plan->old, !commit->has_mode || commit->keep_mode, rec);
-    return 0;
+        return inherit_from_directory (
+            op, &plan->at, commit->has_mode ? commit->masked_bits : DEFAULT_UMASK, rec,
+            err);
+    return inherit_from_replaced (
+        op, plan->old, !commit->has_mode || commit->keep_mode || op->not_owner, rec,
+        err);
 }
 
 int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)

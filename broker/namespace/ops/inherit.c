@@ -7,6 +7,7 @@
 
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/setid.h"
+#include "broker/namespace/records/xattrs.h"
 #include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
@@ -23,17 +24,38 @@ void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid)
                       rec->type == DFS__FILE_TYPE__FILE_DIRECTORY);
 }
 
-void inherit_group (const Dfs__RecInode *dir, Dfs__RecInode *rec)
+void inherit_group (const op_t *op, const Dfs__RecInode *dir, Dfs__RecInode *rec)
 {
     if (!(dir->mode & S_ISGID))
         return;
-    rec->has_gid = dir->has_gid;
-    rec->gid = dir->gid;
+    const uint32_t gid = inode_ids (&op->ns->catalog, dir).gid;
+    rec->has_gid = dir->has_gid || gid != UINT32_MAX;
+    rec->gid = rec->has_gid ? gid : 0;
     if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
         rec->mode |= S_ISGID;
 }
 
-int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec, dfs_error_t *err)
+int inherit_acl (op_t *op, const Dfs__RecInode *dir, uint32_t masked_bits,
+                 Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const posix_acl_t acl = xattrs_acl (op->view, dir, XATTR_ACL_DEFAULT);
+    int rc = 0;
+
+    if (acl.len == 0 || rec->type == DFS__FILE_TYPE__FILE_SYMLINK)
+        return 0;
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+        xattrs_acl (op->view, rec, XATTR_ACL_DEFAULT).len == 0)
+        rc = xattrs_put_acl (op, rec, XATTR_ACL_DEFAULT, acl, err);
+    if (rc < 0 || xattrs_acl (op->view, rec, XATTR_ACL_ACCESS).len > 0)
+        return rc;
+    rec->mode = (rec->mode | (masked_bits & 0777)) & (posix_acl_mode (acl) | 07000);
+    return posix_acl_is_minimal (acl)
+               ? 0
+               : xattrs_put_acl (op, rec, XATTR_ACL_ACCESS, acl, err);
+}
+
+int inherit_from_directory (op_t *op, place_t *at, uint32_t masked_bits,
+                            Dfs__RecInode *rec, dfs_error_t *err)
 {
     if (!rules_apply (op))
         return 0;
@@ -41,19 +63,19 @@ int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec, dfs_error
         at->dir ? 0 : inode_must (op->view, op->scratch, at->parent, &at->dir, err);
     if (rc < 0)
         return rc;
-    inherit_group (at->dir, rec);
+    inherit_group (op, at->dir, rec);
     setid_revoke (op, rec);
     message_tell (rec, key_id, at->dir->key_id);
-    return 0;
+    return inherit_acl (op, at->dir, masked_bits, rec, err);
 }
 
-void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_mode,
-                            Dfs__RecInode *rec)
+int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
+                           Dfs__RecInode *rec, dfs_error_t *err)
 {
     Dfs__RecInode before = *old;
 
     if (!rules_apply (op))
-        return;
+        return 0;
     inode_part_owner (op, &before);
     message_tell (rec, key_id, old->key_id);
     set_field (rec, user, before.user);
@@ -64,6 +86,10 @@ void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_
     if (keep_mode)
         rec->mode = before.mode & ~(uint32_t)(S_ISUID | S_ISGID);
     setid_revoke (op, rec);
+    return keep_mode || xattrs_acl (op->view, rec, XATTR_ACL_ACCESS).len == 0
+               ? xattrs_put_acl (op, rec, XATTR_ACL_ACCESS,
+                                 xattrs_acl (op->view, &before, XATTR_ACL_ACCESS), err)
+               : 0;
 }
 
 bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old)

@@ -7,8 +7,9 @@
  *
  * - A new inode belongs to the user who creates it. In a set-group-ID directory it gets
  *   that directory's group, and a new directory gets the bit as well.
- * - A replaced file keeps its owner and its group. It keeps its mode unless the request
- *   sets one, but it loses the set-user-ID and set-group-ID bits.
+ * - A new inode gets the default ACL of its directory, unless it brings its own ACL.
+ * - A replaced file keeps its owner, group and ACL. It keeps its mode unless the
+ * request sets one, but it loses the set-user-ID and set-group-ID bits.
  * - A set-ID bit in an upload or a copy never applies to an inherited owner or group.
  * - A replacement changes one name. The other hard links keep the old content. */
 #ifndef BROKER_NAMESPACE_OPS_INHERIT_H
@@ -16,18 +17,23 @@
 
 #include "broker/namespace/records/dentry.h"
 
+enum { DEFAULT_UMASK = 022 }; /* of a request without a mode */
+
 /* Sets the mode of REC in memory. For a directory, SETUID says that the bit 04000 is
  * the set-user-ID bit and not the marker DIR_IMPLICIT. */
 void inherit_set_mode (Dfs__RecInode *rec, uint32_t mode, bool setuid);
 /* Gives the new record REC the group of DIR, if DIR has the set-group-ID bit. */
-void inherit_group (const Dfs__RecInode *dir, Dfs__RecInode *rec);
+void inherit_group (const op_t *op, const Dfs__RecInode *dir, Dfs__RecInode *rec);
+/* Applies the default ACL of DIR to the new record REC. MASKED_BITS is as in OpMake. */
+int inherit_acl (op_t *op, const Dfs__RecInode *dir, uint32_t masked_bits,
+                 Dfs__RecInode *rec, dfs_error_t *err);
 /* Applies the rules to the new record REC, which gets the name AT. */
-int inherit_from_directory (op_t *op, place_t *at, Dfs__RecInode *rec,
-                            dfs_error_t *err);
+int inherit_from_directory (op_t *op, place_t *at, uint32_t masked_bits,
+                            Dfs__RecInode *rec, dfs_error_t *err);
 /* Gives REC, which takes the place of the regular file OLD, that file's owner and
  * group, and with KEEP_MODE its mode. REC may be OLD. */
-void inherit_from_replaced (const op_t *op, const Dfs__RecInode *old, bool keep_mode,
-                            Dfs__RecInode *rec);
+int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
+                           Dfs__RecInode *rec, dfs_error_t *err);
 /* Returns true if a replacement of OLD through the name AT needs a new inode. */
 bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old);
 

@@ -82,7 +82,8 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     if (rc == 0)
         rc = inherited_policy (op, &at, &policy, err);
     if (rc == 0)
-        rc = check_attributes (op, make->set, NULL, err);
+        rc =
+            check_attributes (op, make->set, &(Dfs__RecInode){.type = make->type}, err);
     const sums_t growth = sums_of (&(Dfs__RecInode){.type = make->type});
     if (rc == 0)
         rc = quota_check_new (op, &at, &growth, err);
@@ -106,7 +107,9 @@ int op_make (op_t *op, const Dfs__OpMake *make, dfs_error_t *err)
     }
     if (rc == 0)
         rc = renew_attributes (op, make->set, &rec, err);
-    inherit_group (at.dir, &rec);
+    if (rc == 0)
+        rc = inherit_acl (op, at.dir, make->masked_bits, &rec, err);
+    inherit_group (op, at.dir, &rec);
     message_tell (&rec, key_id, at.dir->key_id);
     answer (op, id, &rec);
     if (rc == 0 && make->elsewhere)

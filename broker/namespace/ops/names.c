@@ -79,7 +79,7 @@ int make_parents (op_t *op, place_t *at, dfs_error_t *err)
         if (rec.has_subdirs && at->rest < end)
             rec.subdirs = 1; /* the next one */
         const place_t its = {.parent = parent, .name = name, .name_len = len};
-        rc = inherit_from_directory (op, at, &rec, err);
+        rc = inherit_from_directory (op, at, DEFAULT_UMASK, &rec, err);
         if (rc == 0)
             rc = bucket_label_at (op, &its, &rec, err);
         if (rc == 0)
@@ -153,7 +153,8 @@ int op_mkdir (op_t *op, const Dfs__OpMkdir *mkdir, dfs_error_t *err)
     if (mkdir->has_mtime_ns)
         rec.mtime_ns = mkdir->mtime_ns;
     answer (op, id, &rec);
-    rc = inherit_from_directory (op, &at, &rec, err);
+    rc = inherit_from_directory (
+        op, &at, mkdir->has_mode ? mkdir->masked_bits : DEFAULT_UMASK, &rec, err);
     return rc < 0 ? rc : version_place (op, &change, &at, id, &rec, err);
 }
 
@@ -276,7 +277,7 @@ int op_symlink (op_t *op, const Dfs__OpSymlink *symlink, dfs_error_t *err)
     if (symlink->has_mtime_ns)
         rec.mtime_ns = symlink->mtime_ns;
     answer (op, id, &rec);
-    rc = inherit_from_directory (op, &at, &rec, err);
+    rc = inherit_from_directory (op, &at, 0, &rec, err);
     return rc < 0 ? rc : version_place (op, &change, &at, id, &rec, err);
 }
 

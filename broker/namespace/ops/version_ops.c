@@ -166,8 +166,7 @@ int version_mark_missing (op_t *op, const place_t *at, const where_t *hint,
         return rc < 0 ? rc : refuse (err, DFS_ENOENT);
     if (!change.replaced.inode &&
         (rc = quota_check (op, change.key.bucket.dir, 0, &marker, err)) == 0)
-        rc = quota_check_user (op, principal_owner (&op->ns->catalog, op->user),
-                               &marker, err);
+        rc = quota_check_user (op, principal_creator (op), &marker, err);
     if (rc < 0)
         return rc == DFS_EQUOTA ? refuse (err, DFS_ENOENT) : rc;
     return version_take_away (op, at, &change, err);

@@ -56,10 +56,14 @@ static void fill_basic (const view_t *view, uint64_t id, const Dfs__RecInode *re
 /* The rest. OUT borrows from REC. */
 static void fill (const view_t *view, const Dfs__RecInode *rec, Dfs__Attr *out)
 {
-    out->has_uid = rec->has_user && rec->has_uid;
-    out->uid = rec->uid;
-    out->has_gid = rec->has_gid;
-    out->gid = rec->gid;
+    const inode_ids_t ids = inode_ids (view->catalog, rec);
+
+    if (ids.uid != UINT32_MAX)
+        set_field (out, uid, ids.uid);
+    if (ids.gid != UINT32_MAX)
+        set_field (out, gid, ids.gid);
+    message_tell (out, mapped, ids.mapped);
+    message_tell (out, acl, xattrs_acl (view, rec, XATTR_ACL_ACCESS).len > 0);
     set_field (out, nlink, links_of (rec));
     set_field (out, policy, rec->policy);
     const Dfs__Policy *policy = catalog_policy (view->catalog, rec->policy);
@@ -175,7 +179,9 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
     if (rc == 0)
         rc = bucket_attributes_complete (view, scratch, arena, how, *attr, err);
     if (rc == 0 && how & STAT_XATTRS)
-        rc = xattrs_describe (arena, rec, NULL, *attr, err);
+        rc = xattrs_describe (view, arena, rec, NULL, *attr, err);
+    else if (rc == 0 && how & STAT_SMALL_XATTRS)
+        rc = xattrs_describe_small (view, arena, rec, *attr, err);
     if (rc == 0 && how & STAT_QUOTAS && view->counted && !view->at)
         rc = quota_list (view, scratch,
                          rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode

@@ -54,10 +54,13 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         rc = quota_redact (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && !l->asked->basic)
         rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
+    if (rc == 0 && l->asked->small_xattrs && !l->asked->xattrs && !l->asked->basic)
+        rc = xattrs_describe_small (l->view, arena, rec, *out, l->err);
     if (rc < 0 || !l->asked->xattrs)
         return rc;
-    return xattrs_describe (arena, rec, l->asked->has_xattr ? &l->asked->xattr : NULL,
-                            *out, l->err);
+    return xattrs_describe (l->view, arena, rec,
+                            l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
+                            l->err);
 }
 
 int list_add_row (lister_t *l, const Dfs__Attr *attr)

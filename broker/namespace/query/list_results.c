@@ -208,7 +208,7 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
             memcmp (rec->xattrs[i]->name.data, wanted->data, wanted->len) == 0)
             rec->xattrs[n++] = rec->xattrs[i];
     rec->n_xattrs = n;
-    return xattrs_describe (arena, rec, NULL, *out, l->err);
+    return xattrs_describe (l->view, arena, rec, NULL, *out, l->err);
 }
 
 /* Adds the first LEN bytes of KEY. ATTR is NULL for a common prefix. */

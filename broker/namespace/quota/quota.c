@@ -147,8 +147,7 @@ int quota_check_new_for (op_t *op, const place_t *at, const sums_t *growth,
 int quota_check_new (op_t *op, const place_t *at, const sums_t *growth,
                      dfs_error_t *err)
 {
-    return quota_check_new_for (op, at, growth,
-                                principal_owner (&op->ns->catalog, op->user), err);
+    return quota_check_new_for (op, at, growth, principal_creator (op), err);
 }
 
 /* An orphan counts in no directory, but may grow only to a SIZE that would fit into its

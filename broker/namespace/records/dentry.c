@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 #include <string.h>
 
+#include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/policies_below.h"
@@ -86,7 +87,7 @@ static int write_record (op_t *op, uint64_t parent, const void *name, size_t len
     rec.type = type;
     rec.since = op->index;
     rec.has_by = op->user != 0;
-    rec.by = op->user;
+    rec.by = principal_author (op);
     if (op->from) {
         set_field (&rec, from_dir, op->from->parent);
         rec.has_from_name = 1;
@@ -120,7 +121,7 @@ static void *pack_end (const op_t *op, arena_t *arena, Dfs__RecDentry *old,
                        bool replaced, size_t *len)
 {
     old->has_until_by = op->user != 0;
-    old->until_by = op->user;
+    old->until_by = principal_author (op);
     old->has_replaced = old->replaced = replaced;
     if (op->to) {
         set_field (old, to_dir, op->to->parent);

@@ -1,4 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include <sys/stat.h>
+
+#include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/history_view.h"
@@ -14,8 +17,10 @@
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/usage.h"
+#include "broker/namespace/records/xattrs.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/transport/envelope.h"
 #include "msgs/unpack.h"
 
 static int unpack (view_t *view, arena_t *arena, uint64_t id, const void *value,
@@ -141,6 +146,28 @@ uint32_t inode_owner (const Dfs__RecInode *rec)
     return rec->has_user ? rec->user : rec->uid;
 }
 
+inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec)
+{
+    const Dfs__User *owner =
+        catalog->by_posix_id ? catalog_user (catalog, inode_owner (rec)) : NULL;
+    inode_ids_t ids = {rec->has_user && rec->has_uid ? rec->uid : UINT32_MAX,
+                       rec->has_gid ? rec->gid : UINT32_MAX, false};
+    /* Any writer may have chosen the set-ID bits or the device of a file without IDs.
+     */
+    const bool lends_privileges =
+        rec->has_rdev ||
+        (rec->type == DFS__FILE_TYPE__FILE_REGULAR && rec->mode & (S_ISUID | S_ISGID));
+
+    if (!owner || owner->removed || !owner->has_uid)
+        return ids;
+    if (ids.uid == UINT32_MAX && !lends_privileges)
+        ids.uid = owner->uid;
+    if (ids.gid == UINT32_MAX && !lends_privileges && owner->has_gid)
+        ids.gid = owner->gid;
+    ids.mapped = ids.uid == owner->uid;
+    return ids;
+}
+
 bool inode_is_implicit (const Dfs__RecInode *rec)
 {
     return rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && rec->mode & DIR_IMPLICIT &&
@@ -184,7 +211,7 @@ void inode_init (op_t *op, Dfs__RecInode *rec, Dfs__FileType type, uint32_t mode
     rec->type = type;
     rec->mode = mode & 07777;
     if (op->user)
-        set_field (rec, uid, principal_owner (&op->ns->catalog, op->user));
+        set_field (rec, uid, principal_creator (op));
     inode_part_owner (op, rec);
     rec->nlink = 1;
     rec->mtime_ns = op->time;
@@ -217,7 +244,8 @@ static void count (op_t *op, const Dfs__RecInode *rec, uint64_t by)
 static void sign (const op_t *op, Dfs__RecInode *rec)
 {
     rec->has_by = op->user != 0;
-    rec->by = op->user;
+    rec->by = principal_author (op);
+    message_tell (rec, via, op->caller ? op->user : 0);
 }
 
 int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
@@ -228,6 +256,8 @@ int inode_add (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err)
     recent_versions_note (op, rec);
     sign (op, rec);
     setid_restrict (op, rec);
+    if (xattrs_settle (op, rec, err) < 0)
+        return DFS_ENOMEM;
     const bool newest =
         id + 1 == op->ns->counters[C_NEXT_INODE]; /* or it is restored */
     int rc = table_write (op, T_INODE, key, key_id (key, id), &rec->base,
@@ -322,6 +352,8 @@ int inode_supersede (op_t *op, uint64_t id, Dfs__RecInode *rec, dfs_error_t *err
     rec->since = op->index;
     count (op, rec, 1);
     setid_restrict (op, rec);
+    if (xattrs_settle (op, rec, err) < 0)
+        return DFS_ENOMEM;
     return overwrite (op, id, old, rec, err);
 }
 

@@ -61,4 +61,12 @@ int inode_remove (op_t *op, uint64_t id, dfs_error_t *err);
 /* Others are to hear that something about inode ID is new. */
 void inode_touch (op_t *op, uint64_t id);
 
+typedef struct inode_ids {
+    uint32_t uid, gid; /* UINT32_MAX: none */
+    bool mapped;       /* UID is that of the user who owns the inode */
+} inode_ids_t;
+
+/* Returns the stored UID and GID of REC, or else those that are mapped to its owner. */
+inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec);
+
 #endif

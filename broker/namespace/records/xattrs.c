@@ -7,7 +7,32 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include "broker/namespace/db/principal.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
+
+enum { SMALL_BYTES = 2048, FRAMING_BYTES = 64 };
+
+static bool has_acls (const op_t *op)
+{
+    return namespace_level (op->ns) >= FEATURE_POSIX_ACLS;
+}
+
+static ProtobufCBinaryData name_of (const char *text)
+{
+    return (ProtobufCBinaryData){strlen (text), (uint8_t *)(uintptr_t)text};
+}
+
+static bool begins (const ProtobufCBinaryData *name, const char *prefix)
+{
+    return name->len >= strlen (prefix) &&
+           memcmp (name->data, prefix, strlen (prefix)) == 0;
+}
+
+static bool is_named (const ProtobufCBinaryData *name, const char *text)
+{
+    return name->len == strlen (text) && begins (name, text);
+}
 
 static int compare (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
 {
@@ -53,6 +78,8 @@ static int apply_change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec,
     dfs__rec_xattr__init (xattr);
     xattr->name = to->name;
     xattr->value = to->value;
+    xattr->has_privileged = xattr->privileged =
+        has_acls (op) && is_named (&to->name, XATTR_CAPABILITY);
     if (!exists) {
         memmove (rec->xattrs + at + 1, rec->xattrs + at, n_after * sizeof *rec->xattrs);
         rec->n_xattrs++;
@@ -61,11 +88,54 @@ static int apply_change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec,
     return 0;
 }
 
-static size_t bytes_of (const Dfs__RecInode *rec)
+/* An access ACL sets the mode, and is stored only if the mode cannot express it. As on
+ * Linux, an ACL ignores the conditions of a change. */
+static int change_acl (op_t *op, Dfs__Xattr to, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const posix_acl_t acl = {to.value.data, to.value.len};
+    const bool access = is_named (&to.name, XATTR_ACL_ACCESS);
+
+    if (to.has_value && !posix_acl_is_valid (acl))
+        return fail_reason (err, DFS_EINVAL, REASON_ACL_INVALID);
+    if (to.has_value && (access ? rec->type == DFS__FILE_TYPE__FILE_SYMLINK
+                                : rec->type != DFS__FILE_TYPE__FILE_DIRECTORY))
+        return fail_reason (err, DFS_EINVAL, REASON_ACL_WRONG_TYPE);
+    if (op->not_owner)
+        return fail_reason (err, DFS_EPERM, REASON_MODE_NEEDS_OWNER);
+    if (to.has_value && access) {
+        rec->mode = (rec->mode & ~0777u) | posix_acl_mode (acl);
+        to.has_value = !posix_acl_is_minimal (acl);
+    }
+    to.if_absent = to.if_present = false;
+    return apply_change (op, &to, rec, err);
+}
+
+/* Any writer may remove a capability, because a write removes it too. */
+static bool needs_privilege (const Dfs__Xattr *to)
+{
+    return (begins (&to->name, "security.") || begins (&to->name, "trusted.")) &&
+           (to->has_value || !is_named (&to->name, XATTR_CAPABILITY));
+}
+
+static int check_and_change (op_t *op, const Dfs__Xattr *to, Dfs__RecInode *rec,
+                             dfs_error_t *err)
+{
+    if (has_acls (op) && posix_acl_is_name (to->name.data, to->name.len))
+        return change_acl (op, *to, rec, err);
+    if (has_acls (op) && needs_privilege (to) &&
+        !principal_may_chown (&op->ns->catalog, op->user))
+        return fail_reason (err, DFS_EPERM, REASON_XATTR_PRIVILEGED);
+    return apply_change (op, to, rec, err);
+}
+
+/* ACLs have a limit of their own, so that a file can always inherit one. */
+static size_t bytes_of (const Dfs__RecInode *rec, bool with_acls)
 {
     size_t bytes = 0;
     for (size_t i = 0; i < rec->n_xattrs; i++)
-        bytes += rec->xattrs[i]->name.len + rec->xattrs[i]->value.len;
+        if (with_acls ||
+            !posix_acl_is_name (rec->xattrs[i]->name.data, rec->xattrs[i]->name.len))
+            bytes += rec->xattrs[i]->name.len + rec->xattrs[i]->value.len;
     return bytes;
 }
 
@@ -89,10 +159,67 @@ int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode
         return 0;
     int rc = copy_list (op, rec, n, err);
     for (size_t i = 0; rc == 0 && i < n; i++)
-        rc = apply_change (op, changes[i], rec, err);
-    if (rc == 0 && bytes_of (rec) > XATTRS_MAX)
+        rc = check_and_change (op, changes[i], rec, err);
+    if (rc == 0 && bytes_of (rec, !has_acls (op)) > XATTRS_MAX)
         rc = fail_reason (err, DFS_ETOOBIG, REASON_XATTR_LIMIT, XATTRS_MAX);
     return rc;
+}
+
+/* Sets the attribute NAME of REC, or removes it if LEN is 0. */
+static int put (op_t *op, Dfs__RecInode *rec, const char *name, const uint8_t *value,
+                size_t len, dfs_error_t *err)
+{
+    const Dfs__Xattr to = {.name = name_of (name),
+                           .has_value = len > 0,
+                           .value = {len, (uint8_t *)(uintptr_t)value}};
+    bool exists;
+
+    find (rec, &to.name, &exists);
+    if (!has_acls (op) || (!exists && len == 0))
+        return 0;
+    const int rc = copy_list (op, rec, 1, err);
+    return rc < 0 ? rc : apply_change (op, &to, rec, err);
+}
+
+posix_acl_t xattrs_acl (const view_t *view, const Dfs__RecInode *rec, const char *name)
+{
+    const ProtobufCBinaryData key = name_of (name);
+    bool exists;
+    const size_t at = find (rec, &key, &exists);
+
+    if (!exists || view->level < FEATURE_POSIX_ACLS)
+        return (posix_acl_t){0};
+    /* The lower format levels stored any value under this name. */
+    const posix_acl_t acl = {rec->xattrs[at]->value.data, rec->xattrs[at]->value.len};
+    return posix_acl_is_valid (acl) ? acl : (posix_acl_t){0};
+}
+
+int xattrs_put_acl (op_t *op, Dfs__RecInode *rec, const char *name, posix_acl_t acl,
+                    dfs_error_t *err)
+{
+    return put (op, rec, name, acl.data, acl.len, err);
+}
+
+int xattrs_settle (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const posix_acl_t acl = xattrs_acl (op->view, rec, XATTR_ACL_ACCESS);
+    const int rc =
+        rec->n_xattrs == 0 || principal_may_chown (&op->ns->catalog, op->user)
+            ? 0
+            : xattrs_drop_capability (op, rec, err);
+
+    if (rc < 0 || acl.len == 0 || posix_acl_mode (acl) == (rec->mode & 0777))
+        return rc;
+    uint8_t *copy = arena_dup (op->scratch, acl.data, acl.len);
+    if (!copy)
+        return refuse (err, DFS_ENOMEM);
+    posix_acl_set_mode (copy, acl.len, rec->mode);
+    return put (op, rec, XATTR_ACL_ACCESS, copy, acl.len, err);
+}
+
+int xattrs_drop_capability (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
+{
+    return put (op, rec, XATTR_CAPABILITY, NULL, 0, err);
 }
 
 int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
@@ -107,7 +234,7 @@ int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
             rec->xattrs[n++] = rec->xattrs[i];
     }
     rec->n_xattrs = n;
-    return rc;
+    return rc < 0 ? rc : xattrs_drop_capability (op, rec, err);
 }
 
 static bool is_setting (const Dfs__RecXattr *xattr)
@@ -176,7 +303,17 @@ uint64_t xattrs_hash (const Dfs__RecInode *rec)
     return hash;
 }
 
-int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
+int xattrs_describe_small (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,
+                           Dfs__Attr *out, dfs_error_t *err)
+{
+    if (rec->n_xattrs == 0 ||
+        bytes_of (rec, true) + rec->n_xattrs * FRAMING_BYTES > SMALL_BYTES)
+        return 0;
+    set_field (out, small_xattrs, true);
+    return xattrs_describe (view, arena, rec, NULL, out, err);
+}
+
+int xattrs_describe (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,
                      const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err)
 {
     if (rec->n_xattrs == 0)
@@ -188,6 +325,10 @@ int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
         const Dfs__RecXattr *from = rec->xattrs[i];
         if (only && compare (&from->name, only) != 0)
             continue;
+        /* Below this level, any writer could store a capability. */
+        if (view->level >= FEATURE_POSIX_ACLS && !from->privileged &&
+            is_named (&from->name, XATTR_CAPABILITY))
+            continue;
         Dfs__Xattr *to = arena_alloc (arena, sizeof *to);
         if (!to)
             return refuse (err, DFS_ENOMEM);
@@ -195,6 +336,7 @@ int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
         to->name.data = arena_dup (arena, from->name.data, from->name.len);
         to->name.len = from->name.len;
         to->has_value = 1;
+        to->has_privileged = to->privileged = from->privileged;
         to->value.data = arena_dup (arena, from->value.data, from->value.len);
         to->value.len = from->value.len;
         if (!to->name.data || !to->value.data)

@@ -7,12 +7,14 @@
 #define BROKER_NAMESPACE_RECORDS_XATTRS_H
 
 #include "broker/namespace/db/state.h"
+#include "msgs/posix_acl.h"
 
 /* Applies N CHANGES to REC in memory. After a refusal, REC may be partly changed and
  * must not be written. */
 int xattrs_change (op_t *op, Dfs__Xattr *const *changes, size_t n, Dfs__RecInode *rec,
                    dfs_error_t *err);
-/* Removes the "content." attributes from REC, whose content is about to change. */
+/* Removes the "content." attributes and the capability from REC, whose content is about
+ * to change. */
 int xattrs_drop_content (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
 /* Replaces the settings (path_xattr_is_setting) of the old record THEN, in memory, by
  * those of CURRENT. */
@@ -20,8 +22,23 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
                           Dfs__RecInode *then, dfs_error_t *err);
 /* Copies the attributes of REC into the reply OUT, allocated from ARENA. If ONLY is not
  * NULL, copies only the attribute with that name. */
-int xattrs_describe (arena_t *arena, const Dfs__RecInode *rec,
+int xattrs_describe (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,
                      const ProtobufCBinaryData *only, Dfs__Attr *out, dfs_error_t *err);
+/* Copies all attributes if they are small, and otherwise none. */
+int xattrs_describe_small (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,
+                           Dfs__Attr *out, dfs_error_t *err);
+
+/* These four functions have no effect below FEATURE_POSIX_ACLS. */
+
+/* Returns the ACL of REC that has the attribute name NAME. */
+posix_acl_t xattrs_acl (const view_t *view, const Dfs__RecInode *rec, const char *name);
+/* Replaces or removes that ACL without a check, and leaves the mode as it is. */
+int xattrs_put_acl (op_t *op, Dfs__RecInode *rec, const char *name, posix_acl_t acl,
+                    dfs_error_t *err);
+int xattrs_drop_capability (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
+/* Prepares REC for being stored. Its access ACL is made to agree with its mode, and it
+ * loses its capability unless the user of OP may grant one. */
+int xattrs_settle (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
 
 /* Returns true if A and B have the same S3 headers and "content." attributes. A lock
  * protects these, because clients need them to verify and decrypt an object. */

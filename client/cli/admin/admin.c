@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/access/audit.h"
+#include "client/cli/access/ids.h"
 #include "client/cli/access/rate_limit.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_backup.h"
@@ -453,6 +454,8 @@ int verb_admin (int argc, char **argv)
         return audit_show (wish.people.since);
     if (strcmp (argv[optind], "group") == 0)
         return users_run_group (&wish.people, argv + optind + 1, argc - optind - 1);
+    if (strcmp (argv[optind], "id") == 0)
+        return ids_run (argv + optind + 1, argc - optind - 1);
     const action_t *action = find_action (argv + optind, argc - optind, &used);
     assert (action);
     optind += used;

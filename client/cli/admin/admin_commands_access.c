@@ -149,6 +149,34 @@ const tool_verb_t admin_access_commands[] = {
      .details = "The last administrator cannot be removed. If the name is used again, "
                 "the earlier owner appears as NAME~NUMBER.",
      .examples = "dfs-client admin user remove anna\n"},
+    {.name = "id",
+     .args = "[" TOOL_SUBCOMMAND "]",
+     .help = "map users and groups to UIDs and GIDs",
+     .description = "Map users and groups to the numbers that they have on file "
+                    "servers. A file that a mapped user saves through a shared mount "
+                    "belongs to that user, and the uploads of that user have these "
+                    "numbers in mounts. Without a subcommand, list the numbers.",
+     .examples = "dfs-client admin id set anna 1001:100\n"},
+    {.name = "id list",
+     .args = "",
+     .help = "list the UIDs and GIDs",
+     .description = "List all users and groups with their UID and GID.",
+     .examples = "dfs-client admin id list\n"},
+    {.name = "id set",
+     .args = "NAME [IDS]",
+     .help = "set the UID and GID of a user, or the GID of a group",
+     .description =
+         "Map the user or group NAME to IDS, which has the form UID:GID for a user and "
+         "GID for a group. Without IDS, use the numbers that NAME has on this machine.",
+     .details = "A UID belongs to one user, and cannot be 0. The GID of a user is that "
+                "of the primary group. Stored UIDs and ACLs do not change.",
+     .examples = "dfs-client admin id set anna 1001:100\n"
+                 "dfs-client admin id set design 2000\n"},
+    {.name = "id remove",
+     .args = "NAME",
+     .help = "remove the UID and GID of a user or group",
+     .description = "Remove the mapping of the user or group NAME.",
+     .examples = "dfs-client admin id remove anna\n"},
     {.name = "group",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage groups",

@@ -18,6 +18,7 @@
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/verbs.h"
+#include "client/lib/dfs_fs.h"
 #include "client/lib/dfs_past.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/paths.h"
@@ -360,7 +361,7 @@ static void make_done (const dfs_change_t *change, void *arg)
 int verb_mkdir (int argc, char **argv)
 {
     bool parents = false;
-    uint32_t mode = 0777 & ~io_umask ();
+    uint32_t mode = DFS_MODE_UMASK (0777, io_umask ());
     dfs_encrypt_options_t encrypt = {.kind = DFS_KEY_NONE};
     const char *value;
     int key;

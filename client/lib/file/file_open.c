@@ -165,7 +165,7 @@ static int create (dfs_file_t *self, dfs_at_t at, int flags, const dfs_attr_t *a
         .mode = 0644, .uid = UINT32_MAX, .gid = UINT32_MAX};
     dfs_attr_t wanted = attr ? *attr : defaults;
 
-    wanted.mode = S_IFREG | (wanted.mode & 07777);
+    wanted.mode = S_IFREG | (wanted.mode & ~(uint32_t)S_IFMT);
     const int rc =
         at_make (self->dfs, at, &wanted, NULL, (flags & O_EXCL) != 0, &self->attr,
                  file_wants_draft (self) ? &self->object : NULL, err);

@@ -5,8 +5,10 @@
 #include <sys/stat.h>
 
 #include "client/lib/namespace/at_ops.h"
+#include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "msgs/transport/envelope.h"
 
 typedef struct link_text {
     char *buf;
@@ -107,6 +109,7 @@ int at_make (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, const char *target
     if (target)
         make.target = at_path ((dfs_at_t){0, target});
     make.set = &set;
+    message_tell (&make, masked_bits, MODE_MASKED_BITS (attr->mode));
     make.has_draft = make.draft = draft != NULL;
     op.op_case = DFS__OP__OP_MAKE;
     op.make = &make;

@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/internal.h"
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
+#include "msgs/transport/envelope.h"
 
 #define IN_FLIGHT  4096
 #define UNANSWERED 1 /* no result is above 0 */
@@ -95,6 +97,7 @@ static void build_mkdir (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)
     body->mode = attr_wire_mode (what->mode, &body->setuid);
     body->has_setuid = body->setuid;
     body->parents = what->option;
+    message_tell (body, masked_bits, MODE_MASKED_BITS (what->mode));
 }
 
 static void build_symlink (const dfs_change_t *what, arena_t *arena, Dfs__Op *op)

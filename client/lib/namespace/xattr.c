@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/xattr.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/keys/content_xattrs.h"
 #include "client/lib/keys/key_lookup.h"
 #include "client/lib/keys/plain_xattrs.h"
@@ -14,7 +15,9 @@
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
+#include "client/lib/util/xattr_cache.h"
 #include "msgs/path.h"
+#include "msgs/posix_acl.h"
 
 #define KEY_LOADS_MAX 3 /* while the file keeps being replaced */
 
@@ -71,7 +74,21 @@ typedef struct output {
     char *buf;
     size_t size;
     ssize_t len;
+    dfs_t *cached; /* the handle of dfs_xattr_cached, or NULL */
 } output_t;
+
+/* Returns true if dfs_xattr_cached leaves XATTR out. The lower format levels do not
+ * check who stores an ACL or a capability, or its value. */
+static bool is_omitted (const Dfs__Xattr *xattr)
+{
+    const ProtobufCBinaryData *name = &xattr->name;
+
+    if (posix_acl_is_name (name->data, name->len))
+        return !posix_acl_is_valid ((posix_acl_t){xattr->value.data, xattr->value.len});
+    if (posix_acl_is_capability (name->data, name->len))
+        return !xattr->privileged;
+    return path_xattr_of_content (name->data, name->len);
+}
 
 /* Appends as many of the LEN bytes as fit, and counts all of them. */
 static void append (output_t *output, const void *data, size_t len)
@@ -89,6 +106,8 @@ static int use_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 
     for (size_t i = 0; i < attr->n_xattrs; i++) {
         const ProtobufCBinaryData *name = &attr->xattrs[i]->name;
+        if (output->cached && is_omitted (attr->xattrs[i]))
+            continue;
         if (!output->name) {
             append (output, name->data, name->len);
             append (output, "", 1);
@@ -106,7 +125,7 @@ static int use_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
 ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
                        size_t size, dfs_error_t *err)
 {
-    output_t output = {name, value, size, 0};
+    output_t output = {name, value, size, 0, NULL};
     int rc = lookup_xattrs (dfs, at, NULL, use_xattrs, &output, err);
 
     return rc < 0 ? rc : output.len;
@@ -115,9 +134,34 @@ ssize_t dfs_xattr_get (dfs_t *dfs, dfs_at_t at, const char *name, void *value,
 ssize_t dfs_xattr_list (dfs_t *dfs, dfs_at_t at, char *names, size_t size,
                         dfs_error_t *err)
 {
-    output_t output = {NULL, names, size, 0};
+    output_t output = {NULL, names, size, 0, NULL};
     int rc = lookup_xattrs (dfs, at, NULL, use_xattrs, &output, err);
 
+    return rc < 0 ? rc : output.len;
+}
+
+static int use_and_cache (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    dfs_t *dfs = ((output_t *)arg)->cached;
+
+    if (dfs->caches_xattrs)
+        xattr_cache_note (dfs->xattrs, dfs->at, attr, true);
+    return use_xattrs (arg, attr, err);
+}
+
+ssize_t dfs_xattr_cached (dfs_t *dfs, uint64_t inode, bool refresh, const char *name,
+                          void *value, size_t size, dfs_error_t *err)
+{
+    output_t output = {name, value, size, 0, dfs};
+    int rc = client_check (dfs, err);
+
+    if (rc < 0)
+        return rc;
+    Dfs__Attr *cached = refresh ? NULL : xattr_cache_find (dfs->xattrs, dfs->at, inode);
+    rc = cached ? use_xattrs (&output, cached, err)
+                : at_lookup (dfs, (dfs_at_t){inode, ""}, false, true, use_and_cache,
+                             &output, err);
+    dfs__attr__free_unpacked (cached, NULL);
     return rc < 0 ? rc : output.len;
 }
 
@@ -237,10 +281,12 @@ int dfs_xattr_set (dfs_t *dfs, dfs_at_t at, const char *name, const void *value,
     body.n_xattrs = 1;
     op.op_case = DFS__OP__OP_SETATTR;
     op.setattr = &body;
-    int rc = encrypt_value (dfs, at, &xattr, &xattr.value, err);
+    int rc = client_check (dfs, err);
+    if (rc == 0)
+        rc = encrypt_value (dfs, at, &xattr, &xattr.value, err);
     if (rc < 0)
         return rc;
-    rc = at_change (dfs, &op, at, NULL, err);
+    rc = at_change (dfs, &op, at, dfs->caches_xattrs ? &attr : NULL, err);
     free (xattr.value.data);
     /* DFS_ENOENT can mean that the file or the attribute is missing. */
     if (rc == DFS_ENOENT && xattr.if_present &&

@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/internal.h"
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/put/put.h"
 #include "client/lib/util/version_info.h"
 #include "common/rng.h"
+#include "msgs/transport/envelope.h"
 
 static void stage_build (change_t *change, arena_t *arena, Dfs__Op *op);
 static void stage_done (change_t *change, int code, const Dfs__OpResult *result,
@@ -121,6 +123,7 @@ void put_commit_init (Dfs__OpCommit *commit, const char *dest,
     if (item->mode != UINT32_MAX)
         mode = item->mode;
     commit->mode = mode & 07777;
+    message_tell (commit, masked_bits, MODE_MASKED_BITS (mode));
     commit->has_keep_mode = commit->keep_mode = (mode & DFS_MODE_IF_NEW) != 0;
     /* A request without a mode means the same, also below format level 3. */
     commit->has_mode = !commit->keep_mode || commit->mode != 0644;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/put/put.h"
 #include "common/io.h"
 
@@ -22,7 +23,7 @@ static void open_run (job_t *job, digest_t *digest)
     task->code = put_source_open (&task->source, &file->source, err);
     if ((file->source.memory || file->source.feed) && task->item &&
         task->item->mode == UINT32_MAX)
-        file->source.mode = 0666 & ~io_umask ();
+        file->source.mode = DFS_MODE_UMASK (0666, io_umask ());
     /* Of a file that grows, what was there the first time is read again. */
     file->part = task->seen.grew && file->source.size >= task->seen.size_after;
     if (file->part)

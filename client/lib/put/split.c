@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/lib/dfs_fs.h"
 #include "common/filetime.h"
 #include "common/io.h"
 
@@ -28,7 +29,7 @@ static int take_stat (source_t *self, dfs_error_t *err)
     self->mode = 0666;
     self->mtime_ns = UINT64_MAX;
     if (self->stream) {
-        self->mode &= ~io_umask ();
+        self->mode = DFS_MODE_UMASK (self->mode, io_umask ());
         return 0;
     }
     self->mode = st.st_mode & 01777; /* no set-ID bits without the owner */

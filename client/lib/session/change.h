@@ -26,6 +26,7 @@ typedef struct change {
     void (*done) (struct change *change, int code, const Dfs__OpResult *result,
                   const dfs_error_t *err);
     bool attr;        /* OpResult.attr is wanted */
+    uint32_t caller_uid; /* of the call that added it */
     op_t *op;         /* that it belongs to */
     uint64_t since;   /* when it was added */
     uint64_t id;      /* 0: not added */

@@ -36,6 +36,7 @@ struct call {
     dfs_t *dfs;
     pthread_t thread;
     uint64_t number; /* one for all that it causes, on every host */
+    uint32_t caller_uid; /* see dfs_set_caller */
     trace_t *hops;   /* NULL: not wanted */
     TAILQ_ENTRY (call) link;
     /* under the lock of the handle */
@@ -87,6 +88,7 @@ struct dfs {
 
     atomic_uint_fast64_t timeout_ns;
     atomic_bool stalled, fail_fast; /* see dfs_was_stalled and dfs_fail_fast */
+    atomic_bool caches_xattrs, hides_mapped_ids; /* see dfs_fs.h */
     atomic_uint_fast64_t at; /* version that is read; 0: now */
     pthread_mutex_t lock;    /* guards the members that calls and operations share */
 
@@ -108,6 +110,7 @@ struct dfs {
     struct call_table *calls;   /* session/call.c */
     struct async *async;        /* session/async.c; made when first needed */
     struct lookup_batch *looks; /* session/lookup_batch.c */
+    struct xattr_cache *xattrs; /* util/xattr_cache.c */
     struct routes *routes;      /* route/routes.c */
     struct dirkeys *keys;       /* keys/dirkeys.c */
     struct put_engine *puts;    /* put/put.h */
@@ -193,6 +196,13 @@ void client_ask_leads (dfs_t *dfs);
 /* Any thread. The program hears of it in a thread that waits for a call. */
 void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
+
+/* fs_client.c: returns the value of the thread's last dfs_set_caller. */
+uint32_t client_caller_uid (void);
+/* These apply the handle's options from dfs_fs.h to each request and reply, in the I/O
+ * thread. */
+void client_adapt_request (const dfs_t *dfs, Dfs__Envelope *env);
+void client_adapt_reply (dfs_t *dfs, const Dfs__Envelope *env);
 
 /* loop.c: starts and ends the I/O thread. */
 int loop_start (dfs_t *dfs, dfs_error_t *err);

@@ -94,6 +94,7 @@ static void dispatch (dfs_t *dfs, const Dfs__Envelope *env, uint64_t now)
         record_trace_steps (dfs, env->traced_steps);
         return;
     }
+    client_adapt_reply (dfs, env);
     if (changes_answer (dfs->changes, env, now) ||
         requests_answer (dfs->requests, env, now))
         return;

@@ -234,6 +234,7 @@ uint64_t requests_send (requests_t *self, op_t *op, Dfs__Envelope *env,
     env->has_time_left_ms = true;
     env->time_left_ms = (uint32_t)(patience / MS);
     request->at = read_version_apply (env, atomic_load (&op->dfs->at));
+    client_adapt_request (op->dfs, env);
     keep_moment (op->dfs, clock_mono ());
     self->watched |= env->body_case == DFS__ENVELOPE__BODY_WATCH;
     if (follower_suits (env) && !request->at &&

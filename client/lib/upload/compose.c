@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_fs.h"
 #include "client/lib/file/file.h"
 #include "client/lib/keys/plain_xattrs.h"
 #include "client/lib/session/at.h"
@@ -165,7 +166,7 @@ int compose_commit (dfs_upload_t *self, dfs_error_t *err)
     if (item->code < 0)
         return item->code;
     put_commit_init (&body, item->dest, item, &self->options,
-                     (0666 & ~io_umask ()) | DFS_MODE_IF_NEW, UINT64_MAX);
+                     DFS_MODE_UMASK (0666, io_umask ()) | DFS_MODE_IF_NEW, UINT64_MAX);
     body.size = self->composed.size;
     body.key = &self->composed.key;
     body.has_upload = self->composed.id != 0;

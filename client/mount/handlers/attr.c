@@ -4,9 +4,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/mount/handlers/attr.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 #include "common/clock.h"
@@ -29,6 +31,7 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
     }
     const enum report report = entry_report_attr (request->mount, request->node, attr);
     const bool cacheable = report == REPORT_OK;
+    node_xattrs_set_lifetime (request->node, age < cache_ns ? cache_ns - age : 0);
     entry_fill_stat (request->mount, attr, &st);
     request_end (request);
     /* The kernel ignores a reply that follows an invalidation. If the file has grown,
@@ -199,6 +202,15 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     if (rc == 0)
         node_table_note_setattr (request->mount->nodes, request->node, attr->version);
     return rc;
+}
+
+int attr_set_mode (request_t *request, open_file_t *open, uint32_t mode)
+{
+    dfs_attr_t to = {.mode = mode & 07777}, after;
+
+    return open ? setattr_open (request, open, &to, DFS_ATTR_MODE, NULL, &after)
+                : dfs_at_setattr (request->mount->dfs, at_name (request->node, ""), &to,
+                                  DFS_ATTR_MODE, &after, &request->err);
 }
 
 /* truncate(2) must not cut a file that another machine has renamed, such as a rotated

@@ -55,7 +55,7 @@ static void create_node (fuse_req_t req, fuse_ino_t parent, const char *name,
     const struct fuse_ctx *caller = fuse_req_ctx (req);
     dfs_attr_t wanted = {0}, attr = {0};
     request_begin (&request, req, parent);
-    wanted.mode = mode;
+    wanted.mode = DFS_MODE_UMASK (mode, caller->umask);
     wanted.rdev = rdev;
     wanted.uid = caller->uid;
     wanted.gid = caller->gid;

@@ -13,6 +13,7 @@
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/vaults.h"
@@ -68,12 +69,20 @@ static int check_open (request_t *request, dfs_at_t at, open_file_t *file)
     return open_files_catch_up (file, &current, &request->err);
 }
 
-/* Returns true if FILE still has the mode and owner against which the kernel has
+/* Returns true if FILE still has the mode, owner and ACL against which the kernel has
  * checked the caller's permissions. */
-static bool has_checked_permissions (const request_t *request, const open_file_t *file)
+static bool has_checked_permissions (request_t *request, const open_file_t *file)
 {
     dfs_attr_t checked, current;
+    acl_buffer_t buffer;
 
+    if (request->node->reported_acl &&
+        (node_xattrs_acl (request, request->node->inode, &buffer) < 0 ||
+         !node_xattrs_is_reported (request->node, buffer.acl))) {
+        invalidate_attr (request->mount, request->node); /* it includes the ACL */
+        request->node->reported_acl = 0;
+        return false;
+    }
     node_table_last_attr (request->mount->nodes, request->node, &checked);
     dfs_file_stat (file->file, &current, NULL);
     return checked.mode == current.mode && checked.uid == current.uid &&
@@ -194,8 +203,9 @@ static int create_new (request_t *request, dfs_at_t at, mode_t mode, created_t *
 {
     mount_t *mount = request->mount;
     const struct fuse_ctx *caller = fuse_req_ctx (request->req);
-    dfs_attr_t attr = {
-        .mode = S_IFREG | (mode & 07777), .uid = caller->uid, .gid = caller->gid};
+    dfs_attr_t attr = {.mode = S_IFREG | DFS_MODE_UMASK (mode & 07777, caller->umask),
+                       .uid = caller->uid,
+                       .gid = caller->gid};
     dfs_file_t *opened = dfs_file_open_at (mount->dfs, at, O_RDWR | O_CREAT | O_EXCL,
                                            &attr, &request->err);
     int rc = opened ? vaults_check_file (request, at.path, opened) : request->err.code;
@@ -227,6 +237,7 @@ static int open_existing (request_t *request, dfs_at_t at, int flags, created_t 
 {
     mount_t *mount = request->mount;
     struct stat dir, file;
+    acl_buffer_t buffer;
     dfs_attr_t attr;
 
     node_table_last_attr (mount->nodes, request->node, &attr);
@@ -237,7 +248,9 @@ static int open_existing (request_t *request, dfs_at_t at, int flags, created_t 
     if (!S_ISREG (attr.mode))
         return S_ISDIR (attr.mode) ? DFS_EISDIR : DFS_ESTALE;
     entry_fill_stat (mount, &attr, &file);
-    if (!caller_may_open (request->req, &dir, &file, flags))
+    if ((rc = node_xattrs_acl (request, attr.inode, &buffer)) < 0)
+        return rc;
+    if (!caller_may_open (request->req, &dir, &file, buffer.acl, flags))
         return DFS_EPERM;
     out->existed = true;
     entry_fill (mount, at, attr, 0, &out->entry);

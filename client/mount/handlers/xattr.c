@@ -9,37 +9,37 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 
+#include "client/mount/handlers/attr.h"
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
 #include "client/mount/request/history_access.h"
-#include "client/mount/request/history_reader.h"
+#include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
+#include "msgs/reason.h"
 
-/* Only the user and trusted namespaces are stored. The mount would have to interpret
- * the others, such as ACLs, and they are requested constantly: before each write, and
- * for each name of "ls -l". */
+/* The other names, such as "content." and "setting.", belong to dfs itself. */
 static bool is_supported (const char *name)
 {
-    return strncmp (name, "user.", 5) == 0 || strncmp (name, "trusted.", 8) == 0;
+    return strncmp (name, "user.", 5) == 0 || strncmp (name, "trusted.", 8) == 0 ||
+           strncmp (name, "security.", 9) == 0 ||
+           posix_acl_is_name (name, strlen (name));
 }
 
-/* Reads the attribute NAME of the request's node, or all names if NAME is NULL. */
+/* Only the user attributes need the read permission; see xattr(7). */
 static ssize_t read_xattr (request_t *request, const char *name, char *buf, size_t size)
 {
-    const dfs_at_t at = at_name (request->node, "");
-    dfs_t *dfs;
-
-    if (request->node->origin.time_id == TIME_ID_AT_DIR)
-        return name ? DFS_ENOATTR : 0;
-    ssize_t n = name ? history_access_check (request, S_IROTH) : 0;
+    /* An old version of a program must not run with privileges. */
+    if (request->node->origin.time_id != 0 && strcmp (name, XATTR_CAPABILITY) == 0)
+        return DFS_ENOATTR;
+    ssize_t n =
+        strncmp (name, "user.", 5) == 0 ? history_access_check (request, S_IROTH) : 0;
     if (n == 0)
-        n = history_reader_acquire (request, request->node->origin, &dfs);
-    if (n < 0)
-        return n;
-    n = name ? dfs_xattr_get (dfs, at, name, buf, size, &request->err)
-             : dfs_xattr_list (dfs, at, buf, size, &request->err);
-    history_reader_release (request, dfs);
+        n = node_xattrs_read (request, name, buf, size);
+    if (strcmp (name, XATTR_ACL_ACCESS) == 0 &&
+        (n == DFS_ENOATTR || (n > 0 && (size_t)n <= size)))
+        node_xattrs_report_acl (request->node,
+                                (posix_acl_t){(uint8_t *)buf, n > 0 ? (size_t)n : 0});
     return n;
 }
 
@@ -75,21 +75,24 @@ static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t
 }
 
 /* Only an administrator may list trusted attributes; see xattr(7). */
-static bool is_listed (fuse_req_t req, const char *name)
+static bool is_listed (const request_t *request, const char *name)
 {
     return is_supported (name) &&
-           (strncmp (name, "trusted.", 8) != 0 || caller_has (req, CAP_SYS_ADMIN));
+           (request->node->origin.time_id == 0 ||
+            strcmp (name, XATTR_CAPABILITY) != 0) &&
+           (strncmp (name, "trusted.", 8) != 0 ||
+            caller_has (request->req, CAP_SYS_ADMIN));
 }
 
 /* Removes the names that the caller may not see from the N bytes of NAMES. Returns the
  * remaining length. */
-static ssize_t filter_names (fuse_req_t req, char *names, ssize_t n)
+static ssize_t filter_names (const request_t *request, char *names, ssize_t n)
 {
     ssize_t kept = 0;
 
     for (ssize_t at = 0, len; at < n; at += len) {
         len = (ssize_t)strlen (names + at) + 1;
-        if (is_listed (req, names + at)) {
+        if (is_listed (request, names + at)) {
             memmove (names + kept, names + at, (size_t)len);
             kept += len;
         }
@@ -104,11 +107,67 @@ static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
 
     assert (buf);
     request_begin (&request, req, id);
-    ssize_t n = read_xattr (&request, NULL, buf, XATTR_LIST_MAX);
+    ssize_t n = node_xattrs_read (&request, NULL, buf, XATTR_LIST_MAX);
     if (n > 0)
-        n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : filter_names (req, buf, n);
+        n = n > XATTR_LIST_MAX ? DFS_ETOOBIG : filter_names (&request, buf, n);
     reply_value (&request, n, buf, size);
     free (buf);
+}
+
+static int store (request_t *request, open_file_t *open, const char *name,
+                  const void *value, size_t size, int flags)
+{
+    /* The commit of an earlier write would clear the capability. */
+    int rc = open && value && strcmp (name, XATTR_CAPABILITY) == 0
+                 ? open_files_commit (open, &request->err)
+                 : 0;
+
+    if (rc == 0)
+        rc = dfs_xattr_set (request->mount->dfs, at_name (request->node, ""), name,
+                            value, size, flags, &request->err);
+    if (open)
+        open->validated_at = 0; /* its ctime has changed */
+    return rc == DFS_ENOATTR && posix_acl_is_name (name, strlen (name)) ? 0 : rc;
+}
+
+/* An access ACL also sets the mode. Programs such as cp(1) use it in place of
+ * fchmod(2), which then needs no request of its own. */
+static int set_access_acl (request_t *request, open_file_t *open, posix_acl_t acl)
+{
+    dfs_attr_t attr;
+    struct stat st;
+    int rc = 0;
+
+    if (!posix_acl_is_valid (acl))
+        return acl.len > POSIX_ACL_SIZE_MAX ? DFS_ETOOBIG : DFS_EINVAL;
+    const bool only_mode =
+        open && posix_acl_is_minimal (acl) &&
+        node_xattrs_read (request, XATTR_ACL_ACCESS, NULL, 0) == DFS_ENOATTR;
+    if (!only_mode)
+        rc = store (request, open, XATTR_ACL_ACCESS, acl.data, acl.len, 0);
+    if (rc == 0 && open && !only_mode)
+        rc = open_files_refresh (request->mount->open_files, open, 0, &request->err);
+    if (rc == 0)
+        rc = open ? dfs_file_stat (open->file, &attr, &request->err)
+                  : dfs_at_stat (request->mount->dfs, at_name (request->node, ""),
+                                 false, &attr, &request->err);
+    if (rc < 0)
+        return rc;
+    entry_fill_stat (request->mount, &attr, &st);
+    uint32_t mode = (attr.mode & ~0777u) | posix_acl_mode (acl);
+    if (mode & S_ISGID && !caller_may_keep_setgid (request->req, st.st_gid))
+        mode &= ~(uint32_t)S_ISGID;
+    return mode == attr.mode ? 0 : attr_set_mode (request, open, mode);
+}
+
+static int errno_of (int code, const dfs_error_t *err)
+{
+    if (code == DFS_EPERM && (error_reason (err) == REASON_XATTR_PRIVILEGED ||
+                              error_reason (err) == REASON_MODE_NEEDS_OWNER))
+        return EPERM;
+    return code == DFS_ETOOBIG    ? ENOSPC
+           : code == DFS_EVERSION ? EOPNOTSUPP
+                                  : dfs_error_errno (code);
 }
 
 static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
@@ -121,12 +180,19 @@ static void set_xattr (fuse_req_t req, fuse_ino_t id, const char *name,
         return;
     }
     request_begin (&request, req, id);
-    int rc = dfs_xattr_set (request.mount->dfs, at_name (request.node, ""), name, value,
-                            size, flags, &request.err);
+    open_file_t *open = open_files_find (request.mount->open_files, request.node);
+    int rc = value && strcmp (name, XATTR_ACL_ACCESS) == 0
+                 ? set_access_acl (&request, open,
+                                   (posix_acl_t){(const uint8_t *)value, size})
+                 : store (&request, open, name, value, size, flags);
+    if (open)
+        open_files_put (request.mount->open_files, open);
+    if (rc < 0) /* the change may have been applied */
+        node_xattrs_set_lifetime (request.node, 0);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, request.node->inode);
     name_cache_invalidate (request.mount->name_cache, request.node->inode);
     request_end (&request);
-    fuse_reply_err (req, rc == DFS_ETOOBIG ? ENOSPC : dfs_error_errno (rc));
+    fuse_reply_err (req, errno_of (rc, &request.err));
 }
 
 static void do_setxattr (fuse_req_t req, fuse_ino_t id, const char *name,

@@ -74,8 +74,10 @@ bool caller_has (fuse_req_t req, int capability)
 }
 
 /* Returns 1 if the caller is in GROUP, 0 if not, and -1 if its groups are unknown. */
-static int is_in_group (fuse_req_t req, gid_t group)
+static int is_in_group (const void *arg, uint32_t group)
 {
+    fuse_req_t req = (fuse_req_t)(uintptr_t)arg;
+
     if (fuse_req_ctx (req)->gid == group)
         return 1;
     gid_t *groups = memory_zalloc (NGROUPS_MAX * sizeof *groups);
@@ -87,20 +89,25 @@ static int is_in_group (fuse_req_t req, gid_t group)
     return found;
 }
 
-bool caller_may_access (fuse_req_t req, const struct stat *file, mode_t needed)
+bool caller_may_keep_setgid (fuse_req_t req, gid_t group)
 {
-    const bool group = (file->st_mode >> 3 & needed) == needed;
-    bool allowed = (file->st_mode & needed) == needed;
+    return is_in_group (req, group) > 0 || caller_has (req, CAP_FSETID);
+}
 
-    if (file->st_uid == fuse_req_ctx (req)->uid)
-        allowed = (file->st_mode >> 6 & needed) == needed;
-    else if (group != allowed)
-        allowed = is_in_group (req, file->st_gid) == (group ? 1 : 0);
+bool caller_may_access (fuse_req_t req, const struct stat *file, posix_acl_t acl,
+                        mode_t needed)
+{
+    const posix_user_t user = {fuse_req_ctx (req)->uid, is_in_group, req};
+    const bool allowed =
+        file->st_uid == user.uid
+            ? (file->st_mode >> 6 & needed) == needed
+            : posix_acl_allows (acl, file->st_mode, file->st_gid, &user, needed);
+
     return allowed || caller_has (req, CAP_DAC_OVERRIDE);
 }
 
 bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,
-                      int flags)
+                      posix_acl_t acl, int flags)
 {
     uid_t uid = fuse_req_ctx (req)->uid;
     mode_t needed = ((flags & O_ACCMODE) != O_WRONLY ? S_IROTH : 0) |
@@ -110,5 +117,5 @@ bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat 
     if (dir->st_mode & S_ISVTX && dir->st_mode & (S_IWGRP | S_IWOTH) &&
         file->st_uid != uid && file->st_uid != dir->st_uid)
         return false;
-    return caller_may_access (req, file, needed);
+    return caller_may_access (req, file, acl, needed);
 }

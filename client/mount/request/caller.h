@@ -6,6 +6,7 @@
 #define CLIENT_MOUNT_REQUEST_CALLER_H
 
 #include "client/mount/mount.h"
+#include "msgs/posix_acl.h"
 
 /* Returns true if a pending signal will end THREAD as soon as its system call returns.
  */
@@ -14,12 +15,16 @@ bool caller_is_dying (pid_t thread);
 bool caller_is_updatedb (pid_t thread);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
-/* Returns true if the mode and owner of FILE give the caller the permissions NEEDED, a
- * set of S_IROTH, S_IWOTH and S_IXOTH. */
-bool caller_may_access (fuse_req_t req, const struct stat *file, mode_t needed);
+/* Returns true if a change of the mode by the caller keeps the set-group-ID bit of a
+ * file of GROUP. */
+bool caller_may_keep_setgid (fuse_req_t req, gid_t group);
+/* Returns true if the mode, owner and ACL of FILE give the caller the permissions
+ * NEEDED, a set of S_IROTH, S_IWOTH and S_IXOTH. */
+bool caller_may_access (fuse_req_t req, const struct stat *file, posix_acl_t acl,
+                        mode_t needed);
 /* Repeats the kernel's permission check for an open with O_CREAT and FLAGS that finds
  * FILE in DIR. */
 bool caller_may_open (fuse_req_t req, const struct stat *dir, const struct stat *file,
-                      int flags);
+                      posix_acl_t acl, int flags);
 
 #endif

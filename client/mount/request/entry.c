@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "client/mount/request/invalidate.h"
+#include "client/mount/request/node_xattrs.h"
 #include "common/units.h"
 
 node_t *node_of (const mount_t *mount, fuse_ino_t id)
@@ -100,6 +101,7 @@ void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t ca
     entry->generation = node->epoch;
     entry->entry_timeout = seconds (cache_ns);
     entry->attr_timeout = cacheable ? seconds (cache_ns) : 0;
+    node_xattrs_set_lifetime (node, cache_ns);
 }
 
 bool entry_fill (mount_t *mount, dfs_at_t name, dfs_attr_t attr, uint64_t cache_ns,

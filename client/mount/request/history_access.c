@@ -8,6 +8,7 @@
 
 #include "client/mount/request/caller.h"
 #include "client/mount/request/entry.h"
+#include "client/mount/request/node_xattrs.h"
 #include "common/memory.h"
 
 /* Returns DFS_ESTALE if INODE has no name. The attributes of a directory may be as old
@@ -71,18 +72,22 @@ static void add_uncommitted (mount_t *mount, dfs_attr_t *attr)
         node_table_put (mount->nodes, node, 1);
 }
 
-static bool allows (const request_t *request, const dfs_attr_t *current, mode_t needed)
+static bool allows (request_t *request, const dfs_attr_t *current, mode_t needed)
 {
+    acl_buffer_t buffer;
     dfs_attr_t old;
     struct stat st;
 
     node_table_last_attr (request->mount->nodes, request->node, &old);
     if ((old.mode ^ current->mode) & S_IFMT)
         return true; /* an unrelated file has the name */
-    if (old.mode == current->mode && old.uid == current->uid && old.gid == current->gid)
+    if (node_xattrs_acl (request, current->inode, &buffer) < 0)
+        return false;
+    if (node_xattrs_is_reported (request->node, buffer.acl) &&
+        old.mode == current->mode && old.uid == current->uid && old.gid == current->gid)
         return true; /* the kernel has checked these attributes */
     entry_fill_stat (request->mount, current, &st);
-    return caller_may_access (request->req, &st, needed);
+    return caller_may_access (request->req, &st, buffer.acl, needed);
 }
 
 int history_access_check (request_t *request, mode_t needed)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Applies the current mode and owner of a file to its versions below .at. The kernel
- * checks only the old attributes, which the mount reports. The check runs in the FUSE
- * threads. */
+/* Applies the current mode, owner and ACL of a file to its versions below .at. The
+ * kernel checks only the old attributes, which the mount reports. The check runs in the
+ * FUSE threads. */
 #ifndef CLIENT_MOUNT_REQUEST_HISTORY_ACCESS_H
 #define CLIENT_MOUNT_REQUEST_HISTORY_ACCESS_H
 

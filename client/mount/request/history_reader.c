@@ -71,7 +71,7 @@ int history_reader_acquire (request_t *request, node_origin_t origin, dfs_t **df
         pthread_mutex_unlock (&self->lock);
         return request->err.code;
     }
-    dfs_confine (*dfs);
+    mount_configure_handle (*dfs, request->mount->shared);
     dfs_read_at (*dfs, origin.version);
     return 0;
 }

@@ -23,6 +23,7 @@ void request_begin_cancelable (request_t *request, fuse_req_t req, fuse_ino_t id
     request->mount = fuse_req_userdata (req);
     request->node = node_of (request->mount, id);
     request->caller = fuse_req_ctx (req)->pid;
+    dfs_set_caller (fuse_req_ctx (req)->uid);
     request->thread = pthread_self ();
     request->canceled = canceled;
     request->started_at = clock_mono ();

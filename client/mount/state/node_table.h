@@ -8,6 +8,7 @@
 #define CLIENT_MOUNT_STATE_NODE_TABLE_H
 
 #include <limits.h>
+#include <stdatomic.h>
 
 #include "client/lib/dfs.h"
 
@@ -30,8 +31,10 @@ typedef struct node_origin {
 #define NODE_ID_ALIAS     (1ULL << 48)
 #define NODE_ID_TRANSIENT (1ULL << 63)
 
-/* The public part of a node, which never changes. */
+/* The public part of a node, in which only the atomic members change. */
 typedef struct node {
+    /* See request/node_xattrs.h. */
+    atomic_ullong xattrs_valid_until, reported_acl;
     uint64_t inode;
     node_origin_t origin;
     /* The kernel puts these two values into a file handle. */

@@ -495,6 +495,24 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
     return each && strcmp (path, "/photos") == 0 ? each (&grant, arg) : 0;
 }
 
+int dfs_map_ids (dfs_t *dfs, const char *name, uint32_t uid, uint32_t gid,
+                 dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("map %s %u %u", name, uid, gid);
+    return 0;
+}
+
+int dfs_ids (dfs_t *dfs, int (*each) (const dfs_ids_t *ids, void *arg), void *arg,
+             dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    each (&(dfs_ids_t){.name = "design", .group = true}, arg);
+    return each (&(dfs_ids_t){.name = "anna"}, arg);
+}
+
 int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, size_t n,
                     bool remove, dfs_error_t *err)
 {

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Implements the options of dfs_fs.h that apply to all requests and replies of a
+ * handle. Any thread may set them, and the I/O thread applies them. */
+#include "client/lib/dfs_fs.h"
+#include "client/lib/session/client.h"
+#include "client/lib/util/xattr_cache.h"
+#include "msgs/transport/envelope.h"
+
+static _Thread_local uint32_t caller_uid;
+
+void dfs_set_caller (uint32_t uid)
+{
+    caller_uid = uid;
+}
+
+uint32_t client_caller_uid (void)
+{
+    return caller_uid;
+}
+
+void dfs_hide_mapped_ids (dfs_t *dfs)
+{
+    if (client_check (dfs, NULL) == 0)
+        dfs->hides_mapped_ids = true;
+}
+
+void dfs_xattr_cache_enable (dfs_t *dfs)
+{
+    if (client_check (dfs, NULL) == 0)
+        dfs->caches_xattrs = true;
+}
+
+void client_adapt_request (const dfs_t *dfs, Dfs__Envelope *env)
+{
+    enum {
+        PATHS_MAX = 256
+    }; /* the attributes of more paths may not fit into a reply */
+
+    if (!dfs->caches_xattrs)
+        return;
+    if (env->body_case == DFS__ENVELOPE__BODY_STAT)
+        message_tell (env->stat, small_xattrs, env->stat->n_paths <= PATHS_MAX);
+    if (env->body_case == DFS__ENVELOPE__BODY_LIST)
+        message_set (env->list, small_xattrs, true);
+}
+
+static void adapt_attr (dfs_t *dfs, uint64_t at, Dfs__Attr *attr)
+{
+    if (!attr || !attr->has_nlink) /* the reply has only the basic attributes */
+        return;
+    if (dfs->hides_mapped_ids && attr->mapped)
+        attr->has_uid = attr->has_gid = false;
+    if (dfs->caches_xattrs)
+        xattr_cache_note (dfs->xattrs, at, attr,
+                          attr->small_xattrs || !attr->has_xattrs_hash);
+}
+
+void client_adapt_reply (dfs_t *dfs, const Dfs__Envelope *env)
+{
+    if (!dfs->caches_xattrs && !dfs->hides_mapped_ids)
+        return;
+    switch (env->body_case) {
+    case DFS__ENVELOPE__BODY_STAT_REPLY:
+        for (size_t i = 0; i < env->stat_reply->n_results; i++)
+            adapt_attr (dfs, env->stat_reply->at, env->stat_reply->results[i]->attr);
+        break;
+    case DFS__ENVELOPE__BODY_OPENED:
+        for (size_t i = 0; i < env->opened->n_results; i++)
+            adapt_attr (dfs, env->opened->at, env->opened->results[i]->attr);
+        break;
+    case DFS__ENVELOPE__BODY_LISTING:
+        adapt_attr (dfs, env->listing->at, env->listing->self);
+        for (size_t i = 0; i < env->listing->n_entries; i++)
+            adapt_attr (dfs, env->listing->at, env->listing->entries[i]->attr);
+        break;
+    case DFS__ENVELOPE__BODY_CHANGED:
+        for (size_t i = 0; i < env->changed->n_results; i++)
+            adapt_attr (dfs, 0, env->changed->results[i]->result->attr);
+        break;
+    default:
+        break;
+    }
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* An ACL consists of a version and of entries that are sorted by their tags. The first
+ * entry is therefore that of the owner, and the last that of the others. The last but
+ * one is the mask, or the owning group if there is no mask. */
+#include "msgs/posix_acl.h"
+
+#include <endian.h>
+#include <linux/posix_acl.h>
+#include <string.h>
+
+enum { HEADER_SIZE = 4, ENTRY_SIZE = 8, PERM_OFFSET = 2 };
+
+typedef struct entry {
+    uint16_t tag, perm;
+    uint32_t id;
+} entry_t;
+
+static size_t count (posix_acl_t acl)
+{
+    return acl.len / ENTRY_SIZE;
+}
+
+static entry_t entry_at (posix_acl_t acl, size_t i)
+{
+    entry_t raw;
+
+    memcpy (&raw, acl.data + HEADER_SIZE + i * ENTRY_SIZE, sizeof raw);
+    return (entry_t){le16toh (raw.tag), le16toh (raw.perm), le32toh (raw.id)};
+}
+
+bool posix_acl_is_name (const void *name, size_t len)
+{
+    return (len == strlen (XATTR_ACL_ACCESS) &&
+            memcmp (name, XATTR_ACL_ACCESS, len) == 0) ||
+           (len == strlen (XATTR_ACL_DEFAULT) &&
+            memcmp (name, XATTR_ACL_DEFAULT, len) == 0);
+}
+
+bool posix_acl_is_capability (const void *name, size_t len)
+{
+    return len == strlen (XATTR_CAPABILITY) &&
+           memcmp (name, XATTR_CAPABILITY, len) == 0;
+}
+
+bool posix_acl_is_valid (posix_acl_t acl)
+{
+    const unsigned named = ACL_USER | ACL_GROUP,
+                   required = ACL_USER_OBJ | ACL_GROUP_OBJ | ACL_OTHER;
+    unsigned seen = 0, previous = 0;
+
+    if (acl.len > POSIX_ACL_SIZE_MAX || acl.len % ENTRY_SIZE != HEADER_SIZE ||
+        memcmp (acl.data, (const uint8_t[]){2, 0, 0, 0}, HEADER_SIZE) != 0)
+        return false;
+    for (size_t i = 0; i < count (acl); i++) {
+        const entry_t entry = entry_at (acl, i);
+        const bool known =
+            entry.tag <= ACL_OTHER && __builtin_popcount (entry.tag) == 1;
+
+        if (!known || entry.tag < previous || entry.perm > 7 ||
+            (entry.tag & named ? entry.id == UINT32_MAX : entry.tag == previous))
+            return false;
+        previous = entry.tag;
+        seen |= entry.tag;
+    }
+    return (seen & required) == required && (!(seen & named) || seen & ACL_MASK);
+}
+
+bool posix_acl_is_minimal (posix_acl_t acl)
+{
+    return count (acl) == 3;
+}
+
+uint32_t posix_acl_mode (posix_acl_t acl)
+{
+    return (uint32_t)(entry_at (acl, 0).perm << 6 |
+                      entry_at (acl, count (acl) - 2).perm << 3 |
+                      entry_at (acl, count (acl) - 1).perm);
+}
+
+void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode)
+{
+    uint8_t *other = data + len - ENTRY_SIZE, *group = other - ENTRY_SIZE;
+
+    data[HEADER_SIZE + PERM_OFFSET] = mode >> 6 & 7;
+    group[PERM_OFFSET] = mode >> 3 & 7;
+    other[PERM_OFFSET] = mode & 7;
+}
+
+bool posix_acl_allows (posix_acl_t acl, uint32_t mode, uint32_t gid,
+                       const posix_user_t *user, unsigned needed)
+{
+    const unsigned mask = mode >> 3 & 7;
+    bool allowed = (mode & needed) == needed;
+
+    if (acl.len == 0 || mask == 0) { /* Linux ignores an ACL with an empty mask */
+        const bool group = (mask & needed) == needed;
+        return group == allowed ? allowed : user->in_group (user->arg, gid) == group;
+    }
+    for (size_t i = 0; i < count (acl); i++) {
+        const entry_t entry = entry_at (acl, i);
+        const bool grants = (entry.perm & mask & needed) == needed;
+
+        if (entry.tag == ACL_USER && entry.id == user->uid)
+            return grants;
+        if (!(entry.tag & (ACL_GROUP_OBJ | ACL_GROUP)))
+            continue;
+        const int member =
+            user->in_group (user->arg, entry.tag == ACL_GROUP ? entry.id : gid);
+        if (member > 0 && grants)
+            return true;
+        if (member != 0 && !grants)
+            allowed = false;
+    }
+    return allowed;
+}
