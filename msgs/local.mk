@@ -22,11 +22,13 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/level.c msgs/level.h \
 	msgs/level_rows.c \
 	msgs/listing_entry.c msgs/listing_entry.h \
+	msgs/local_xattrs.c msgs/local_xattrs.h \
 	msgs/mark.c msgs/mark.h \
 	msgs/node.c msgs/node.h \
 	msgs/operation.c msgs/operation.h msgs/operation_table.h \
 	msgs/usage.h \
 	msgs/rate_limit.h msgs/test_chunk.h \
+	msgs/xattr_set.c msgs/xattr_set.h \
 	msgs/version_id.c msgs/version_id.h \
 	msgs/lifecycle.c msgs/lifecycle.h \
 	msgs/retention.c msgs/retention.h \

@@ -91,6 +91,28 @@ test_expect_success 'exclude files work with a BOM, CRLF or UTF-16, and from a p
     done && test_expect_code 2 dfs-client sync --exclude-from missing p/ :/up
 '
 
+test_expect_success 'the options that select files change the same files as those of rsync' '
+    mkdir -p o/from/new o/to/gone && echo from | tee o/from/older o/from/newer o/from/same o/from/new/f o/from/x.tmp &&
+    echo dest | tee o/to/older o/to/newer o/to/same o/to/gone/f o/to/x.tmp && touch -d 2020-01-01 o/from/* o/to/same &&
+    touch -d 2019-01-01 o/to/older && echo older >wanted && dfs-client sync o :/ &&
+    for options in -u -I --size-only --existing --ignore-existing "--delete-excluded --exclude=x.tmp" \
+        "--include-from=wanted --exclude=*er" "-vzhPiW --partial --stats --numeric-ids --info=progress2 --delete-after --max-delete=9"; do
+        rm -rf by-rsync down && cp -a o/to by-rsync && cp -a o/to down && dfs-client sync -I --delete o/to/ :/up &&
+        rsync -rlpt $options o/from/ by-rsync && dfs-client sync -rlpt $options :/o/from/ down && diff -r by-rsync down &&
+        dfs-client sync -rlpt $options o/from/ :/up && rm -r down && dfs-client get -r /up down && diff -r by-rsync down || return 1
+    done
+'
+
+test_expect_success 'several sources are copied into one directory, whose other entries stay' '
+    rm -r by-rsync down && rsync -a p/y o/from p/b.c by-rsync && dfs-client sync p/y o/from p/b.c :/many &&
+    dfs-client sync :/many/y :/o/from :/many/b.c down && diff -r by-rsync down && echo x | tee down/other down/y/extra &&
+    dfs-client sync down/ :/many && sync_counts "0 0 1" --delete p/y o/from p/b.c :/many && dfs-client stat /many/other &&
+    sync_counts "0 0 1" --delete :/many/y :/many/from down && test -f down/other &&
+    test_expect_code 2 dfs-client sync p/foo p/x/foo :/many && test_expect_code 2 dfs-client sync --delete p/y/ p/x/ :/many &&
+    test_expect_code 2 dfs-client sync :/p p/x :/many && test_expect_code 3 dfs-client sync p/x p/typo :/many &&
+    test_expect_code 3 dfs-client stat /many/x
+'
+
 test_expect_success '--delete keeps excluded files and their directories' '
     mkdir nothing && dfs-client sync :/p/ kept && dfs-client sync nothing :/ &&
     dfs-client sync --delete --exclude "*.c" :/nothing/ kept && dfs-client sync --delete --exclude "*.c" nothing/ :/p &&

@@ -130,9 +130,9 @@ test_expect_success 'get keeps a replaced file private, and sync lists the chang
     anna sync -v :/u/q/a private >out && grep "^attributes  private" out && test "$(stat -c %a private)" = 644
 '
 
-test_expect_success 'sync accepts -h and the add permission, and warns about -a and .at' '
+test_expect_success 'sync accepts -h and the add permission, and warns about .at' '
     dfs-client mkdir /drop && dfs-client share /drop anna --add && mkdir -p drop/.at && echo x >drop/f &&
-    anna sync -ah drop/ :/drop 2>err && grep "not owners" err && grep "/drop/.at: warning" err && anna sync drop/ :/drop &&
+    anna sync -ah drop/ :/drop 2>err && grep "/drop/.at: warning" err && anna sync drop/ :/drop &&
     dfs-client stat /drop/f && anna cp -a /u/q /u/q2 2>err && grep "not owners" err
 '
 

@@ -45,6 +45,7 @@ SHELL_TESTS += \
 	t/1080-sync.t \
 	t/1081-sync-features.t \
 	t/1082-copy-safety.t \
+	t/1083-sync-archive.t \
 	t/2000-replicas.t \
 	t/3000-restart.t \
 	t/3002-location-table.t \

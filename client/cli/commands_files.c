@@ -113,14 +113,14 @@ const tool_verb_t file_verbs[] = {
                  "# Download the file as it was two hours ago.\n"
                  "dfs-client get --at 2h /docs/report.pdf old-report.pdf\n"},
     {.name = "sync",
-     .args = "SRC DEST",
+     .args = "SRC… DEST",
      .help = "upload or download only the changes in a tree",
      .options = sync_options,
      .json = true,
      .run = verb_sync,
      .description =
          "Make DEST match SRC, and copy only the files whose size or modification time "
-         "differs. One operand is local. Write the other as :/PATH for this cluster, "
+         "differs. One side is local. Write the other as :/PATH for this cluster, "
          "or as CLUSTER:/PATH for another one.\n\n"
          "Paths and patterns follow rsync: SRC with a trailing slash means the "
          "contents of the directory, and without one the directory itself. If an entry "
@@ -129,9 +129,20 @@ const tool_verb_t file_verbs[] = {
      .details =
          "The command creates the directory DEST, but not its parents. With --verbose, "
          "it lists each change. --bandwidth counts bytes before compression, and "
-         "pauses between chunks. The option -a of rsync changes nothing, and prints a "
-         "warning.",
+         "pauses between chunks. Several sources must have different names, and "
+         "no trailing slash.\n\n"
+         "Owners, devices, and the attributes security.* and trusted.* need root for a "
+         "download, and an administrator or a mount key for an upload. With -a, a "
+         "property that cannot be kept causes a warning. If its own option is given "
+         "too, as in -aHAX, the command still copies the rest, but exits with status "
+         "1.\n\n"
+         "These options of rsync are accepted and change nothing: -h, -l, -p, -r, -t, "
+         "-z, -P, -W, --info, --numeric-ids, --partial and --stats. The option -i "
+         "means --verbose, --max-delete means --delete-max, and --delete-after, "
+         "--delete-delay and --delete-during mean --delete.",
      .examples = "dfs-client sync photos/ :/photos\n"
+                 "# Migrate a share with all of its metadata.\n"
+                 "dfs-client sync -aHAXog --delete /srv/office/ :/office\n"
                  "# Preview a download that also deletes local files.\n"
                  "dfs-client sync -n --delete --exclude '*.tmp' :/photos/ photos\n"},
     {.name = "import",
@@ -141,26 +152,33 @@ const tool_verb_t file_verbs[] = {
      .json = true,
      .run = verb_import,
      .description =
-         "Copy the bucket at http[s]://HOST[:PORT]/BUCKET to DIR/BUCKET, or all buckets "
-         "if the URL names none. The default DIR is the root directory. The copy has the "
+         "Copy the bucket at http[s]://HOST[:PORT]/BUCKET to DIR/BUCKET, or all "
+         "buckets "
+         "if the URL names none. The default DIR is the root directory. The copy has "
+         "the "
          "source's versions, version IDs, delete markers, times, ETags, checksums, "
          "metadata, tags, locks and bucket settings.\n\n"
          "The source's access key comes from AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY "
          "and AWS_SESSION_TOKEN. Repeat the command to continue after an interruption, "
-         "or to copy later changes. It names everything that it could not copy, and then "
+         "or to copy later changes. It names everything that it could not copy, and "
+         "then "
          "exits with status 1.",
      .details =
          "The command needs the manage permission on DIR, and format level 4. It only "
-         "reads from the source. The file for --credentials has the lines 'access-key = "
+         "reads from the source. The file for --credentials has the lines 'access-key "
+         "= "
          "ID' and 'secret-key = SECRET', and may have 'session-token = TOKEN'.\n\n"
          "A version is stored only if its data matches its size, its ETag and any "
          "checksum of the entire object. The summary counts the versions whose ETag "
-         "cannot be verified, because they are encrypted or because the source does not "
+         "cannot be verified, because they are encrypted or because the source does "
+         "not "
          "describe their parts. An empty object whose key ends in a slash becomes the "
          "file %~ in that directory, so that it keeps its time.\n\n"
          "The source's versioning state, object lock configuration, lifecycle rules, "
-         "policy, CORS rules and tags replace those of the bucket. The default retention "
-         "does not apply to imported versions. Lifecycle rules are removed while objects "
+         "policy, CORS rules and tags replace those of the bucket. The default "
+         "retention "
+         "does not apply to imported versions. Lifecycle rules are removed while "
+         "objects "
          "change, and are set when no version is missing. ACLs, default encryption, "
          "logging, notifications, replication and websites are reported, but not "
          "copied. Unfinished multipart uploads, owners and storage classes other than "

@@ -73,10 +73,15 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/transfer/resume_hint.c client/cli/transfer/resume_hint.h \
 	client/cli/transfer/walk.c client/cli/transfer/walk.h \
 	client/cli/sync/apply.c \
+	client/cli/sync/attributes.c \
 	client/cli/sync/command.c \
 	client/cli/sync/content.c \
 	client/cli/sync/filter.c client/cli/sync/filter.h \
+	client/cli/sync/hard_links.c client/cli/sync/hard_links.h \
+	client/cli/sync/local.c \
+	client/cli/sync/losses.c \
 	client/cli/sync/operands.c \
+	client/cli/sync/options.c \
 	client/cli/sync/plan.c \
 	client/cli/sync/renames.c \
 	client/cli/sync/report.c \
@@ -142,7 +147,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/verbs.c client/cli/verbs.h
 
 cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
-	t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
+	t/unit/client/cli_fake_archive.c t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
 	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c \
 	t/unit/client/cli_fake_buckets.c t/unit/client/cli_fake_encryption.c
 UNIT_TESTS += t/unit/client/cli/cli_verbs

@@ -17,6 +17,7 @@
 #include "client/lib/dfs_past.h"
 #include "msgs/auth/keys.h"
 #include "msgs/control.pb-c.h"
+#include "msgs/xattr_set.h"
 
 /* --- listings with extra attributes --- */
 
@@ -29,6 +30,10 @@ typedef struct list_extra {
     bool in_bucket;          /* the file is in a bucket with settings */
     bool remote_link;        /* the symlink leads to another cluster */
     uint32_t ownerless_bits; /* the set-ID bits for which a file stores no ID */
+    bool lacks_uid, lacks_gid; /* dfs_stat_t has 0 instead */
+    uint32_t special;          /* the S_IFMT bits of a special file */
+    uint64_t rdev;
+    xattr_set_t listed_xattrs; /* borrowed; only from list_with_xattrs */
     /* The current settings of a directory. Brokers of release 2 send none. */
     bool is_private;
     bool is_bucket;  /* it has versioning or lifecycle rules */
@@ -59,6 +64,14 @@ int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *opt
 int stat_with_extra (dfs_t *dfs, const char *const *paths, size_t n, bool follow,
                      dfs_stat_t *st, list_extra_t *extra, int *codes, dfs_error_t *err);
 
+/* Works like list_with_extra, and also lists the extended attribute NAME, or all of
+ * them if NAME is "". */
+int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                      const char *name, list_with_extra_f *each, void *arg,
+                      dfs_error_t *err);
+
+/* Returns true if the format level in force is at least LEVEL. */
+bool client_has_level (dfs_t *dfs, uint32_t level);
 /* Returns true if the broker reports the settings of directories in list_extra_t. */
 bool client_lists_settings (dfs_t *dfs);
 /* Returns the name under which DFS authenticates. */
@@ -70,6 +83,65 @@ void client_limit_bandwidth (dfs_t *dfs, uint64_t rate);
  * now leads elsewhere. Format level 1 can only use the path. */
 int client_policy_assign (dfs_t *dfs, const char *path, uint64_t inode, uint32_t policy,
                           dfs_error_t *err);
+
+/* --- copies with owners and extended attributes --- */
+
+#define ID_NONE UINT32_MAX /* a uid or gid that is missing, or that does not change */
+
+typedef struct archive_attributes {
+    uint32_t mode; /* UINT32_MAX: unchanged */
+    uint32_t uid, gid;
+    uint64_t mtime_ns;  /* UINT64_MAX: unchanged */
+    xattr_set_t xattrs; /* in a change: the new values and the removals */
+} archive_attributes_t;
+
+typedef struct archive_support {
+    uint32_t level; /* the format level in force */
+    bool owners;    /* the user may store owners and privileged attributes */
+} archive_support_t;
+
+/* The functions of this section follow remote links. This one examines the cluster that
+ * stores PATH, which need not exist. */
+int archive_support (dfs_t *dfs, const char *path, archive_support_t *out,
+                     dfs_error_t *err);
+/* Reads all extended attributes of PATH into a set that the caller clears. */
+int archive_read_xattrs (dfs_t *dfs, const char *path, bool follow, xattr_set_t *out,
+                         dfs_error_t *err);
+/* Applies CHANGE to PATH atomically. */
+int archive_set (dfs_t *dfs, const char *path, const archive_attributes_t *change,
+                 dfs_error_t *err);
+/* Creates a special file. MODE includes its type. */
+int archive_make_special (dfs_t *dfs, const char *path, uint32_t mode, uint64_t rdev,
+                          dfs_error_t *err);
+/* Gives the file FROM the further name TO. */
+int archive_link (dfs_t *dfs, const char *from, const char *to, dfs_error_t *err);
+
+typedef struct archive_put_hooks {
+    /* Fills the zeroed *CHANGE, except for its time, for item I, which is open as FD.
+     * The library commits it with the content, and frees it. The function runs in a
+     * thread of the library each time the file is opened. */
+    int (*describe) (size_t i, int fd, archive_attributes_t *change, void *arg,
+                     dfs_error_t *err);
+    void *arg;
+    bool small_holes; /* also keep holes that are smaller than a chunk */
+} archive_put_hooks_t;
+/* Works like dfs_put. */
+int archive_put (dfs_t *dfs, dfs_put_item_t *items, size_t n,
+                 const dfs_put_options_t *options, const archive_put_hooks_t *hooks,
+                 dfs_error_t *err);
+
+typedef struct archive_get_hooks {
+    /* Sets the attributes of the complete file FD before it gets the name PATH. Until
+     * then, only its owner has access. STORED describes the version that was read. The
+     * function runs in a thread of the library. */
+    int (*finish) (int fd, const char *path, const archive_attributes_t *stored,
+                   void *arg, dfs_error_t *err);
+    void *arg;
+} archive_get_hooks_t;
+/* Works like dfs_get. HOOKS may be NULL. */
+int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
+                 const dfs_get_options_t *options, const archive_get_hooks_t *hooks,
+                 dfs_error_t *err);
 
 /* --- diagnosing a cluster --- */
 
@@ -211,6 +283,7 @@ typedef struct remote_copy_item {
 typedef struct remote_copy_options {
     bool compare_only;         /* copy nothing, and only set SAME in the items */
     bool allow_plaintext;      /* store encrypted files in unencrypted directories */
+    bool inherit_acls; /* a file without an ACL gets the default ACL, like a clone */
     int flags;                 /* enum dfs_put_flags; 0: create and replace */
     const atomic_bool *cancel; /* stops the copy with DFS_ECANCELED; may be NULL */
     /* Limits the bandwidth, and may be NULL. The function is called before BYTES are
@@ -241,6 +314,10 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
  * since, and has not changed at DEST. */
 int remote_copy_xattrs (dfs_t *from, const char *source, dfs_t *to, const char *dest,
                         dfs_t *base, const char *base_path, dfs_error_t *err);
+
+/* Gives DEST exactly the ACLs of SOURCE. */
+int remote_copy_acls (dfs_t *from, const char *source, dfs_t *to, const char *dest,
+                      dfs_error_t *err);
 
 /* --- importing versions --- */
 

@@ -99,6 +99,7 @@ libdfs_sources = \
 	client/lib/put/put_source.c \
 	client/lib/put/split.c client/lib/put/split.h \
 	client/lib/put/store.c client/lib/put/store.h \
+	client/lib/remote/archive.c \
 	client/lib/remote/changed_dirs.c \
 	client/lib/remote/read_window.c client/lib/remote/read_window.h \
 	client/lib/remote/remote_buckets.c \
@@ -108,7 +109,6 @@ libdfs_sources = \
 	client/lib/remote/remote_paths.c \
 	client/lib/remote/remote_users.c \
 	client/lib/remote/remote_version.c client/lib/remote/remote_version.h \
-	client/lib/remote/xattr_set.c client/lib/remote/xattr_set.h \
 	client/lib/route/remote_links.c client/lib/route/remote_links.h \
 	client/lib/route/routes.c client/lib/route/routes.h \
 	client/lib/session/status_reply.c \

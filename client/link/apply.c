@@ -11,7 +11,7 @@
 
 #include "client/link/attributes.h"
 #include "client/link/key_dirs.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/precondition.h"
 #include "client/tool/bucket_remove.h"
 #include "common/clock.h"
@@ -19,7 +19,6 @@
 #include "common/memory.h"
 #include "common/units.h"
 
-#define CALLS_MAX 256 /* metadata calls that are running or queued */
 #define REPORT_MS 100
 
 const char *apply_dest_of (const link_change_t *change)
@@ -85,6 +84,8 @@ static int make_special (const meta_op_t *self, dfs_error_t *err)
     int rc = dfs_at_stat (from->dfs, (dfs_at_t){0, source}, false, &attr, err);
 
     free (source);
+    if (rc == 0 && self->change->has_xattrs)
+        attr.mode &= ~0077u; /* until it has its ACL */
     if (rc == 0)
         rc = dfs_at_make (self->apply->to->dfs, (dfs_at_t){0, self->path}, &attr, NULL,
                           NULL, err);
@@ -138,9 +139,14 @@ static int change_attributes (const meta_op_t *self, dfs_error_t *err)
     if (rc <= 0)
         return rc;
     rc = self->change->xattrs ? change_xattrs (self, err) : 0;
-    return rc < 0 ? rc
-                  : link_set_attributes (self->apply->from, dfs, self->path,
-                                         self->change, err);
+    if (rc == 0)
+        rc =
+            link_set_attributes (self->apply->from, dfs, self->path, self->change, err);
+    /* Setting the owner, which set-ID bits also need, has cleared the capabilities. */
+    if (rc == 0 && self->change->type == DFS_FILE && self->change->has_xattrs &&
+        (self->change->set & DFS_ATTR_UID || self->change->mode & MODE_SET_ID))
+        rc = change_xattrs (self, err);
+    return rc;
 }
 
 /* In a bucket, the file of a key may have the name of the directory or of a parent. */
@@ -204,7 +210,8 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
                           !options->planned && !options->no_clobber, err);
     else
         rc = make_special (self, err);
-    if (rc == 0 && change->xattrs)
+    if (rc == 0 &&
+        (change->xattrs || change->type == DFS_SPECIAL)) /* it may inherit an ACL */
         rc = change_xattrs (self, err);
     return rc == 0
                ? link_set_attributes (self->apply->from, dfs, self->path, change, err)
@@ -437,6 +444,7 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     prepare_keys (&self, plan);
     count_totals (plan, &self);
     apply_metadata (&self, plan, LINK_MAKE, true);
+    apply_directory_acls (&self, plan);
     make_private (&self, plan);
     apply_copy_files (&self, plan);
     apply_metadata (&self, plan, LINK_MAKE, false);

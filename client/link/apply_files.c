@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/precondition.h"
 #include "common/error.h"
 #include "common/units.h"

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The state that the phases of link_apply share (apply.c and apply_files.c). Only the
+/* The state that the phases of link_apply share (apply*.c). Only the
  * calling thread uses it, except for the atomic members and the window. */
 #ifndef CLIENT_LINK_APPLY_PRIVATE_H
 #define CLIENT_LINK_APPLY_PRIVATE_H
 
 #include "client/link/apply.h"
+
+#define CALLS_MAX 256 /* metadata calls that are running or queued */
 
 typedef struct apply {
     const link_tree_t *from, *to;
@@ -19,7 +21,8 @@ typedef struct apply {
     link_paths_t
         /* Directories that could not be made private. Their content is not copied. */
         exposed;
-    link_paths_t skipped; /* directories that lack their key, or whose name is taken */
+    link_paths_t
+        skipped; /* directories that lack their key or ACL, or whose name is taken */
     link_removal_t
         *by_name; /* removals that a bucket has kept from being one operation */
     size_t n_by_name, by_name_cap;
@@ -35,6 +38,7 @@ void apply_wait_for_calls (apply_t *self, size_t limit);
 void apply_start (apply_t *self, dfs_call_f *call, void *arg, dfs_done_f *done);
 /* Serves as remote_copy_options_t.pace, with an apply_t as its argument. */
 void apply_on_fetch (uint64_t bytes, const atomic_bool *cancel, void *arg);
+void apply_directory_acls (apply_t *self, const link_plan_t *plan);
 void apply_copy_files (apply_t *self, const link_plan_t *plan);
 
 #endif

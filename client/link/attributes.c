@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 
 /* Sets the attributes of CHANGE that SET selects. */
 static int set_fields (dfs_t *dfs, const char *path, const link_change_t *change,

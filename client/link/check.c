@@ -83,7 +83,8 @@ int link_check (const link_tree_t *from, const link_tree_t *to,
         on_difference (plan.removals[i].path, NULL, arg);
     for (size_t i = 0; rc == 0 && i < plan.n_changes; i++) {
         const link_change_t *change = &plan.changes[i];
-        if (change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY)
+        if (change->action == LINK_ATTRIBUTES && change->type == DFS_DIRECTORY &&
+            (change->is_new || !change->xattrs))
             continue;
         on_difference (change->path, NULL, arg);
         result->differences++;

@@ -1,32 +1,23 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The source listing drives the comparison through a callback, which consumes the
- * destination listing from a stream (list_stream.h) up to the same path. */
+/* The rules of the planner (planner.h) for two trees in clusters. The source is listed
+ * through a callback, and the destination through a stream (list_stream.h). */
 #include "client/link/compare.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
+#include "client/link/planner/planner.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/path.h"
 
-#define FULL  1 /* the plan has reached max_changes */
-#define OWNER (DFS_ATTR_UID | DFS_ATTR_GID)
+#define FULL 1 /* the plan has reached max_changes */
 
 /* The directory keys of a directory on both sides. */
 typedef struct key_pair {
     uint64_t source, dest;
 } key_pair_t;
-
-/* A directory on the path to the current entry of the source listing. */
-typedef struct level {
-    link_change_t change; /* restores its attributes if it is modified */
-    bool modified;
-    bool differs; /* the directory's own attributes differ */
-    bool denied;  /* its listing is incomplete, so nothing is removed from it */
-    key_pair_t keys;
-} level_t;
 
 typedef struct deferred {
     char *path;
@@ -41,8 +32,7 @@ typedef struct comparison {
     list_stream_t *dest;  /* the unvisited entries of the destination, or NULL */
     deferred_t *deferred; /* directories to compare recursively at the end */
     size_t n_deferred, deferred_cap;
-    level_t *levels;
-    size_t depth, levels_cap;
+    planner_t planner;
     link_plan_t *plan;
     size_t changes_cap, removals_cap;
     size_t certain; /* changes that the next comparison will not find again */
@@ -64,9 +54,10 @@ static bool is_internal (const comparison_t *self, const char *path)
 
 /* Returns the next entry of the destination without consuming it, or NULL at the
  * end. */
-static const list_stream_entry_t *peek_dest (comparison_t *self)
+static const tree_entry_t *peek_dest (void *arg)
 {
-    const list_stream_entry_t *next;
+    const comparison_t *self = arg;
+    const tree_entry_t *next;
 
     while ((next = self->dest ? list_stream_peek (self->dest) : NULL) &&
            is_internal (self, next->path))
@@ -74,18 +65,12 @@ static const list_stream_entry_t *peek_dest (comparison_t *self)
     return next;
 }
 
-static void next_dest (comparison_t *self)
+static void next_dest (void *arg)
 {
+    const comparison_t *self = arg;
+
     list_stream_next (self->dest);
     self->plan->dest_names++;
-}
-
-/* Returns true if PATH is below TOP. */
-static bool is_below (const char *path, const char *top)
-{
-    size_t len = strlen (top);
-
-    return len == 0 ? *path != 0 : strncmp (path, top, len) == 0 && path[len] == '/';
 }
 
 /* --- the plan --- */
@@ -109,188 +94,174 @@ static void add_change (comparison_t *self, link_change_t *change)
     self->certain += !change->maybe_same;
 }
 
-/* Marks the current directory as modified, so that its mtime is restored at the end. */
-static void mark_parent_modified (comparison_t *self)
+static bool remove_next (const tree_entry_t *by, void *arg)
 {
-    if (self->depth > 0)
-        self->levels[self->depth - 1].modified = true;
-}
-
-/* Plans the removal of the destination's next entry and of everything below it. BY is
- * the type of the entry that takes its place, or DFS_NONE. */
-static void remove_next (comparison_t *self, enum dfs_type by)
-{
+    comparison_t *self = arg;
     link_plan_t *plan = self->plan;
-    const list_stream_entry_t *next = peek_dest (self);
+    const tree_entry_t *next = peek_dest (self);
     const bool object = is_object (self, next->type, next->path);
+    const bool by_directory = by && by->type == DFS_DIRECTORY;
 
     /* A new directory takes an object in, and otherwise its versions decide. */
-    if (object && (by == DFS_NONE || by == DFS_DIRECTORY)) {
+    if (object && (!by || by_directory)) {
         next_dest (self);
-        return;
+        return true;
     }
-    char *path = copy (next->path);
     ARRAY_GROW (plan->removals, self->removals_cap, plan->n_removals);
     plan->removals[plan->n_removals++] =
-        (link_removal_t){path, next->type == DFS_DIRECTORY, by != DFS_NONE,
-                         next->type == DFS_SYMLINK && by == DFS_DIRECTORY, object};
-    do {
-        next_dest (self);
-        plan->removed++;
-    } while ((next = peek_dest (self)) && is_below (next->path, path));
+        (link_removal_t){copy (next->path), next->type == DFS_DIRECTORY, by != NULL,
+                         next->type == DFS_SYMLINK && by_directory, object};
+    plan->removed += planner_skip_dest (&self->planner);
+    return true;
 }
 
-/* Returns the attributes that differ, as enum dfs_attr_fields. */
-static int difference (const list_stream_entry_t *existing, const dfs_stat_t *st)
+static void add_new (comparison_t *self, const tree_entry_t *from)
 {
-    return (existing->mode != st->mode ? DFS_ATTR_MODE : 0) |
-           (existing->uid != st->uid || existing->gid != st->gid ? OWNER : 0) |
-           (existing->mtime_ns != st->mtime_ns ? DFS_ATTR_MTIME : 0);
+    link_change_t change =
+        link_change_of (from->type == DFS_FILE ? LINK_FILE : LINK_MAKE, from);
+
+    change.xattrs = from->xattrs_hash != 0;
+    change.key_id = from->key_id;
+    add_change (self, &change);
 }
 
-/* --- walking both trees --- */
+/* --- files --- */
 
-static void leave (comparison_t *self)
+static bool same_content (const comparison_t *self, const tree_entry_t *from,
+                          const tree_entry_t *to)
 {
-    level_t *level = &self->levels[--self->depth];
-
-    if (level->modified) {
-        add_change (self, &level->change);
-        self->certain -= !level->differs; /* later removals modify it again */
-    } else
-        link_change_clear (&level->change);
-}
-
-/* Returns the keys of the directory PATH, and notes it in the plan if one changes. */
-static key_pair_t note_keys (comparison_t *self, const char *path,
-                             const list_extra_t *extra,
-                             const list_stream_entry_t *existing)
-{
-    const key_pair_t outer =
-        self->depth ? self->levels[self->depth - 1].keys : self->outer;
-    const key_pair_t keys = {extra->key_id, existing ? existing->key_id : outer.dest};
-    const link_key_dir_t dir = {.path = (char *)(uintptr_t)path,
-                                .key_id = keys.source,
-                                .is_root = keys.source != outer.source};
-
-    if (!extra->denied && (dir.is_root || keys.dest != outer.dest ||
-                           (!*path && (keys.source || keys.dest))))
-        link_key_dirs_add (self->plan, &dir);
-    return keys;
-}
-
-static void enter (comparison_t *self, const char *path, const dfs_stat_t *st,
-                   const list_extra_t *extra, const list_stream_entry_t *existing)
-{
-    if (extra->is_private && !(existing && existing->is_private))
-        link_paths_add (&self->plan->private_dirs, path);
-    if (extra->denied)
-        link_paths_add (&self->plan->omitted, path);
-    const key_pair_t keys = note_keys (self, path, extra, existing);
-    link_change_t change = link_change_of (LINK_ATTRIBUTES, path, st);
-
-    if (existing)
-        change.set = difference (existing, st);
-    change.xattrs = extra->xattrs != (existing ? existing->xattrs : 0);
-    bool differs = change.set || change.xattrs;
-    ARRAY_GROW (self->levels, self->levels_cap, self->depth);
-    self->levels[self->depth++] =
-        (level_t){change, differs, differs, extra->denied, keys};
-    /* Changes inside the directory alter its mtime. */
-    self->levels[self->depth - 1].change.set |= DFS_ATTR_MTIME;
-}
-
-/* Plans the removal of the destination's entries that sort before PATH, or of all
- * remaining entries if PATH is NULL. The source does not have them. */
-static void remove_before (comparison_t *self, const char *path)
-{
-    const list_stream_entry_t *next;
-
-    while ((next = peek_dest (self))) {
-        if (path && path_order (next->path, path) >= 0)
-            return;
-        while (self->depth > 1 &&
-               !is_below (next->path, self->levels[self->depth - 1].change.path))
-            leave (self);
-        if (self->depth > 0 && self->levels[self->depth - 1].denied) {
-            next_dest (self);
-            continue;
-        }
-        mark_parent_modified (self);
-        remove_next (self, DFS_NONE);
-    }
-}
-
-static bool same_content (const comparison_t *self, const list_stream_entry_t *existing,
-                          const dfs_stat_t *st)
-{
-    if (self->scope->same_cluster && existing->inode == st->inode &&
-        existing->version == st->version)
+    if (self->scope->same_cluster && to->inode == from->inode &&
+        to->version == from->version)
         return true;
-    if (st->type == DFS_SYMLINK)
-        return strcmp (existing->target ? existing->target : "",
-                       st->target ? st->target : "") == 0;
-    return st->type != DFS_FILE ||
-           (existing->size == st->size && existing->has_digest && st->has_tree &&
-            memcmp (existing->digest, st->sha256_tree, 32) == 0);
+    if (from->type == DFS_SYMLINK)
+        return strcmp (to->target, from->target) == 0;
+    return from->type != DFS_FILE ||
+           (to->size == from->size && to->has_digest && from->has_digest &&
+            memcmp (to->digest, from->digest, sizeof to->digest) == 0);
 }
 
-/* Compares a non-directory that exists on both sides. */
-static void compare_leaf (comparison_t *self, const char *path,
-                          const list_stream_entry_t *existing, const dfs_stat_t *st,
-                          const list_extra_t *extra)
+static bool compare_leaf (const tree_entry_t *from, const tree_entry_t *to, void *arg)
 {
-    const uint64_t xattrs = extra->xattrs;
-    const bool other_key = st->type == DFS_FILE && extra->key_id != existing->key_id;
-    bool content = !other_key && same_content (self, existing, st),
-         xattrs_differ = !other_key && xattrs != existing->xattrs;
-    int differs = difference (existing, st);
-    link_change_t change;
+    comparison_t *self = arg;
 
+    if (self->scope->buckets)
+        link_bucket_set_note (self->scope->buckets, from->path, from->inode, false);
+    if (!to) {
+        add_new (self, from);
+        return true;
+    }
+    const bool other_key = from->type == DFS_FILE && from->key_id != to->key_id;
+    const bool content = !other_key && same_content (self, from, to);
+    const bool xattrs_differ = !other_key && from->xattrs_hash != to->xattrs_hash;
+    const int differs = tree_entry_difference (from, to, 0);
     if (!differs && content && !xattrs_differ)
-        return;
-    change = link_change_of (content                ? LINK_ATTRIBUTES
-                             : st->type == DFS_FILE ? LINK_FILE
-                                                    : LINK_MAKE,
-                             path, st);
+        return false;
+    link_change_t change = link_change_of (content                  ? LINK_ATTRIBUTES
+                                           : from->type == DFS_FILE ? LINK_FILE
+                                                                    : LINK_MAKE,
+                                           from);
     change.exists = true;
-    change.key_id = extra->key_id;
-    change.xattrs = change.action == LINK_MAKE ? xattrs != 0 : xattrs_differ;
+    change.key_id = from->key_id;
+    change.xattrs = change.action == LINK_MAKE ? from->xattrs_hash != 0 : xattrs_differ;
     change.set = differs | (change.action == LINK_MAKE ? change.set : 0);
     /* The same bytes may be chunked or stored differently, which changes the digest. */
-    change.maybe_same = !differs && !xattrs_differ && existing->size == st->size;
-    change.other_key = other_key && existing->size == st->size;
+    change.maybe_same = !differs && !xattrs_differ && to->size == from->size;
+    change.other_key = other_key && to->size == from->size;
     add_change (self, &change);
-    mark_parent_modified (self);
+    return true;
+}
+
+/* --- directories --- */
+
+/* Notes DIR in the plan if a key changes there. A new directory inherits its key. */
+static void note_keys (comparison_t *self, planner_dir_t *dir)
+{
+    const planner_dir_t *parent = planner_parent (&self->planner);
+    const key_pair_t outer =
+        parent ? (key_pair_t){parent->from.key_id, parent->to.key_id} : self->outer;
+    const link_key_dir_t noted = {.path = (char *)(uintptr_t)dir->from.path,
+                                  .key_id = dir->from.key_id,
+                                  .is_root = dir->from.key_id != outer.source};
+
+    if (dir->to.type == DFS_NONE)
+        dir->to.key_id = outer.dest;
+    if (dir->from.state != ENTRY_UNREADABLE &&
+        (noted.is_root || dir->to.key_id != outer.dest ||
+         (!*noted.path && (noted.key_id || dir->to.key_id))))
+        link_key_dirs_add (self->plan, &noted);
 }
 
 /* Defers a directory for a recursive comparison if the destination lacks it, or if
  * another directory had its path before. Returns true if the directory is deferred. */
-static bool defer_directory (comparison_t *self, const char *path, const dfs_stat_t *st,
-                             bool is_new)
+static bool defer_directory (comparison_t *self, const tree_entry_t *dir, bool is_new)
 {
     const link_scope_t *scope = self->scope;
+    const bool known =
+        !scope->directory || scope->directory (dir->path, dir->inode, scope->arg);
 
-    if (st->type != DFS_DIRECTORY)
-        return false;
-    bool known = !scope->directory || scope->directory (path, st->inode, scope->arg);
-    if (self->recursive || strcmp (path, self->top) == 0 || (known && !is_new))
+    if (self->recursive || strcmp (dir->path, self->top) == 0 || (known && !is_new))
         return false;
     ARRAY_GROW (self->deferred, self->deferred_cap, self->n_deferred);
-    self->deferred[self->n_deferred++] = (deferred_t){copy (path), is_new};
+    self->deferred[self->n_deferred++] = (deferred_t){copy (dir->path), is_new};
     return true;
 }
 
+static bool enter (planner_dir_t *dir, void *arg)
+{
+    comparison_t *self = arg;
+    const tree_entry_t *from = &dir->from;
+    const bool is_new = dir->to.type == DFS_NONE;
+
+    if (self->scope->buckets)
+        link_bucket_set_note (self->scope->buckets, from->path, from->inode,
+                              from->is_bucket || dir->to.is_bucket);
+    if (defer_directory (self, from, is_new))
+        return false;
+    if (is_new)
+        add_new (self, from);
+    if (from->is_private && !dir->to.is_private)
+        link_paths_add (&self->plan->private_dirs, from->path);
+    if (from->state == ENTRY_UNREADABLE)
+        link_paths_add (&self->plan->omitted, from->path);
+    note_keys (self, dir);
+    return true;
+}
+
+static void leave (const planner_dir_t *dir, void *arg)
+{
+    comparison_t *self = arg;
+    link_change_t change = link_change_of (LINK_ATTRIBUTES, &dir->from);
+
+    if (dir->to.type != DFS_NONE)
+        change.set = tree_entry_difference (&dir->from, &dir->to, 0);
+    change.xattrs = dir->from.xattrs_hash != dir->to.xattrs_hash;
+    change.is_new = dir->to.type == DFS_NONE;
+    const bool differs = change.set || change.xattrs;
+    change.set |= DFS_ATTR_MTIME; /* changes inside the directory alter its mtime */
+    if (differs || dir->modified) {
+        add_change (self, &change);
+        self->certain -= !differs; /* later removals modify it again */
+    } else
+        link_change_clear (&change);
+}
+
+static const planner_rules_t rules = {.peek = peek_dest,
+                                      .next = next_dest,
+                                      .remove = remove_next,
+                                      .leaf = compare_leaf,
+                                      .enter = enter,
+                                      .leave = leave};
+
+/* --- listing both trees --- */
+
 /* Compares the source's entry at PATH with the destination. Returns 0, FULL or an
  * error. */
-static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed,
+static int visit (comparison_t *self, const char *path, const dfs_stat_t *st,
                   const list_extra_t *extra)
 {
     const link_scope_t *scope = self->scope;
-    const uint64_t xattrs = extra->xattrs;
-    dfs_stat_t adjusted = *listed, *st = &adjusted;
+    const tree_entry_t entry = tree_entry_of (path, st, extra);
 
-    adjusted.mode = list_copy_mode (listed, extra);
     if (is_internal (self, path))
         return 0;
     int rc = st->type == DFS_DIRECTORY && scope->settings
@@ -298,41 +269,10 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *listed
                  : 0;
     if (rc < 0)
         return rc;
-    if (self->scope->max_inode && st->inode > *self->scope->max_inode)
-        *self->scope->max_inode = st->inode;
-    remove_before (self, path);
-    while (self->depth > 1 &&
-           !is_below (path, self->levels[self->depth - 1].change.path))
-        leave (self);
-    const list_stream_entry_t *existing = peek_dest (self);
-    if (existing && strcmp (existing->path, path) != 0)
-        existing = NULL;
-    if (existing && existing->type != st->type) {
-        remove_next (self, st->type);
-        existing = NULL;
-    }
-    if (scope->buckets)
-        link_bucket_set_note (scope->buckets, path, st->inode,
-                              extra->is_bucket || (existing && existing->is_bucket));
-    bool deferred = defer_directory (self, path, st, !existing);
-    if (existing && st->type != DFS_DIRECTORY)
-        compare_leaf (self, path, existing, st, extra);
-    else if (!existing) {
-        mark_parent_modified (self);
-        if (!deferred) {
-            link_change_t change =
-                link_change_of (st->type == DFS_FILE ? LINK_FILE : LINK_MAKE, path, st);
-            change.xattrs = xattrs != 0;
-            change.key_id = extra->key_id;
-            add_change (self, &change);
-        }
-    }
-    if (st->type == DFS_DIRECTORY && !deferred)
-        enter (self, path, st, extra, existing);
-    if (existing)
-        next_dest (self);
-    return self->scope->max_changes && self->certain >= self->scope->max_changes ? FULL
-                                                                                 : 0;
+    if (scope->max_inode && st->inode > *scope->max_inode)
+        *scope->max_inode = st->inode;
+    planner_visit (&self->planner, &entry);
+    return scope->max_changes && self->certain >= scope->max_changes ? FULL : 0;
 }
 
 static int visit_entry (const char *path, const dfs_stat_t *st,
@@ -393,14 +333,8 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
     if (rc == DFS_EPERM && source_extra.denied && *top)
         rc = 0;
     if (rc == 0)
-        remove_before (self, NULL);
-    while (self->depth > 0)
-        /* Set the attributes of a directory only when all of its entries have been
-         * copied. */
-        if (rc == FULL)
-            link_change_clear (&self->levels[--self->depth].change);
-        else
-            leave (self);
+        planner_finish (&self->planner);
+    planner_clear (&self->planner);
     int listed = list_stream_close (&self->dest, rc < 0 ? NULL : err);
     dfs_stat_clear (&st);
     dfs_stat_clear (&existing);
@@ -446,12 +380,12 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
     const link_dir_t whole = {.path = top};
 
     *plan = (link_plan_t){0};
+    self.planner = (planner_t){.rules = &rules, .arg = &self};
     int rc = scope->dirs ? compare_some (&self, from, to, err)
                          : compare_one (&self, from, to, &whole, false, err);
     for (size_t i = 0; i < self.n_deferred; i++)
         free (self.deferred[i].path);
     free (self.deferred);
-    free (self.levels);
     plan->partial = rc == FULL;
     if (plan->partial)
         link_plan_keep_replaced (plan);

@@ -10,6 +10,7 @@
 #include "client/lib/dfs.h"
 #include "client/lib/internal.h"
 #include "client/link/bucket_set.h"
+#include "client/link/planner/tree_entry.h"
 
 enum link_action {
     LINK_MAKE,      /* create a directory, symlink or special file */
@@ -21,6 +22,7 @@ typedef struct link_change {
     enum link_action action;
     enum dfs_type type;
     bool exists;     /* the destination has a file or symlink with this name */
+    bool is_new;     /* the plan creates the directory that gets these attributes */
     bool maybe_same; /* that file may be equal, which only its extents can show */
     /* That file has the same size and another key, so neither digests nor hashes of
      * attributes show whether only the attributes differ. */
@@ -31,6 +33,7 @@ typedef struct link_change {
     int set; /* the attributes that differ (enum dfs_attr_fields) */
     /* The extended attributes differ. Those of a file are copied with its content. */
     bool xattrs;
+    bool has_xattrs;    /* the source has some */
     char *path;         /* relative to the top of the tree; "" is the top itself */
     char *target;       /* the target of a symlink, otherwise NULL */
     char *dest_path;    /* the destination if it is not PATH, otherwise NULL */
@@ -131,9 +134,8 @@ void link_paths_clear (link_paths_t *list);
 /* Appends a copy of DIR to PLAN. */
 void link_key_dirs_add (link_plan_t *plan, const link_key_dir_t *dir);
 void link_key_dirs_clear (link_plan_t *plan);
-/* Returns the change that creates or updates PATH with the attributes ST. */
-link_change_t link_change_of (enum link_action act, const char *path,
-                              const dfs_stat_t *st);
+/* Returns the change that creates or updates the copy of ENTRY. */
+link_change_t link_change_of (enum link_action act, const tree_entry_t *entry);
 void link_change_clear (link_change_t *change);
 /* Drops the removals from an incomplete plan, because they must wait until all changes
  * are known. Only the removals that clear the way for a new file are kept. */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "client/lib/internal.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "msgs/path.h"
 
 /* Compares the files of N maybe_same changes, and turns the changes of equal files into

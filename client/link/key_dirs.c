@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "common/error.h"
 
 /* The state of a destination directory, which may not exist yet. */

@@ -2,7 +2,7 @@
 noinst_LIBRARIES += client/link/liblink.a
 client_link_liblink_a_SOURCES = \
 	client/link/apply.c client/link/apply.h \
-	client/link/apply_files.c client/link/apply_private.h \
+	client/link/apply_acls.c client/link/apply_files.c client/link/apply_private.h \
 	client/link/attributes.c client/link/attributes.h \
 	client/link/bucket_set.c client/link/bucket_set.h \
 	client/link/buckets/bucket_job.c client/link/buckets/bucket_job.h \
@@ -17,15 +17,17 @@ client_link_liblink_a_SOURCES = \
 	client/link/content_compare.c client/link/content_compare.h \
 	client/link/fence.c client/link/fence.h \
 	client/link/key_dirs.c client/link/key_dirs.h \
-	client/link/list_stream.c client/link/list_stream.h \
+	client/link/planner/list_stream.c client/link/planner/list_stream.h \
 	client/link/merge.c client/link/merge.h client/link/merge_keys.c \
 	client/link/mirror_record.c client/link/mirror_record.h \
 	client/link/plan.c \
+	client/link/planner/planner.c client/link/planner/planner.h \
 	client/link/precondition.c client/link/precondition.h \
 	client/link/remote_clusters.c client/link/remote_clusters.h \
 	client/link/remote_users.c client/link/remote_users.h \
 	client/link/settings.c client/link/settings.h \
-	client/link/throttle.c client/link/throttle.h
+	client/link/throttle.c client/link/throttle.h \
+	client/link/planner/tree_entry.c client/link/planner/tree_entry.h
 UNIT_TESTS += t/unit/client/link/link_compare t/unit/client/link/link_merge \
 	t/unit/client/link/link_throttle t/unit/client/link/link_change_tracker
 t_unit_client_link_link_compare_SOURCES = t/unit/client/link/link_compare.c \

@@ -12,7 +12,7 @@
 
 #include "client/lib/internal.h"
 #include "client/link/fence.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/mirror_sync_private.h"
 #include "client/link/remote_clusters.h"
 #include "client/link/remote_users.h"

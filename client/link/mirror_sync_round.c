@@ -9,7 +9,7 @@
 
 #include "client/lib/dfs_past.h"
 #include "client/link/key_dirs.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/mirror_sync_private.h"
 #include "common/clock.h"
 #include "common/log.h"

@@ -9,24 +9,24 @@
 #include "common/memory.h"
 #include "msgs/path.h"
 
-link_change_t link_change_of (enum link_action act, const char *path,
-                              const dfs_stat_t *st)
+link_change_t link_change_of (enum link_action act, const tree_entry_t *entry)
 {
-    link_change_t change = {.action = act,
-                            .type = st->type,
-                            .mode = st->mode,
-                            .uid = st->uid,
-                            .gid = st->gid,
-                            .set =
-                                DFS_ATTR_MODE | DFS_ATTR_MTIME |
-                                (st->uid || st->gid ? DFS_ATTR_UID | DFS_ATTR_GID : 0),
-                            .mtime_ns = st->mtime_ns,
-                            .size = st->size,
-                            .path = memory_strdup (path),
-                            .target = st->target ? memory_strdup (st->target) : NULL,
-                            .has_digest = st->has_tree};
+    link_change_t change = {
+        .action = act,
+        .type = entry->type,
+        .mode = entry->mode,
+        .uid = entry->uid,
+        .gid = entry->gid,
+        .set = DFS_ATTR_MODE | DFS_ATTR_MTIME |
+               (entry->uid || entry->gid ? DFS_ATTR_UID | DFS_ATTR_GID : 0),
+        .mtime_ns = entry->mtime_ns,
+        .size = entry->size,
+        .has_xattrs = entry->xattrs_hash != 0,
+        .path = memory_strdup (entry->path),
+        .target = entry->target ? memory_strdup (entry->target) : NULL,
+        .has_digest = entry->has_digest};
 
-    memcpy (change.digest, st->sha256_tree, sizeof change.digest);
+    memcpy (change.digest, entry->digest, sizeof change.digest);
     return change;
 }
 

@@ -60,7 +60,7 @@ static int select_entry (const char *rel, const dfs_stat_t *st,
 {
     selection_t *self = arg;
     const attribute_change_t *change = self->change;
-    sync_entry_t entry = {.path = rel, .mode = st->mode & 07777, .version = st->inode};
+    tree_entry_t entry = {.path = rel, .mode = st->mode & 07777, .version = st->inode};
 
     if (change->mode && st->type != DFS_SYMLINK)
         mode_apply (change->mode, st->type == DFS_DIRECTORY, self->umask, &entry.mode);
@@ -137,7 +137,7 @@ void attributes_change (dfs_t *dfs, attribute_change_t *change, const char *path
         tool_worst (&change->status, tool_fail (path, &err));
         spool_clear (&self.entries);
     }
-    for (const sync_entry_t *entry = spool_first (&self.entries);
+    for (const tree_entry_t *entry = spool_first (&self.entries);
          entry && !self.unavailable; entry = spool_next (&self.entries)) {
         step_t *step = memory_zalloc (sizeof *step);
         *step =

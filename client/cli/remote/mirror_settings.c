@@ -10,7 +10,7 @@
 #include "client/cli/remote/clusters.h"
 #include "client/cli/remote/copy_remote.h"
 #include "client/link/apply.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/settings.h"
 #include "client/tool/tool.h"
 

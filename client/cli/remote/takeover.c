@@ -15,7 +15,7 @@
 #include "client/lib/internal.h"
 #include "client/link/apply.h"
 #include "client/link/content_compare.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/link/merge.h"
 #include "client/link/mirror_record.h"
 #include "client/tool/output.h"

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "client/cli/sync/sync.h"
-#include "client/tool/paths.h"
 #include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
@@ -45,7 +44,7 @@ static bool hash_range (int fd, uint64_t offset, uint64_t length,
 
 /* Returns true if FD has the digest of STORED when it is split into whole chunks of
  * KIND. */
-static bool has_digest (int fd, const sync_entry_t *stored, Dfs__ExtentKind kind)
+static bool has_digest (int fd, const tree_entry_t *stored, Dfs__ExtentKind kind)
 {
     uint8_t group[GROUP_EXTENTS][EXTENT_SIZE], chain[DIGEST_LEN], link[2 * DIGEST_LEN];
 
@@ -104,15 +103,15 @@ static int compare_bytes (dfs_t *dfs, const char *path, int fd, uint64_t size,
     return passed < 0 ? (int)passed : comparison.offset == size;
 }
 
-int sync_same_content (const sync_t *self, const sync_entry_t *stored, dfs_error_t *err)
+int sync_same_content (const sync_t *self, const tree_entry_t *stored, dfs_error_t *err)
 {
     bool upload = self->dest.in_cluster;
-    char *local = path_join (upload ? self->source.top : self->dest.top, stored->path);
-    char *remote = path_join (upload ? self->dest.top : self->source.top, stored->path);
+    char *local = sync_path (self, upload ? &self->source : &self->dest, stored->path);
+    char *remote = sync_path (self, upload ? &self->dest : &self->source, stored->path);
     int fd = io_open (local, O_RDONLY | O_NOFOLLOW | O_NONBLOCK, 0, err), rc = fd;
 
     if (fd >= 0) {
-        bool proven = stored->chunk_size &&
+        bool proven = stored->has_digest && !stored->key_id && stored->chunk_size &&
                       (has_digest (fd, stored, DFS__EXTENT_KIND__EXTENT_CHUNK) ||
                        (stored->size <= BLOCK_SIZE &&
                         has_digest (fd, stored, DFS__EXTENT_KIND__EXTENT_INLINE)));

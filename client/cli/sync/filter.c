@@ -72,7 +72,7 @@ static char *read_text (FILE *file, const char *path, dfs_error_t *err)
     return NULL;
 }
 
-int filter_load (filter_t *self, const char *path, dfs_error_t *err)
+int filter_load (filter_t *self, const char *path, bool include, dfs_error_t *err)
 {
     bool is_stdin = strcmp (path, "-") == 0;
     FILE *file = is_stdin ? stdin : fopen (path, "re");
@@ -86,7 +86,7 @@ int filter_load (filter_t *self, const char *path, dfs_error_t *err)
         return err->code;
     for (const char *line; (line = strsep (&rest, "\n"));)
         if (*line != '#' && *line != ';')
-            filter_add (self, line, false);
+            filter_add (self, line, include);
     free (text);
     return 0;
 }

@@ -17,8 +17,8 @@ typedef struct filter {
 
 /* The prefix "+ " or "- " in PATTERN overrides INCLUDE, and "!" clears the filter. */
 void filter_add (filter_t *self, const char *pattern, bool include);
-/* Adds the exclude patterns in the file PATH, or in standard input if PATH is "-". */
-int filter_load (filter_t *self, const char *path, dfs_error_t *err);
+/* Adds the patterns in the file PATH, or in standard input if PATH is "-". */
+int filter_load (filter_t *self, const char *path, bool include, dfs_error_t *err);
 /* PATH is relative to the root of the transfer. Its ancestors are not tested. */
 bool filter_excludes (const filter_t *self, const char *path, bool is_directory);
 void filter_clear (filter_t *self);

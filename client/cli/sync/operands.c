@@ -58,11 +58,12 @@ static char *normalize (const sync_tree_t *tree, const char *operand)
     return memory_printf ("%.*s", (int)len, operand);
 }
 
-static int find_source (sync_t *self, const char *operand, dfs_error_t *err)
+static int find_source (sync_t *self, sync_tree_t *tree, const char *operand,
+                        dfs_error_t *err)
 {
-    sync_tree_t *tree = &self->source;
     char *path = normalize (tree, operand);
 
+    free (self->name);
     self->name = path_local_name (path_means_directory (operand) ? "." : operand);
     int rc = sync_set_top (self, tree, path, !*self->name, err);
     if (rc == 0 && tree->top_entry.type == DFS_NONE)
@@ -71,6 +72,62 @@ static int find_source (sync_t *self, const char *operand, dfs_error_t *err)
         rc = fail (err, DFS_ENOTDIR, "%s: not a directory", path);
     free (path);
     return rc;
+}
+
+static int by_name (const void *a, const void *b)
+{
+    return strcmp (path_last (((const sync_tree_t *)a)->top),
+                   path_last (((const sync_tree_t *)b)->top));
+}
+
+/* Two sources for one path would overwrite or delete each other's files in every run.
+ */
+static int find_sources (sync_t *self, const char *const *paths, size_t n,
+                         dfs_error_t *err)
+{
+    self->operands = memory_zalloc (n * sizeof *self->operands);
+    self->n_operands = n;
+    for (size_t i = 0; i < n; i++) {
+        self->operands[i].in_cluster = self->source.in_cluster;
+        if (find_source (self, &self->operands[i], paths[i], err) < 0)
+            return err->code;
+        if (!*self->name)
+            return fail (
+                err, DFS_EINVAL,
+                "%s: cannot merge the contents of a directory with other sources; "
+                "name the directory without a final slash, or sync it separately",
+                paths[i]);
+    }
+    qsort (self->operands, n, sizeof *self->operands, by_name);
+    for (size_t i = 1; i < n; i++)
+        if (by_name (&self->operands[i - 1], &self->operands[i]) == 0)
+            return fail (err, DFS_EINVAL, "%s: another source has the same name",
+                         self->operands[i].top);
+    *self->name = 0;
+    self->source.top = memory_strdup (".");
+    self->source.top_entry = (tree_entry_t){.type = DFS_DIRECTORY};
+    return 0;
+}
+
+const sync_tree_t *sync_operand_of (const sync_t *self, const char *rel)
+{
+    if (self->n_operands == 0)
+        return NULL;
+    const sync_tree_t key = {.top =
+                                 memory_printf ("%.*s", (int)strcspn (rel, "/"), rel)};
+    const sync_tree_t *found =
+        bsearch (&key, self->operands, self->n_operands, sizeof key, by_name);
+    free (key.top);
+    return found;
+}
+
+char *sync_path (const sync_t *self, const sync_tree_t *tree, const char *rel)
+{
+    const sync_tree_t *operand =
+        tree == &self->source ? sync_operand_of (self, rel) : NULL;
+
+    return operand ? memory_printf ("%s%s", operand->top, rel + strcspn (rel, "/"))
+                   : path_join (tree->top, rel);
 }
 
 /* Fails unless the parent of the missing destination PATH exists. */
@@ -85,7 +142,7 @@ static int check_parent (sync_t *self, const char *path, dfs_error_t *err)
             err, DFS_ENOENT,
             "%s: no such directory; sync creates only the last component of DEST", dir);
     self->parent_mode = parent.top_entry.mode;
-    free (parent.top);
+    sync_tree_clear (&parent);
     free (dir);
     return rc;
 }
@@ -105,6 +162,9 @@ static int find_dest (sync_t *self, const char *path, bool must_be_directory,
         return rc;
     if (type != DFS_NONE && type != DFS_DIRECTORY)
         return fail (err, DFS_ENOTDIR, "%s: not a directory", path);
+    tree->keeps_attributes |= self->n_operands > 0;
+    if (self->n_operands && type == DFS_NONE)
+        self->missing_parent = memory_strdup (path);
     if (!*self->name)
         return 0;
     if (type == DFS_NONE)
@@ -133,13 +193,29 @@ static void check_operands (const sync_t *self, const char *source, const char *
                     tool_common.at ? "--at" : "--fsync");
 }
 
-int sync_open (sync_t *self, const char *source, const char *dest, dfs_error_t *err)
+/* Replaces the N operands in PATHS by their paths. Returns the name of their cluster,
+ * which the caller frees, or NULL. */
+static char *split_operands (sync_t *self, const char **paths, size_t n)
 {
+    const char *first = paths[0];
     char *cluster = NULL;
 
-    source = split_operand (source, &self->source, &cluster);
-    dest = split_operand (dest, &self->dest, &cluster);
-    check_operands (self, source, dest);
+    paths[n - 1] = split_operand (paths[n - 1], &self->dest, &cluster);
+    for (size_t i = 0; i < n - 1; i++) {
+        const char *operand = paths[i];
+        paths[i] = split_operand (operand, &self->source, &cluster);
+        if (paths[i] - operand != paths[0] - first ||
+            strncmp (operand, first, (size_t)(paths[0] - first)) != 0)
+            tool_usage ("the sources must all be local, or all be in the same cluster");
+        check_operands (self, paths[i], paths[n - 1]);
+    }
+    return cluster;
+}
+
+int sync_open (sync_t *self, const char **operands, size_t n, dfs_error_t *err)
+{
+    char *cluster = split_operands (self, operands, n);
+    const char *dest = operands[n - 1];
     int rc = cluster ? select_cluster (cluster, err) : 0;
     free (cluster);
     if (rc < 0)
@@ -148,7 +224,8 @@ int sync_open (sync_t *self, const char *source, const char *dest, dfs_error_t *
     client_limit_bandwidth (self->dfs, self->bandwidth);
     /* A mirror may be out of date, so it must not stand in for its primary. */
     route_set_mirror_hooks (self->dfs, &(route_mirror_hooks_t){0});
-    rc = find_source (self, source, err);
+    rc = n > 2 ? find_sources (self, operands, n - 1, err)
+               : find_source (self, &self->source, operands[0], err);
     if (rc < 0)
         return rc;
     char *path = normalize (&self->dest, dest);

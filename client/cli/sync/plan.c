@@ -1,300 +1,356 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Merges the sorted lists of both trees, and writes the differences to the plan. The
- * recursion follows the directories, and each step consumes a whole subtree. */
+/* The rules of the planner (client/link/planner/planner.h) for a sync. They read the
+ * lists of both trees, and write the steps to the plan. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/cli/sync/sync.h"
-#include "client/cli/transfer/modes.h"
 #include "client/cli/transfer/name_case.h"
+#include "client/link/planner/planner.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
-#include "common/memory.h"
 
-typedef struct cursor {
-    spool_t *spool;
-    const sync_entry_t *entry; /* NULL at the end */
-} cursor_t;
-
-typedef struct planner {
+typedef struct planning {
     sync_t *sync;
-    cursor_t source, dest;
-    bool complete; /* both trees were read without an error */
-    bool parent_exists;   /* the destination has the directory of the current entry */
-    uint32_t parent_mode; /* the mode that this directory will have */
+    planner_t planner;
+    const tree_entry_t *dest; /* its next entry; NULL at the end */
+    bool complete;            /* both trees were read without an error */
     name_case_t new_names;
-} planner_t;
+} planning_t;
 
-static void advance (cursor_t *cursor)
+static const tree_entry_t *peek_dest (void *arg)
 {
-    cursor->entry = spool_next (cursor->spool);
+    return ((planning_t *)arg)->dest;
 }
 
-static bool is_within (const cursor_t *cursor, const char *dir)
+static void next_dest (void *arg)
 {
-    return cursor->entry && path_is_within (cursor->entry->path, dir);
+    planning_t *self = arg;
+
+    do
+        self->dest = spool_next (&self->sync->dest.entries);
+    while (self->dest && self->dest->state == ENTRY_VANISHED);
 }
 
-static void skip_tree (cursor_t *cursor)
+static void add (sync_t *sync, enum sync_phase phase, const tree_entry_t *step)
 {
-    char *path = memory_strdup (cursor->entry->path);
-
-    while (is_within (cursor, path))
-        advance (cursor);
-    free (path);
+    spool_add (&sync->plan[phase], step);
 }
 
-/* Copies the current directory to *DIR, and moves to its first child. Returns the path
- * of *DIR, which the caller frees. */
-static char *enter (cursor_t *cursor, sync_entry_t *dir)
+/* Adds a step that gives ENTRY its time and MODE, and nothing else. */
+static void add_mode (sync_t *sync, enum sync_phase phase, const tree_entry_t *entry,
+                      uint32_t mode)
 {
-    char *path = memory_strdup (cursor->entry->path);
-
-    *dir = *cursor->entry;
-    dir->path = path;
-    dir->target = NULL;
-    advance (cursor);
-    return path;
-}
-
-static uint32_t file_mode (const planner_t *self, uint32_t mode)
-{
-    return mode & (self->sync->dest.in_cluster ? 01777 : 0777);
-}
-
-/* Returns the mode for the copy of FROM. TO is the existing copy, or NULL. Set-ID bits
- * are not copied, because owners are not. */
-static uint32_t copied_mode (const planner_t *self, const sync_entry_t *from,
-                             const sync_entry_t *to)
-{
-    if (from->type == DFS_SYMLINK)
-        return UINT32_MAX;
-    uint32_t mode = from->type == DFS_DIRECTORY
-                        ? modes_for_directory (
-                              from->mode, to ? to->mode : self->parent_mode & S_ISGID)
-                        : file_mode (self, from->mode);
-    if (to && mode != to->mode && !self->sync->dest.in_cluster) {
-        char *path = path_join (self->sync->dest.top, to->path);
-        mode = modes_keep_acl (path, mode, to->mode);
-        free (path);
-    }
-    return mode;
-}
-
-static void add (planner_t *self, enum sync_phase phase, const sync_entry_t *entry)
-{
-    spool_add (&self->sync->plan[phase], entry);
-}
-
-static bool same_time (const planner_t *self, const sync_entry_t *a,
-                       const sync_entry_t *b)
-{
-    uint64_t window = self->sync->modify_window_ns;
-
-    return a->mtime_ns - b->mtime_ns <= window || b->mtime_ns - a->mtime_ns <= window;
-}
-
-/* WANTED has the result of copied_mode. */
-static bool same_attributes (const planner_t *self, const sync_entry_t *wanted,
-                             const sync_entry_t *to)
-{
-    const uint32_t mode = to->type == DFS_FILE ? file_mode (self, to->mode) : to->mode;
-
-    return same_time (self, wanted, to) &&
-           (to->type == DFS_SYMLINK || wanted->mode == mode);
+    add (sync, phase,
+         &(tree_entry_t){.type = entry->type,
+                         .mode = mode,
+                         .uid = ID_NONE,
+                         .gid = ID_NONE,
+                         .mtime_ns = entry->mtime_ns,
+                         .path = entry->path});
 }
 
 /* Makes the destination's directory DIR writable. Returns false if it already is. */
-static bool unlock (planner_t *self, sync_entry_t dir)
+static bool unlock (sync_t *sync, const tree_entry_t *dir)
 {
-    if (self->sync->dest.in_cluster || (dir.mode & 0700) == 0700)
+    if ((dir->mode & 0700) == 0700)
         return false;
-    dir.mode |= 0700;
-    add (self, SYNC_UNLOCK, &dir);
+    add_mode (sync, SYNC_UNLOCK, dir, dir->mode | 0700);
     return true;
 }
 
 /* --- deletions --- */
 
-/* Plans to delete the current entry of the destination, and its contents with --delete.
+/* Plans to delete the next entry of the destination, and its contents with --delete.
  * Returns false if the entry must stay. REPLACED says that the source needs the name.
  */
-static bool delete_tree (planner_t *self, bool replaced)
+static bool delete_tree (planning_t *self, bool replaced)
 {
-    cursor_t *dest = &self->dest;
-    sync_entry_t dir;
+    sync_t *sync = self->sync;
 
-    if (dest->entry->state != SYNC_NORMAL) {
-        skip_tree (dest);
+    if (self->dest->state != ENTRY_NORMAL || !self->complete) {
+        planner_skip_dest (&self->planner);
         return false;
     }
-    if (dest->entry->type != DFS_DIRECTORY) {
-        add (self, replaced ? SYNC_REPLACE : SYNC_DELETE, dest->entry);
-        advance (dest);
+    if (self->dest->type != DFS_DIRECTORY) {
+        add (sync, replaced ? SYNC_REPLACE : SYNC_DELETE, self->dest);
+        next_dest (self);
         return true;
     }
-    char *path = enter (dest, &dir);
-    bool empty = true, unlocked = unlock (self, dir);
-    while (is_within (dest, path))
-        if (self->sync->delete_extra)
+    tree_entry_t dir = tree_entry_copy (self->dest);
+    bool empty = true, unlocked = unlock (sync, &dir);
+    next_dest (self);
+    while (self->dest && path_is_within (self->dest->path, dir.path))
+        if (sync->delete_extra)
             empty = delete_tree (self, replaced) && empty;
         else {
             empty = false;
-            advance (dest);
+            next_dest (self);
         }
     if (empty)
-        add (self, replaced ? SYNC_REPLACE : SYNC_RMDIR, &dir);
+        add (sync, replaced ? SYNC_REPLACE : SYNC_RMDIR, &dir);
     else if (unlocked)
-        add (self, SYNC_FINISH, &dir);
-    free (path);
+        add_mode (sync, SYNC_FINISH, &dir, dir.mode);
+    tree_entry_clear (&dir);
     return empty;
 }
 
-/* Frees the name of the current entry of the destination, or reports why it cannot. */
-static bool free_name (planner_t *self)
+static bool remove_next (const tree_entry_t *by, void *arg)
 {
-    const char *why = "cannot replace a directory that is not empty; --delete removes "
-                      "its contents unless they are excluded";
+    planning_t *self = arg;
+    const bool removed = delete_tree (self, by != NULL);
 
-    if (self->dest.entry->state == SYNC_REMOTE_LINK)
-        why = "is a remote link; run sync for this directory separately";
-    else if (self->dest.entry->state == SYNC_EXCLUDED)
-        why = "cannot replace an excluded entry";
-    if (!self->complete) {
-        why = "not replaced, because parts of the trees are unreadable";
-        skip_tree (&self->dest);
-    } else if (delete_tree (self, true))
-        return true;
-    sync_report_error (self->sync, &self->sync->dest, self->source.entry->path, why);
-    return false;
+    if (by && !removed)
+        sync_report_error (
+            self->sync, &self->sync->dest, by->path,
+            self->complete ? "cannot replace a directory that is not empty; --delete "
+                             "removes its contents unless they are excluded"
+                           : "not replaced, because parts of the trees are unreadable");
+    return removed;
 }
 
-/* --- copies --- */
+/* --- files --- */
 
 /* Reports that the source's entry REL is unreadable for the reason TEXT. */
 static void report_source (sync_t *sync, const char *rel, const char *text)
 {
-    char *path = path_join (sync->source.top, rel);
+    char *path = sync_path (sync, &sync->source, rel);
 
     if (!sync_skip_vanished (path, sync))
         sync_report_error (sync, &sync->source, rel, text);
     free (path);
 }
 
-/* Returns 1 if the current files or symlinks have the same content, 0 if not, and a
- * negative code after reporting an error. */
-static int same_content (planner_t *self)
+/* Returns 1 if FROM and TO have the same content, 0 if not, and a negative code after
+ * reporting an error. */
+static int same_content (sync_t *sync, const tree_entry_t *from, const tree_entry_t *to)
 {
-    const sync_entry_t *from = self->source.entry, *to = self->dest.entry;
     dfs_error_t err = {0};
 
-    if (from->type == DFS_SYMLINK)
-        return strcmp (from->target, to->target) == 0;
-    if (from->size != to->size)
+    if (to->type == DFS_NONE)
         return 0;
-    if (!self->sync->checksum)
-        return same_time (self, from, to);
-    int rc =
-        sync_same_content (self->sync, self->sync->dest.in_cluster ? to : from, &err);
+    if (from->type != DFS_FILE)
+        return from->type == DFS_SPECIAL || strcmp (from->target, to->target) == 0;
+    if (from->size != to->size || sync->ignore_times)
+        return 0;
+    if (!sync->checksum)
+        return sync->size_only ||
+               !(tree_entry_difference (from, to, sync->modify_window_ns) &
+                 DFS_ATTR_MTIME);
+    int rc = sync_same_content (sync, sync->dest.in_cluster ? to : from, &err);
     if (rc < 0 && dfs_error_status (rc) == dfs_error_status (DFS_EUNAVAIL))
         exit (tool_fail (from->path, &err)); /* each further file would time out too */
     if (rc < 0)
-        report_source (self->sync, from->path, err.text);
+        report_source (sync, from->path, err.text);
     return rc;
 }
 
-/* The functions below return true if they plan to change the parent directory. EXISTS
- * says that the destination's current entry has the path of the source's. */
-
-static bool plan_leaf (planner_t *self, bool exists)
+static void plan_copy (sync_t *sync, const tree_entry_t *from, const tree_entry_t *to)
 {
-    const sync_entry_t *to = exists ? self->dest.entry : NULL;
-    sync_entry_t from = *self->source.entry;
-    int same = to ? same_content (self) : 0;
+    sync_change_t change = sync_attributes (sync, from, to, true);
 
-    from.mode = copied_mode (self, &from, to);
-    if (same == 0 && from.type == DFS_FILE) {
-        add (self, SYNC_COPY, &from);
-        if (to && !self->sync->dest.in_cluster && from.mode & ~to->mode & 0077)
-            add (self, SYNC_WIDEN, &from);
-    } else if (same == 0) {
-        add (self, SYNC_SYMLINK, &from);
-        add (self, SYNC_FINISH, &from);
-    } else if (same > 0 && !same_attributes (self, &from, to))
-        add (self, SYNC_ATTRIBUTES, &from);
-    else if (same > 0)
-        self->sync->unchanged++;
-    advance (&self->source);
-    if (exists)
-        advance (&self->dest);
-    return same == 0;
+    sync_note_loss (sync, from->path, change.lost);
+    if (from->type == DFS_FILE) {
+        add (sync, SYNC_COPY,
+             &(tree_entry_t){.type = to->type,
+                             .mode = to->mode,
+                             .size = from->size,
+                             .version = to->version,
+                             .path = from->path,
+                             .xattrs = to->xattrs});
+        if (to->type != DFS_NONE && !sync->dest.in_cluster &&
+            !(sync->kept & KEEP_ATTRIBUTES) && change.step.mode & ~to->mode & 0077)
+            add (sync, SYNC_WIDEN, &change.step);
+    } else
+        add (sync, from->type == DFS_SYMLINK ? SYNC_SYMLINK : SYNC_SPECIAL,
+             &change.step);
+    xattr_set_clear (&change.step.xattrs);
 }
 
-static bool plan_next (planner_t *self);
-
-static bool plan_directory (planner_t *self, bool exists)
+/* Plans the attributes of TO, which seems to have the content of FROM. Returns false if
+ * the file must be copied instead. An equal size and time do not prove that a program
+ * is the one that deserves set-ID bits or capabilities. */
+static bool plan_attributes (sync_t *sync, const tree_entry_t *from,
+                             const tree_entry_t *to)
 {
-    sync_entry_t from, to = {0};
-    char *path = enter (&self->source, &from);
-    char *dest_path = exists ? enter (&self->dest, &to) : NULL;
-    bool changed = !exists;
+    sync_change_t change = sync_attributes (sync, from, to, false);
+    const bool copy =
+        change.differs && from->type == DFS_FILE &&
+        (change.step.mode & MODE_SET_ID ||
+         (sync->stores_security && xattr_set_find (&from->xattrs, XATTR_CAPABILITY)));
 
-    from.mode = copied_mode (self, &from, exists ? &to : NULL);
-    if (!exists)
-        add (self, SYNC_MKDIR, &from);
-    while (is_within (&self->source, path) || is_within (&self->dest, path)) {
-        self->parent_exists = exists;
-        self->parent_mode = from.mode;
-        changed = plan_next (self) || changed;
+    if (!copy)
+        sync_note_loss (sync, from->path, change.lost);
+    if (!copy && change.differs)
+        add (sync, SYNC_ATTRIBUTES, &change.step);
+    sync->unchanged += !change.differs;
+    xattr_set_clear (&change.step.xattrs);
+    return !copy;
+}
+
+/* Plans FROM without regard to its other names. The result is that of same_content. */
+static int plan_file (sync_t *sync, const tree_entry_t *from, const tree_entry_t *to)
+{
+    int same = same_content (sync, from, to);
+
+    /* Two files of the source must not remain one file in the destination. */
+    if (same > 0 && sync->kept & KEEP_LINKS && to->nlink > 1 &&
+        to->type != DFS_SPECIAL && !hard_links_reserve (&sync->links, to))
+        same = 0;
+    if (same > 0)
+        same = plan_attributes (sync, from, to);
+    if (same == 0)
+        plan_copy (sync, from, to);
+    return same;
+}
+
+void sync_plan_unlinked (sync_t *self, const tree_entry_t *from, const tree_entry_t *to)
+{
+    plan_file (self, from, to);
+}
+
+static bool plan_leaf (const tree_entry_t *from, const tree_entry_t *to, void *arg)
+{
+    sync_t *sync = ((planning_t *)arg)->sync;
+    const tree_entry_t missing = {.path = from->path};
+    const bool shared = sync->requested & KEEP_LINKS && from->nlink > 1;
+    bool linked = false, modifies = true;
+    char *first = shared ? hard_links_first (&sync->links, from, to, &linked) : NULL;
+
+    to = to ? to : &missing;
+    if (linked) {
+        sync->unchanged++;
+        modifies = false;
+    } else if (first && sync->kept & KEEP_LINKS) {
+        add (sync, SYNC_LINK,
+             &(tree_entry_t){.type = to->type, .path = from->path, .target = first});
+        add (sync, SYNC_LINK, from);
+        add (sync, SYNC_LINK, to);
+    } else {
+        const int same = plan_file (sync, from, to);
+        if (first)
+            sync_note_loss (sync, from->path, KEEP_LINKS);
+        else if (shared && same >= 0)
+            hard_links_add (&sync->links, from, same ? to : NULL);
+        modifies = same == 0;
     }
-    if (*path || !self->sync->dest.keeps_attributes) {
-        if (changed && exists)
-            unlock (self, to);
-        if (changed)
-            add (self, SYNC_FINISH, &from);
-        else if (from.state == SYNC_NORMAL && !same_attributes (self, &from, &to))
-            add (self, SYNC_ATTRIBUTES, &from);
-    }
-    free (path);
-    free (dest_path);
-    return !exists;
+    free (first);
+    return modifies;
+}
+
+/* --- directories --- */
+
+static bool is_copy (const sync_t *sync, const planner_dir_t *dir)
+{
+    return *dir->from.path || !sync->dest.keeps_attributes;
+}
+
+static bool enter (planner_dir_t *dir, void *arg)
+{
+    planning_t *self = arg;
+    sync_t *sync = self->sync;
+    const planner_dir_t *parent = planner_parent (&self->planner);
+    const tree_entry_t *from = &dir->from;
+
+    dir->keeps_extra |= !sync->delete_extra || (parent && parent->keeps_extra) ||
+                        from->state == ENTRY_MOUNT_POINT ||
+                        dir->to.state == ENTRY_MOUNT_POINT;
+    if (dir->to.type != DFS_NONE)
+        return true;
+    dir->to.mode = (parent ? parent->to.mode : sync->parent_mode) & S_ISGID;
+    /* A directory stays private until it has its group and its ACL. */
+    const uint32_t mode = sync->kept & (KEEP_GROUP | KEEP_ACLS)
+                              ? 0
+                              : xattr_set_mode_without_acl (&from->xattrs, from->mode);
+    if (is_copy (sync, dir))
+        add_mode (sync, SYNC_MKDIR, from, (mode & 01777) | dir->to.mode | 0700);
+    return true;
+}
+
+static void leave (const planner_dir_t *dir, void *arg)
+{
+    sync_t *sync = ((planning_t *)arg)->sync;
+    const bool exists = dir->to.type != DFS_NONE;
+
+    if (!is_copy (sync, dir))
+        return;
+    sync_change_t change = sync_attributes (sync, &dir->from, &dir->to, false);
+    sync_note_loss (sync, dir->from.path, change.lost);
+    if (dir->modified && exists)
+        unlock (sync, &dir->to);
+    if (dir->modified || !exists)
+        add (sync, SYNC_FINISH, &change.step);
+    else if (change.differs && dir->from.state != ENTRY_UNREADABLE)
+        add (sync, SYNC_ATTRIBUTES, &change.step);
+    xattr_set_clear (&change.step.xattrs);
+}
+
+/* --- selecting entries --- */
+
+/* Any user can store a device without an owner, so root must not create such a device.
+ */
+static bool may_create_special (const sync_t *sync, const tree_entry_t *entry)
+{
+    return sync->kept & KEEP_SPECIALS &&
+           (S_ISFIFO (entry->special) || S_ISSOCK (entry->special) ||
+            (sync->privileged && entry->uid != ID_NONE));
 }
 
 /* Returns false if sync omits the source's ENTRY. Warns about unsupported types. */
-static bool is_copied (sync_t *sync, const sync_entry_t *entry)
+static bool is_copied (sync_t *sync, const tree_entry_t *entry)
 {
-    if (entry->state == SYNC_VANISHED) {
+    const bool special = entry->type == DFS_SPECIAL;
+
+    if (entry->state == ENTRY_VANISHED) {
         report_source (sync, entry->path, "no such file or directory");
         return false;
     }
-    if (entry->state == SYNC_EXCLUDED || entry->type == DFS_NONE)
+    if (entry->state == ENTRY_EXCLUDED || entry->type == DFS_NONE ||
+        (entry->state == ENTRY_UNREADABLE && entry->type != DFS_DIRECTORY))
         return false;
-    if (entry->state != SYNC_REMOTE_LINK && entry->type != DFS_SPECIAL)
+    if (special ? may_create_special (sync, entry) : entry->state != ENTRY_REMOTE_LINK)
         return true;
-    char *path = path_join (sync->source.top, entry->path);
-    if (!tool_common.quiet)
+    char *path = sync_path (sync, &sync->source, entry->path);
+    if (special && sync->requested & KEEP_SPECIALS)
+        sync_note_loss (sync, entry->path, KEEP_SPECIALS);
+    else if (!tool_common.quiet)
         tool_error (path, "warning: skipping a %s",
-                    entry->type == DFS_SPECIAL ? "socket, FIFO or device"
-                                               : "remote link");
+                    special ? "socket, FIFO or device" : "remote link");
     free (path);
     sync->skipped++;
     return false;
 }
 
+/* Applies --existing, --ignore-existing and --update. */
+static bool is_skipped (const sync_t *sync, const tree_entry_t *from,
+                        const tree_entry_t *to)
+{
+    if (!to)
+        return sync->only_existing;
+    if (from->type == DFS_DIRECTORY && to->type == DFS_DIRECTORY)
+        return false;
+    return sync->only_new ||
+           (sync->keep_newer && from->type == DFS_FILE && to->type == DFS_FILE &&
+            (int64_t)to->mtime_ns > (int64_t)from->mtime_ns &&
+            to->mtime_ns - from->mtime_ns > sync->modify_window_ns);
+}
+
 /* Checks the name REL, which the listing of the destination lacks. Returns false after
  * reporting that it would overwrite another entry. */
-static bool check_new_name (planner_t *self, const char *rel)
+static bool check_new_name (planning_t *self, const char *rel)
 {
     sync_t *sync = self->sync;
     char *path = path_join (sync->dest.top, rel);
+    const planner_dir_t *parent = planner_parent (&self->planner);
     bool usable = true;
 
     if (sync->dest.in_cluster) {
         if (strcmp (path_last (path), ".at") == 0 && !tool_common.quiet)
             tool_error (path, "warning: a mount shows the history under this name, and "
                               "hides this entry");
-    } else if (self->parent_exists && sync_dest_resolves (sync, rel)) {
+    } else if (parent && parent->to.type != DFS_NONE &&
+               sync_dest_resolves (sync, rel)) {
         sync_report_error (
             sync, &sync->dest, rel,
             self->complete ? NAME_CASE_COLLISION
@@ -306,54 +362,48 @@ static bool check_new_name (planner_t *self, const char *rel)
     return usable;
 }
 
-static bool plan_source (planner_t *self, bool exists)
+static bool accept_entry (const tree_entry_t *from, const tree_entry_t *to, void *arg)
 {
-    const sync_entry_t *from = self->source.entry, *to = self->dest.entry;
+    planning_t *self = arg;
+    sync_t *sync = self->sync;
 
-    if (exists && to->state == SYNC_VANISHED) {
-        skip_tree (&self->dest);
-        exists = false;
-    }
-    if (!is_copied (self->sync, from) ||
-        (!exists && !check_new_name (self, from->path))) {
-        skip_tree (&self->source);
-        if (exists)
-            skip_tree (&self->dest);
+    if (!is_copied (sync, from))
+        return false;
+    if (is_skipped (sync, from, to)) {
+        sync->skipped++;
         return false;
     }
-    if (exists && (from->type != to->type || to->state == SYNC_REMOTE_LINK ||
-                   to->state == SYNC_EXCLUDED)) {
-        exists = false;
-        if (!free_name (self)) {
-            skip_tree (&self->source);
-            return false;
-        }
-    }
-    return from->type == DFS_DIRECTORY ? plan_directory (self, exists)
-                                       : plan_leaf (self, exists);
-}
-
-static bool plan_next (planner_t *self)
-{
-    const sync_entry_t *from = self->source.entry, *to = self->dest.entry;
-
-    if (from && (!to || path_order (from->path, to->path) <= 0))
-        return plan_source (self, to && strcmp (from->path, to->path) == 0);
-    if (to && self->sync->delete_extra && self->complete)
-        return delete_tree (self, false);
-    advance (&self->dest);
+    if (!to)
+        return check_new_name (self, from->path);
+    if (to->state != ENTRY_REMOTE_LINK && to->state != ENTRY_EXCLUDED)
+        return true;
+    sync_report_error (
+        sync, &sync->dest, from->path,
+        to->state == ENTRY_EXCLUDED
+            ? "cannot replace an excluded entry"
+            : "is a remote link; run sync for this directory separately");
     return false;
 }
 
 void sync_plan (sync_t *self)
 {
-    spool_t *source = &self->source.entries, *dest = &self->dest.entries;
-    planner_t planner = {.sync = self,
-                         .source = {source, spool_first (source)},
-                         .dest = {dest, spool_first (dest)},
-                         .complete = self->status == 0,
-                         .parent_mode = self->parent_mode};
+    static const planner_rules_t rules = {.peek = peek_dest,
+                                          .next = next_dest,
+                                          .accept = accept_entry,
+                                          .remove = remove_next,
+                                          .leaf = plan_leaf,
+                                          .enter = enter,
+                                          .leave = leave};
+    spool_t *source = &self->source.entries;
+    planning_t planning = {.sync = self,
+                           .planner = {.rules = &rules, .arg = &planning},
+                           .dest = spool_first (&self->dest.entries),
+                           .complete = self->status == 0};
 
-    plan_next (&planner);
-    name_case_clear (&planner.new_names);
+    for (const tree_entry_t *entry = spool_first (source); entry;
+         entry = spool_next (source))
+        planner_visit (&planning.planner, entry);
+    planner_finish (&planning.planner);
+    planner_clear (&planning.planner);
+    name_case_clear (&planning.new_names);
 }

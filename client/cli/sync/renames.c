@@ -43,12 +43,12 @@ bool sync_dest_resolves (const sync_t *self, const char *rel)
 
 /* Calls VISIT for the top of each subtree that is in OURS and not in THEIRS. */
 static void each_unmatched (matcher_t *self, spool_t *ours, spool_t *theirs,
-                            void (*visit) (matcher_t *self, const sync_entry_t *entry))
+                            void (*visit) (matcher_t *self, const tree_entry_t *entry))
 {
-    const sync_entry_t *other = spool_first (theirs);
+    const tree_entry_t *other = spool_first (theirs);
     char *top = NULL;
 
-    for (const sync_entry_t *entry = spool_first (ours); entry;
+    for (const tree_entry_t *entry = spool_first (ours); entry;
          entry = spool_next (ours)) {
         while (other && path_order (other->path, entry->path) < 0)
             other = spool_next (theirs);
@@ -57,13 +57,13 @@ static void each_unmatched (matcher_t *self, spool_t *ours, spool_t *theirs,
             continue;
         free (top);
         top = memory_strdup (entry->path);
-        if (entry->state == SYNC_NORMAL)
+        if (entry->state == ENTRY_NORMAL)
             visit (self, entry);
     }
     free (top);
 }
 
-static void note_wanted (matcher_t *self, const sync_entry_t *entry)
+static void note_wanted (matcher_t *self, const tree_entry_t *entry)
 {
     const uint64_t key = name_case_key (entry->path);
 
@@ -71,7 +71,7 @@ static void note_wanted (matcher_t *self, const sync_entry_t *entry)
         map_put (self->wanted, key, memory_strdup (entry->path));
 }
 
-static void match_extra (matcher_t *self, const sync_entry_t *entry)
+static void match_extra (matcher_t *self, const tree_entry_t *entry)
 {
     sync_t *sync = self->sync;
 
@@ -84,7 +84,7 @@ static void match_extra (matcher_t *self, const sync_entry_t *entry)
         sync->renames = map_new (0);
     map_put (sync->renames, exact_key (entry->path), path);
     spool_add (&sync->plan[SYNC_RENAME],
-               &(sync_entry_t){.path = path, .target = entry->path});
+               &(tree_entry_t){.path = path, .target = entry->path});
 }
 
 bool sync_find_renames (sync_t *self)
@@ -102,7 +102,7 @@ bool sync_find_renames (sync_t *self)
 
 /* The kernel ignores a rename between two names of one inode, so this takes two steps.
  */
-int sync_rename (const sync_t *self, const sync_entry_t *step, dfs_error_t *err)
+int sync_rename (const sync_t *self, const tree_entry_t *step, dfs_error_t *err)
 {
     char *from = path_join (self->dest.top, step->target);
     char *to = path_join (self->dest.top, step->path);

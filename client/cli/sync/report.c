@@ -6,19 +6,18 @@
 
 #include "client/cli/sync/sync.h"
 #include "client/cli/util/preview.h"
-#include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
 
-static const char *const action_names[SYNC_ACTIONS] = {"copy", "mkdir", "attributes",
-                                                       "delete", "rename"};
-static const char *const count_names[SYNC_ACTIONS] = {"copied", "created", "updated",
-                                                      "deleted", "renamed"};
+static const char *const action_names[SYNC_ACTIONS] = {"copy",   "mkdir",  "attributes",
+                                                       "delete", "rename", "link"};
+static const char *const count_names[SYNC_ACTIONS] = {"copied",  "created", "updated",
+                                                      "deleted", "renamed", "linked"};
 
 void sync_report_error (sync_t *self, const sync_tree_t *tree, const char *rel,
                         const char *text)
 {
-    char *path = path_join (tree->top, rel);
+    char *path = sync_path (self, tree, rel);
 
     tool_error (path, "%s", text);
     tool_worst (&self->status, TOOL_EXIT_FAILED);
@@ -54,6 +53,7 @@ static void print_json_summary (sync_t *self)
 
     for (int i = 0; i < SYNC_ACTIONS; i++)
         json_object_set_new (summary, count_names[i], out_number (self->done[i]));
+    json_object_set_new (summary, "not_kept", sync_losses_json (self));
     out_array_end (&self->changes);
     fputs (", \"summary\": ", stdout);
     out_json (summary);
@@ -78,6 +78,7 @@ void sync_report_end (sync_t *self)
     tool_say ("%s%" PRIu64 " file%s copied (%s)", self->dry_run ? "dry run: " : "",
               done[SYNC_COPIED], done[SYNC_COPIED] == 1 ? "" : "s",
               units_format_size (size, sizeof size, self->bytes));
+    print_count (done[SYNC_LINKED], "linked");
     print_count (self->unchanged, "unchanged");
     print_count (done[SYNC_UPDATED], "with new attributes");
     print_count (done[SYNC_RENAMED], "renamed");

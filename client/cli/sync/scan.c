@@ -13,7 +13,6 @@
 #include "client/lib/internal.h"
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
-#include "common/filetime.h"
 #include "common/io.h"
 #include "common/memory.h"
 #include "common/thread/thread.h"
@@ -23,8 +22,11 @@
 typedef struct scan {
     const sync_t *sync;
     sync_tree_t *tree;
+    const char *prefix; /* the relative path of the directory that the cluster lists */
+    uint64_t linked;    /* the entries whose files have several names */
     char *excluded; /* the last excluded directory, or NULL */
     bool has_unreadable;
+    int code;
     dfs_error_t err;
 } scan_t;
 
@@ -33,11 +35,8 @@ static char *join_relative (const char *dir, const char *name)
     return *dir ? path_join (dir, name) : memory_strdup (name);
 }
 
-static bool is_excluded (const sync_t *sync, const sync_entry_t *entry)
+static bool matches_filter (const sync_t *sync, const tree_entry_t *entry)
 {
-    if ((sync->source.is_root || sync->dest.is_root) &&
-        strcmp (entry->path, PATH_SYSTEM_NAME) == 0)
-        return true;
     if (sync->filter.n == 0)
         return false;
     char *path = join_relative (sync->name, entry->path);
@@ -47,41 +46,48 @@ static bool is_excluded (const sync_t *sync, const sync_entry_t *entry)
     return excluded;
 }
 
-static void add_entry (scan_t *self, const sync_entry_t *entry)
+static bool is_excluded (const scan_t *self, const tree_entry_t *entry)
 {
-    self->has_unreadable |= entry->state == SYNC_UNREADABLE;
+    const sync_t *sync = self->sync;
+
+    if ((sync->source.is_root || sync->dest.is_root) &&
+        strcmp (entry->path, PATH_SYSTEM_NAME) == 0)
+        return true;
+    if (sync->n_operands && *entry->path && !sync_operand_of (sync, entry->path))
+        return true;
+    return !(sync->delete_excluded && self->tree == &sync->dest) &&
+           matches_filter (sync, entry);
+}
+
+static void add_entry (scan_t *self, const tree_entry_t *entry)
+{
+    const sync_t *sync = self->sync;
+
+    if (entry->state == ENTRY_EXCLUDED && sync->delete_excluded &&
+        self->tree == &sync->source)
+        return;
+    self->has_unreadable |= entry->state == ENTRY_UNREADABLE;
+    self->linked += entry->type != DFS_DIRECTORY && entry->nlink > 1;
     spool_add (&self->tree->entries, entry);
 }
 
 /* --- the cluster --- */
 
-static sync_entry_t cluster_entry (const char *path, const dfs_stat_t *st,
+static tree_entry_t cluster_entry (const char *path, const dfs_stat_t *st,
                                    const list_extra_t *extra)
 {
-    sync_entry_t entry = {.type = st->type,
-                          .mode = st->mode & 07777,
-                          .size = st->size,
-                          .mtime_ns = st->mtime_ns,
-                          .version = st->version,
-                          .chunk_size =
-                              st->has_tree && !extra->key_id ? st->chunk_size : 0,
-                          .path = path,
-                          .target = st->target};
+    tree_entry_t entry = tree_entry_of (path, st, extra);
 
-    memcpy (entry.digest, st->sha256_tree, sizeof entry.digest);
-    if (extra->remote_link)
-        entry.state = SYNC_REMOTE_LINK;
-    else if (extra->denied) {
-        entry.state = SYNC_UNREADABLE;
-        entry.error = EACCES;
-    }
+    entry.mode &= 07777;
+    entry.uid = extra->lacks_uid ? ID_NONE : st->uid;
+    entry.gid = extra->lacks_gid ? ID_NONE : st->gid;
     return entry;
 }
 
-static void add_listed (scan_t *self, sync_entry_t *entry)
+static void add_listed (scan_t *self, tree_entry_t *entry)
 {
-    if (is_excluded (self->sync, entry)) {
-        entry->state = SYNC_EXCLUDED;
+    if (is_excluded (self, entry)) {
+        entry->state = ENTRY_EXCLUDED;
         free (self->excluded);
         self->excluded = memory_strdup (entry->path);
     }
@@ -92,26 +98,28 @@ static int on_listed (const char *path, const dfs_stat_t *st, const list_extra_t
                       void *arg)
 {
     scan_t *self = arg;
-    sync_entry_t entry = cluster_entry (path, st, extra);
+    char *rel = join_relative (self->prefix, path);
+    tree_entry_t entry = cluster_entry (rel, st, extra);
 
-    if (*path && !(self->excluded && path_is_within (path, self->excluded)))
+    if (*path && !(self->excluded && path_is_within (rel, self->excluded)))
         add_listed (self, &entry);
+    free (rel);
     return 0;
 }
 
-static void *scan_cluster (void *arg)
+/* Adds the top of PART under the path REL, and everything below it. */
+static void scan_cluster (scan_t *self, const sync_tree_t *part, const char *rel)
 {
     const dfs_list_options_t options = {.recursive = true};
-    scan_t *self = arg;
-    sync_entry_t top = self->tree->top_entry;
+    tree_entry_t top = part->top_entry;
 
-    if (top.type != DFS_NONE)
-        add_listed (self, &top);
-    if (top.type == DFS_DIRECTORY && top.state != SYNC_EXCLUDED)
-        self->err.code = list_with_extra (self->sync->dfs, self->tree->top, &options,
-                                          on_listed, self, &self->err);
-    free (self->excluded);
-    return NULL;
+    top.path = self->prefix = rel;
+    add_listed (self, &top);
+    if (top.type == DFS_DIRECTORY && top.state != ENTRY_EXCLUDED &&
+        list_with_xattrs (self->sync->dfs, part->top, &options,
+                          sync_listed_xattr (self->sync), on_listed, self,
+                          &self->err) < 0)
+        self->code = wrap (&self->err, "cannot list %.200s", part->top);
 }
 
 static int stat_cluster_top (dfs_t *dfs, sync_tree_t *tree, bool follow,
@@ -124,51 +132,20 @@ static int stat_cluster_top (dfs_t *dfs, sync_tree_t *tree, bool follow,
 
     if (rc < 0)
         return rc;
-    snprintf (tree->top_target, sizeof tree->top_target, "%s",
-              st.target ? st.target : "");
-    tree->top_entry = cluster_entry ("", &st, &extra);
-    tree->top_entry.target = tree->top_target;
+    const tree_entry_t top = cluster_entry ("", &st, &extra);
+    tree->top_entry = tree_entry_copy (&top);
     tree->is_root = (st.inode & ~INODE_TAG_MASK) == ROOT_INODE;
     dfs_stat_clear (&st);
-    return 0;
+    return extra.xattrs ? archive_read_xattrs (dfs, tree->top, follow,
+                                               &tree->top_entry.xattrs, err)
+                        : 0;
 }
 
 /* --- the local tree --- */
 
-static enum dfs_type type_of (mode_t mode)
+static void mark_unreadable (tree_entry_t *entry, int error)
 {
-    if (S_ISREG (mode))
-        return DFS_FILE;
-    if (S_ISDIR (mode))
-        return DFS_DIRECTORY;
-    return S_ISLNK (mode) ? DFS_SYMLINK : DFS_SPECIAL;
-}
-
-/* Fills ENTRY except for its path. Returns false and sets errno on failure. */
-static bool stat_local (int dir, const char *name, bool follow, sync_entry_t *entry,
-                        char target[PATH_MAX_LEN + 1])
-{
-    struct stat st;
-
-    if (fstatat (dir, name, &st, follow ? 0 : AT_SYMLINK_NOFOLLOW) < 0)
-        return false;
-    ssize_t len =
-        S_ISLNK (st.st_mode) ? readlinkat (dir, name, target, PATH_MAX_LEN) : 0;
-    if (len < 0)
-        return false;
-    target[len] = 0;
-    entry->type = type_of (st.st_mode);
-    entry->mode = st.st_mode & 07777;
-    entry->size = (uint64_t)st.st_size;
-    entry->mtime_ns = filetime_pack (st.st_mtim);
-    entry->version = st.st_ino;
-    entry->target = target;
-    return true;
-}
-
-static void mark_unreadable (sync_entry_t *entry, int error)
-{
-    entry->state = error == ENOENT && *entry->path ? SYNC_VANISHED : SYNC_UNREADABLE;
+    entry->state = error == ENOENT && *entry->path ? ENTRY_VANISHED : ENTRY_UNREADABLE;
     entry->error = error;
 }
 
@@ -198,10 +175,11 @@ static void add_name (const scan_t *self, const char *dir, const char *name,
     free (path);
 }
 
-/* Opens the directory ENTRY and reads its sorted NAMES. Marks ENTRY on failure. */
-static DIR *read_directory (const scan_t *self, sync_entry_t *entry, names_t *names)
+/* Opens the directory ENTRY at PATH, and reads its sorted NAMES. Marks ENTRY on
+ * failure. */
+static DIR *read_directory (const scan_t *self, const char *path, tree_entry_t *entry,
+                            names_t *names)
 {
-    char *path = path_join (self->tree->top, entry->path);
     DIR *dir = opendir (path);
     const char *name;
     int rc = -1;
@@ -211,39 +189,45 @@ static DIR *read_directory (const scan_t *self, sync_entry_t *entry, names_t *na
             add_name (self, entry->path, name, names);
     if (rc < 0)
         mark_unreadable (entry, errno);
-    free (path);
     if (names->n > 0)
         qsort (names->all, names->n, sizeof *names->all, by_name);
     return dir;
 }
 
-/* Adds ENTRY and everything below it. LISTED is its path before the planned renames.
- * TARGET is a buffer for symlinks. */
-static void scan_local (scan_t *self, sync_entry_t *entry, const char *listed,
-                        char target[PATH_MAX_LEN + 1])
+/* Adds ENTRY, which is at PATH, and everything below it. LISTED is its relative path
+ * before the planned renames. */
+static void scan_local (scan_t *self, const char *path, tree_entry_t *entry,
+                        const char *listed)
 {
+    const sync_t *sync = self->sync;
     names_t names = {0};
     DIR *dir = NULL;
 
-    if (is_excluded (self->sync, entry) ||
-        (self->sync->renames &&
-         is_excluded (self->sync,
-                      &(sync_entry_t){.type = entry->type, .path = listed})))
-        entry->state = SYNC_EXCLUDED;
-    else if (entry->type == DFS_DIRECTORY)
-        dir = read_directory (self, entry, &names);
+    if (is_excluded (self, entry) ||
+        (sync->renames &&
+         is_excluded (self, &(tree_entry_t){.type = entry->type, .path = listed})))
+        entry->state = ENTRY_EXCLUDED;
+    else if (entry->type == DFS_DIRECTORY &&
+             (entry->state != ENTRY_MOUNT_POINT || self->tree == &sync->dest))
+        dir = read_directory (self, path, entry, &names);
     add_entry (self, entry);
     if (!dir)
         return;
     for (size_t i = 0; i < names.n; i++) {
-        char *path = join_relative (listed, names.all[i].listed);
-        sync_entry_t child = {.path = names.all[i].path};
-        if (!stat_local (dirfd (dir), names.all[i].listed, false, &child, target))
-            mark_unreadable (&child, errno);
-        scan_local (self, &child, path, target);
-        free (path);
-        free (names.all[i].listed);
-        free (names.all[i].path);
+        char *name = names.all[i].listed;
+        char *rel = join_relative (listed, name), *full = path_join (path, name);
+        tree_entry_t child = {.path = names.all[i].path};
+        const int error = sync_local_stat (sync, dirfd (dir), name, full, &child);
+        if (error)
+            mark_unreadable (&child, error);
+        else if (sync->one_file_system && child.type == DFS_DIRECTORY &&
+                 child.device != entry->device)
+            child.state = ENTRY_MOUNT_POINT;
+        scan_local (self, full, &child, rel);
+        tree_entry_clear (&child);
+        free (full);
+        free (rel);
+        free (name);
     }
     free (names.all);
     closedir (dir);
@@ -251,29 +235,86 @@ static void scan_local (scan_t *self, sync_entry_t *entry, const char *listed,
 
 /* --- both trees --- */
 
-static int stat_top (dfs_t *dfs, sync_tree_t *tree, bool follow, dfs_error_t *err)
+static int stat_top (const sync_t *sync, sync_tree_t *tree, bool follow,
+                     dfs_error_t *err)
 {
+    tree_entry_clear (&tree->top_entry);
     if (tree->in_cluster)
-        return stat_cluster_top (dfs, tree, follow, err);
-    return stat_local (AT_FDCWD, tree->top, follow, &tree->top_entry, tree->top_target)
-               ? 0
-               : fail_errno (err, "%s", tree->top);
+        return stat_cluster_top (sync->dfs, tree, follow, err);
+    char *path = follow ? realpath (tree->top, NULL) : memory_strdup (tree->top);
+    const int error =
+        path ? sync_local_stat (sync, AT_FDCWD, path, path, &tree->top_entry) : errno;
+    free (path);
+    errno = error;
+    return error ? fail_errno (err, "%s", tree->top) : 0;
 }
 
-int sync_set_top (sync_t *self, sync_tree_t *tree, const char *path, bool follow,
+int sync_set_top (const sync_t *self, sync_tree_t *tree, const char *path, bool follow,
                   dfs_error_t *err)
 {
     free (tree->top);
     tree->top = memory_strdup (path);
-    tree->top_entry = (sync_entry_t){.path = ""};
     tree->is_root = tree->keeps_attributes = false;
-    int rc = stat_top (self->dfs, tree, false, err);
+    int rc = stat_top (self, tree, false, err);
     if (rc < 0)
         return rc == DFS_ENOENT ? 0 : rc;
-    follow = tree->top_entry.state == SYNC_REMOTE_LINK ||
+    follow = tree->top_entry.state == ENTRY_REMOTE_LINK ||
              (follow && tree->top_entry.type == DFS_SYMLINK);
     tree->keeps_attributes = follow || tree->is_root;
-    return follow ? stat_top (self->dfs, tree, true, err) : 0;
+    return follow ? stat_top (self, tree, true, err) : 0;
+}
+
+void sync_tree_clear (sync_tree_t *tree)
+{
+    free (tree->top);
+    tree_entry_clear (&tree->top_entry);
+    spool_clear (&tree->entries);
+}
+
+static void scan_part (scan_t *self, const sync_tree_t *part, const char *rel)
+{
+    tree_entry_t top = part->top_entry;
+
+    top.path = rel;
+    if (top.type != DFS_NONE && part->in_cluster)
+        scan_cluster (self, part, rel);
+    else if (top.type != DFS_NONE)
+        scan_local (self, part->top, &top, rel);
+}
+
+/* Lists the entry NAME of a destination in the cluster. */
+static void scan_dest_name (scan_t *self, const char *name)
+{
+    sync_tree_t part = {.in_cluster = true, .top = path_join (self->tree->top, name)};
+    const int rc = stat_top (self->sync, &part, false, &self->err);
+
+    if (rc == 0)
+        scan_part (self, &part, name);
+    else if (rc != DFS_ENOENT)
+        self->code = rc;
+    sync_tree_clear (&part);
+}
+
+/* With several SRC operands, the other entries of DEST are not listed. */
+static void *scan_tree (void *arg)
+{
+    scan_t *self = arg;
+    const sync_t *sync = self->sync;
+    const bool is_dest = self->tree == &sync->dest;
+    tree_entry_t top = self->tree->top_entry;
+
+    top.path = "";
+    if (!sync->n_operands || (is_dest && !self->tree->in_cluster))
+        scan_part (self, self->tree, "");
+    else if (top.type != DFS_NONE) {
+        add_entry (self, &top);
+        for (size_t i = 0; i < sync->n_operands && self->code == 0; i++)
+            if (is_dest)
+                scan_dest_name (self, path_last (sync->operands[i].top));
+            else
+                scan_part (self, &sync->operands[i], path_last (sync->operands[i].top));
+    }
+    return NULL;
 }
 
 static void report_unreadable (sync_t *sync, const scan_t *scan)
@@ -282,9 +323,9 @@ static void report_unreadable (sync_t *sync, const scan_t *scan)
 
     if (!scan->has_unreadable)
         return;
-    for (const sync_entry_t *entry = spool_first (entries); entry;
+    for (const tree_entry_t *entry = spool_first (entries); entry;
          entry = spool_next (entries))
-        if (entry->state == SYNC_UNREADABLE)
+        if (entry->state == ENTRY_UNREADABLE)
             sync_report_error (sync, scan->tree, entry->path, strerror (entry->error));
 }
 
@@ -293,23 +334,21 @@ int sync_scan (sync_t *self, dfs_error_t *err)
     bool upload = self->dest.in_cluster;
     scan_t cluster = {.sync = self, .tree = upload ? &self->dest : &self->source};
     scan_t local = {.sync = self, .tree = upload ? &self->source : &self->dest};
-    sync_entry_t top = local.tree->top_entry;
-    char target[PATH_MAX_LEN + 1];
     pthread_t thread;
 
-    errno = thread_start (&thread, 0, scan_cluster, &cluster);
+    errno = thread_start (&thread, 0, scan_tree, &cluster);
     if (errno)
         return fail_errno (err, "cannot start a thread");
-    if (top.type != DFS_NONE)
-        scan_local (&local, &top, "", target);
+    scan_tree (&local);
     pthread_join (thread, NULL);
-    if (cluster.err.code < 0)
-        return fail (err, cluster.err.code, "cannot list %.200s: %s", cluster.tree->top,
-                     cluster.err.text);
+    free (cluster.excluded);
+    if (cluster.code < 0)
+        return fail_from (err, cluster.code, &cluster.err);
     while (!upload && sync_find_renames (self)) {
         spool_clear (&self->dest.entries);
-        scan_local (&local, &top, "", target);
+        scan_tree (&local);
     }
+    self->links.names = local.linked + cluster.linked;
     report_unreadable (self, &local);
     report_unreadable (self, &cluster);
     return 0;
@@ -320,15 +359,20 @@ bool sync_skip_vanished (const char *path, void *arg)
 {
     sync_t *self = arg;
     sync_tree_t now = {.in_cluster = self->source.in_cluster};
-    const sync_entry_t *found = &now.top_entry;
+    const tree_entry_t *found = &now.top_entry;
     dfs_error_t err = {0};
-    bool vanished =
-        sync_set_top (self, &now, path, false, &err) == 0 && found->type == DFS_NONE &&
-        sync_set_top (self, &now, self->source.top, true, &err) == 0 &&
-        found->type == DFS_DIRECTORY &&
-        (now.in_cluster || found->version == self->source.top_entry.version);
+    const sync_tree_t *source = self->n_operands ? self->operands : &self->source;
 
-    free (now.top);
+    for (size_t i = 0; i < self->n_operands; i++)
+        if (path_is_within (path, self->operands[i].top))
+            source = &self->operands[i];
+    bool vanished = sync_set_top (self, &now, path, false, &err) == 0 &&
+                    found->type == DFS_NONE &&
+                    sync_set_top (self, &now, source->top, true, &err) == 0 &&
+                    found->type == DFS_DIRECTORY &&
+                    (now.in_cluster || found->inode == source->top_entry.inode);
+
+    sync_tree_clear (&now);
     if (vanished && !tool_common.quiet)
         tool_error (path, "warning: skipped, because it vanished during the sync");
     self->skipped += vanished;

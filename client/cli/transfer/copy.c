@@ -19,7 +19,7 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
@@ -215,6 +215,24 @@ static bool enter_key_scope (copy_t *copy, const char *rel, uint64_t id)
     return id && (*rel || id != list_stream_parent_key (copy->source, copy->from));
 }
 
+/* Like a clone, the new directory TO gets the ACLs of its source REL, and otherwise
+ * keeps the inherited ones. */
+static int copy_acls (const copy_t *copy, const char *rel, const char *to,
+                      dfs_error_t *err)
+{
+    char *from = path_join (copy->from, rel);
+    archive_attributes_t change = {
+        .mode = UINT32_MAX, .uid = ID_NONE, .gid = ID_NONE, .mtime_ns = UINT64_MAX};
+    int rc = archive_read_xattrs (copy->source, from, true, &change.xattrs, err);
+
+    xattr_set_keep_acls (&change.xattrs);
+    if (rc == 0 && change.xattrs.n > 0)
+        rc = archive_set (copy->dfs, to, &change, err);
+    xattr_set_clear (&change.xattrs);
+    free (from);
+    return rc;
+}
+
 /* The directory REL of the tree, ST in the source, is made at TO if it is not there. */
 static int copy_directory (copy_t *copy, const char *rel, const char *to, bool named,
                            const dfs_stat_t *st, const list_extra_t *extra)
@@ -240,6 +258,8 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
     case DESCENT_FRESH:
         rc = *rel ? dfs_mkdir (copy->dfs, to, mode, true, &err)
                   : path_make (copy->dfs, to, mode, &err);
+        if (rc == 0 && extra->xattrs && !extra->denied)
+            rc = copy_acls (copy, rel, to, &err);
         break;
     case DESCENT_THERE:
         break;

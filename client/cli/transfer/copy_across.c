@@ -6,7 +6,7 @@
 
 #include "client/cli/access/encryption.h"
 #include "client/cli/util/error_path.h"
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/memory.h"
@@ -26,7 +26,8 @@ void copy_across_add (copy_across_t *self, const char *from, const char *to)
 void copy_across_flush (copy_across_t *self)
 {
     read_window_t window;
-    const remote_copy_options_t options = {.allow_plaintext = true, .window = &window};
+    const remote_copy_options_t options = {
+        .inherit_acls = true, .allow_plaintext = true, .window = &window};
     dfs_error_t err = {0};
 
     if (self->n == 0)

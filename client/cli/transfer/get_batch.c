@@ -116,8 +116,10 @@ void get_batch_flush (get_batch_t *self)
         return;
     dfs_progress_t done = {.bytes = self->bytes, .files = self->files};
     progress_base (&done, self->bytes_total, self->files_total);
-    int rc = self->canceled
-                 ? DFS_ECANCELED
+    int rc = self->canceled ? DFS_ECANCELED
+             : self->hooks
+                 ? archive_get (self->dfs, self->items, self->n, &self->options,
+                                self->hooks, &err)
                  : dfs_get (self->dfs, self->items, self->n, &self->options, &err);
     bool told = false, nobody = nobody_answers (self);
     for (size_t i = 0; i < self->n; i++) {

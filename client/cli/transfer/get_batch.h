@@ -7,13 +7,14 @@
 
 #include "client/cli/transfer/name_case.h"
 #include "client/cli/util/claims.h"
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 
 #define GET_BATCH 512
 
 typedef struct get_batch {
     dfs_t *dfs;
     dfs_get_options_t options;
+    const archive_get_hooks_t *hooks; /* may be NULL */
     dfs_get_item_t *items; /* GET_BATCH of them; their strings are owned */
     size_t n;
     int status; /* exit status so far */

@@ -56,10 +56,9 @@ static void refuse_symlink (tree_t *tree, const char *path)
 /* A symlink in the way is not followed: the stored tree says what is a directory. What
  * the user NAMED may be one, though. */
 static bool make_directory (tree_t *tree, const char *path, const dfs_stat_t *st,
-                            bool named)
+                            uint32_t mode, bool named)
 {
     struct stat there;
-    uint32_t mode = st->mode;
     if (!named && !name_case_claim (&tree->batch->cases, path, &tree->batch->status))
         return false;
     if (mkdir (path, 0700) < 0) {
@@ -114,14 +113,14 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
                  void *arg)
 {
     tree_t *tree = arg;
-    (void)extra;
     if (tree->skip && path_is_within (rel, tree->skip))
         return 0;
     char *local = path_join (tree->dest, rel);
     char *remote = path_join (tree->source, rel);
+    const uint32_t mode = modes_drop_acl (remote, &extra->listed_xattrs, st->mode);
     switch (st->type) {
     case DFS_DIRECTORY:
-        if (!make_directory (tree, local, st, false)) {
+        if (!make_directory (tree, local, st, mode, false)) {
             free (tree->skip);
             tree->skip = strdup (rel);
             assert (tree->skip);
@@ -187,7 +186,15 @@ void get_tree (get_batch_t *batch, const char *source, const dfs_stat_t *st,
     dfs_list_options_t options = {.recursive = true};
     dfs_error_t err = {0};
     get_batch_flush (batch);
-    if (!make_directory (&tree, dest, st, named))
+    xattr_set_t xattrs;
+    if (archive_read_xattrs (batch->dfs, source, true, &xattrs, &err) < 0 &&
+        err.code != DFS_EVERSION) {
+        tool_worst (&batch->status, tool_fail (source, &err));
+        return;
+    }
+    const uint32_t mode = modes_drop_acl (source, &xattrs, st->mode);
+    xattr_set_clear (&xattrs);
+    if (!make_directory (&tree, dest, st, mode, named))
         return;
     dfs_t *lister = tool_open ();
     int rc = 0;

@@ -9,6 +9,7 @@
 #include "client/cli/util/error_path.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
+#include "msgs/local_xattrs.h"
 
 /* What the running dfs_put has sent; its last word is kept for the sum. */
 static uint64_t sent_now;
@@ -44,7 +45,7 @@ static uint32_t input_mode (int fd)
     struct stat st;
 
     return fstat (fd, &st) == 0 && S_ISREG (st.st_mode)
-               ? (st.st_mode & 01777) | DFS_MODE_IF_NEW
+               ? local_mode_without_acl (fd, NULL, st.st_mode & 01777) | DFS_MODE_IF_NEW
                : UINT32_MAX;
 }
 
@@ -161,8 +162,10 @@ void put_batch_flush (put_batch_t *self)
     dfs_progress_t done = {.bytes = self->bytes, .files = self->files};
     progress_base (&done, self->bytes_total, self->files_total);
     sent_now = 0;
-    int rc = self->canceled
-                 ? DFS_ECANCELED
+    int rc = self->canceled ? DFS_ECANCELED
+             : self->hooks
+                 ? archive_put (self->dfs, self->items, self->n, &self->options,
+                                self->hooks, &err)
                  : dfs_put (self->dfs, self->items, self->n, &self->options, &err);
     self->sent += sent_now;
     bool told = false, nobody = nobody_answers (self);

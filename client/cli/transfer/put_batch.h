@@ -9,7 +9,7 @@
 
 #include "client/cli/transfer/put_replicas.h"
 #include "client/cli/util/claims.h"
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 #include "client/tool/output.h"
 
 #define PUT_BATCH 512
@@ -17,6 +17,7 @@
 typedef struct put_batch {
     dfs_t *dfs;
     dfs_put_options_t options;
+    const archive_put_hooks_t *hooks; /* may be NULL */
     dfs_put_item_t *items; /* PUT_BATCH of them; their strings are owned */
     size_t n;
     int status; /* exit status so far */

@@ -13,6 +13,7 @@
 
 #include "client/cli/transfer/change.h"
 #include "client/cli/transfer/descend.h"
+#include "client/cli/transfer/modes.h"
 #include "client/cli/transfer/put_tree.h"
 #include "client/cli/transfer/walk.h"
 #include "client/cli/util/error_path.h"
@@ -21,6 +22,7 @@
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/filetime.h"
+#include "common/memory.h"
 
 /* What must wait for files and directories: a symlink, or the end of a directory. */
 typedef struct later {
@@ -103,12 +105,22 @@ static int go_on (tree_t *tree)
     return tree->batch->canceled || progress_interrupted () ? -1 : 0;
 }
 
+/* The slash follows a symlink at the top of the tree. */
+static uint32_t directory_mode (const char *path, const struct stat *st)
+{
+    char *dir = memory_printf ("%s/", path);
+    const uint32_t mode = modes_drop_local_acl (dir, st->st_mode & 01777);
+
+    free (dir);
+    return mode;
+}
+
 static int enter (void *arg, const char *path, const char *rel, const struct stat *st)
 {
     tree_t *tree = arg;
     dfs_t *dfs = tree->batch->dfs;
     dfs_error_t err = {0};
-    (void)path;
+    const uint32_t mode = directory_mode (path, st) | 0700;
     char *dest = path_join (tree->dest, rel);
     bool top = !*rel;
     int rc = 0;
@@ -121,9 +133,9 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
     case DESCENT_FRESH:
         /* The top one at once: without it nothing has a place. */
         if (top)
-            rc = path_make (dfs, dest, st->st_mode & 01777, &err);
+            rc = path_make (dfs, dest, mode, &err);
         else
-            change_mkdir (tree->batch->dfs, &tree->status, dest, st->st_mode & 01777);
+            change_mkdir (tree->batch->dfs, &tree->status, dest, mode);
         break;
     case DESCENT_THERE:
         break;
@@ -138,13 +150,12 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
 static int leave (void *arg, const char *path, const char *rel, const struct stat *st)
 {
     tree_t *tree = arg;
-    (void)path;
     char *dest = path_join (tree->dest, rel);
     if (strcmp (dest, "/") == 0)
         free (dest);
     else
         add_later (tree, (later_t){.path = dest,
-                                   .mode = st->st_mode & 01777,
+                                   .mode = directory_mode (path, st),
                                    .mtime_ns = filetime_pack (st->st_mtim)});
     return go_on (tree);
 }
@@ -189,8 +200,10 @@ static int item (void *arg, const char *path, const char *rel, const struct stat
         tool_worst (&tree->batch->status, TOOL_EXIT_FAILED);
     } else if (faccessat (AT_FDCWD, path, R_OK, AT_EACCESS) < 0)
         trouble (tree, path, errno);
-    else
+    else {
+        modes_drop_local_acl (path, 0); /* only warns; dfs_put limits the mode */
         put_batch_add (tree->batch, path, -1, dest, 0);
+    }
     free (dest);
     return go_on (tree);
 }

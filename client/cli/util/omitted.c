@@ -39,5 +39,5 @@ int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *a
     const dfs_list_options_t options = {.recursive = true};
     lister_t self = {path, each, arg, status};
 
-    return list_with_extra (dfs, path, &options, visit, &self, err);
+    return list_with_xattrs (dfs, path, &options, XATTR_ACL_ACCESS, visit, &self, err);
 }

@@ -11,7 +11,7 @@
  * *STATUS. */
 void omitted_report (const char *top, const char *rel, int *status);
 /* As list_with_extra, but it also reports each unreadable directory below PATH,
- * recursively. */
+ * recursively. The entries include their access ACLs. */
 int omitted_list (dfs_t *dfs, const char *path, list_with_extra_f *each, void *arg,
                   int *status, dfs_error_t *err);
 

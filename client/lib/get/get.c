@@ -103,6 +103,7 @@ static void file_free (get_file_t *file)
     requests_forget (get->dfs->requests, file);
     get->n_open -= file->counted;
     target_drop (&file->target);
+    xattr_set_clear (&file->stored.xattrs);
     if (file->lend) {
         *file->lend = file->extents;
         memset (&file->extents, 0, sizeof file->extents);
@@ -358,6 +359,7 @@ void get_destroy (get_t **self_p)
 typedef struct wanted {
     dfs_get_item_t *items;
     const dfs_get_options_t *options;
+    const archive_get_hooks_t *hooks;
 } wanted_t;
 
 static const char *get_elsewhere (size_t i, void *arg)
@@ -386,7 +388,7 @@ static void get_there (dfs_t *dfs, const size_t *which, const char *const *paths
         some[i] = wanted->items[which[i]];
         some[i].source = paths[i];
     }
-    dfs_get (dfs, some, n, wanted->options, NULL);
+    archive_get (dfs, some, n, wanted->options, wanted->hooks, NULL);
     for (size_t i = 0; i < n; i++) {
         some[i].source = wanted->items[which[i]].source;
         wanted->items[which[i]] = some[i];
@@ -397,7 +399,14 @@ static void get_there (dfs_t *dfs, const size_t *which, const char *const *paths
 int dfs_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
              const dfs_get_options_t *options, dfs_error_t *err)
 {
-    wanted_t wanted = {items, options};
+    return archive_get (dfs, items, n, options, NULL, err);
+}
+
+int archive_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
+                 const dfs_get_options_t *options, const archive_get_hooks_t *hooks,
+                 dfs_error_t *err)
+{
+    wanted_t wanted = {items, options, hooks};
     const route_items_t elsewhere = {.n = n,
                                      .path = get_elsewhere,
                                      .failed = get_not_there,
@@ -411,6 +420,7 @@ int dfs_get (dfs_t *dfs, dfs_get_item_t *items, size_t n,
         return rc;
     get_t *get = get_new (dfs, items, n, options);
     dfs_error_t why = {0};
+    get->hooks = hooks;
     rc = dirkeys_refresh (dfs->keys, &why) < 0 ? fail_items (get, &why, err)
                                                : get_run (get, &call, err);
     get_destroy (&get);

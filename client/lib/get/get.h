@@ -159,6 +159,7 @@ struct get_file {
     uint64_t key_id; /* its directory key, which the handle has accepted; 0: none */
     uint8_t handle[256];
     size_t handle_len;
+    archive_attributes_t stored; /* only with get->hooks */
     uint32_t mode;
     uint64_t mtime_ns;
     uint64_t size;       /* of the whole file */
@@ -186,6 +187,7 @@ struct get {
     dfs_get_item_t *items;
     size_t n_items, next_item, opened_items, done_items;
     const dfs_get_options_t *options;
+    const archive_get_hooks_t *hooks; /* may be NULL */
     struct get_file_queue files[FILE_ENDING + 1];
     size_t n_files;
     struct piece_queue pieces[PIECE_STATES];

@@ -15,7 +15,15 @@ static void take_attr (get_file_t *file, const Dfs__Attr *attr)
 
     file->size = attr->size;
     file->key_id = attr->key_id;
-    file->mode = attr->mode;
+    file->mode = xattr_set_mode_without_acl (
+        &(xattr_set_t){attr->xattrs, attr->n_xattrs}, attr->mode);
+    if (file->get->hooks)
+        file->stored =
+            (archive_attributes_t){.mode = attr->mode,
+                                   .uid = attr->has_uid ? attr->uid : ID_NONE,
+                                   .gid = attr->has_gid ? attr->gid : ID_NONE,
+                                   .mtime_ns = attr->mtime_ns,
+                                   .xattrs = xattr_set_from_attr (attr)};
     file->mtime_ns = attr->mtime_ns;
     file->item->version = attr->version;
     file->layout = attr_layout (attr);
@@ -65,6 +73,8 @@ static void opened (get_file_t *file, const Dfs__OpenResult *result)
         get_file_failed (file, err.code, err.text);
     else
         file->get->progress.bytes_total += file->end - file->begin;
+    file->target.hooks = file->get->hooks;
+    file->target.stored = &file->stored;
     get_file_stage (file, FILE_CUTTING);
     get_file_step (file);
 }
@@ -120,6 +130,8 @@ static bool ask_open (get_t *get)
         paths[n].data = (uint8_t *)(uintptr_t)file->item->source;
         paths[n].len = strlen (file->item->source);
         files[n++] = file;
+        if (file->item->keep_attributes) /* the mode depends on the ACL */
+            body.has_xattrs = body.xattrs = true;
     }
     if (n == 0)
         return false;

@@ -22,7 +22,6 @@
 
 #define NAME_LEN 255
 #define TRIES    8
-#define ACL_NAME "system.posix_acl_access"
 
 /* PATH names a descriptor of a process: it is written to as it stands. */
 static bool is_descriptor (const char *path)
@@ -232,15 +231,15 @@ static bool is_untrusted (const char *path, const struct stat *old)
 static int keep_acl (const target_t *self, dfs_error_t *err)
 {
     char *acl = memory_zalloc (XATTR_SIZE_MAX);
-    ssize_t size = lgetxattr (self->path, ACL_NAME, acl, XATTR_SIZE_MAX);
+    ssize_t size = lgetxattr (self->path, XATTR_ACL_ACCESS, acl, XATTR_SIZE_MAX);
     bool kept = size < 0 && errno == ENOTSUP;
 
     if (size >= 0)
-        kept = fsetxattr (self->fd, ACL_NAME, acl, (size_t)size, 0) == 0;
+        kept = fsetxattr (self->fd, XATTR_ACL_ACCESS, acl, (size_t)size, 0) == 0;
     else if (errno == ENODATA)
-        kept = fgetxattr (self->fd, ACL_NAME, NULL, 0) < 0
+        kept = fgetxattr (self->fd, XATTR_ACL_ACCESS, NULL, 0) < 0
                    ? errno == ENODATA
-                   : fremovexattr (self->fd, ACL_NAME) == 0;
+                   : fremovexattr (self->fd, XATTR_ACL_ACCESS) == 0;
     int rc = kept ? size >= 0 : fail_errno (err, "%s: cannot keep its ACL", self->path);
     free (acl);
     return rc;
@@ -286,7 +285,7 @@ static int set_attributes (target_t *self, uint64_t size, uint32_t mode,
         return rc;
     if (mode == UINT32_MAX)
         mode = 0666 & ~io_umask ();
-    if (fchmod (self->fd, mode & 0777) != 0)
+    if (fchmod (self->fd, mode & (self->hooks ? 0700 : 0777)) != 0)
         return fail_errno (err, "set the mode of %s", self->path);
     if (mtime_ns != UINT64_MAX) {
         struct timespec times[2] = {
@@ -322,6 +321,11 @@ int target_finish (target_t *self, uint64_t size, uint32_t mode, uint64_t mtime_
 
     if (self->kind == TARGET_FILE) {
         rc = set_attributes (self, size, mode, mtime_ns, err);
+        if (rc == 0 && self->hooks && self->real)
+            rc = fail (err, DFS_ECONFLICT, "the destination has become a symlink");
+        if (rc == 0 && self->hooks)
+            rc = self->hooks->finish (self->fd, self->path, self->stored,
+                                      self->hooks->arg, err);
         if (rc == 0 && sync && fsync (self->fd) != 0)
             rc = fail_errno (err, "fsync %s", self->path);
         if (rc == 0 && self->unnamed)

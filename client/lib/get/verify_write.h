@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "client/lib/dfs.h"
+#include "client/lib/internal.h"
 #include "common/error.h"
 
 enum target_kind {
@@ -30,6 +30,9 @@ typedef struct target {
     uint8_t *memory;  /* borrowed */
     dfs_take_f *take; /* not NULL: TARGET_STREAM is this function */
     void *take_arg;
+    /* If not NULL, HOOKS give a TARGET_FILE its permissions, according to STORED. */
+    const archive_get_hooks_t *hooks;
+    const archive_attributes_t *stored;
 } target_t;
 
 /* Looks what kind of thing PATH is (or FD, when PATH is NULL); a stream is opened when

@@ -27,6 +27,7 @@ typedef struct listing {
     call_t call;
     const char *path;
     const dfs_list_options_t *options;
+    const char *xattr; /* as in list_with_xattrs; NULL: none */
     page_t pages[2]; /* the one that is shown, and the one after it */
     uint8_t cursor[8192];
     size_t cursor_len;
@@ -78,6 +79,11 @@ static void page_begin (op_t *op)
     body.has_cursor = self->cursor_len > 0;
     body.cursor.data = (uint8_t *)(uintptr_t)self->cursor;
     body.cursor.len = self->cursor_len;
+    body.has_xattrs = body.xattrs = self->xattr != NULL;
+    body.has_xattr = self->xattr && *self->xattr;
+    if (body.has_xattr)
+        body.xattr = (ProtobufCBinaryData){strlen (self->xattr),
+                                           (uint8_t *)(uintptr_t)self->xattr};
     body.has_lost = body.lost = self->options->lost;
     body.has_contents = body.contents = self->options->content != NULL;
     body.has_content_bits = body.contents;
@@ -175,6 +181,7 @@ static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_
             st.target = target;
         }
         list_extra_t extra = attr_to_extra (entry->attr);
+        extra.listed_xattrs = (xattr_set_t){entry->attr->xattrs, entry->attr->n_xattrs};
         if (entry->attr->object && entry->attr->object->noncurrent)
             extra.noncurrent_id = version_id_format (entry->attr->object, id);
         int rc = each (path, &st, &extra, arg);
@@ -188,7 +195,8 @@ static int show (listing_t *self, list_with_extra_f *each, void *arg, dfs_error_
 
 /* In the cluster of the handle. *SHOWN: EACH was called, so that nobody can begin anew. */
 static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
-                      list_with_extra_f *each, void *arg, bool *shown, dfs_error_t *err)
+                      const char *xattr, list_with_extra_f *each, void *arg,
+                      bool *shown, dfs_error_t *err)
 {
     static const dfs_list_options_t none = {0};
     dfs_error_t local;
@@ -203,6 +211,7 @@ static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *op
         return rc;
     }
     self->path = path;
+    self->xattr = xattr;
     self->options = options ? options : &none;
     for (int i = 0; i < 2; i++) {
         self->pages[i].arena = arena_new (MESSAGE_ARENA);
@@ -236,13 +245,20 @@ static int list_here (dfs_t *dfs, const char *path, const dfs_list_options_t *op
 int list_with_extra (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
                      list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
+    return list_with_xattrs (dfs, path, options, NULL, each, arg, err);
+}
+
+int list_with_xattrs (dfs_t *dfs, const char *path, const dfs_list_options_t *options,
+                      const char *name, list_with_extra_f *each, void *arg,
+                      dfs_error_t *err)
+{
     bool shown = false;
     route_call_t route;
     int rc;
 
     route_begin (&route, dfs, path, true);
     do
-        rc = list_here (route.dfs, route.path, options, each, arg, &shown, err);
+        rc = list_here (route.dfs, route.path, options, name, each, arg, &shown, err);
     while (!shown && route_retry (&route, &rc, err));
     route_end (&route);
     return rc;

@@ -26,11 +26,21 @@ int put_source_size (const put_source_t *source, uint64_t *size)
     return S_ISREG (st.st_mode);
 }
 
+static int open_file (const put_source_t *source, source_t *opened, dfs_error_t *err)
+{
+    int rc = source_open (opened, source->file.path, source->file.fd, err);
+
+    if (rc == 0 && source->file.on_opened &&
+        (rc = source->file.on_opened (opened, source->file.arg, err)) < 0)
+        source_close (opened);
+    return rc;
+}
+
 int put_source_open (const put_source_t *source, source_t *opened, dfs_error_t *err)
 {
     switch (source->kind) {
     case PUT_SOURCE_FILE:
-        return source_open (opened, source->file.path, source->file.fd, err);
+        return open_file (source, opened, err);
     case PUT_SOURCE_MEMORY:
         source_bytes (opened, source->memory.data, source->size, NULL);
         opened->sharing = source->memory.sharing;

@@ -7,14 +7,19 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "client/lib/dfs_fs.h"
 #include "common/filetime.h"
 #include "common/io.h"
+#include "msgs/local_xattrs.h"
 
 #define CANCEL_MS 100 /* how often a waiting read looks at *CANCEL */
+/* Each hole ends a chunk, so small holes are limited in size and in number. */
+#define HOLE_MIN  65536
+#define HOLES_MAX 65536
 
 static int take_stat (source_t *self, dfs_error_t *err)
 {
@@ -32,7 +37,8 @@ static int take_stat (source_t *self, dfs_error_t *err)
         self->mode = DFS_MODE_UMASK (self->mode, io_umask ());
         return 0;
     }
-    self->mode = st.st_mode & 01777; /* no set-ID bits without the owner */
+    /* The copy has neither the owner, which the set-ID bits need, nor the ACL. */
+    self->mode = local_mode_without_acl (self->fd, NULL, st.st_mode & 01777);
     self->mtime_ns = filetime_pack (st.st_mtim);
     self->inode = st.st_ino;
     self->size = (uint64_t)st.st_size;
@@ -208,6 +214,30 @@ static enum split_kind next_known (const source_known_t *known, uint64_t offset,
                : SPLIT_CHUNK;
 }
 
+/* Returns the next hole of a local file, or the data before it, up to CHUNK_SIZE. */
+static enum split_kind next_at_hole (const source_t *source, uint64_t offset,
+                                     uint64_t chunk_size, uint64_t *length)
+{
+    const uint64_t size = source->size, end = MIN (size, offset + chunk_size);
+    const uint64_t least = MIN (chunk_size, MAX (HOLE_MIN, size / HOLES_MAX));
+
+    for (uint64_t at = offset; at < end;) {
+        const off_t hole = lseek (source->fd, (off_t)at, SEEK_HOLE);
+        if (hole < (off_t)at || (uint64_t)hole >= end)
+            break;
+        const off_t data = lseek (source->fd, hole, SEEK_DATA);
+        if (data < 0 ? errno != ENXIO : data <= hole)
+            break;
+        at = data < 0 ? size : MIN (size, (uint64_t)data);
+        if (at - (uint64_t)hole < least)
+            continue;
+        *length = ((uint64_t)hole == offset ? at : (uint64_t)hole) - offset;
+        return (uint64_t)hole == offset ? SPLIT_HOLE : SPLIT_CHUNK;
+    }
+    *length = end - offset;
+    return SPLIT_CHUNK;
+}
+
 enum split_kind split_next (const source_t *source, uint64_t offset,
                             uint64_t chunk_size, uint64_t *length)
 {
@@ -219,6 +249,8 @@ enum split_kind split_next (const source_t *source, uint64_t offset,
     uint64_t left = source->size - offset;
     if (offset >= source->size)
         return SPLIT_END;
+    if (source->sparse && source->small_holes && source->own)
+        return next_at_hole (source, offset, chunk_size, length);
     if (source->sparse) {
         off_t at = lseek (source->fd, (off_t)(source->base + offset), SEEK_DATA);
         int why = errno;

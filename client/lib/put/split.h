@@ -51,6 +51,7 @@ typedef struct source {
     bool own;                    /* ours to close */
     bool stream;                 /* comes once, in order; its size is not known */
     bool sparse;                 /* has holes worth looking for */
+    bool small_holes;            /* a hole need not consist of complete chunks */
     uint64_t base; /* where it starts in the file behind fd, or memory in it */
     uint64_t size;
     uint32_t mode;     /* permission bits; of a stream those that the umask leaves */

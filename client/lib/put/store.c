@@ -195,7 +195,8 @@ int dfs_put (dfs_t *dfs, dfs_put_item_t *items, size_t n,
 
     for (size_t i = 0; i < n; i++)
         requests[i] = (put_request_t){
-            .source = {.kind = PUT_SOURCE_FILE, .file = {items[i].source, items[i].fd}},
+            .source = {.kind = PUT_SOURCE_FILE,
+                       .file = {.path = items[i].source, .fd = items[i].fd}},
             .item = &items[i]};
     int rc = put_commit_files (dfs, requests, n, options, err);
     free (requests);

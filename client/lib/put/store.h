@@ -42,6 +42,9 @@ typedef struct put_source {
         struct {
             const char *path; /* NULL selects FD */
             int fd;
+            /* If not NULL, examines the open file, and may adjust OPENED. */
+            int (*on_opened) (source_t *opened, void *arg, dfs_error_t *err);
+            void *arg;
         } file;
         struct {
             const void *data;

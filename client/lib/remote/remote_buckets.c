@@ -33,15 +33,7 @@ static ProtobufCBinaryData bytes_of (const char *text)
 /* The level in the facts is that of the time of the connection. */
 bool remote_buckets_supported (dfs_t *dfs)
 {
-    Dfs__Envelope *reply = NULL;
-    const conn_facts_t facts = client_facts (dfs);
-
-    if (facts.level >= FEATURE_VERSIONS || facts.level_max < FEATURE_VERSIONS ||
-        client_status_reply (dfs, &reply, NULL) < 0)
-        return facts.level >= FEATURE_VERSIONS;
-    const bool supported = reply->cluster_status_reply->level >= FEATURE_VERSIONS;
-    dfs__envelope__free_unpacked (reply, NULL);
-    return supported;
+    return client_has_level (dfs, FEATURE_VERSIONS);
 }
 
 /* --- settings and changes --- */

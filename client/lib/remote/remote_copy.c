@@ -19,6 +19,7 @@
 #include "client/lib/remote/remote_version.h"
 #include "client/lib/session/at.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 
 /* A file that is being copied. */
 typedef struct transfer {
@@ -29,6 +30,7 @@ typedef struct transfer {
     source_known_t known;
     write_key_t key; /* of the destination; it has no generation for a verbatim copy */
     bool key_outdated;      /* the destination lacks generations of the source's key */
+    bool diffed; /* source.xattrs has only the changes for an existing file */
     remote_import_t import; /* these two are for an object version */
     put_version_t version;
     void *plaintext; /* of a small encrypted file; owned */
@@ -198,7 +200,8 @@ static void diff_xattrs (transfer_t *file, version_t *dest, version_t *base)
     if (base)
         xattr_set_drop_content_attrs (&base->xattrs);
     file->source.xattrs =
-        xattr_set_diff (&own, &dest->xattrs, base ? &base->xattrs : NULL);
+        xattr_set_diff_renewed (&own, &dest->xattrs, base ? &base->xattrs : NULL);
+    file->diffed = true;
     xattr_set_clear (&own);
 }
 
@@ -349,6 +352,24 @@ static uint32_t copied_mode (const transfer_t *self)
     return mode & ~MODE_SET_ID;
 }
 
+/* Makes the commits remove an inherited ACL, and set only attributes that TO accepts.
+ */
+static void adapt_xattrs (dfs_t *to, transfer_t *files, size_t n)
+{
+    const bool has_acls = client_has_level (to, FEATURE_POSIX_ACLS);
+    archive_support_t support = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        remote_copy_item_t *item = files[i].item;
+        if (item->code < 0 || item->same)
+            continue;
+        if (has_acls && !files[i].diffed && !files[i].options->inherit_acls)
+            xattr_set_ensure (&files[i].source.xattrs, XATTR_ACL_ACCESS, NULL, 0);
+        item->code =
+            remote_xattrs_adapt (to, &support, &files[i].source.xattrs, &item->error);
+    }
+}
+
 /* Fills ITEM, and returns the request for the upload engine. */
 static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
 {
@@ -360,8 +381,10 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
                              .if_version = self->item->if_version};
     if (self->key.generation)
         version_add_origin (source);
-    /* Setting the owner clears the set-ID bits, unless the mode is set with it. */
-    source->set.has_mode = (item->mode & MODE_SET_ID) != 0;
+    /* Setting the owner clears the set-ID bits, unless the mode is set with it. A
+     * default ACL would limit the mode too. */
+    source->set.has_mode =
+        item->mode & MODE_SET_ID || xattr_set_find (&source->xattrs, XATTR_ACL_ACCESS);
     source->set.mode = item->mode;
     source->set.xattrs = source->xattrs.list;
     source->set.n_xattrs = source->xattrs.n;
@@ -447,6 +470,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
     if (rc == 0)
         rc = compare_with_dest (to, options->base, files, n, err);
     if (rc == 0 && !options->compare_only) {
+        adapt_xattrs (to, files, n);
         store_files (to, files, n, false, options);
         store_files (to, files, n, true, options);
     }

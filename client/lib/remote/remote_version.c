@@ -235,6 +235,7 @@ void version_add_origin (version_t *self)
     hash_extents (&self->extents, hash);
     origin.name = (ProtobufCBinaryData){sizeof name - 1, name};
     origin.value = (ProtobufCBinaryData){sizeof hash, hash};
+    origin.has_value = true;
     xattr_set_add (&self->xattrs, &origin);
 }
 
@@ -244,7 +245,7 @@ int version_copy_attributes (const version_t *source, dfs_t *to, const version_t
     const dfs_at_t at = {0, dest->path};
     Dfs__OpSetattr set = source->set;
     Dfs__Op op = DFS__OP__INIT;
-    xattr_set_t changes = xattr_set_diff (&source->xattrs, &dest->xattrs, NULL);
+    xattr_set_t changes = xattr_set_diff_renewed (&source->xattrs, &dest->xattrs, NULL);
     arena_t *arena = arena_new (SIZE_MAX);
     char id[17];
 

@@ -10,7 +10,7 @@
 
 #include "client/lib/file/file.h"
 #include "client/lib/internal.h"
-#include "client/lib/remote/xattr_set.h"
+#include "msgs/xattr_set.h"
 
 /* A version of a file in one of the clusters. */
 typedef struct version {
@@ -61,5 +61,12 @@ int version_copy_attributes (const version_t *source, dfs_t *to, const version_t
 
 /* Both versions must have the same key, or both must be decrypted. */
 bool version_same_content (const version_t *source, const version_t *dest);
+
+/* Adapts CHANGES to the cluster TO. As with owners, the privileged attributes are
+ * dropped if the user may not store them. An ACL that TO cannot store is an error,
+ * because its mask would become the group's permissions. *SUPPORT is a cache, which
+ * starts zeroed. */
+int remote_xattrs_adapt (dfs_t *to, archive_support_t *support, xattr_set_t *changes,
+                         dfs_error_t *err);
 
 #endif

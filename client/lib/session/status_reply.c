@@ -19,3 +19,16 @@ int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
     *reply = NULL;
     return rc < 0 ? rc : fail (err, DFS_EPROTO, "unexpected reply type from broker");
 }
+
+bool client_has_level (dfs_t *dfs, uint32_t level)
+{
+    Dfs__Envelope *reply = NULL;
+    const conn_facts_t facts = client_facts (dfs);
+
+    if (facts.level >= level || facts.level_max < level ||
+        client_status_reply (dfs, &reply, NULL) < 0)
+        return facts.level >= level;
+    const bool supported = reply->cluster_status_reply->level >= level;
+    dfs__envelope__free_unpacked (reply, NULL);
+    return supported;
+}

@@ -136,16 +136,21 @@ static uint32_t ownerless_bits (const Dfs__Attr *attr)
 
 list_extra_t attr_to_extra (const Dfs__Attr *attr)
 {
-    return (list_extra_t){.xattrs = attr->xattrs_hash,
-                          .key_id = attr->key_id,
-                          .in_bucket = attr->bucket != 0 || attr->object,
-                          .remote_link = attr->elsewhere,
-                          .ownerless_bits = ownerless_bits (attr),
-                          .implicit = is_implicit (attr),
-                          .is_private = attr->closed,
-                          .is_bucket = attr->tracked != NULL,
-                          .denied = attr->denied,
-                          .shares = attr->shares_hash,
-                          .quota_bytes = attr->quota_bytes,
-                          .quota_files = attr->quota_files};
+    return (list_extra_t){
+        .xattrs = attr->xattrs_hash,
+        .key_id = attr->key_id,
+        .in_bucket = attr->bucket != 0 || attr->object,
+        .remote_link = attr->elsewhere,
+        .ownerless_bits = ownerless_bits (attr),
+        .lacks_uid = !attr->has_uid,
+        .lacks_gid = !attr->has_gid,
+        .special = attr->type == DFS__FILE_TYPE__FILE_SPECIAL ? type_of (attr) : 0,
+        .rdev = attr->rdev,
+        .implicit = is_implicit (attr),
+        .is_private = attr->closed,
+        .is_bucket = attr->tracked != NULL,
+        .denied = attr->denied,
+        .shares = attr->shares_hash,
+        .quota_bytes = attr->quota_bytes,
+        .quota_files = attr->quota_files};
 }

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"

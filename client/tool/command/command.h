@@ -9,7 +9,7 @@
 
 #include "client/tool/tool.h"
 
-#define TOOL_OPTIONS_MAX 96
+#define TOOL_OPTIONS_MAX 160
 #define TOOL_NAME_MAX    64 /* holds a name such as "admin user add" */
 
 /* The program, command and subcommand that a command line selects. */

@@ -151,8 +151,8 @@ static void a_mistyped_word_gets_a_suggestion (void **state)
         {"key rm k", "did you mean 'key remove'?\n"},
         {"admin user delete anna", "did you mean 'admin user remove'?\n"},
         {"snapshot add s", "did you mean 'snapshot create'?\n"},
-        {"sync --del . :/a",
-         "ambiguous option '--del'; did you mean '--delete' or '--delete-max'?\n"},
+        {"sync --del . :/a", "ambiguous option '--del'; did you mean '--delete', "
+                             "'--delete-excluded' or '--delete-max'?\n"},
         {"frobnicate", "unknown command 'frobnicate'\n"},
         {"add", "unknown command 'add'\n"}};
     char word[300] = "";

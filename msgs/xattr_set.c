@@ -1,12 +1,37 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A set is an unsorted array, which is searched linearly. */
-#include "client/lib/remote/xattr_set.h"
+#include "msgs/xattr_set.h"
 
 #include <assert.h>
+#include <endian.h>
+#include <linux/posix_acl.h>
+#include <linux/posix_acl_xattr.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "msgs/path.h"
+
+bool xattr_has_prefix (const Dfs__Xattr *xattr, const char *prefix)
+{
+    return xattr->name.len >= strlen (prefix) &&
+           memcmp (xattr->name.data, prefix, strlen (prefix)) == 0;
+}
+
+bool xattr_has_name (const Dfs__Xattr *xattr, const char *name)
+{
+    return xattr->name.len == strlen (name) && xattr_has_prefix (xattr, name);
+}
+
+bool xattr_is_acl (const Dfs__Xattr *xattr)
+{
+    return posix_acl_is_name (xattr->name.data, xattr->name.len);
+}
+
+bool xattr_is_privileged (const Dfs__Xattr *xattr)
+{
+    return xattr_has_prefix (xattr, "security.") ||
+           xattr_has_prefix (xattr, "trusted.");
+}
 
 static xattr_set_t with_capacity (size_t n)
 {
@@ -23,6 +48,7 @@ static ProtobufCBinaryData data_copy (const ProtobufCBinaryData *data)
     assert (copy.data);
     if (data->len > 0)
         memcpy (copy.data, data->data, data->len);
+    copy.data[data->len] = 0;
     return copy;
 }
 
@@ -46,7 +72,9 @@ xattr_set_t xattr_set_from_attr (const Dfs__Attr *attr)
     xattr_set_t self = with_capacity (attr->n_xattrs);
 
     for (size_t i = 0; i < attr->n_xattrs; i++)
-        add (&self, &attr->xattrs[i]->name, &attr->xattrs[i]->value);
+        if (attr->xattrs[i]->privileged ||
+            !xattr_has_name (attr->xattrs[i], XATTR_CAPABILITY))
+            add (&self, &attr->xattrs[i]->name, &attr->xattrs[i]->value);
     return self;
 }
 
@@ -61,7 +89,35 @@ void xattr_set_add (xattr_set_t *self, const Dfs__Xattr *xattr)
 {
     self->list = realloc (self->list, (self->n + 1) * sizeof *self->list);
     assert (self->list);
-    add (self, &xattr->name, &xattr->value);
+    add (self, &xattr->name, xattr->has_value ? &xattr->value : NULL);
+}
+
+xattr_set_t xattr_set_copy (const xattr_set_t *from)
+{
+    xattr_set_t self = {0};
+
+    for (size_t i = 0; i < from->n; i++)
+        xattr_set_add (&self, from->list[i]);
+    return self;
+}
+
+const Dfs__Xattr *xattr_set_find (const xattr_set_t *self, const char *name)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (xattr_has_name (self->list[i], name))
+            return self->list[i];
+    return NULL;
+}
+
+void xattr_set_ensure (xattr_set_t *self, const char *name, const void *value,
+                       size_t size)
+{
+    const Dfs__Xattr xattr = {.name = {strlen (name), (uint8_t *)(uintptr_t)name},
+                              .has_value = value != NULL,
+                              .value = {size, (uint8_t *)(uintptr_t)value}};
+
+    if (!xattr_set_find (self, name))
+        xattr_set_add (self, &xattr);
 }
 
 void xattr_set_remove (xattr_set_t *self, size_t i)
@@ -78,16 +134,36 @@ void xattr_set_clear (xattr_set_t *self)
     *self = (xattr_set_t){0};
 }
 
-void xattr_set_drop_content_attrs (xattr_set_t *self)
+void xattr_set_drop (xattr_set_t *self, bool (*matches) (const Dfs__Xattr *xattr))
 {
     size_t kept = 0;
 
     for (size_t i = 0; i < self->n; i++)
-        if (path_xattr_of_content (self->list[i]->name.data, self->list[i]->name.len))
+        if (matches (self->list[i]))
             xattr_free (self->list[i]);
         else
             self->list[kept++] = self->list[i];
     self->n = kept;
+}
+
+static bool is_of_content (const Dfs__Xattr *xattr)
+{
+    return path_xattr_of_content (xattr->name.data, xattr->name.len);
+}
+
+void xattr_set_drop_content_attrs (xattr_set_t *self)
+{
+    xattr_set_drop (self, is_of_content);
+}
+
+static bool is_not_acl (const Dfs__Xattr *xattr)
+{
+    return !xattr_is_acl (xattr);
+}
+
+void xattr_set_keep_acls (xattr_set_t *self)
+{
+    xattr_set_drop (self, is_not_acl);
 }
 
 static bool same_data (const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
@@ -144,4 +220,37 @@ xattr_set_t xattr_set_diff (const xattr_set_t *source, const xattr_set_t *dest,
             add (&self, name, NULL);
     }
     return self;
+}
+
+xattr_set_t xattr_set_diff_renewed (const xattr_set_t *source, const xattr_set_t *dest,
+                                    const xattr_set_t *base)
+{
+    xattr_set_t self = xattr_set_diff (source, dest, base);
+    const Dfs__Xattr *capability = xattr_set_find (source, XATTR_CAPABILITY);
+
+    if (capability && same_value (source, dest, &capability->name))
+        xattr_set_add (&self, capability);
+    return self;
+}
+
+/* The group's bits of MODE are the mask. Without the ACL, a named user falls into the
+ * owning group or among the others, and a member of a named group among the others. */
+uint32_t xattr_set_mode_without_acl (const xattr_set_t *self, uint32_t mode)
+{
+    const Dfs__Xattr *acl = xattr_set_find (self, XATTR_ACL_ACCESS);
+    const uint32_t mask = mode >> 3 & 7;
+    uint32_t group = mask, others = mode & 7;
+    struct posix_acl_xattr_entry entry;
+
+    for (size_t at = sizeof (struct posix_acl_xattr_header);
+         acl && at + sizeof entry <= acl->value.len; at += sizeof entry) {
+        memcpy (&entry, acl->value.data + at, sizeof entry);
+        const uint32_t tag = le16toh (entry.e_tag),
+                       granted = le16toh (entry.e_perm) & mask;
+        if (tag == ACL_USER || tag == ACL_GROUP_OBJ)
+            group &= granted;
+        if (tag == ACL_USER || tag == ACL_GROUP)
+            others &= granted;
+    }
+    return (mode & ~0077u) | group << 3 | others;
 }

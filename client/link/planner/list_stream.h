@@ -2,24 +2,12 @@
 /* Turns a directory listing into a stream that is read entry by entry. A thread of the
  * stream lists a few thousand entries ahead, so that two listings can be walked
  * together without holding either in memory. One thread may read a stream. */
-#ifndef CLIENT_LINK_LIST_STREAM_H
-#define CLIENT_LINK_LIST_STREAM_H
+#ifndef CLIENT_LINK_PLANNER_LIST_STREAM_H
+#define CLIENT_LINK_PLANNER_LIST_STREAM_H
 
-#include "client/lib/internal.h"
+#include "client/link/planner/tree_entry.h"
 
 typedef struct list_stream list_stream_t;
-
-/* One entry of a listing. */
-typedef struct list_stream_entry {
-    char *path, *target;
-    enum dfs_type type;
-    uint32_t mode, uid, gid;
-    uint64_t mtime_ns, size, inode, version;
-    uint64_t xattrs; /* the hash of the extended attributes, as in list_extra_t */
-    uint64_t key_id;
-    uint8_t digest[32];
-    bool has_digest, is_private, is_bucket;
-} list_stream_entry_t;
 
 /* Selects the entries to list: all entries of a directory, and with RECURSIVE those of
  * its subdirectories too. If NAMES is not NULL, only these N names are listed. */
@@ -43,7 +31,7 @@ list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
                                  const list_extra_t *extra);
 /* Returns the next entry, which is valid until list_stream_next. Returns NULL at the
  * end and after a failure. */
-const list_stream_entry_t *list_stream_peek (list_stream_t *self);
+const tree_entry_t *list_stream_peek (list_stream_t *self);
 void list_stream_next (list_stream_t *self);
 /* Closes the stream, even before its end. Returns the error of the listing, or 0.
  * *SELF_P may be NULL. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The listing thread and the reader share a ring buffer. */
-#include "client/link/list_stream.h"
+#include "client/link/planner/list_stream.h"
 
 #include <assert.h>
 #include <pthread.h>
@@ -21,7 +21,7 @@ struct list_stream {
     pthread_t thread;
     pthread_mutex_t lock; /* protects the following members */
     pthread_cond_t not_full, not_empty;
-    list_stream_entry_t entries[BUFFER_ENTRIES];
+    tree_entry_t entries[BUFFER_ENTRIES];
     /* entries read and written so far; indexes are modulo BUFFER_ENTRIES */
     size_t head, tail;
     bool finished, closed;
@@ -83,13 +83,6 @@ int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *q
     return rc;
 }
 
-static void entry_clear (list_stream_entry_t *entry)
-{
-    free (entry->path);
-    free (entry->target);
-    *entry = (list_stream_entry_t){0};
-}
-
 uint64_t list_stream_parent_key (dfs_t *dfs, const char *path)
 {
     const char *slash = strrchr (path, '/');
@@ -114,24 +107,11 @@ static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t
                       void *arg)
 {
     list_stream_t *self = arg;
-    list_stream_entry_t entry = {.path = link_path_join (self->top, path),
-                                 .target = st->target ? strdup (st->target) : NULL,
-                                 .type = st->type,
-                                 .mode = list_copy_mode (st, extra),
-                                 .uid = st->uid,
-                                 .gid = st->gid,
-                                 .mtime_ns = st->mtime_ns,
-                                 .size = st->size,
-                                 .inode = st->inode,
-                                 .version = st->version,
-                                 .xattrs = extra->xattrs,
-                                 .key_id = extra->key_id,
-                                 .is_private = extra->is_private,
-                                 .is_bucket = extra->is_bucket,
-                                 .has_digest = st->has_tree};
+    char *full = link_path_join (self->top, path);
+    const tree_entry_t listed = tree_entry_of (full, st, extra);
+    tree_entry_t entry = tree_entry_copy (&listed);
 
-    assert (entry.target || !st->target);
-    memcpy (entry.digest, st->sha256_tree, sizeof entry.digest);
+    free (full);
     pthread_mutex_lock (&self->lock);
     while (self->tail - self->head == BUFFER_ENTRIES && !self->closed)
         pthread_cond_wait (&self->not_full, &self->lock);
@@ -141,7 +121,7 @@ static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t
     pthread_cond_signal (&self->not_empty);
     pthread_mutex_unlock (&self->lock);
     if (closed)
-        entry_clear (&entry);
+        tree_entry_clear (&entry);
     return closed ? STOP_LISTING : 0;
 }
 
@@ -184,12 +164,12 @@ list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
     return self;
 }
 
-const list_stream_entry_t *list_stream_peek (list_stream_t *self)
+const tree_entry_t *list_stream_peek (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
     while (self->head == self->tail && !self->finished)
         pthread_cond_wait (&self->not_empty, &self->lock);
-    const list_stream_entry_t *next =
+    const tree_entry_t *next =
         self->head < self->tail ? &self->entries[self->head % BUFFER_ENTRIES] : NULL;
     pthread_mutex_unlock (&self->lock);
     return next;
@@ -198,7 +178,7 @@ const list_stream_entry_t *list_stream_peek (list_stream_t *self)
 void list_stream_next (list_stream_t *self)
 {
     pthread_mutex_lock (&self->lock);
-    entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
+    tree_entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
     pthread_cond_signal (&self->not_full);
     pthread_mutex_unlock (&self->lock);
 }
@@ -216,7 +196,7 @@ int list_stream_close (list_stream_t **self_p, dfs_error_t *err)
     pthread_mutex_unlock (&self->lock);
     pthread_join (self->thread, NULL);
     while (self->head < self->tail)
-        entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
+        tree_entry_clear (&self->entries[self->head++ % BUFFER_ENTRIES]);
     int rc = self->code < 0 ? fail (err, self->code, "%s", self->err.text) : 0;
     pthread_mutex_destroy (&self->lock);
     pthread_cond_destroy (&self->not_full);

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Most files have no attributes, so a buffer is allocated only after a query of the
+ * size.
+ */
+#include "msgs/local_xattrs.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/xattr.h>
+
+#include "common/memory.h"
+
+#define TRIES 8 /* for a value that grows between the two calls */
+
+static ssize_t query (int fd, const char *path, const char *name, char *buf,
+                      size_t size)
+{
+    if (!*name)
+        return path ? llistxattr (path, buf, size) : flistxattr (fd, buf, size);
+    return path ? lgetxattr (path, name, buf, size) : fgetxattr (fd, name, buf, size);
+}
+
+/* Reads the value of NAME, or the list of names, into *DATA, which the caller frees.
+ * Returns the size, or a negative errno value. */
+static ssize_t fetch (int fd, const char *path, const char *name, char **data)
+{
+    for (int i = 0; i < TRIES; i++) {
+        ssize_t size = query (fd, path, name, NULL, 0);
+        if (size > 0) {
+            free (*data);
+            *data = memory_zalloc ((size_t)size + 1);
+            size = query (fd, path, name, *data, (size_t)size);
+        }
+        if (size >= 0 || errno != ERANGE)
+            return size >= 0 ? size : -errno;
+    }
+    return -ERANGE;
+}
+
+int local_xattrs_read (int fd, const char *path, const char *name, xattr_set_t *set)
+{
+    char *data = NULL;
+    const ssize_t size = fetch (fd, path, name, &data);
+    int error = size >= 0 || size == -ENODATA || size == -ENOTSUP ? 0 : (int)-size;
+
+    if (*name && size >= 0)
+        xattr_set_ensure (set, name, data ? data : "", (size_t)size);
+    for (ssize_t at = 0; !*name && data && at < size && data[at];
+         at += (ssize_t)strlen (data + at) + 1) {
+        const int result = local_xattrs_read (fd, path, data + at, set);
+        if (result && (!error || error == EACCES))
+            error = result;
+    }
+    free (data);
+    return error;
+}
+
+uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode)
+{
+    xattr_set_t set = {0};
+
+    if (local_xattrs_read (fd, path, XATTR_ACL_ACCESS, &set) != 0)
+        mode &= ~0077u;
+    mode = xattr_set_mode_without_acl (&set, mode);
+    xattr_set_clear (&set);
+    return mode;
+}

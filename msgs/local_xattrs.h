@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Reads the extended attributes of a local file into the form that messages use. The
+ * file is PATH, without following a final symlink, or FD if PATH is NULL. Any thread
+ * may call these functions. */
+#ifndef MSGS_LOCAL_XATTRS_H
+#define MSGS_LOCAL_XATTRS_H
+
+#include "msgs/xattr_set.h"
+
+/* Adds the attribute NAME to SET, or all attributes if NAME is "". Returns 0 or an
+ * errno value. After EACCES, SET has all readable attributes, which include the ACLs.
+ */
+int local_xattrs_read (int fd, const char *path, const char *name, xattr_set_t *set);
+/* Works like xattr_set_mode_without_acl. If the ACL is unreadable, only the owner keeps
+ * access. */
+uint32_t local_mode_without_acl (int fd, const char *path, uint32_t mode);
+
+#endif
