@@ -119,6 +119,11 @@ test_expect_success 'a link that the cluster refuses becomes a copy' '
     changes_nothing dfs-client sync -a keys/ :/ && test_expect_code 1 dfs-client sync -aH keys/ :/
 '
 
+test_expect_success 'a versioned bucket gets everything but hard links' '
+    dfs-client mkdir /bucket && dfs-client bucket set --versioning enabled /bucket && dfs-client sync -a src :/bucket 2>err &&
+    grep "cannot keep the hard link" err && has_copy src :/bucket/src && changes_nothing dfs-client sync -a src :/bucket
+'
+
 test_expect_success 'a mount key stores everything, and a remote link leads to another cluster' '
     dfs-client key add server --mount --dir /u && dfs-client sync --user server -aHAXogD src :/u && has_copy src :/u/src &&
     away dfs-client mkdir /far && dfs-client remote link away:/far /link && dfs-client sync -aHA src :/link 2>err &&
