@@ -43,6 +43,13 @@ DFS_LIBRARY([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
 AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
 
+# The plotting library of the web interface is compiled into dfs-gateway.
+AC_ARG_WITH([dygraphs], [AS_HELP_STRING([--with-dygraphs=DIR], [the absolute directory of dygraph.min.js])],
+  [], [with_dygraphs=/usr/share/javascript/dygraphs])
+AC_SUBST([DYGRAPHS], [$with_dygraphs/dygraph.min.js])
+AS_IF([test -f "$DYGRAPHS"], [],
+  [AC_MSG_ERROR([$DYGRAPHS was not found: install the package libjs-dygraphs, or use --with-dygraphs])])
+
 # Without it, chunks are written by threads (doc/design/workers.md).
 AC_ARG_WITH([uring], [AS_HELP_STRING([--without-uring], [do not write chunks with io_uring])])
 AS_IF([test "x$with_uring" != xno],

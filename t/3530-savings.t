@@ -167,7 +167,7 @@ test_expect_success 'a bucket worker shows the data in its bucket' '
 '
 
 test_expect_success BROWSER 'the web interface shows the savings, and predicts the loss of a rack' '
-    node "$srcdir/t/web/storage.mjs" "$(login_link)"
+    node "$srcdir/t/web/storage.mjs" "$(login_link admin)"
 '
 
 test_expect_success 'verify names a damaged shard, and waits until it is rebuilt' '

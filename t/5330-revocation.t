@@ -132,7 +132,9 @@ test_expect_success OLD 'at level 3, an erasure that would reach a file that was
 test_expect_success 'from level 4 on, unused invitations can be revoked' '
     join_as desk ben && command=$(dfs-client admin user invite ben) &&
     if test_have_prereq OLD; then
-        test_must_fail dfs-client admin user uninvite ben 2>err && grep "level 4" err && wait_until 60 dfs-client admin upgrade
+        test_must_fail dfs-client admin user uninvite ben 2>err && grep "level 4" err &&
+        test_must_fail dfs-client admin user add --web webby 2>err && grep "level 4" err && ! dfs-client admin user list | grep webby &&
+        wait_until 60 dfs-client admin upgrade
     fi &&
     dfs-client admin user uninvite --dry-run ben >out && test "$(wc -l <out)" = 1 && dfs-client admin user uninvite ben &&
     test_expect_code 5 $command --config late/cluster.cfg && on desk ls /team && dfs-client ls --user ben /team &&

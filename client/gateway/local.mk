@@ -29,6 +29,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/cluster/status_cache.c client/gateway/cluster/status_cache.h \
 	client/gateway/http/errors.c client/gateway/http/errors.h \
 	client/gateway/http/exchange.h \
+	client/gateway/http/peer.c client/gateway/http/peer.h \
 	client/gateway/http/range.c client/gateway/http/range.h \
 	client/gateway/http/request.c client/gateway/http/request.h \
 	client/gateway/http/ring.c client/gateway/http/ring.h \
@@ -96,7 +97,13 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/dashboard.c client/gateway/web/dashboard.h \
 	client/gateway/web/files.c client/gateway/web/files.h \
 	client/gateway/web/files_history.c \
-	client/gateway/web/files_tar.c \
+	client/gateway/web/files_archive.c client/gateway/web/files_copy.c \
+	client/gateway/web/files_list.c client/gateway/web/files_preview.c \
+	client/gateway/web/files_search.c client/gateway/web/account.c client/gateway/web/overview.c \
+	client/gateway/web/attempts.c client/gateway/web/attempts.h \
+	client/gateway/web/passwords.c client/gateway/web/passwords.h \
+	client/gateway/web/resumable.c client/gateway/web/resumable.h \
+	client/gateway/web/tree_walk.c client/gateway/web/tree_walk.h \
 	client/gateway/web/keys.c client/gateway/web/keys.h \
 	client/gateway/web/login.c client/gateway/web/login.h \
 	client/gateway/web/download_links.c client/gateway/web/download_links.h \
@@ -117,10 +124,14 @@ web_assets = \
 	client/gateway/web/storage.js client/gateway/web/sharing.js \
 	client/gateway/web/snapshots.js client/gateway/web/users.js \
 	client/gateway/web/speed.js client/gateway/web/types.js client/gateway/web/uploads.js \
+	client/gateway/web/account.js client/gateway/web/login.js client/gateway/web/me.js \
+	client/gateway/web/home.js client/gateway/web/listing.js client/gateway/web/table.js \
+	client/gateway/web/actions.js client/gateway/web/picker.js client/gateway/web/preview.js \
+	client/gateway/web/overview.js client/gateway/web/quotas.js client/gateway/web/send.js \
 	client/gateway/web/words.js
-client/gateway/web/assets.c: $(web_assets) client/gateway/web/assets.awk
+client/gateway/web/assets.c: $(web_assets) $(DYGRAPHS) client/gateway/web/assets.awk
 	$(AM_V_GEN)$(MKDIR_P) client/gateway/web && cd $(srcdir) && \
-	LC_ALL=C $(AWK) -f client/gateway/web/assets.awk $(web_assets) >$(abs_builddir)/$@.tmp && \
+	LC_ALL=C $(AWK) -f client/gateway/web/assets.awk $(web_assets) $(DYGRAPHS) >$(abs_builddir)/$@.tmp && \
 	mv $(abs_builddir)/$@.tmp $(abs_builddir)/$@
 EXTRA_DIST += $(web_assets) client/gateway/web/assets.awk
 CLEANFILES += client/gateway/web/assets.c
@@ -129,12 +140,15 @@ bin_PROGRAMS += client/dfs-gateway
 client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
-gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a client/tool/libdfstool.a \
+gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a client/link/liblink.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http
 t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c
 t_unit_client_gateway_gateway_http_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/gateway/gateway_attempts
+t_unit_client_gateway_gateway_attempts_SOURCES = t/unit/client/gateway/gateway_attempts.c
+t_unit_client_gateway_gateway_attempts_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/gateway/gateway_s3
 t_unit_client_gateway_gateway_s3_SOURCES = t/unit/client/gateway/gateway_s3.c
 t_unit_client_gateway_gateway_s3_LDADD = $(gateway_libs) $(CMOCKA_LIBS)
@@ -168,6 +182,7 @@ endif
 
 SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t \
 	t/5240-small-reads.t t/5250-s3-safety.t t/5260-s3-migration.t t/5270-serve.t t/5300-web.t t/5310-web-safety.t t/5320-web-admin.t \
-	t/5280-s3-versions.t t/5330-revocation.t t/5400-metrics.t t/5551-gateway-encrypted.t
+	t/5280-s3-versions.t t/5330-revocation.t t/5340-web-login.t t/5350-web-files.t t/5360-web-journeys.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
-	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json
+	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
+	t/web/browser.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs

@@ -13,6 +13,7 @@
 #include "client/gateway/http/server.h"
 #include "client/gateway/http/tls.h"
 #include "client/gateway/s3/router.h"
+#include "client/gateway/web/resumable.h"
 #include "client/gateway/web/router.h"
 #include "client/tool/reporter.h"
 #include "client/tool/tool.h"
@@ -42,14 +43,20 @@ typedef struct daemon {
     bool stuck; /* a thread could not be stopped */
 } daemon_t;
 
-static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns)
+static void count_web (void *arg, const char *operation, unsigned status, uint64_t ns,
+                       uint64_t latency_ns)
 {
     request_stats_add (((gateway_t *)arg)->stats, "web", operation, status, ns);
+    if (status < 400 && web_is_file_operation (operation))
+        status_cache_add_latency (((gateway_t *)arg)->status_cache, latency_ns);
 }
 
-static void count_s3 (void *arg, const char *operation, unsigned status, uint64_t ns)
+static void count_s3 (void *arg, const char *operation, unsigned status, uint64_t ns,
+                      uint64_t latency_ns)
 {
     request_stats_add (((gateway_t *)arg)->stats, "s3", operation, status, ns);
+    if (status < 400)
+        status_cache_add_latency (((gateway_t *)arg)->status_cache, latency_ns);
 }
 
 static int start_cluster (void *ctx, dfs_error_t *err)
@@ -92,6 +99,18 @@ static server_options_t options_for (gateway_t *g, unsigned offset)
         .tls = node->gateway.certificate != NULL,
         .arg = g,
     };
+}
+
+static int start_uploads (void *ctx, dfs_error_t *err)
+{
+    (void)ctx;
+    return resumable_start (err);
+}
+
+static void stop_uploads (void *ctx)
+{
+    if (!((daemon_t *)ctx)->stuck)
+        resumable_stop ();
 }
 
 static int start_web (void *ctx, dfs_error_t *err)
@@ -145,6 +164,7 @@ static int start_reporter (void *ctx, dfs_error_t *err)
 static const daemon_module_t modules[] = {
     {"cluster", start_cluster, stop_cluster},
     {"s3", start_s3, stop_s3},
+    {"uploads", start_uploads, stop_uploads},
     {"web", start_web, stop_web}, /* after S3, because it reports the S3 port */
     {"reporter", start_reporter, reporter_stop},
     {0},

@@ -359,3 +359,21 @@ void mirror_records_clear (mirror_records_t *records)
     free (records->all);
     *records = (mirror_records_t){0};
 }
+
+bool mirror_record_is_unattended (const mirror_record_t *record)
+{
+    return !record->is_primary && !record->fenced &&
+           clock_wall () > record->seen_ns + MIRROR_STALE_AFTER;
+}
+
+const char *mirror_record_state (const mirror_record_t *record)
+{
+    return record->spread                         ? "spread"
+           : record->is_primary                   ? "home"
+           : record->fenced                       ? "late"
+           : mirror_record_is_unattended (record) ? "no dfs-link"
+           : record->error                        ? "stuck"
+           : record->syncs_users                  ? "users"
+           : record->version                      ? "follower"
+                                                  : "first copy";
+}

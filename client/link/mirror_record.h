@@ -7,6 +7,7 @@
 #define CLIENT_LINK_MIRROR_RECORD_H
 
 #include "client/lib/dfs.h"
+#include "common/units.h"
 #include "msgs/health/mirror_summary.h"
 
 #define MIRROR_NO_INODE ((uint64_t)INT64_MAX)
@@ -81,6 +82,12 @@ int mirror_record_update (dfs_t *dfs, const char *path,
                           int (*update) (mirror_record_t *record, void *arg,
                                          dfs_error_t *err),
                           void *arg, dfs_error_t *err);
+
+#define MIRROR_STALE_AFTER (60 * SEC) /* dfs-link counts as absent after this time */
+/* Returns true if RECORD needs a dfs-link, but none has reported recently. */
+bool mirror_record_is_unattended (const mirror_record_t *record);
+/* Returns the state as it appears in JSON, such as "follower", "stuck" or "home". */
+const char *mirror_record_state (const mirror_record_t *record);
 
 /* Returns the path of the JSON file for PATH. The caller frees the result. */
 char *mirror_record_file (const char *path);

@@ -95,6 +95,7 @@ static void *run (void *arg)
             self->fresh = true;
             self->news.answers++;
             self->news.at = clock_mono ();
+            self->news.took_ns = self->news.at - begun;
             self->news.wall = clock_wall ();
             memset (&self->news.err, 0, sizeof self->news.err);
         } else {

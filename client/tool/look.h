@@ -16,6 +16,7 @@ typedef struct look_news {
     uint64_t answers, failures; /* so far */
     uint64_t at, wall;          /* of the last answer: monotonic, wall clock; 0: none */
     uint64_t asked;             /* monotonic: unanswered since; 0: nothing is */
+    uint64_t took_ns;           /* the latency of the last reply */
     dfs_error_t err; /* of the last question; code DFS_OK: it was answered, or is the
                         first one */
 } look_news_t;

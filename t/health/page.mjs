@@ -21,6 +21,7 @@ browser.on("disconnected", () => process.exit());
 await page.goto(link);
 for (let reloaded = false; ;) {
     await page.locator("#safety").waitFor();
+    await page.locator("#safety > details").evaluate((details) => details.open = true);
     const lines = await page.locator("[data-code]:visible").evaluateAll((all) => all.map((e) => `${e.dataset.code}\n`));
     if (!reloaded && lines.includes(`${code}\n`)) {
         reloaded = true;

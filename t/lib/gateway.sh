@@ -81,3 +81,8 @@ mc () {
 unsigned () {
     unsigned_status=$1 && shift && test "$(curl -s -o /dev/null -w "%{http_code}" "$@")" = "$unsigned_status"
 }
+
+# api_is STATUS METHOD PATH [curl options]: succeeds if the reply, which goes to ./out, has STATUS.
+api_is () {
+    api_status=$1 && shift && test "$(api "$@" -o out -w "%{http_code}")" = "$api_status" || { head -c 1000 out; return 1; }
+}

@@ -29,6 +29,8 @@ await follow("Users");
 await press("Add user");
 await dialog.getByLabel("Name").fill("ben");
 await press("Add", dialog);
+await press("Close", dialog);
+await press("Add machine", page.locator("li", {hasText: "ben"}));
 const config = `--config ben${width}/cluster.cfg`;
 run(`${await dialog.locator("pre").innerText()} ${config}`);
 await fits("invitation");

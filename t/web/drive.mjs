@@ -161,15 +161,22 @@ await step("folders are made, files renamed and moved", async () => {
     await page.getByLabel("Name", {exact: true}).fill("Letters + more");
     await page.keyboard.press("Enter");
     await row("Letters + more").waitFor();
-    await choose("note.txt", "Rename or move");
+    await choose("note.txt", "Rename");
     await page.getByLabel("Name", {exact: true}).fill("ünicode #1?.txt");
-    await page.getByLabel("Folder", {exact: true}).fill("/Letters + more");
     await page.getByRole("button", {name: "Rename"}).click();
-    await row("note.txt").waitFor({state: "detached"});
+    expected = /409/;
+    await choose("ünicode #1?.txt", "Copy");
+    await page.getByRole("button", {name: "Copy here"}).click();
+    await row("ünicode #1? (2).txt").waitFor();
+    expected = null;
+    await choose("ünicode #1?.txt", "Move");
+    await page.getByRole("dialog").getByRole("button", {name: "Letters + more"}).click();
+    await page.getByRole("button", {name: "Move here"}).click();
+    await row("ünicode #1?.txt").waitFor({state: "detached"});
     assert.equal(run("dfs-client", "cat", "/Letters + more/ünicode #1?.txt"), "two");
 });
 await step("a version of before is opened, and comes back, though its file and folder were renamed", async () => {
-    await choose("Letters + more", "Rename or move");
+    await choose("Letters + more", "Rename");
     await page.getByLabel("Name", {exact: true}).fill("Letters & more");
     await page.getByRole("button", {name: "Rename"}).click();
     await page.getByRole("link", {name: "Letters & more", exact: true}).click();
@@ -239,12 +246,10 @@ await step("a folder with a thousand names can be used at once", async () => {
     await entry("0").waitFor();
     assert.ok(await page.locator("tbody tr").count() < 1000);
     await page.getByRole("searchbox").fill("999");
+    await page.keyboard.press("Enter");
     await entry("999").waitFor();
     await page.getByRole("searchbox").fill("");
-    for (let i = 0; i < 3000 && await entry(last).count() === 0; i++) {
-        await page.mouse.wheel(0, 10000);
-        await page.waitForTimeout(100);
-    }
+    await page.locator(".pager").getByText("Last").click();
     await entry(last).waitFor();
     run("dfs-client", "rm", "-r", "/many");
     await page.locator(".trail a").first().click();
@@ -252,7 +257,7 @@ await step("a folder with a thousand names can be used at once", async () => {
 await step("a deleted folder comes back whole, by keyboard alone", async () => {
     const name = path.basename(tree);
     await row(name).locator("summary").focus();
-    for (const key of ["Enter", "Tab", "Tab", "Tab", "Tab", "Enter"])
+    for (const key of ["Enter", ...Array(7).fill("Tab"), "Enter"])
         await page.keyboard.press(key);
     await page.getByRole("button", {name: "Delete folder"}).focus();
     await page.keyboard.press("Enter");
@@ -286,13 +291,14 @@ await step("a key is made, shown with its secret once, and removed", async () =>
     assert.equal(run("dfs-client", "key", "list", "--json"), "[]");
 });
 await step("it says what follows when a server dies", async () => {
+    await page.goto(run("dfs-client", "login", "--user", "admin"));
     await page.getByRole("link", {name: "Nodes", exact: true}).click();
     await page.getByRole("button", {name: "What if w2 fails?"}).click();
     await page.getByText("No files would be lost").waitFor();
 });
 await step("each view fits a telephone, in light and dark", async () => {
     await page.setViewportSize({width: 360, height: 700});
-    for (const view of ["Files", "Snapshots", "Nodes", "Throughput", "Users", "Access keys"]) {
+    for (const view of ["Files", "Snapshots", "Nodes", "Overview", "Users", "Access keys"]) {
         await page.getByRole("link", {name: view, exact: true}).click();
         await page.locator(`nav a[aria-current=page]`, {hasText: view}).waitFor();
         for (const colorScheme of ["light", "dark"]) {
@@ -304,6 +310,7 @@ await step("each view fits a telephone, in light and dark", async () => {
 });
 await step("within seconds it says that a server is silent, and when all is well again", async () => {
     run("dfs-cluster", "kill", cluster, "w2", "KILL");
+    await safety.getByText("Details").click();
     await safety.locator("[data-code=WORKER_DEAD]", {hasText: /warning since .*w2.*Remedy: .*w2/}).waitFor();
     await page.getByRole("link", {name: "Nodes", exact: true}).click();
     await page.locator(".card .trouble", {hasText: "w2"}).waitFor();

@@ -24,7 +24,8 @@ await page.getByText("Current version").waitFor();
 await page.screenshot({path: `${directory}/history.png`});
 
 await page.keyboard.press("Escape");
-await page.getByRole("link", {name: "Nodes"}).click();
-await page.getByText("w3", {exact: true}).first().waitFor();
-await page.screenshot({path: `${directory}/nodes.png`, fullPage: true});
+await page.getByRole("link", {name: "Overview"}).click();
+await page.getByText(/^Brokers \d/).waitFor();
+await page.getByText(/ old$/).waitFor();
+await page.screenshot({path: `${directory}/overview.png`, fullPage: true});
 await browser.close();

@@ -15,6 +15,7 @@
 #include "common/hash/digest.h"
 #include "common/units.h"
 #include "msgs/auth/account.h"
+#include "msgs/auth/names.h"
 #include "msgs/transport/envelope.h"
 
 enum { SHARED_MAX = 200 }; /* directories in one reply */
@@ -168,15 +169,19 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
     return rc < 0 ? rc : users_write (op, &user, err);
 }
 
-bool accounts_uninvite (op_t *op, Dfs__User *user)
+bool accounts_revoke (op_t *op, Dfs__User *user, const char *label)
 {
-    if (!user->web || !user->web->has_invitation)
+    const bool uninvites = strcmp (label, NAMES_INVITATIONS) == 0;
+    Dfs__OpAccount like = DFS__OP_ACCOUNT__INIT;
+
+    if (!user->web || (uninvites && !user->web->has_invitation))
         return false;
-    Dfs__WebAccount *web = message_new (op->scratch, web_account);
-    *web = *user->web;
-    web->has_invitation = web->has_invited_until_ns = false;
-    user->web = web;
-    return true;
+    if (!uninvites) /* the same sessions end as at a reset */
+        like.step = DFS__ACCOUNT_STEP__ACCOUNT_INVITE;
+    user->web = copy_account (op, user, &like);
+    if (uninvites)
+        user->web->has_invitation = user->web->has_invited_until_ns = false;
+    return uninvites;
 }
 
 /* --- lookups --- */

@@ -201,8 +201,7 @@ static int forget_machine (op_t *op, const Dfs__User *old, Dfs__User *user,
     user->n_keys = n;
     if (!*label)
         user->has_key = 0;
-    if (strcmp (label, NAMES_INVITATIONS) == 0 && accounts_uninvite (op, user) &&
-        n == old->n_keys)
+    if (accounts_revoke (op, user, label) && n == old->n_keys)
         return 0;
     if (n == old->n_keys && user->has_key == old->has_key)
         return fail_reason (err, DFS_ENOENT, REASON_NO_MACHINE_KEY, old->name, label);

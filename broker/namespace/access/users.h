@@ -10,9 +10,10 @@
 int op_user_edit (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err);
 int op_logout (op_t *op, const Dfs__OpLogout *request, dfs_error_t *err);
 int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err);
-/* Revokes the invitation link of USER, which is a copy. Returns false if it has none.
- */
-bool accounts_uninvite (op_t *op, Dfs__User *user);
+/* Applies USER_FORGET to the account of USER, which is a copy. Revoking a machine ends
+ * the sessions of the password, because any of them may be on that machine. Returns
+ * true if LABEL has revoked an invitation link instead. */
+bool accounts_revoke (op_t *op, Dfs__User *user, const char *label);
 /* Returns an account that tells only whether USER has a password or an invitation. */
 Dfs__WebAccount *accounts_summary (const Dfs__User *user, arena_t *arena);
 int op_limit_set (op_t *op, const Dfs__OpLimitSet *request, dfs_error_t *err);

@@ -76,3 +76,28 @@ unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *n
                ? port_of (cluster, node, endpoint, NULL)
                : 0;
 }
+
+/* If the local configuration lacks the gateway, the broker's reply supplies its
+ * address. */
+char *gateways_login (dfs_t *dfs, const cluster_t *cluster, const char *name,
+                      dfs_login_t *login, unsigned *tunnel, dfs_error_t *err)
+{
+    const cluster_node_t *node = gateways_find (cluster, name);
+
+    if (dfs_login (dfs, node ? node->name : name, login, err) < 0)
+        return NULL;
+    if (node)
+        snprintf (login->host, sizeof login->host, "%s", node->host);
+    else if (!*login->gateway) {
+        fail (err, DFS_ENOENT, "no such gateway");
+        return NULL;
+    }
+    const cluster_node_t reported = {
+        .name = login->gateway,
+        .host = login->host,
+        .port = login->port,
+        .gateway = {.certificate = login->tls ? login->host : NULL,
+                    .plain = login->plain}};
+    *tunnel = gateways_tunnel_port (cluster, node ? node : &reported, GATEWAYS_WEB);
+    return gateways_url (cluster, node ? node : &reported, GATEWAYS_WEB, err);
+}

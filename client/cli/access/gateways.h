@@ -4,6 +4,7 @@
 #ifndef CLIENT_CLI_ACCESS_GATEWAYS_H
 #define CLIENT_CLI_ACCESS_GATEWAYS_H
 
+#include "client/lib/dfs.h"
 #include "msgs/config/cluster.h"
 
 /* Loads the configuration that the common options select. The caller owns the result,
@@ -26,5 +27,10 @@ char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
  * 0. */
 unsigned gateways_tunnel_port (const cluster_t *cluster, const cluster_node_t *node,
                                enum gateways_endpoint endpoint);
+/* Requests a *LOGIN token for the gateway NAME (NULL: the first), and returns the URL
+ * of its web interface, which the caller frees. *TUNNEL receives gateways_tunnel_port.
+ */
+char *gateways_login (dfs_t *dfs, const cluster_t *cluster, const char *name,
+                      dfs_login_t *login, unsigned *tunnel, dfs_error_t *err);
 
 #endif

@@ -22,45 +22,24 @@ const tool_option_t login_options[] = {
     {0, NULL, NULL, NULL},
 };
 
-static int print_link (const cluster_t *cluster, const cluster_node_t *node,
-                       const char *token, dfs_error_t *err)
-{
-    char *url = gateways_url (cluster, node, GATEWAYS_WEB, err);
-    unsigned port = gateways_tunnel_port (cluster, node, GATEWAYS_WEB);
-    if (!url)
-        return err->code;
-    printf ("%s/#login=%s\n", url, token);
-    if (port)
-        tool_say ("The web interface accepts connections only from %s. On another "
-                  "machine, first open a tunnel:\nssh -N -L %u:127.0.0.1:%u %s\n",
-                  node->host, port, port, node->host);
-    free (url);
-    return 0;
-}
-
-/* If the local configuration lacks the gateway, the broker's reply supplies its
- * address. */
 static int print_login_link (const cluster_t *cluster, const char *name,
                              dfs_error_t *err)
 {
-    const cluster_node_t *node = gateways_find (cluster, name);
     dfs_login_t login;
+    unsigned port;
     dfs_t *dfs = tool_open ();
-    int rc = dfs_login (dfs, node ? node->name : name, &login, err);
+    char *url = gateways_login (dfs, cluster, name, &login, &port, err);
     dfs_close (&dfs);
-    if (rc == 0 && !node && !*login.gateway)
-        rc = fail (err, DFS_ENOENT, "no such gateway");
-    if (rc < 0)
-        return rc;
-    const cluster_node_t reported = {
-        .name = login.gateway,
-        .host = login.host,
-        .port = login.port,
-        .gateway = {.certificate = login.tls ? login.host : NULL,
-                    .plain = login.plain}};
-    rc = print_link (cluster, node ? node : &reported, login.token, err);
+    if (!url)
+        return err->code;
+    printf ("%s/#login=%s\n", url, login.token);
+    if (port)
+        tool_say ("The web interface accepts connections only from %s. On another "
+                  "machine, first open a tunnel:\nssh -N -L %u:127.0.0.1:%u %s\n",
+                  login.host, port, port, login.host);
     explicit_bzero (login.token, sizeof login.token);
-    return rc;
+    free (url);
+    return 0;
 }
 
 static int print_metrics (const cluster_t *cluster, const char *name, dfs_error_t *err)

@@ -88,6 +88,11 @@ static int visit_subject (const dfs_user_t *user, void *arg)
         self->members[self->n_members++] = user->members[i];
     for (size_t i = 0; i < user->n_keys; i++)
         show_credential (self, &user->keys[i]);
+    if (user->invited &&
+        (!self->machine || strcmp (self->machine, NAMES_INVITATIONS) == 0)) {
+        show (self->name, "invitation", "", "a link to the web interface");
+        self->shown++;
+    }
     return 1;
 }
 

@@ -42,6 +42,9 @@ void users_parse_option (users_options_t *args, int key, const char *value)
     case USERS_HERE:
         args->here = true;
         break;
+    case USERS_WEB:
+        args->web = true;
+        break;
     case USERS_KEY_FILES:
         args->key_files = true;
         break;
@@ -88,6 +91,9 @@ static char *format_machines (const dfs_user_t *user)
                                : "a key file",
                  pending ? out_time (key->ends_ns, when, sizeof when) : "");
     }
+    if (file && (user->password || user->invited))
+        fprintf (file, "%s%s", n ? ", " : "",
+                 user->password ? "a password" : "an invitation link");
     if (file)
         fclose (file);
     return text;
@@ -198,8 +204,9 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
                                         .key = args->key,
                                         .for_ns = args->for_ns};
     char *token = NULL;
-    int rc = invite ? dfs_user_invite (dfs, name, &options, &token, err)
-                    : dfs_user_add (dfs, name, &options, &token, err);
+    int rc = args->web ? users_invite_to_web (dfs, args, !invite, name, err)
+             : invite  ? dfs_user_invite (dfs, name, &options, &token, err)
+                       : dfs_user_add (dfs, name, &options, &token, err);
 
     if (rc == 0 && args->read)
         rc = dfs_share (dfs, args->read, name, DFS_RIGHT_READ, err);
@@ -210,7 +217,7 @@ static int add (dfs_t *dfs, const users_options_t *args, bool invite, const char
     /* Scripts run the join command, so it must be alone on standard output. */
     if (rc == 0 && !invite && !args->admin && !args->gateway && !args->read &&
         !args->write && !tool_common.quiet)
-        fprintf (token || tool_common.json ? stderr : stdout,
+        fprintf (token || args->web || tool_common.json ? stderr : stdout,
                  "no directory is shared with %s yet; to grant access, run: "
                  "dfs-client share PATH %s\n",
                  name, name);
@@ -340,6 +347,8 @@ int users_run (users_options_t *args, char **operands, int n)
     if (args->for_ns && (args->key || args->here))
         tool_usage (
             "--for cannot be used with --key or --here, which create no invitation");
+    if (args->web && (args->key || args->here || args->gateway))
+        tool_usage ("--web cannot be used with --key, --here or --gateway");
     if ((args->key || args->here) && n != 2)
         tool_usage ("--key and --here accept only one NAME");
     if (revokes && n == 2 && !args->key_files)

@@ -8,11 +8,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/lib/dfs.h"
+
 /* The parsed options. NULL or 0 means that the option was not given. */
 typedef struct users_parse_option {
     const char *write, *read, *key, *since;
     uint64_t for_ns;
-    bool admin, gateway, here, users, key_files, dry_run;
+    bool admin, gateway, here, web, users, key_files, dry_run;
 } users_options_t;
 
 /* These are the option keys. users_parse_option records one option, and exits with a
@@ -26,6 +28,7 @@ enum {
     USERS_KEY,
     USERS_SINCE,
     USERS_HERE,
+    USERS_WEB,
     USERS_KEY_FILES,
     USERS_REMOTE
 };
@@ -34,6 +37,9 @@ void users_parse_option (users_options_t *args, int key, const char *value);
 void users_resolve_paths (users_options_t *args);
 /* Prints the command with which NAME joins, unless TOKEN is NULL. */
 void users_show_invitation (const char *name, const char *token, uint64_t for_ns);
+/* Prints the link with which NAME sets a password. With ADD, it first creates NAME. */
+int users_invite_to_web (dfs_t *dfs, const users_options_t *args, bool add,
+                         const char *name, dfs_error_t *err);
 /* Runs "admin user" with the N OPERANDS that follow "user". Returns the exit status. */
 int users_run (users_options_t *args, char **operands, int n);
 /* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit

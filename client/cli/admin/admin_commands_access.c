@@ -9,6 +9,9 @@ static const tool_option_t add_options[] = {
     {USERS_READ, "read", "DIR", "grant read permission on DIR"},
     {USERS_WRITE, "write", "DIR", "grant write permission on DIR"},
     {USERS_ADMIN, "admin", NULL, "make the user an administrator"},
+    {USERS_WEB, "web", NULL,
+     "print a link with which the user sets a password in a browser, instead of a "
+     "token"},
     {USERS_GATEWAY, "gateway", NULL,
      "create the user of a gateway, which acts for its clients and has no permissions "
      "of its own"},
@@ -22,6 +25,9 @@ static const tool_option_t add_options[] = {
 };
 
 static const tool_option_t invite_options[] = {
+    {USERS_WEB, "web", NULL,
+     "reset the password: print a link with which the user sets a new one in a "
+     "browser"},
     {USERS_FOR, "for", "TIME",
      "let the invitation token expire after TIME (default: 3d)"},
     {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
@@ -95,20 +101,24 @@ const tool_verb_t admin_access_commands[] = {
      .options = invite_options,
      .description = "Print a new invitation token for each existing user NAME, so that "
                     "the user can join from another machine.",
+     .details = "With --web, the previous password, its sessions and any earlier link "
+                "stop working at once.",
      .examples = "dfs-client admin user invite anna\n"},
     {.name = "user uninvite",
      .args = "NAME…",
      .help = "revoke the unused invitation tokens of users",
      .options = preview_options,
-     .description = "Revoke all unused invitation tokens of each user NAME. Machines "
-                    "that have already joined keep their access.",
+     .description =
+         "Revoke all unused invitation tokens and links of each user NAME. Machines "
+         "that have already joined keep their access.",
      .examples = "dfs-client admin user uninvite anna\n"},
     {.name = "user revoke",
      .args = "NAME [MACHINE…]",
      .help = "revoke the keys of a user's lost machines",
      .options = revoke_options,
      .description = "Permanently revoke the keys that the user NAME has on each "
-                    "MACHINE, and end the web sessions that were started there. "
+                    "MACHINE, and end the web sessions that were started there or with "
+                    "a password. "
                     "The other machines of the user keep their access. "
                     "'dfs-client admin user list' shows the machine names.",
      .examples = "dfs-client admin user revoke anna laptop-7\n"},

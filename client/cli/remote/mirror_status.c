@@ -22,26 +22,7 @@
 #include "common/clock.h"
 #include "common/units.h"
 
-#define STALE_AFTER      (60 * SEC) /* dfs-link counts as absent after this time */
 #define QUERY_TIMEOUT_MS 3000       /* for the reply of the other cluster */
-
-static bool link_is_absent (const mirror_record_t *tree)
-{
-    return !tree->is_primary && !tree->fenced &&
-           clock_wall () > tree->seen_ns + STALE_AFTER;
-}
-
-const char *mirror_status_state (const mirror_record_t *tree)
-{
-    return tree->spread            ? "spread"
-           : tree->is_primary      ? "home"
-           : tree->fenced          ? "late"
-           : link_is_absent (tree) ? "no dfs-link"
-           : tree->error           ? "stuck"
-           : tree->syncs_users     ? "users"
-           : tree->version         ? "follower"
-                                   : "first copy";
-}
 
 /* --- querying the mirror of a primary --- */
 
@@ -121,7 +102,7 @@ static void clock_text (uint64_t ns, char *out, size_t cap)
                   &tm);
 }
 
-/* JSON keeps the values of mirror_status_state. The table uses the terms of the manual.
+/* JSON keeps the values of mirror_record_state. The table uses the terms of the manual.
  */
 static const char *state_text (const mirror_record_t *tree)
 {
@@ -129,7 +110,7 @@ static const char *state_text (const mirror_record_t *tree)
                                            {"late", "old primary"},
                                            {"follower", "mirror"},
                                            {"first copy", "initial sync"}};
-    const char *state = mirror_status_state (tree);
+    const char *state = mirror_record_state (tree);
 
     for (size_t i = 0; i < sizeof terms / sizeof *terms; i++)
         if (strcmp (state, terms[i][0]) == 0)
@@ -175,7 +156,7 @@ static json_t *as_json (const row_t *row)
     const mirror_record_t *state = mirror ? mirror : &none;
     json_t *o = json_pack (
         "{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "path", out_text (tree->path),
-        "here", mirror_status_state (tree), "cluster", out_text (tree->cluster),
+        "here", mirror_record_state (tree), "cluster", out_text (tree->cluster),
         "source", out_text (tree->source), "version", out_number (tree->version),
         "files_left", out_number (state->files_left), "bytes_left",
         out_number (state->bytes_left), "bytes_per_second", out_number (state->rate));
@@ -187,7 +168,7 @@ static json_t *as_json (const row_t *row)
     if (is_primary (row))
         json_object_set_new (o, "other",
                              json_string (row->err.code ? "silent"
-                                          : mirror      ? mirror_status_state (mirror)
+                                          : mirror      ? mirror_record_state (mirror)
                                           : row->mirror.fenced ? "late"
                                                                : "home"));
     json_object_set_new (o, "omitted", out_number (state->omitted));
@@ -314,10 +295,10 @@ static const char *stuck_reason (const mirror_record_t *tree)
 {
     if (tree->fenced)
         return "another cluster became the primary while this cluster was unreachable";
-    if (!tree->is_primary && clock_wall () <= tree->time_ns + STALE_AFTER)
+    if (!tree->is_primary && clock_wall () <= tree->time_ns + MIRROR_STALE_AFTER)
         return NULL;
-    return link_is_absent (tree) ? "no dfs-link is running for this mirror"
-                                 : tree->error;
+    return mirror_record_is_unattended (tree) ? "no dfs-link is running for this mirror"
+                                              : tree->error;
 }
 
 json_t *mirror_status_stuck_records (dfs_t *dfs)

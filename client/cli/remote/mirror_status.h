@@ -9,10 +9,6 @@
 #include "client/lib/dfs_admin.h"
 #include "client/link/mirror_record.h"
 
-/* Returns the state of TREE as it appears in JSON, such as "follower", "stuck" or
- * "home". */
-const char *mirror_status_state (const mirror_record_t *tree);
-
 /* Returns the conditions in STATUS that name a mirror or a primary, as the JSON array
  * "trees_stuck". The caller owns the array. */
 json_t *mirror_status_stuck (const dfs_status_t *status);

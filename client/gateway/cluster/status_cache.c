@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,11 +25,16 @@ typedef struct counter {
     uint64_t in, out;
 } counter_t;
 
+typedef struct mean {
+    atomic_ullong sum, n;
+} mean_t;
+
 struct status_cache {
     const char *cluster;
     uint64_t started; /* wall clock */
     look_t *look;
     pthread_t thread;
+    mean_t broker_latency, request_latency;
     pthread_mutex_t lock; /* guards the following members */
     bool stop;
     dfs_status_t status;
@@ -39,6 +45,25 @@ struct status_cache {
     status_cache_sample_t samples[STATUS_CACHE_SAMPLES];
     size_t n_samples, next_sample;
 };
+
+static void mean_add (mean_t *self, uint64_t value)
+{
+    self->n++;
+    self->sum += value;
+}
+
+static uint64_t mean_take (mean_t *self)
+{
+    const uint64_t sum = atomic_exchange (&self->sum, 0),
+                   n = atomic_exchange (&self->n, 0);
+
+    return n ? sum / n : 0;
+}
+
+void status_cache_add_latency (status_cache_t *self, uint64_t ns)
+{
+    mean_add (&self->request_latency, ns);
+}
 
 static counter_t *find_counter (status_cache_t *self, const dfs_worker_info_t *worker)
 {
@@ -78,7 +103,8 @@ static void update_throughput (status_cache_t *self, const dfs_status_t *status)
         return;
     double seconds = (double)(now - self->since) / (double)SEC;
     self->samples[self->next_sample++ % STATUS_CACHE_SAMPLES] = (status_cache_sample_t){
-        clock_wall (), (double)self->in / seconds, (double)self->out / seconds};
+        clock_wall (), (double)self->in / seconds, (double)self->out / seconds,
+        mean_take (&self->broker_latency), mean_take (&self->request_latency)};
     self->n_samples += self->n_samples < STATUS_CACHE_SAMPLES;
     self->in = self->out = 0;
     self->since = now;
@@ -96,6 +122,8 @@ static void *run_thread (void *arg)
         pthread_mutex_lock (&self->lock);
         if (!look_take (self->look, &status, &self->news))
             continue;
+        if (self->news.answers > 1) /* the first request also opens the connection */
+            mean_add (&self->broker_latency, self->news.took_ns);
         update_throughput (self, &status);
         dfs_status_clear (&self->status);
         self->status = status;

@@ -19,6 +19,9 @@ typedef struct status_cache status_cache_t;
 typedef struct status_cache_sample {
     uint64_t wall; /* end of the sample, in ns since 1970 */
     double in, out;
+    /* The mean latency of status requests and of client requests; 0: there were none.
+     */
+    uint64_t broker_ns, request_ns;
 } status_cache_sample_t;
 
 /* Borrows CLUSTER, which is the name of the cluster. */
@@ -33,6 +36,8 @@ bool status_cache_destroy (status_cache_t **self_p);
  * quickly. */
 typedef void (status_cache_read_f) (const dfs_status_t *status, bool fresh, void *arg);
 void status_cache_read (status_cache_t *self, status_cache_read_f *use, void *arg);
+/* Adds the latency of a client's request to the sample in progress. */
+void status_cache_add_latency (status_cache_t *self, uint64_t ns);
 /* Copies the samples, oldest first, and returns their number. */
 size_t status_cache_samples (status_cache_t *self,
                              status_cache_sample_t samples[STATUS_CACHE_SAMPLES]);

@@ -27,6 +27,8 @@ enum exchange_phase {
 struct request {
     head_t head;
     char id[17];
+    struct sockaddr_in6 address; /* of the client; it may hold a sockaddr_in */
+    http_peer_t peer;            /* filled on demand */
     slots_t *slots; /* of the server */
     uint32_t user;  /* valid with HAS_SLOT; only the handler's thread uses both */
     bool has_slot;
@@ -43,6 +45,8 @@ struct request {
     bool closed;    /* the library has finished with this request */
     bool wants_body;
     bool body_received;
+    uint64_t received_ns; /* when the body was complete */
+    uint64_t latency_ns;  /* from then to the start of the reply */
     ring_t in, out;
     size_t wanted; /* the handler waits until IN holds this many bytes */
     size_t peeked; /* bytes at the start of IN that the handler is using */

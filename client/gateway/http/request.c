@@ -11,6 +11,7 @@
 
 #include "client/gateway/http/exchange.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/rng.h"
 
 #define BODY_BUFFER  (1024 * 1024)
@@ -124,6 +125,12 @@ const char *request_id (const request_t *self)
     return self->id;
 }
 
+const http_peer_t *request_peer (request_t *self)
+{
+    http_peer_describe (&self->peer, (const struct sockaddr *)&self->address);
+    return &self->peer;
+}
+
 const char *head_field (const head_t *head, const char *name)
 {
     return field_find (head->fields, head->n_fields, name);
@@ -214,6 +221,15 @@ void reply_field (request_t *self, const char *name, const char *fmt, ...)
     assert (field->name);
 }
 
+void reply_replace_field (request_t *self, const char *name, const char *value)
+{
+    for (size_t i = 0; i < self->n_fields; i++)
+        if (strcmp (self->fields[i].name, name) == 0) {
+            free (self->fields[i].value);
+            self->fields[i].value = memory_strdup (value);
+        }
+}
+
 const char *reply_find (const request_t *self, const char *name)
 {
     return field_find (self->fields, self->n_fields, name);
@@ -239,6 +255,8 @@ static void begin (request_t *self, unsigned status, uint64_t length, void *buff
     pthread_mutex_lock (&self->lock);
     assert (!self->status);
     self->status = status;
+    self->latency_ns =
+        clock_mono () - (self->body_received ? self->received_ns : self->start_ns);
     self->length = length;
     self->buffer = buffer;
     self->finished = length == 0 || buffer;

@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "client/gateway/http/peer.h"
 #include "client/gateway/http/url.h"
 
 typedef struct request request_t;
@@ -29,6 +30,8 @@ typedef struct head {
 const head_t *request_head (const request_t *self);
 /* Returns the request's random ID, which has 16 hexadecimal digits. */
 const char *request_id (const request_t *self);
+/* The result is borrowed for the life of the request. */
+const http_peer_t *request_peer (request_t *self);
 /* Returns the value of the first header called NAME (in lower case), or NULL. */
 const char *head_field (const head_t *head, const char *name);
 /* Returns the length of the body, or UINT64_MAX if the headers do not state it. */
@@ -55,6 +58,8 @@ void request_set_operation (request_t *self, const char *name);
 
 void reply_field (request_t *self, const char *name, const char *fmt, ...)
     __attribute__ ((format (printf, 3, 4)));
+/* Changes the value of the field NAME, which the reply already has. */
+void reply_replace_field (request_t *self, const char *name, const char *value);
 /* Returns the value of the reply's field NAME, or NULL. */
 const char *reply_find (const request_t *self, const char *name);
 /* The first function returns the number of reply fields. The second removes all but the

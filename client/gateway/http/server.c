@@ -62,7 +62,7 @@ static void run_request (void *task, void *arg)
     exchange_finish (request);
     if (options->count)
         options->count (options->arg, request->operation, request->status,
-                        clock_mono () - request->start_ns);
+                        clock_mono () - request->start_ns, request->latency_ns);
     exchange_unref (request);
 }
 
@@ -175,6 +175,12 @@ static bool admit (server_t *self, request_t *request,
     request->connection = connection;
     request->phase = EXCHANGE_HEAD;
     head->tls = self->options.tls;
+    const struct sockaddr *client =
+        MHD_get_connection_info (connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)
+            ->client_addr;
+    memcpy (&request->address, client,
+            client->sa_family == AF_INET6 ? sizeof (struct sockaddr_in6)
+                                          : sizeof (struct sockaddr_in));
     head->method = strdup (method);
     head->fields = calloc (FIELDS_MAX, sizeof *head->fields);
     assert (head->method && head->fields);
@@ -226,6 +232,7 @@ static enum MHD_Result on_body_boundary (server_t *self, request_t *request)
     }
     if (!request->body_received) {
         request->body_received = true;
+        request->received_ns = clock_mono ();
         request->phase = EXCHANGE_RECEIVED;
         pthread_cond_signal (&request->changed);
         end_prefetch (self, request);

@@ -29,8 +29,10 @@ typedef struct server_options {
     size_t (*prefetch) (const head_t *head);
     /* Handles a request on the request's own thread. */
     void (*serve) (void *arg, request_t *request);
-    /* Records a completed request for the metrics. Any thread may call it. */
-    void (*count) (void *arg, const char *operation, unsigned status, uint64_t ns);
+    /* Records a completed request for the metrics. LATENCY_NS excludes the transfer of
+     * both bodies. Any thread may call it. */
+    void (*count) (void *arg, const char *operation, unsigned status, uint64_t ns,
+                   uint64_t latency_ns);
     void *arg;
 } server_options_t;
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // The view of keys: which programs may come in by S3, and the lines that let them.
 
-import {call} from "./api.js";
-import {ask, complain, copyable, make} from "./dom.js";
+import {call, encode, names, shownPath} from "./api.js";
+import {actionButton, ask, complain, copyable, make} from "./dom.js";
 import {icon} from "./icons.js";
+import {allows, loadMe, me} from "./me.js";
 
 /** @typedef {import("./types.js").Key} Key */
 
@@ -38,7 +39,10 @@ function showSecret(key, endpoint) {
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showAccess(main) {
     const fresh = make("div", {"aria-live": "polite"}), list = make("ul", {class: "keys"});
-    let endpoint = "";
+    let endpoint = "", suggestion = "";
+    await loadMe();
+    const shared = me.admin || !me.shared ? [{ref: "/", right: "write"}] : me.shared;
+    const home = shared.find(({right}) => allows(right, "write")) ?? shared[0];
 
     /** @param {Key} key */
     const remove = async (key) => {
@@ -58,27 +62,27 @@ export async function showAccess(main) {
                 remove(key).catch(complain);
             }}, "Delete"))));
         list.hidden = keys.length === 0;
+        for (let n = keys.length + 1; !suggestion || keys.some((/** @type {Key} */ key) => key.name === suggestion); n++)
+            suggestion = `${me.name.replace("@", "-")}-key-${n}`;
     };
     const add = async () => {
         const values = await ask("Create access key", "Use a separate key for each application, so that you can revoke one without affecting the others.", "Create", {
-            fields: {"Name": "", "Limit access to folder": "/", "Read-only": false},
+            fields: {"Name": suggestion, "Limit access to folder": shownPath(home?.ref ?? "/"), "Read-only": home?.right === "read"},
             check: ([name = "", dir = ""]) => name.trim() !== "" && dir.startsWith("/"),
         });
         if (!values)
             return;
-        const [name = "", dir = "", read = ""] = values.map(encodeURIComponent);
-        const key = await call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : "write"}`);
+        const [name = "", dir = "", read = ""] = values.map(encode), {right} = await names("list", dir, "&limit=1");
+        if (!allows(right, read ? "read" : "add"))
+            throw new Error(right === "read" ? "You can only read that folder. Select “Read-only”, or enter another folder."
+                : "In “Limit access to folder”, enter a folder that is shared with you.");
+        const key = await call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : right === "add" ? "add" : "write"}`);
         await reload();
         fresh.replaceChildren(showSecret(key, endpoint));
     };
     await reload();
     main.replaceChildren(make("h1", {}, "Access keys"),
-        make("p", {class: "note"}, "S3 clients, such as rclone and backup tools, authenticate with an access key. By default, they see the top-level folders as buckets."),
-        make("p", {}, make("button", {type: "button", class: "main", onclick: () => {
-            add().catch(complain);
-        }}, "Create access key")), fresh, list,
-        make("h2", {}, "Mount as a file system"),
-        make("p", {class: "note"}, "To mount the cluster on the directory “files”, run these commands on a machine where dfs-client is set up:"),
-        copyable("mkdir -p files\ndfs-mount files"));
+        make("p", {class: "note"}, "S3 clients, such as rclone and backup tools, authenticate with an access key. They see the subfolders of the key's folder as buckets."),
+        make("p", {}, !home ? "You can create a key as soon as a folder is shared with you." : actionButton("Create access key", add, "main")), fresh, list);
     return {};
 }

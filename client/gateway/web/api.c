@@ -78,16 +78,45 @@ const char *api_param (const api_call_t *call, const char *name)
     return value ? value : "";
 }
 
-void api_run (request_t *request, dfs_t *dfs, api_action_f *action)
+int api_param_path (api_call_t *call, const char *name, char *path)
 {
-    api_call_t call = {.dfs = dfs, .reply = json_object ()};
+    const char *value = api_param (call, name);
+
+    return path_normalise (value, strlen (value), path, &call->err) < 0 ? call->err.code
+                                                                        : 0;
+}
+
+int api_number (const char *text, const char *name, uint64_t *value, dfs_error_t *err)
+{
+    const size_t digits = strspn (text, "0123456789");
+
+    *value = strtoull (text, NULL, 10);
+    return digits > 0 && digits <= 18 && !text[digits]
+               ? 0
+               : fail (err, DFS_EINVAL, "the query parameter '%s' must be a number",
+                       name);
+}
+
+json_t *api_ref (const char *path)
+{
+    char *text = url_encode (path, true);
+    json_t *ref = json_string (text);
+
+    free (text);
+    return ref;
+}
+
+void api_run (const gateway_t *gateway, request_t *request, api_action_f *action)
+{
+    api_call_t call = {.gateway = gateway, .request = request, .reply = json_object ()};
     int n =
         url_parse_query (request_head (request)->query, QUERY_MAX, true, &call.query);
     int rc = n < 0 ? fail (&call.err, DFS_EINVAL, "the query is malformed") : 0;
 
     if (n >= 0) {
         call.n_query = (size_t)n;
-        rc = action (&call);
+        call.dfs = backend_dfs (gateway->backend, &call.err);
+        rc = call.dfs ? action (&call) : call.err.code;
         fields_free (call.query, call.n_query);
     }
     if (rc < 0) {

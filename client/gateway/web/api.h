@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 
+#include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"
 #include "client/lib/dfs.h"
 #include "common/error.h"
@@ -16,6 +17,10 @@ char *api_path (request_t *request, const char *name);
 /* Returns the query parameter NAME, or "" if it is missing. The caller frees the
  * result. */
 char *api_query (request_t *request, const char *name);
+/* Parses TEXT, the value of the query parameter NAME, as a decimal number. */
+int api_number (const char *text, const char *name, uint64_t *value, dfs_error_t *err);
+/* Returns PATH percent-encoded, because JSON cannot hold arbitrary bytes. */
+json_t *api_ref (const char *path);
 /* Replies with VALUE, and takes over the reference to it. */
 void api_reply_json (request_t *request, unsigned status, json_t *value);
 /* Replies with ERR as JSON. */
@@ -26,6 +31,8 @@ void api_reply_result (request_t *request, int rc, const dfs_error_t *err);
 /* One call of an action. The action adds its results to the object REPLY, or fills ERR
  * and returns a negative code. */
 typedef struct api_call {
+    const gateway_t *gateway;
+    request_t *request;
     dfs_t *dfs;
     field_t *query;
     size_t n_query;
@@ -34,9 +41,11 @@ typedef struct api_call {
 } api_call_t;
 typedef int (api_action_f) (api_call_t *call);
 
-/* Runs ACTION with the handle DFS, and replies. */
-void api_run (request_t *request, dfs_t *dfs, api_action_f *action);
+/* Runs ACTION with the backend of GATEWAY, and replies. */
+void api_run (const gateway_t *gateway, request_t *request, api_action_f *action);
 /* Returns the borrowed query parameter NAME, or "" if it is missing. */
 const char *api_param (const api_call_t *call, const char *name);
+/* Normalizes the query parameter NAME into PATH, which has PATH_MAX_LEN + 1 bytes. */
+int api_param_path (api_call_t *call, const char *name, char *path);
 
 #endif

@@ -13,16 +13,37 @@ class ApiError extends Error {
     }
 }
 
+/** The request or its reply was lost, so it is worth another attempt. */
+export class Unreachable extends Error {
+    constructor(message = "Connection lost.") {
+        super(message);
+    }
+}
+
+/** @param {unknown} error @param {string} code */
+export const hasCode = (error, code) => error instanceof ApiError && error.code === code;
+
 /** Whether a request failed because its path already exists. @param {unknown} error */
-export const alreadyExists = (error) => error instanceof ApiError && error.code === "DFS_EEXIST";
+export const alreadyExists = (error) => hasCode(error, "DFS_EEXIST");
+
+const WORDING = new Map([["permission denied", "You do not have permission to do this."],
+    ["already exists", "An item with this name already exists."], ["no such file or directory", "This item does not exist. It may have been moved or deleted."]]);
+
+/** Turns an error text of the cluster into a sentence, without its advice for the command line. @param {string} text */
+export function sentence(text) {
+    const plain = text.replace(/[:;] (?:(?![:;] ).)*?(?:\bdfs-(?:client|cluster)\b|(?<![^ '])--[a-z]).*/, "");
+    return WORDING.get(plain) ?? `${plain.replace(/^[a-z]/, (c) => c.toUpperCase())}${plain.endsWith(".") ? "" : "."}`;
+}
 
 /** What it said when it refused. @param {number} status @param {string} text */
 export function refusal(status, text) {
     if (status === 401)
         return new NotLoggedIn("You are not logged in.");
+    if ([0, 502, 504].includes(status)) /* the last two come from a proxy */
+        return new Unreachable();
     try {
         const reply = JSON.parse(text);
-        return new ApiError(reply.text, reply.error);
+        return new ApiError(reply.error === "DFS_EVERSION" ? "This function is not available until an administrator upgrades the cluster." : sentence(reply.text), reply.error);
     } catch {
         return new Error(text.trim() || `The request failed with HTTP status ${status}.`);
     }
@@ -33,13 +54,13 @@ export function refusal(status, text) {
  * @param {string} [body] @returns {Promise<any>} its JSON, or null
  */
 export async function call(method, path, body) {
-    let response;
+    let response, text;
     try {
         response = await fetch(`api/1/${path}`, {method, headers: {"X-Dfs": "1"}, body});
+        text = await response.text();
     } catch {
-        throw new Error("Cannot connect to the gateway.");
+        throw new Unreachable();
     }
-    const text = await response.text();
     if (!response.ok)
         throw refusal(response.status, text);
     return text ? JSON.parse(text) : null;
@@ -65,19 +86,30 @@ export function lastName(ref) {
     }
 }
 
-/**
- * What is in the directory REF ("list"), or was ("removed"). The API doubles a backslash;
- * here names are as people write them, but for those that cannot be shown.
- * @param {"list" | "removed"} what @param {string} ref @param {string} [at] a snapshot
- * @returns {Promise<{entries: any[], more: boolean, encryption?: string, bucket?: any}>}
- */
-export async function names(what, ref, at) {
-    const listing = await call("GET", `${what}?path=${query(ref)}${at ? `&at=${encode(at)}` : ""}`);
-    for (const entry of listing.entries) {
+/** Returns the path REF as text. @param {string} ref */
+export const shownPath = (ref) => ref.split("/").map(lastName).join("/");
+
+/** Returns true if REF is FOLDER or lies below it. @param {string} ref @param {string} folder */
+export const isWithin = (ref, folder) => ref === folder || ref.startsWith(folder === "/" ? "/" : `${folder}/`);
+
+/** Undoes the doubling of backslashes in the names that need no other escapes. @param {import("./types.js").Entry[]} entries */
+export function readableNames(entries) {
+    for (const entry of entries) {
         const name = lastName(entry.ref);
         if (entry.name.replaceAll("\\\\", "\\") === name)
             entry.name = name;
     }
+    return entries;
+}
+
+/**
+ * Lists the current or the removed entries of the directory REF.
+ * @param {"list" | "removed"} what @param {string} ref @param {string} [parameters] of the query
+ * @returns {Promise<import("./types.js").Listing>}
+ */
+export async function names(what, ref, parameters = "") {
+    const listing = await call("GET", `${what}?path=${query(ref)}${parameters}`);
+    readableNames(listing.entries);
     return listing;
 }
 

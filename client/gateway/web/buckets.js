@@ -45,7 +45,7 @@ function showSettings({path, versioning, object_lock: lock, default_retention: r
             retention && ` New versions are locked in ${retention.mode} mode for ${period}.`),
         make("h3", {}, "Lifecycle rules"),
         rules.length ? make("ul", {class: "keys"}, ...rules.map(ruleItem)) : make("p", {class: "note"}, "The bucket has no rules."),
-        make("p", {class: "note"}, "To change these settings, use “dfs-client bucket” or an S3 client."));
+        make("p", {class: "note"}, "These settings cannot be changed in the browser."));
 }
 
 /** Summarizes the settings above a listing. @param {Bucket} bucket */
@@ -56,7 +56,7 @@ export function bucketNote(bucket) {
         make("button", {type: "button", onclick: () => showSettings(bucket)}, "Bucket settings"));
 }
 
-/** @param {Version} version @param {boolean} named the list has several keys @param {() => Promise<void>} remove */
+/** @param {Version} version @param {boolean} named the list has several keys @param {(() => Promise<void>) | null} remove */
 function versionItem(version, named, remove) {
     const {lock, delete_marker: marker} = version;
     return item(named ? version.key : shown(version.written), [
@@ -67,11 +67,11 @@ function versionItem(version, named, remove) {
         lock?.legal_hold ? "Legal hold" : null,
         `ID ${version.version_id}`],
     marker ? null : make("a", {href: `api/1/version?path=${query(version.ref)}&id=${version.id_ref}`, download: true}, "Download"),
-    actionButton("Delete", remove, "danger"));
+    remove && actionButton("Delete", remove, "danger"));
 }
 
-/** Lists the versions at and below a path. @param {{name: string, ref: string}} entry */
-export async function showBucketVersions({name, ref}) {
+/** Lists the versions at and below a path. @param {{name: string, ref: string}} entry @param {boolean} deletes */
+export async function showBucketVersions({name, ref}, deletes) {
     const content = make("div"), problem = make("p", {class: "problem", role: "alert"});
     /** @param {Version} version */
     const remove = async (version) => {
@@ -92,7 +92,7 @@ export async function showBucketVersions({name, ref}) {
         /** @type {{versions: Version[], more: boolean}} */
         const {versions, more} = await call("GET", `versions?path=${query(ref)}`);
         const named = versions.some((version) => version.ref !== ref);
-        content.replaceChildren(make("ul", {class: "keys"}, ...versions.map((v) => versionItem(v, named, () => remove(v)))),
+        content.replaceChildren(make("ul", {class: "keys"}, ...versions.map((v) => versionItem(v, named, deletes ? () => remove(v) : null))),
             make("p", {class: "note"}, more ? `Only the first ${count(versions.length, "version")} are shown.` : versions.length ? "" : "There are no versions."));
     };
     await reload();

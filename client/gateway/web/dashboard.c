@@ -60,6 +60,11 @@ void dashboard_status (const gateway_t *gateway, request_t *request)
     api_reply_json (request, 200, o ? o : describe_as_user (gateway));
 }
 
+static json_t *milliseconds (uint64_t ns)
+{
+    return ns ? json_real ((double)ns / MS) : json_null ();
+}
+
 void dashboard_throughput (const gateway_t *gateway, request_t *request)
 {
     status_cache_sample_t *speeds = calloc (STATUS_CACHE_SAMPLES, sizeof *speeds);
@@ -67,10 +72,13 @@ void dashboard_throughput (const gateway_t *gateway, request_t *request)
     size_t n = status_cache_samples (gateway->status_cache, speeds);
     json_t *array = json_array ();
     for (size_t i = 0; i < n; i++)
-        json_array_append_new (array, json_pack ("{s:I, s:I, s:I}", "at",
-                                                 (json_int_t)(speeds[i].wall / SEC),
-                                                 "written", (json_int_t)speeds[i].in,
-                                                 "read", (json_int_t)speeds[i].out));
+        json_array_append_new (
+            array,
+            json_pack ("{s:I, s:I, s:I, s:o, s:o}", "at",
+                       (json_int_t)(speeds[i].wall / SEC), "written",
+                       (json_int_t)speeds[i].in, "read", (json_int_t)speeds[i].out,
+                       "broker_ms", milliseconds (speeds[i].broker_ns), "request_ms",
+                       milliseconds (speeds[i].request_ns)));
     json_t *o = json_object ();
     json_object_set_new (o, "seconds", json_integer (STATUS_CACHE_STEP));
     json_object_set_new (o, "speeds", array);

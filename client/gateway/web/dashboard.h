@@ -10,7 +10,7 @@
 /* Replies with the output of `dfs-client status --json` under the key "status", which
  * is null while no broker responds. */
 void dashboard_status (const gateway_t *gateway, request_t *request);
-/* Replies with the read and write throughput of the last hour. */
+/* Replies with the throughput and the latency of the last hour. */
 void dashboard_throughput (const gateway_t *gateway, request_t *request);
 /* Estimates the consequences of losing the worker that the query names. */
 void dashboard_what_if (const gateway_t *gateway, request_t *request);

@@ -22,6 +22,23 @@ export function make(tag, attributes = {}, ...children) {
     return element;
 }
 
+/** Replaces only the changed children, so that a selection survives and a screen reader does not repeat itself.
+ * @param {HTMLElement} parent @param {HTMLElement[]} children */
+export function update(parent, children) {
+    children.forEach((child, i) => {
+        const old = parent.children[i];
+        if (!old)
+            parent.append(child);
+        else if (!old.isEqualNode(child))
+            old.replaceWith(child);
+    });
+    while (parent.children.length > children.length)
+        parent.lastElementChild?.remove();
+}
+
+/** @param {string} label @param {number} fraction */
+export const meter = (label, fraction) => make("meter", {value: (fraction || 0).toFixed(3), high: "0.85", optimum: "0", "aria-label": label});
+
 const PORTION = 200; /* what is below the edge of the screen comes when one gets there */
 
 /** Fills the body of a table with what MAKERS make. @param {(() => HTMLElement)[]} makers */
@@ -64,7 +81,7 @@ export function ask(title, text, action, options = {}) {
         make("label", {class: inputs[i]?.type ?? ""}, label, inputs[i]));
     const submit = make("button", {value: "yes", class: options.danger ? "danger" : "main"}, action);
     /** @type {HTMLDialogElement} */
-    const dialog = make("dialog", {});
+    const dialog = make("dialog", {"aria-label": title});
     /** @type {HTMLFormElement} */
     const form = make("form", {method: "dialog"}, make("h2", {}, title), text ? make("p", {}, text) : null,
         ...labels, make("div", {class: "actions"},
@@ -87,18 +104,37 @@ export function ask(title, text, action, options = {}) {
     });
 }
 
-/** Says what went wrong, until it is read. @param {unknown} error */
+/** @param {unknown} error */
+export const messageOf = (error) => error instanceof Error ? error.message : String(error);
+
+export const clearComplaints = () => document.querySelectorAll(".complaint").forEach((note) => note.remove());
+
+/** Shows an error in the topmost dialog, or else below the navigation. @param {unknown} error */
 export function complain(error) {
-    const text = error instanceof Error ? error.message : String(error);
-    /** @type {HTMLDivElement} */
-    const note = make("div", {class: "complaint", role: "alert"}, text);
-    note.append(make("button", {class: "quiet", "aria-label": "Close", onclick: () => note.remove()}, "×"));
-    document.body.append(note);
+    clearComplaints();
+    ([...document.querySelectorAll("dialog[open]")].at(-1) ?? need("messages")).append(make("div", {class: "complaint", role: "alert"},
+        make("p", {}, messageOf(error)), make("button", {class: "quiet", "aria-label": "Dismiss", onclick: clearComplaints}, "×")));
+}
+
+/** Returns a form that shows the error of SUBMIT. @param {string} action @param {() => Promise<void>} submit @param {...Child} fields */
+export function form(action, submit, ...fields) {
+    const problem = make("p", {class: "problem", role: "alert"});
+    const element = make("form", {class: "fields"}, ...fields, problem, make("button", {class: "main"}, action));
+    element.addEventListener("submit", async (event) => {
+        event.preventDefault();
+        if (element.ariaBusy)
+            return;
+        element.ariaBusy = "true";
+        problem.textContent = "";
+        await submit().catch((error) => problem.textContent = messageOf(error));
+        element.ariaBusy = null;
+    });
+    return element;
 }
 
 /**
  * Says what was done, until something else is; UNDO takes it back.
- * @param {string} text @param {() => Promise<void>} [undo]
+ * @param {string} text @param {() => Promise<unknown>} [undo]
  */
 export function tell(text, undo) {
     const place = need("told");
@@ -128,6 +164,7 @@ export function copyable(text) {
  * @param {string} label @param {() => Promise<unknown>} action @param {string} [style] a CSS class
  */
 export const actionButton = (label, action, style = "") => make("button", {type: "button", class: style, onclick: () => {
+    clearComplaints();
     action().catch(complain);
 }}, label);
 
@@ -139,11 +176,18 @@ export const item = (title, facts, ...controls) => make("li", {class: "card"},
     make("div", {}, make("strong", {}, title), make("p", {class: "note"}, facts.filter(Boolean).join(" · "))),
     make("span", {class: "controls"}, ...controls));
 
-/** Shows CONTENT in a dialog with a Close button. @param {string} title @param {...Child} content */
-export function showDialog(title, ...content) {
-    const dialog = make("dialog", {class: "wide"}, make("h2", {}, title), ...content);
-    dialog.append(make("div", {class: "actions"}, make("button", {type: "button", onclick: () => dialog.close()}, "Close")));
+/** @param {string} title @param {string} style a CSS class @param {...Child} content */
+export function openDialog(title, style, ...content) {
+    const dialog = make("dialog", {class: style, "aria-label": title}, make("h2", {}, title), ...content);
     dialog.addEventListener("close", () => dialog.remove());
     document.body.append(dialog);
     dialog.showModal();
+    return dialog;
+}
+
+/** Shows CONTENT in a dialog with a Close button. @param {string} title @param {...Child} content */
+export function showDialog(title, ...content) {
+    /** @type {HTMLDialogElement} */
+    const dialog = openDialog(title, "wide", ...content, make("div", {class: "actions"}, make("button", {type: "button", onclick: () => dialog.close()}, "Close")));
+    return dialog;
 }

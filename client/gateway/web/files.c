@@ -1,42 +1,56 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The handlers that list, download, upload, rename and remove files. */
+/* The handlers that download, upload, rename and remove files. */
 #include "client/gateway/web/files.h"
 
 #include <assert.h>
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/gateway/http/send.h"
 #include "client/gateway/web/api.h"
-#include "client/lib/dfs_encryption.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
 
-#define OWN_DIR ".dfs" /* the system directory, which holds no user files */
 #define PIECE   (256 * 1024)
+#define OPAQUE  "application/octet-stream" /* browsers neither execute nor render it */
 
-void files_attach (request_t *request, const char *path, const char *suffix)
+static void describe_content (request_t *request, const char *path, const char *suffix,
+                              const char *type, bool shown)
 {
     const char *name = strrchr (path, '/') + 1;
     char *encoded = url_encode (*name ? name : "files", false);
-    reply_field (request, "Content-Disposition", "attachment; filename*=UTF-8''%s%s",
-                 encoded, suffix);
-    /* A browser must never execute or render stored content. */
-    reply_field (request, "Content-Type", "application/octet-stream");
+    reply_field (request, "Content-Disposition", "%s; filename*=UTF-8''%s%s",
+                 shown ? "inline" : "attachment", encoded, suffix);
+    reply_field (request, "Content-Type", "%s", type);
     free (encoded);
+}
+
+void files_attach (request_t *request, const char *path, const char *suffix)
+{
+    describe_content (request, path, suffix, OPAQUE, false);
+}
+
+static locale_t utf8;
+
+static void load_utf8 (void)
+{
+    utf8 = newlocale (LC_CTYPE_MASK, "C.UTF-8", NULL);
+}
+
+locale_t files_use_utf8 (void)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+    pthread_once (&once, load_utf8);
+    return uselocale (utf8);
 }
 
 /* --- reading --- */
 
-typedef struct listing {
-    const char *path;
-    json_t *entries;
-    bool more, folders;
-} listing_t;
-
-static char *path_in (const char *directory, const char *name)
+char *files_path_in (const char *directory, const char *name)
 {
     char *path = NULL;
     if (asprintf (&path, "%s/%s", directory[1] ? directory : "", name) < 0)
@@ -46,97 +60,11 @@ static char *path_in (const char *directory, const char *name)
 
 bool files_is_hidden (const char *directory, const char *name)
 {
-    return !directory[1] && strcmp (name, OWN_DIR) == 0;
+    return !directory[1] && strcmp (name, FILES_SYSTEM_DIR) == 0;
 }
 
-static int list_one (const char *name, const dfs_stat_t *st, void *arg)
-{
-    listing_t *listing = arg;
-    if (files_is_hidden (listing->path, name))
-        return 0;
-    if (json_array_size (listing->entries) == FILES_MAX_LISTED) {
-        listing->more = true;
-        return 1;
-    }
-    char *path = path_in (listing->path, name);
-    json_t *o = out_stat_json (path, st);
-    /* "ref" is the exact path, percent-encoded, because JSON cannot hold arbitrary
-     * bytes. */
-    char *ref = url_encode (path, true);
-    json_object_set_new (o, "ref", json_string (ref));
-    json_array_append_new (listing->entries, o);
-    listing->folders = listing->folders || st->type == DFS_DIRECTORY;
-    free (ref);
-    free (path);
-    return 0;
-}
-
-/* Adds the total size below each folder for which the brokers track it, and marks the
- * folders whose key is not KEY_ID. Both listings are sorted by name. */
-static void describe_folders (dfs_t *dfs, const listing_t *listing, uint64_t key_id)
-{
-    dfs_dir_t *dir = dfs_dir_open (dfs, (dfs_at_t){0, listing->path}, NULL, NULL);
-    const dfs_entry_t *entry;
-    size_t at = 0, n = json_array_size (listing->entries);
-    while (dir && at < n && dfs_dir_read (dir, &entry, NULL) > 0) {
-        const bool own_key = entry->attr.key_id != key_id;
-        if (!S_ISDIR (entry->attr.mode) || (entry->attr.below_bytes == 0 && !own_key))
-            continue;
-        char *path = path_in (listing->path, entry->path),
-             *ref = url_encode (path, true);
-        for (size_t i = at; i < n; i++) {
-            json_t *o = json_array_get (listing->entries, i);
-            if (strcmp (json_string_value (json_object_get (o, "ref")), ref) != 0)
-                continue;
-            if (entry->attr.below_bytes > 0)
-                json_object_set_new (o, "below", out_number (entry->attr.below_bytes));
-            if (own_key)
-                json_object_set_new (o, "encrypted", json_true ());
-            at = i + 1;
-            break;
-        }
-        free (ref);
-        free (path);
-    }
-    dfs_dir_close (&dir);
-}
-
-static void send_listing (dfs_t *dfs, request_t *request, const char *path)
-{
-    dfs_error_t err = {0};
-    listing_t listing = {.path = path, .entries = json_array ()};
-    int rc = dfs_list (dfs, path, NULL, list_one, &listing, &err);
-    if (rc < 0) {
-        json_decref (listing.entries);
-        api_reply_error (request, &err);
-        return;
-    }
-    dfs_key_info_t key;
-    /* A user may list a folder that only leads to shared ones, but not get its key. */
-    dfs_attr_t attr = {0};
-    if (dfs_key_info (dfs, (dfs_at_t){0, path}, &key, NULL) < 0 &&
-        dfs_at_stat (dfs, (dfs_at_t){0, path}, true, &attr, NULL) == 0)
-        key.id = attr.key_id;
-    if (listing.folders)
-        describe_folders (dfs, &listing, key.id);
-    json_t *o = json_object ();
-    if (key.kind != DFS_KEY_NONE)
-        json_object_set_new (
-            o, "encryption",
-            json_string (key.kind == DFS_KEY_MANAGED ? "managed" : "end-to-end"));
-    bucket_path_t at;
-    if (bucket_find (dfs, path, &at, NULL) > 0)
-        json_object_set_new (o, "bucket", bucket_json (&at));
-    bucket_path_clear (&at);
-    json_object_set_new (o, "entries", listing.entries);
-    json_object_set_new (o, "more", json_boolean (listing.more));
-    api_reply_json (request, 200, o);
-}
-
-/* Calls SEND with a handle that reads the point in time in the query parameter "at", or
- * the present if there is none. */
-static void read_at (const gateway_t *gateway, request_t *request, const char *path,
-                     void (*send) (dfs_t *dfs, request_t *request, const char *path))
+void files_read_at (const gateway_t *gateway, request_t *request, const char *path,
+                    void (*send) (dfs_t *dfs, request_t *request, const char *path))
 {
     char *at = api_query (request, "at");
     dfs_error_t err = {0};
@@ -156,13 +84,8 @@ static void read_at (const gateway_t *gateway, request_t *request, const char *p
     free (at);
 }
 
-void files_list (const gateway_t *gateway, request_t *request, const char *path)
-{
-    read_at (gateway, request, path, send_listing);
-}
-
-void files_send (request_t *request, const char *path, dfs_file_t *file,
-                 const dfs_error_t *err)
+void files_send_as (request_t *request, const char *path, dfs_file_t *file,
+                    const char *type, bool shown, const dfs_error_t *err)
 {
     size_t fields = reply_field_count (request);
     dfs_error_t why = {0};
@@ -171,7 +94,7 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
         api_reply_error (request, err);
         return;
     }
-    files_attach (request, path, "");
+    describe_content (request, path, "", type, shown);
     if (dfs_file_stat (file, &attr, NULL) ==
         0) /* browsers resume only with a validator */
         reply_field (request, "ETag", "\"%" PRIx64 "-%" PRIx64 "\"", attr.inode,
@@ -181,6 +104,12 @@ void files_send (request_t *request, const char *path, dfs_file_t *file,
         api_reply_error (request, &why);
     }
     dfs_file_close (&file);
+}
+
+void files_send (request_t *request, const char *path, dfs_file_t *file,
+                 const dfs_error_t *err)
+{
+    files_send_as (request, path, file, OPAQUE, false, err);
 }
 
 static void send_content (dfs_t *dfs, request_t *request, const char *path)
@@ -197,7 +126,7 @@ void files_download (const gateway_t *gateway, request_t *request, const char *p
     if (*version)
         files_download_version (gateway, request, path, version);
     else if (*at)
-        read_at (gateway, request, path, send_content);
+        files_read_at (gateway, request, path, send_content);
     else
         files_send (request, path, backend_open_file (gateway->backend, path, &err),
                     &err);
@@ -270,7 +199,7 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_rename (dfs, path, to, true, &err) : err.code;
     if (rc == DFS_EXDEV)
-        fail (&err, rc, "%s: use 'dfs-client mv' or a mount, which copy the data",
+        fail (&err, rc, "%s: use Copy, and then delete the original",
               bucket_refused_rename (&err)
                   ? "cannot rename this item in one step, because of the settings of a "
                     "bucket"

@@ -5,9 +5,16 @@
 #ifndef CLIENT_GATEWAY_WEB_FILES_H
 #define CLIENT_GATEWAY_WEB_FILES_H
 
-#include "client/gateway/gateway.h"
-#include "client/gateway/http/request.h"
+#include <locale.h>
 
+#include "client/gateway/web/api.h"
+
+/* These two work in steps (tree_walk.h). The first finds "text" in the names below
+ * "path", and the second copies "path" to "to". */
+api_action_f files_search, files_copy;
+/* Sends a file for one of the browser's viewers. */
+void files_preview (const gateway_t *gateway, request_t *request, const char *path);
+/* Lists up to "limit" entries that follow the name "after". */
 void files_list (const gateway_t *gateway, request_t *request, const char *path);
 /* Sends the current content, or the version that the query names. */
 void files_download (const gateway_t *gateway, request_t *request, const char *path);
@@ -17,7 +24,8 @@ void files_make_directory (const gateway_t *gateway, request_t *request,
                            const char *path);
 void files_rename (const gateway_t *gateway, request_t *request, const char *path);
 void files_remove (const gateway_t *gateway, request_t *request, const char *path);
-/* files_tar.c: sends a directory tree as a tar archive. */
+/* Sends a tree as a tar archive, or with "format=zip" as ZIP. "only" selects relative
+ * paths, which "//" separates. */
 void files_archive (const gateway_t *gateway, request_t *request, const char *path);
 
 /* files_history.c: these two list the events of a file, and the entries that were
@@ -38,12 +46,29 @@ void versions_list (const gateway_t *gateway, request_t *request, const char *pa
 void versions_download (const gateway_t *gateway, request_t *request, const char *path);
 void versions_remove (const gateway_t *gateway, request_t *request, const char *path);
 
-#define FILES_MAX_LISTED 10000 /* the most entries listed for one directory */
+#define FILES_SYSTEM_DIR ".dfs" /* in the root; it holds no user files */
+#define FILES_MAX_LISTED 10000  /* the most entries in one reply */
 /* Returns true for the system directory in the root, which listings omit. */
 bool files_is_hidden (const char *directory, const char *name);
 /* Replies with FILE and closes it. If FILE is NULL, replies with ERR. */
 void files_send (request_t *request, const char *path, dfs_file_t *file,
                  const dfs_error_t *err);
+/* Works like files_send with a media TYPE. If SHOWN is true, it is no attachment. */
+void files_send_as (request_t *request, const char *path, dfs_file_t *file,
+                    const char *type, bool shown, const dfs_error_t *err);
+/* Calls SEND with a handle that reads the point in time in the query parameter "at", or
+ * the present if there is none. */
+void files_read_at (const gateway_t *gateway, request_t *request, const char *path,
+                    void (*send) (dfs_t *dfs, request_t *request, const char *path));
+/* Joins two parts of a path. The caller frees the result. */
+char *files_path_in (const char *directory, const char *name);
+/* Returns the media type with which files_preview sends PATH, or NULL. */
+const char *files_media_type (const char *path);
+json_t *files_entry_json (const char *path, const dfs_entry_t *entry);
+/* Returns the quotas that apply at PATH. The user's own has no "ref". */
+json_t *files_quotas_json (dfs_t *dfs, const char *path);
+/* Gives this thread a UTF-8 locale, and returns the previous one for uselocale. */
+locale_t files_use_utf8 (void);
 /* Adds the headers that make a browser save the reply under the last component of PATH
  * followed by SUFFIX. */
 void files_attach (request_t *request, const char *path, const char *suffix);

@@ -1,95 +1,60 @@
 // SPDX-License-Identifier: MPL-2.0
-// The view of a directory: what is in it, and what can be done with that.
+// The view of a folder. It offers only the controls that the user's permission allows.
 
-import {below, call, encode, lastName, names, parent, query} from "./api.js";
+import {copyAll, downloadZip, moveAll, outermost, removeAll, rename, showProblems} from "./actions.js";
+import {isWithin, lastName, names, parent, query, shownPath} from "./api.js";
 import {bucketNote, showBucketVersions} from "./buckets.js";
-import {actionButton, ask, complain, make, rows, tell} from "./dom.js";
+import {actionButton, complain, make, rows} from "./dom.js";
 import {icon} from "./icons.js";
-import {remove, removedRow, renew, showVersions} from "./past.js";
+import {openFolder, openSearch} from "./listing.js";
+import {allows} from "./me.js";
+import {remove, removedRow, showVersions} from "./past.js";
+import {makeFolder} from "./picker.js";
+import {hasPreview, showPreview} from "./preview.js";
+import {tightestQuotas} from "./quotas.js";
 import {createLink, showSharing} from "./sharing.js";
+import {FileTable, entryRow, trail} from "./table.js";
 import {takeDrop, takeFiles} from "./uploads.js";
-import {count, moment, size} from "./words.js";
+import {count} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
-/** @typedef {import("./types.js").Removed} Removed */
-/** @typedef {"name" | "size" | "mtime"} Column */
+/** @typedef {import("./types.js").Listing} Listing */
 
-const collator = new Intl.Collator(undefined, {numeric: true});
-/** @type {{column: Column, down: boolean}} */
-const order = {column: "name", down: false};
+const DAY_MS = 86400000;
 
-/** @param {Entry} a @param {Entry} b */
-function compare(a, b) {
-    if ((a.type === "directory") !== (b.type === "directory"))
-        return a.type === "directory" ? -1 : 1;
-    const by = order.column === "size" ? (a.below ?? a.size) - (b.below ?? b.size)
-        : order.column === "mtime" ? a.mtime.localeCompare(b.mtime) : 0;
-    return (by || collator.compare(a.name, b.name)) * (order.down ? -1 : 1);
-}
+/** @param {Listing} folder */
+const isVersioned = ({bucket}) => bucket !== undefined && bucket.versioning !== "off";
+/** @param {Listing} folder */
+const isVault = ({encryption}) => encryption === "end-to-end";
+/** The add permission covers a user's own items for a day. @param {Listing} folder @param {Entry} entry */
+const mayChange = ({right}, {mtime}) => allows(right, Date.now() - Date.parse(mtime) < DAY_MS ? "add" : "write");
 
-/** The way here, each part a link. @param {string} ref @param {string} [base] @param {string} [title] of the root */
-export function trail(ref, base = "#/files", title = "All files") {
-    const parts = ref === "/" ? [] : ref.slice(1).split("/");
-    const items = [make("a", {href: `${base}/`}, title)];
-    parts.forEach((part, i) => {
-        const to = `/${parts.slice(0, i + 1).join("/")}`;
-        const last = i === parts.length - 1;
-        items.push(make("a", {href: `${base}${to}`, "aria-current": last && "page"}, lastName(part)));
-    });
-    return make("nav", {class: "trail", "aria-label": "Breadcrumb"},
-        ...items.flatMap((item, i) => (i ? [make("span", {"aria-hidden": "true"}, "/"), item] : [item])));
-}
-
-/** @param {string} from @param {string} to */
-async function move(from, to) {
-    await call("POST", `rename?path=${query(from)}&to=${query(to)}`);
-    renew(from);
-    renew(to);
-}
-
-/** @param {Entry} entry */
-async function rename(entry) {
-    const here = parent(entry.ref), shown = here.split("/").map(lastName).join("/");
-    const values = await ask(`Rename “${entry.name}”`, "", "Rename", {
-        fields: {"Name": entry.name, "Folder": shown},
-        check: ([name = "", folder = ""]) => name !== "" && !name.includes("/") && folder.startsWith("/"),
-    });
-    if (!values)
-        return;
-    /* What was not touched stays as it is, byte for byte. */
-    const [name = "", folder = ""] = values, last = entry.ref.slice(entry.ref.lastIndexOf("/"));
-    const into = folder === shown ? here : folder.split("/").map(encode).join("/").replace(/(.)\/+$/, "$1");
-    const to = name === entry.name ? `${into === "/" ? "" : into}${last}` : below(into, name);
-    await move(entry.ref, to);
-    tell(into === here ? `Renamed “${entry.name}” to “${name}”.`
-        : `Moved “${entry.name}” to ${folder}${name === entry.name ? "" : ` as “${name}”`}.`, () => move(to, entry.ref));
-}
-
-/** What can be done with ENTRY. @param {Entry} entry @param {boolean} versioned */
-function menu(entry, versioned) {
-    const folder = entry.type === "directory";
-    /** @param {(entry: Entry) => Promise<void>} what */
-    const act = (what) => () => {
+/** @param {Entry} entry @param {Listing} folder */
+function menu(entry, folder) {
+    const directory = entry.type === "directory", file = entry.type === "file";
+    const readable = !isVault(folder), changeable = mayChange(folder, entry), writable = allows(folder.right, "write");
+    const summary = make("summary", {"aria-label": `Actions for ${entry.name}`}, icon("more"));
+    const close = () => {
         details.open = false;
-        what(entry).catch(complain);
+        summary.focus();
     };
-    const details = make("details", {class: "menu"},
-        make("summary", {"aria-label": `Actions for ${entry.name}`}, icon("more")),
-        make("div", {},
-            make("a", {href: `api/1/${folder ? "archive" : "file"}?path=${query(entry.ref)}`, download: true},
-                folder ? "Download as .tar" : "Download"),
-            entry.type === "file" ? make("button", {type: "button", onclick: act(showVersions)}, "Version history") : null,
-            versioned && (folder || entry.type === "file") ? make("button", {type: "button", onclick: act(showBucketVersions)}, "Bucket versions") : null,
-            make("button", {type: "button", onclick: act(rename)}, "Rename or move"),
-            entry.type === "file" ? make("button", {type: "button", onclick: act(createLink)}, "Share a link") : null,
-            folder ? make("button", {type: "button", onclick: act(showSharing)}, "Sharing and quota") : null,
-            make("button", {type: "button", class: "danger", onclick: act(remove)}, "Delete")));
-    details.addEventListener("keydown", (event) => {
-        if (event.key === "Escape") {
-            details.open = false;
-            details.querySelector("summary")?.focus();
-        }
-    });
+    /** @param {boolean} offered @param {string} label @param {() => Promise<unknown>} action @param {string} [style] */
+    const button = (offered, label, action, style) => offered ? actionButton(label, () => {
+        close();
+        return action();
+    }, style) : null;
+    /** @param {boolean} offered @param {string} label @param {string} route */
+    const link = (offered, label, route) => offered && readable ? make("a", {href: `api/1/${route}path=${query(entry.ref)}`, download: true, onclick: close}, label) : null;
+    const details = make("details", {class: "menu"}, summary, make("div", {},
+        link(file || entry.type === "symlink", "Download", "file?"), link(directory, "Download as ZIP", "archive?format=zip&"), link(directory, "Download as .tar", "archive?"),
+        button(file, "Version history", () => showVersions(entry, writable)),
+        button(isVersioned(folder) && (directory || file), "Bucket versions", () => showBucketVersions(entry, writable)),
+        button(changeable, "Rename", () => rename(entry)), button(changeable, "Move", () => moveAll([entry])),
+        button(readable, "Copy", () => copyAll([entry])),
+        button(file && readable, "Share a link", () => createLink(entry)),
+        button(directory, "Sharing and quota", () => showSharing(entry, allows(folder.right, "manage"))),
+        button(changeable, "Delete", () => remove(entry), "danger")));
+    details.addEventListener("keydown", (event) => event.key === "Escape" && close());
     details.addEventListener("focusout", (event) => {
         if (event.relatedTarget instanceof Node && !details.contains(event.relatedTarget))
             details.open = false;
@@ -97,159 +62,181 @@ function menu(entry, versioned) {
     return details;
 }
 
-/** @param {Entry} entry @param {boolean} versioned */
-function row(entry, versioned) {
-    const folder = entry.type === "directory";
-    const link = folder ? make("a", {href: `#/files${entry.ref}`}, entry.name)
-        : entry.type === "file" ? make("a", {href: `api/1/file?path=${query(entry.ref)}`, download: true}, entry.name)
-            : make("span", {}, entry.target ? `${entry.name} → ${entry.target}` : entry.name);
-    const when = new Date(entry.mtime);
-    const bytes = folder ? entry.below : entry.size;
-    const large = bytes === undefined ? "" : size(bytes);
-    /* What is on the line of the name where there is no room for columns. */
-    const facts = [large, moment(when)].filter(Boolean).join(" · ");
-    const mark = entry.encrypted ? make("span", {class: "encrypted"}, icon("key"), "Encrypted") : null;
-    return make("tr", {class: entry.type},
-        make("td", {class: "name"}, make("div", {}, icon(entry.type), make("span", {}, link, make("small", {}, facts)), mark)),
-        make("td", {class: "size"}, large),
-        make("td", {class: "time"}, make("time", {datetime: entry.mtime, title: when.toLocaleString()}, moment(when))),
-        make("td", {class: "do"}, menu(entry, versioned)));
+/** @param {Entry} entry */
+function nameLink(entry) {
+    if (entry.type === "directory")
+        return make("a", {href: `#/files${entry.ref}`}, entry.name);
+    if (entry.type !== "file")
+        return make("span", {}, entry.target ? `${entry.name} → ${entry.target}` : entry.name);
+    const link = make("a", {href: `api/1/file?path=${query(entry.ref)}`, download: true}, entry.name);
+    if (hasPreview(entry))
+        link.addEventListener("click", (event) => {
+            event.preventDefault();
+            showPreview(entry).catch(complain);
+        });
+    return link;
 }
 
-/**
- * While somebody looks at a menu files may be stored here.
- * @param {HTMLElement} table @param {string | null} label of the menu @param {boolean} focused
- */
-function openAgain(table, label, focused) {
-    const summary = [...table.querySelectorAll("summary")].find((e) => e.ariaLabel === label);
-    summary?.parentElement?.setAttribute("open", "");
-    if (focused)
-        summary?.focus();
-}
-
-/** @param {Entry[]} entries @param {() => void} draw */
-function head(entries, draw) {
-    /** @param {Column} column @param {string} title */
-    const cell = (column, title) => {
-        const sorted = order.column === column;
-        return make("th", {class: column === "mtime" ? "time" : column, scope: "col", "aria-sort": sorted ? (order.down ? "descending" : "ascending") : "none"},
-            make("button", {type: "button", class: "quiet", onclick: () => {
-                order.down = sorted && !order.down;
-                order.column = column;
-                draw();
-            }}, title, make("span", {"aria-hidden": "true"}, sorted ? (order.down ? " ↓" : " ↑") : "")));
+/** Returns the check boxes of a table, and the bar with the actions on the selected entries.
+ * @param {string} ref @param {Listing} folder @param {() => FileTable} tableOf */
+function selection(ref, folder, tableOf) {
+    /** @type {Map<string, Entry>} */
+    const selected = new Map();
+    let anchor = "";
+    /** @param {Entry[]} entries @param {boolean} on */
+    const set = (entries, on) => {
+        entries.forEach((entry) => on ? selected.set(entry.ref, entry) : selected.delete(entry.ref));
+        draw();
     };
-    return make("thead", {}, make("tr", {}, cell("name", "Name"), cell("size", "Size"), cell("mtime", "Modified"),
-        make("th", {class: "do"}, make("span", {class: "unseen"}, "Actions"))));
+    const clear = () => set([...selected.values()], false);
+    /** ACTION returns false if the user has canceled it. @param {string} label @param {(entries: Entry[]) => Promise<unknown>} action @param {string} [style] */
+    const button = (label, action, style) => actionButton(label, async () => await action(outermost([...selected.values()])) !== false && clear(), style);
+    const total = make("strong", {role: "status"}), changes = [button("Move", moveAll), button("Delete", removeAll, "danger")];
+    const bar = make("section", {class: "selection", "aria-label": "Selection", hidden: true}, total,
+        ...isVault(folder) ? [] : [button("Download ZIP", (entries) => downloadZip(ref, entries)), button("Copy", copyAll)], ...changes,
+        make("button", {type: "button", class: "quiet", "aria-label": "Clear the selection", onclick: clear}, "×"));
+    const all = make("input", {type: "checkbox", "aria-label": "Select all on this page"});
+    all.addEventListener("change", () => set(tableOf().visible, all.checked));
+    const draw = () => {
+        const {body, visible} = tableOf();
+        body.querySelectorAll("input").forEach((box) => box.checked = selected.has(box.value));
+        all.checked = visible.every((entry) => selected.has(entry.ref));
+        all.indeterminate = !all.checked && selected.size > 0;
+        total.textContent = `${selected.size} selected`;
+        bar.hidden = selected.size === 0;
+        changes.forEach((change) => change.hidden = ![...selected.values()].every((entry) => mayChange(folder, entry)));
+    };
+    /** With the Shift key, a box selects a range. @param {Entry} entry */
+    const box = (entry) => {
+        const input = make("input", {type: "checkbox", value: entry.ref, "aria-label": `Select ${entry.name}`});
+        input.addEventListener("click", (event) => {
+            const {visible} = tableOf(), ends = [anchor, entry.ref].map((end) => visible.findIndex((other) => other.ref === end));
+            anchor = entry.ref;
+            set(event.shiftKey && !ends.includes(-1) ? visible.slice(Math.min(...ends), Math.max(...ends) + 1) : [entry], input.checked);
+        });
+        return input;
+    };
+    /** Drops the entries that no longer exist. */
+    const prune = () => {
+        const present = new Set(tableOf().source.entries.map((entry) => entry.ref));
+        set([...selected.values()].filter((entry) => !present.has(entry.ref)), false);
+    };
+    return {bar, all, box, draw, prune};
 }
 
-/** A button that opens the browser's choice of files. @param {string} title @param {boolean} folder @param {string} ref */
+/** Returns a button that opens the browser's file dialog. @param {string} title @param {boolean} folder @param {string} ref */
 function chooser(title, folder, ref) {
     const input = make("input", {type: "file", multiple: true, webkitdirectory: folder, hidden: true});
     input.addEventListener("change", () => {
         takeFiles(ref, [...input.files ?? []]);
         input.value = "";
     });
-    return [make("button", {type: "button", onclick: () => input.click()}, title), input];
+    return [make("button", {type: "button", class: folder ? "secondary" : "main", onclick: () => input.click()}, title), input];
 }
 
-/** Explains the encryption of a folder. @param {string} kind */
-function encryptionNote(kind) {
-    return make("p", {class: "note encrypted"}, icon("key"), kind === "end-to-end"
-        ? "This folder is end-to-end encrypted. To read or write its files, use dfs-client or a mount on a machine that has the key."
-        : "The files in this folder are stored encrypted.");
+/** @param {Listing} folder */
+const encryptionNote = (folder) => make("p", {class: "note encrypted"}, icon("key"), isVault(folder)
+    ? "This folder is end-to-end encrypted. Its files can be read and written only on a machine that has the key, and not in a browser."
+    : "The files in this folder are stored encrypted.");
+
+/** @param {string} ref @param {Listing} folder */
+async function deletedItems(ref, folder) {
+    const {entries, more} = await names("removed", ref);
+    return [make("h2", {}, "Deleted items"), ...entries.length ? [make("table", {class: "files"}, rows(entries.map((entry) => () => removedRow(entry, allows(folder.right, "add")))))] : [],
+        make("p", {class: "note"}, more ? `Only the first ${count(entries.length, "item")} are shown.` : entries.length ? "" : "This folder has no deleted items that can be restored."),
+        make("h2", {}, "Current items")];
 }
 
-/** @param {string} ref */
-async function makeFolder(ref) {
-    const values = await ask("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")});
-    if (values)
-        await call("POST", `directory?path=${query(below(ref, values[0] ?? ""))}`);
-    return values !== null;
-}
-
-/**
- * @param {HTMLElement} main @param {string} ref the directory
- * @returns {Promise<import("./main.js").View>}
- */
-export async function showFiles(main, ref) {
-    /** @type {{entries: Entry[], more: boolean, encryption?: string, bucket?: import("./buckets.js").Bucket}} */
-    let listing = await names("list", ref);
-    const vault = listing.encryption === "end-to-end", {bucket} = listing;
-    const versioned = bucket !== undefined && bucket.versioning !== "off";
-    const search = make("input", {type: "search", placeholder: "Search this folder", "aria-label": "Search this folder"});
-    const table = make("table", {class: "files"});
-    const note = make("p", {class: "note"});
-    const deleted = make("button", {type: "button", "aria-pressed": "false", onclick: () => {
-        deleted.setAttribute("aria-pressed", String(!wantsDeleted()));
-        reload();
-    }}, "Show deleted");
-    const wantsDeleted = () => deleted.getAttribute("aria-pressed") === "true";
-    /** @type {{entries: Removed[], more: boolean}} */
-    let removed = {entries: [], more: false};
-
-    const draw = () => {
-        const wanted = search.value.toLocaleLowerCase();
-        const found = (/** @type {Entry} */ e) => e.name.toLocaleLowerCase().includes(wanted);
-        const shown = listing.entries.filter(found).sort(compare), gone = removed.entries.filter(found);
-        const open = table.querySelector("details[open] > summary"), focused = open?.parentElement?.contains(document.activeElement);
-        table.replaceChildren(head(shown, draw), rows([...shown.map((e) => () => row(e, versioned)), ...gone.map((e) => () => removedRow(e))]));
-        if (open)
-            openAgain(table, open.ariaLabel, focused === true);
-        table.hidden = shown.length + gone.length === 0;
-        const all = listing.entries.length + removed.entries.length;
-        note.textContent = listing.more || removed.more ? `Only the first ${count(all, "item")} of this folder are shown.`
-            : wantsDeleted() && removed.entries.length === 0 ? "This folder has no deleted items that can be restored."
-                : all === 0 ? `This folder is empty.${vault ? "" : " Drop files here to upload them."}`
-                    : table.hidden ? "No items match your search." : "";
-    };
-    let looks = 0;
-    const look = async () => {
-        const mine = ++looks;
-        const found = await Promise.all([names("list", ref),
-            wantsDeleted() ? names("removed", ref) : {entries: [], more: false}]);
-        if (mine !== looks) /* a later answer may have come before */
-            return;
-        [listing, removed] = found;
-        draw();
-    };
-    const reload = () => {
-        look().catch(complain);
-    };
-    search.addEventListener("input", draw);
-
-    main.replaceChildren(trail(ref), ...listing.encryption ? [encryptionNote(listing.encryption)] : [], ...bucket ? [bucketNote(bucket)] : [], make("div", {class: "tools"},
-        ...vault ? [] : [...chooser("Upload files", false, ref), ...chooser("Upload folder", true, ref)],
-        make("button", {type: "button", onclick: () => {
-            makeFolder(ref).then((made) => made && reload()).catch(complain);
-        }}, "New folder"), deleted,
-        versioned ? actionButton("All versions", () => showBucketVersions({name: lastName(ref) || "/", ref})) : null, search), table, note);
-    draw();
-
-    const over = (/** @type {DragEvent} */ event) => {
-        if (event.dataTransfer?.types.includes("Files")) {
+/** @param {HTMLElement} main @param {string} ref @param {boolean} uploads @param {AbortSignal} signal */
+function acceptDrops(main, ref, uploads, signal) {
+    for (const type of /** @type {const} */ (["dragover", "dragleave", "drop"]))
+        document.addEventListener(type, (event) => {
+            if (!event.dataTransfer?.types.includes("Files"))
+                return;
             event.preventDefault();
-            main.classList.toggle("drop", event.type === "dragover");
-        }
+            main.classList.toggle("drop", uploads && type === "dragover");
+            if (type === "drop" && uploads)
+                takeDrop(ref, event.dataTransfer).catch(complain);
+            else if (type === "drop")
+                complain("You cannot upload files to this folder.");
+        }, {signal});
+}
+
+/** @param {HTMLElement} main @param {string} ref @returns {Promise<import("./main.js").View>} */
+export async function showFiles(main, ref) {
+    const folder = await openFolder(ref), adds = allows(folder.right, "add"), uploads = adds && !isVault(folder);
+    const note = make("p", {class: "note", role: "status"}), quotas = make("div", {}, ...tightestQuotas(folder.quotas)), removed = make("section", {class: "deleted"});
+    const left = new AbortController();
+    /** @type {ReturnType<typeof openSearch> | null} */
+    let results = null;
+    let text = "", turn = 0;
+
+    const describe = () => {
+        const {entries, more} = table.source, problems = results?.problems ?? [];
+        chosen.draw();
+        note.replaceChildren(results ? more && entries.length === 0 ? "Searching…" : `${count(entries.length, "match", "matches")} for “${text}”${more ? " so far" : ""}. `
+            : entries.length === 0 ? `This folder is empty.${uploads ? " Drop files here to upload them." : ""}` : "");
+        if (problems.length > 0)
+            note.append(actionButton(`${count(problems.length, "folder")} not searched`, async () => showProblems("Folders that were not searched", problems)));
     };
-    const drop = (/** @type {DragEvent} */ event) => {
-        over(event);
-        if (event.dataTransfer)
-            takeDrop(ref, event.dataTransfer).catch(complain);
+    const chosen = selection(ref, folder, () => table);
+    /** @type {FileTable} */
+    const table = new FileTable((entry) => entryRow(entry, nameLink(entry), {box: chosen.box(entry), controls: menu(entry, folder),
+        place: results && make("a", {class: "place", href: `#/files${parent(entry.ref)}`}, `in ${shownPath(parent(entry.ref))}`)}), chosen.all, describe);
+
+    const reload = async (stay = true) => {
+        const mine = ++turn;
+        const [fresh, gone] = await Promise.all([openFolder(ref), deleted.ariaPressed === "true" ? deletedItems(ref, folder) : []]);
+        if (mine !== turn || left.signal.aborted)
+            return;
+        quotas.replaceChildren(...tightestQuotas(fresh.quotas));
+        removed.replaceChildren(...gone);
+        results = text ? openSearch(ref, text) : null;
+        await table.show(results ?? fresh, stay);
+        chosen.prune();
     };
-    const stored = (/** @type {Event} */ event) => {
-        if (event instanceof CustomEvent && (event.detail === ref || String(event.detail).startsWith(ref === "/" ? "/" : `${ref}/`)))
-            reload();
+    /** @type {HTMLButtonElement} */
+    const deleted = actionButton("Show deleted", () => {
+        deleted.ariaPressed = String(deleted.ariaPressed !== "true");
+        return reload();
+    }, "secondary");
+    deleted.ariaPressed = "false";
+
+    const input = make("input", {type: "search", placeholder: "Search", "aria-label": "Search this folder and its subfolders"});
+    const search = make("form", {role: "search"}, input);
+    const find = (/** @type {Event} */ event) => {
+        event.preventDefault();
+        text = input.value.trim();
+        reload(false).catch(complain);
     };
-    document.addEventListener("dragover", over);
-    document.addEventListener("dragleave", over);
-    document.addEventListener("drop", drop);
-    document.addEventListener("stored", stored);
+    search.addEventListener("submit", find);
+    input.addEventListener("input", (event) => input.value || find(event));
+
+    /** A phone shows the secondary tools only on request. @type {HTMLButtonElement} */
+    const more = make("button", {type: "button", class: "more", "aria-expanded": "false", onclick: () => more.ariaExpanded = String(more.ariaExpanded !== "true")}, "More");
+    main.className = "folder";
+    main.replaceChildren(trail(ref), quotas, make("div", {class: "about"}, folder.encryption ? encryptionNote(folder) : null, folder.bucket ? bucketNote(folder.bucket) : null),
+        make("div", {class: "tools"}, search, ...uploads ? chooser("Upload files", false, ref) : [], allows(folder.right, "read") ? more : null,
+            ...uploads ? chooser("Upload folder", true, ref) : [],
+            adds ? actionButton("New folder", async () => await makeFolder(ref) && reload(), "secondary") : null, allows(folder.right, "read") ? deleted : null,
+            isVersioned(folder) ? actionButton("All versions", () => showBucketVersions({name: lastName(ref) || "/", ref}, allows(folder.right, "write")), "secondary") : null),
+        chosen.bar, removed, note, table.element);
+    await table.show(folder);
+
+    /* A burst of changes causes one reload at a time. */
+    let queue = Promise.resolve(), queued = false;
+    document.addEventListener("stored", (event) => {
+        if (queued || !(event instanceof CustomEvent) || !isWithin(event.detail, ref))
+            return;
+        queued = true;
+        queue = queue.then(() => {
+            queued = false;
+            return reload();
+        }).catch(complain);
+    }, {signal: left.signal});
+    acceptDrops(main, ref, uploads, left.signal);
     return {leave() {
-        document.removeEventListener("dragover", over);
-        document.removeEventListener("dragleave", over);
-        document.removeEventListener("drop", drop);
-        document.removeEventListener("stored", stored);
-        main.classList.remove("drop");
+        left.abort();
+        table.stop();
     }};
 }

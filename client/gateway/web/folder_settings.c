@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/web/files.h"
 #include "client/gateway/web/manage.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
@@ -63,6 +64,7 @@ int folder_settings_get (api_call_t *call)
                                        out_number (usage.quota_bytes), "quota_files",
                                        out_number (usage.quota_files)));
     json_object_set_new (call->reply, "public", json_boolean (rights.is_public));
+    json_object_set_new (call->reply, "quotas", files_quotas_json (call->dfs, path));
     return rights.is_private ? 0 : add_inherited (call, path, grants.list);
 }
 

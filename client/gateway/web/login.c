@@ -16,6 +16,10 @@
 #define SPENT_MAX 1024
 #define COOKIE    320
 
+#define BROWSER_SUFFIX  "_browser"
+#define BROWSER_PURPOSE "browser of %.100s"
+#define BROWSER_SECONDS (365ULL * 24 * 3600)
+
 /* Tokens that must not be accepted again before they expire. */
 typedef struct spent {
     struct {
@@ -58,10 +62,10 @@ static bool spend (spent_t *self, uint64_t id, uint64_t expires)
 
 /* Browsers share cookies between the ports of a host, so each cluster uses its own
  * cookie name. */
-static void cookie_name (const gateway_t *gateway, char out[24])
+static void cookie_name (const gateway_t *gateway, const char *suffix, char out[24])
 {
     const uint8_t *id = gateway->cluster->id;
-    snprintf (out, 24, "dfs_%02x%02x%02x%02x", id[0], id[1], id[2], id[3]);
+    snprintf (out, 24, "dfs_%02x%02x%02x%02x%s", id[0], id[1], id[2], id[3], suffix);
 }
 
 /* A cookie has the form "SESSION.AS". SESSION is this gateway's token, and is valid
@@ -89,24 +93,33 @@ static bool read_cookie (const gateway_t *gateway, char *text, char as[TOKEN_USE
 
 /* Another service on this host can set a second cookie of our name, to make the user
  * work in its own session. So a request with two of them is not logged in. */
-static bool has_cookie (const gateway_t *gateway, const head_t *head,
-                        char as[TOKEN_USER])
+static bool find_cookie (const gateway_t *gateway, const head_t *head,
+                         const char *suffix, char *text, size_t cap)
 {
-    char name[24], text[COOKIE] = "";
+    char name[24];
     const char *p = head_field (head, "cookie");
     unsigned found = 0;
-    cookie_name (gateway, name);
+    cookie_name (gateway, suffix, name);
     size_t len = strlen (name);
     while (p && *p) {
         p += strspn (p, "; ");
         size_t n = strcspn (p, ";");
         if (n > len && strncmp (p, name, len) == 0 && p[len] == '=') {
-            snprintf (text, sizeof text, "%.*s", (int)(n - len - 1), p + len + 1);
+            snprintf (text, cap, "%.*s", (int)(n - len - 1), p + len + 1);
             found++;
         }
         p += n;
     }
-    return found == 1 && read_cookie (gateway, text, as);
+    return found == 1;
+}
+
+static bool has_cookie (const gateway_t *gateway, const head_t *head,
+                        char as[TOKEN_USER])
+{
+    char text[COOKIE];
+
+    return find_cookie (gateway, head, "", text, sizeof text) &&
+           read_cookie (gateway, text, as);
 }
 
 bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_USER])
@@ -128,20 +141,69 @@ bool login_check_metrics (const gateway_t *gateway, const head_t *head,
                         &id);
 }
 
-static void set_cookie (const gateway_t *gateway, request_t *request, const char *value,
-                        unsigned seconds)
+static void set_cookie (const gateway_t *gateway, request_t *request,
+                        const char *suffix, const char *value, unsigned seconds)
 {
     char name[24];
-    cookie_name (gateway, name);
+    cookie_name (gateway, suffix, name);
     reply_field (request, "Set-Cookie",
                  "%s=%s; Path=/; HttpOnly; SameSite=Strict; Max-Age=%u%s", name, value,
                  seconds, request_head (request)->tls ? "; Secure" : "");
 }
 
-void login_begin (const gateway_t *gateway, request_t *request)
+void login_set_session (const gateway_t *gateway, request_t *request, const char *token,
+                        uint64_t seconds)
 {
     char purpose[COOKIE], session[TOKEN_TEXT], cookie[COOKIE];
-    uint64_t id = 0, expires = 0, now = clock_wall () / SEC;
+
+    session_purpose (token, purpose);
+    token_make (gateway->key, purpose, clock_wall () / SEC + seconds, session);
+    snprintf (cookie, sizeof cookie, "%s.%s", session, token);
+    set_cookie (gateway, request, "", cookie, (unsigned)seconds);
+}
+
+void login_remember_browser (const gateway_t *gateway, request_t *request,
+                             const char *name)
+{
+    char purpose[COOKIE], token[TOKEN_TEXT];
+
+    snprintf (purpose, sizeof purpose, BROWSER_PURPOSE, name);
+    token_make (gateway->key, purpose, clock_wall () / SEC + BROWSER_SECONDS, token);
+    set_cookie (gateway, request, BROWSER_SUFFIX, token, BROWSER_SECONDS);
+}
+
+bool login_knows_browser (const gateway_t *gateway, const head_t *head,
+                          const char *name)
+{
+    char purpose[COOKIE], id[TOKEN_TEXT];
+
+    snprintf (purpose, sizeof purpose, BROWSER_PURPOSE, name);
+    return find_cookie (gateway, head, BROWSER_SUFFIX, id, TOKEN_TEXT) &&
+           token_check (gateway->key, purpose, id, clock_wall () / SEC, &(uint64_t){0});
+}
+
+dfs_session_options_t login_session_options (const gateway_t *gateway,
+                                             request_t *request)
+{
+    /* Most browsers also claim to be those that follow them here. */
+    static const char *const browsers[][2] = {
+        {"Edg", "Edge"},      {"Firefox/", "Firefox"}, {"Android", "Android browser"},
+        {"iPhone", "iPhone"}, {"Chrome/", "Chrome"},   {"Safari/", "Safari"}};
+    const char *agent = head_field (request_head (request), "user-agent");
+    dfs_session_options_t options = {.gateway = gateway->node->name,
+                                     .address = request_peer (request)->address,
+                                     .seconds = SESSION_SECONDS};
+
+    for (size_t i = 0;
+         agent && !options.browser && i < sizeof browsers / sizeof *browsers; i++)
+        if (strstr (agent, browsers[i][0]))
+            options.browser = browsers[i][1];
+    return options;
+}
+
+void login_begin (const gateway_t *gateway, request_t *request)
+{
+    uint64_t id = 0, expires = 0;
     dfs_login_t login = {0};
     dfs_error_t err = {0};
     size_t len;
@@ -151,6 +213,13 @@ void login_begin (const gateway_t *gateway, request_t *request)
     dfs_t *dfs = good ? backend_dfs (gateway->backend, &err) : NULL;
     if (dfs)
         dfs_login_take (dfs, gateway->node->name, text, &login, &err);
+    good = good && (err.code < 0 || (expires - LOGIN_SECONDS >= started &&
+                                     spend (&used_links, id, expires)));
+    const dfs_session_options_t options = login_session_options (gateway, request);
+    /* Below format level 4 the brokers record no session, and the first token stays. */
+    if (good && err.code == 0 &&
+        dfs_account_login_link (dfs, text, &options, &login, &err) == DFS_EVERSION)
+        err.code = 0;
     free (text);
     if (good && err.code < 0 && err.code != DFS_EPERM) {
         if (err.code == DFS_EAUTH) /* the gateway's key is at fault, not a session */
@@ -158,18 +227,14 @@ void login_begin (const gateway_t *gateway, request_t *request)
         api_reply_error (request, &err);
         return;
     }
-    if (!good || err.code < 0 || expires - LOGIN_SECONDS < started ||
-        !spend (&used_links, id, expires)) {
+    if (!good || err.code < 0) {
         reply_text (request, 403,
                     "This login link is invalid, has expired or was already used. A "
                     "link can be used once and expires after 5 minutes. Run "
                     "'dfs-client login' to get a new link.\n");
         return;
     }
-    session_purpose (login.token, purpose);
-    token_make (gateway->key, purpose, now + SESSION_SECONDS, session);
-    snprintf (cookie, sizeof cookie, "%s.%s", session, login.token);
-    set_cookie (gateway, request, cookie, SESSION_SECONDS);
+    login_set_session (gateway, request, login.token, SESSION_SECONDS);
     reply_send (request, 204, NULL, "", 0);
 }
 
@@ -195,8 +260,8 @@ void login_end (const gateway_t *gateway, request_t *request)
 
     if (has_cookie (gateway, request_head (request), as) &&
         token_parse (as, &id, &expires))
-        spend (&ended_sessions, id, expires);
-    set_cookie (gateway, request, "", 0);
+        spend (&ended_sessions, id, clock_wall () / SEC + SESSION_SECONDS);
+    set_cookie (gateway, request, "", "", 0);
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_logout (dfs, as, &err) : err.code;
     /* The brokers may close the session before they reply. Below format level 3 they

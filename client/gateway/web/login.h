@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Login sessions of the web interface. A browser exchanges a link from `dfs-client
- * login` for a cookie. The cookie contains a token from a broker, with which the
- * gateway acts for the user.
+ * login`, or a password (passwords.h), for a cookie. The cookie contains a token, with
+ * which the gateway acts for the user.
  *
  * The gateway remembers only the used links and the ended sessions. Any thread may call
  * these functions. */
@@ -10,6 +10,7 @@
 
 #include "client/gateway/gateway.h"
 #include "client/gateway/http/request.h"
+#include "client/lib/dfs_account.h"
 #include "msgs/auth/token.h"
 
 #define LOGIN_SECONDS   (5 * 60)
@@ -22,6 +23,19 @@ bool login_check (const gateway_t *gateway, const head_t *head, char as[TOKEN_US
 /* Returns true if the request may read /metrics. Sets AS if it uses a session. */
 bool login_check_metrics (const gateway_t *gateway, const head_t *head,
                           char as[TOKEN_USER]);
+/* Describes a session of SESSION_SECONDS for the client of REQUEST. */
+dfs_session_options_t login_session_options (const gateway_t *gateway,
+                                             request_t *request);
+/* Sets the cookie of the session with TOKEN. */
+void login_set_session (const gateway_t *gateway, request_t *request, const char *token,
+                        uint64_t seconds);
+/* Sets a cookie that proves that this browser has once logged in as NAME. It grants
+ * only that the failures of other browsers do not delay it. */
+void login_remember_browser (const gateway_t *gateway, request_t *request,
+                             const char *name);
+/* Returns true if the request has that cookie for NAME. */
+bool login_knows_browser (const gateway_t *gateway, const head_t *head,
+                          const char *name);
 /* Exchanges the login token in the body for a session cookie. */
 void login_begin (const gateway_t *gateway, request_t *request);
 /* Returns true if the brokers refuse the session of GATEWAY's backend, for example

@@ -2,14 +2,18 @@
 // The frame of the page: logging in, the line that is always there, which view is shown.
 
 import {showAccess} from "./access.js";
-import {NotLoggedIn, call} from "./api.js";
-import {complain, make, need} from "./dom.js";
+import {showAccount} from "./account.js";
+import {NotLoggedIn, call, encode} from "./api.js";
+import {clearComplaints, complain, make, messageOf, need} from "./dom.js";
 import {showFiles} from "./files.js";
-import {showHealth, showUnknown} from "./safety.js";
+import {showHome} from "./home.js";
+import {invitationPanel, loginPanel} from "./login.js";
+import {loadMe, me} from "./me.js";
+import {showOverview} from "./overview.js";
+import {expandHealth, showHealth, showUnknown} from "./safety.js";
 import {showServers} from "./servers.js";
 import {showSnapshots} from "./snapshots.js";
-import {showSpeed} from "./speed.js";
-import {goOn} from "./uploads.js";
+import {cancelUploads} from "./uploads.js";
 import {showUsers} from "./users.js";
 
 /** @typedef {import("./types.js").Status} Status */
@@ -24,26 +28,27 @@ let view = {};
 let turn = 0; /* of those that were asked for */
 let waiting = 0, expiry = 0;
 let receivedAt = 0;
+let logins = 0; /* counts the login forms, so that a late reply of an ended session is ignored */
+let inviting = false; /* the form of an invitation link is open */
+let lastUser = "";
 
-function showLogin() {
+/** @param {HTMLElement} [panel] replaces a login form, which otherwise keeps the user's input */
+function showLogin(panel) {
     turn++;
+    logins++;
+    clearTimeout(waiting);
     view.leave?.();
     view = {};
+    me.name = "";
     top.hidden = true;
+    if (!panel && main.querySelector(".login"))
+        return;
+    document.querySelectorAll("dialog").forEach((dialog) => dialog.close());
     need("told").replaceChildren();
-    main.replaceChildren(make("section", {class: "login"},
-        make("h1", {}, "Log in"),
-        make("p", {}, "Run this command on a machine that has access to the cluster:"),
-        make("pre", {}, "dfs-client login"),
-        make("p", {}, "Then open the link that the command prints. The link can be used once and expires after 5 minutes.")));
-}
-
-/** @param {unknown} error */
-function failed(error) {
-    if (error instanceof NotLoggedIn)
-        showLogin();
-    else
-        complain(error);
+    clearComplaints();
+    main.className = "";
+    main.replaceChildren(panel ?? loginPanel(start));
+    [...main.querySelectorAll("input")].find((input) => !input.readOnly)?.focus();
 }
 
 function dropStatus(reason = "The gateway has not sent a current status.") {
@@ -52,11 +57,14 @@ function dropStatus(reason = "The gateway has not sent a current status.") {
 }
 
 async function refresh() {
+    const login = logins;
     clearTimeout(waiting);
     if (Date.now() - receivedAt > STALE_MS) /* timers stop while the computer sleeps */
         dropStatus();
     try {
         const reply = await call("GET", "status"), {status} = reply;
+        if (login !== logins)
+            return;
         receivedAt = Date.now();
         clearTimeout(expiry);
         expiry = setTimeout(dropStatus, STALE_MS);
@@ -66,6 +74,8 @@ async function refresh() {
         showHealth(reply, status?.lost_files ?? []);
         view.update?.(status);
     } catch (error) {
+        if (login !== logins)
+            return;
         if (error instanceof NotLoggedIn) {
             showLogin();
             return;
@@ -78,34 +88,47 @@ async function refresh() {
     waiting = setTimeout(refresh, document.hidden ? 10 * STATUS_MS : STATUS_MS);
 }
 
+async function identify() {
+    await loadMe();
+    if (me.name !== lastUser) /* uploads must not continue under another name */
+        cancelUploads();
+    lastUser = need("user").textContent = me.name;
+    top.querySelectorAll("[data-admin]").forEach((link) => link.toggleAttribute("hidden", !me.admin));
+}
+
+/** Encodes a typed path like the paths from the gateway. @param {string} path */
+const canonical = (path) => `/${path.split("/").filter(Boolean).map((name) => name.replace(/%[0-9a-f]{2}|./giu, (c) => c.length === 3 ? c.toUpperCase() : encode(c))).join("/")}`;
+
+/** @param {HTMLElement} next @param {string} page @param {string} rest of the address @returns {View | Promise<View>} */
+function openView(next, page, rest) {
+    const restricted = new Map(Object.entries({overview: showOverview, speed: showOverview, servers: showServers, users: showUsers})).get(page);
+    if (restricted && !me.admin)
+        throw new Error("Only administrators can open this page.");
+    return restricted ? restricted(next) : page === "access" ? showAccess(next) : page === "account" ? showAccount(next)
+        : page === "snapshots" ? showSnapshots(next, rest) : page === "files" ? showFiles(next, canonical(rest)) : showHome(next);
+}
+
 async function showView() {
-    const place = location.hash.slice(1) || "/files/", mine = ++turn;
+    const [, page = "", rest = ""] = /^#\/([^/]*)(.*)/.exec(location.hash) ?? [], mine = ++turn;
     const next = make("main", {id: "view", tabindex: "-1"});
     /** @type {View} */
-    let shown;
+    let shown = {};
     view.leave?.();
     view = {};
-    for (const link of top.querySelectorAll("nav a")) {
-        const here = place.startsWith((link.getAttribute("href") ?? "").slice(1));
-        link.setAttribute("aria-current", here ? "page" : "false");
-    }
+    clearComplaints();
+    need("told").replaceChildren();
+    expandHealth(page === "overview");
+    for (const link of top.querySelectorAll("a"))
+        link.ariaCurrent = link.hash === `#/${page === "files" ? "" : page}` ? "page" : "false";
     try {
-        if (place === "/servers")
-            shown = showServers(next);
-        else if (place === "/speed")
-            shown = await showSpeed(next);
-        else if (place === "/access")
-            shown = await showAccess(next);
-        else if (place === "/users")
-            shown = await showUsers(next);
-        else if (place.startsWith("/snapshots"))
-            shown = await showSnapshots(next, place.slice("/snapshots".length));
-        else
-            shown = await showFiles(next, place.replace(/^\/files/, "").replace(/(.)\/$/, "$1") || "/");
+        if (!me.name)
+            await identify();
+        shown = await openView(next, page, rest);
     } catch (error) {
-        if (mine === turn)
-            failed(error);
-        return;
+        if (error instanceof NotLoggedIn && mine === turn)
+            showLogin();
+        next.replaceChildren(make("h1", {}, "This page cannot be shown"), make("p", {role: "alert"}, messageOf(error)),
+            make("button", {type: "button", onclick: showView}, "Try again"));
     }
     if (mine !== turn) { /* somebody went on meanwhile */
         shown.leave?.();
@@ -114,33 +137,45 @@ async function showView() {
     view = shown;
     main.replaceWith(next);
     main = next;
+    main.focus({preventScroll: true});
+    scrollTo(0, 0);
     await refresh();
 }
 
-/** A link of `dfs-client login` has its token behind the '#', where no log sees it. */
+/** The secret of a link follows the '#', where no log sees it. */
 async function start() {
-    const token = /^#login=(.*)/.exec(location.hash)?.[1];
-    if (token) {
-        history.replaceState(null, "", location.pathname);
-        try {
-            await call("POST", "login", token);
-        } catch (error) {
-            showLogin();
-            complain(error);
-            return;
-        }
+    const [, kind, secret = ""] = /^#(login|invitation)=(.*)/.exec(location.hash) ?? [];
+    inviting = kind === "invitation";
+    logins++;
+    me.name = "";
+    try {
+        if (kind)
+            history.replaceState(null, "", location.pathname);
+        if (inviting)
+            return showLogin(await invitationPanel(secret, start));
+        if (kind)
+            await call("POST", "login", secret);
+    } catch (error) {
+        showLogin(loginPanel(start));
+        return complain(error);
     }
-    goOn();
     /* The health must also appear if the view cannot load, as during an outage. */
     await Promise.all([refresh(), showView()]);
 }
 
 need("logout").addEventListener("click", async () => {
-    await call("POST", "logout").catch(complain);
+    cancelUploads();
+    try {
+        await call("POST", "logout");
+    } catch (error) {
+        if (!(error instanceof NotLoggedIn))
+            return complain(`The session may still be active. ${messageOf(error)}`);
+    }
+    history.replaceState(null, "", location.pathname);
     showLogin();
 });
 window.addEventListener("hashchange", () => {
-    if (location.hash.startsWith("#login="))
+    if (/^#(login|invitation)=/.test(location.hash))
         start();
     else
         showView();
@@ -150,7 +185,7 @@ need("skip").addEventListener("click", (event) => {
     main.focus();
 });
 document.addEventListener("visibilitychange", () => {
-    if (document.hidden)
+    if (document.hidden || inviting)
         return;
     /* Who has logged in beside it finds this page as it was. */
     if (top.hidden)

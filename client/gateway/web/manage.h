@@ -1,12 +1,16 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The web API for snapshots, users, permissions and quotas. Each action runs on the
- * request's thread with the handle of the logged-in user, so the brokers check the
- * permission. */
+/* The web API for accounts, snapshots, users, permissions and quotas. Each action runs
+ * on the request's thread with the handle of the logged-in user, so the brokers check
+ * the permission. */
 #ifndef CLIENT_GATEWAY_WEB_MANAGE_H
 #define CLIENT_GATEWAY_WEB_MANAGE_H
 
 #include "client/gateway/web/api.h"
 
+/* account.c */
+api_action_f account_describe, account_sessions, account_end_session;
+/* overview.c */
+api_action_f overview_get;
 /* snapshots.c */
 api_action_f snapshots_list, snapshots_create, snapshots_remove, snapshots_restore;
 /* users.c */

@@ -2,7 +2,7 @@
 // What was: deleting with a way back, versions of a file, deleted names.
 
 import {alreadyExists, call, parent, query} from "./api.js";
-import {ask, complain, make, tell} from "./dom.js";
+import {ask, complain, make, showDialog, tell} from "./dom.js";
 import {icon} from "./icons.js";
 import {duration, moment, size} from "./words.js";
 
@@ -10,7 +10,7 @@ import {duration, moment, size} from "./words.js";
 /** @typedef {import("./types.js").Removed} Removed */
 /** @typedef {import("./types.js").Change} Change */
 
-const ENOUGH = 60; /* seconds in which a person can take it back */
+export const UNDO_SECONDS = 60; /* seconds in which a person can take it back */
 
 /** The folder of REF, if it is shown, shows what is there now. @param {string} ref */
 export const renew = (ref) => document.dispatchEvent(new CustomEvent("stored", {detail: parent(ref)}));
@@ -41,9 +41,9 @@ function mayGo(entry, kept) {
 /** @param {Entry} entry */
 export async function remove(entry) {
     const {seconds} = await call("GET", `kept?path=${query(entry.ref)}`);
-    const kept = seconds >= ENOUGH;
+    const kept = seconds >= UNDO_SECONDS;
     if (!await mayGo(entry, kept))
-        return;
+        return false;
     await call("POST", `remove?path=${query(entry.ref)}&version=${entry.version}`).finally(() => renew(entry.ref));
     const what = `“${entry.name}”${entry.type === "directory" ? " and its contents" : ""}`;
     if (kept)
@@ -52,8 +52,8 @@ export async function remove(entry) {
         tell(`Deleted ${what}.`);
 }
 
-/** A name that was deleted, in the list of its folder. @param {Removed} entry */
-export function removedRow(entry) {
+/** A name that was deleted, in the list of its folder. @param {Removed} entry @param {boolean} restores */
+export function removedRow(entry, restores) {
     const when = entry.removed ? moment(new Date(entry.removed)) : "";
     const facts = ["Deleted", when, entry.removed_by && `by ${entry.removed_by}`].filter(Boolean).join(" ");
     return make("tr", {class: "removed"},
@@ -63,9 +63,9 @@ export function removedRow(entry) {
         make("td", {class: "time"}, moment(new Date(entry.mtime))),
         make("td", {class: "do"}, make("div", {},
             entry.type === "file" ? make("button", {type: "button", "aria-label": `Versions of ${entry.name}`, onclick: () => {
-                showVersions(entry).catch(complain);
+                showVersions(entry, restores).catch(complain);
             }}, "Versions") : null,
-            make("button", {type: "button", "aria-label": `Restore ${entry.name}`, onclick: () => {
+            !restores ? null : make("button", {type: "button", "aria-label": `Restore ${entry.name}`, onclick: () => {
                 bringBack(entry).catch(complain);
             }}, "Restore"))));
 }
@@ -80,28 +80,23 @@ async function goBack(entry, change, now) {
     tell(`Restored “${entry.name}” to ${change.time ? `the version from ${written(change)}` : "the selected version"}.`, now && (() => goBack(entry, now, undefined)));
 }
 
-/** Versions of a file: when, how large, by whom; each can be opened, and come back. @param {Entry} entry */
-export async function showVersions(entry) {
+/** Versions of a file: when, how large, by whom; each can be opened, and come back. @param {Entry} entry @param {boolean} restores */
+export async function showVersions(entry, restores) {
     /** @type {Change[]} */
     const changes = await call("GET", `history?path=${query(entry.ref)}`);
     /* What was brought back has its first past twice: under its name, and as its own. */
     const versions = changes.filter((change, i) => (change.what === "written" || change.what === "restored") &&
         changes.findIndex((other) => other.version === change.version && other.what === change.what) === i);
     const now = versions.find((change) => change.now);
-    /** @type {HTMLDialogElement} */
-    const dialog = make("dialog", {class: "versions"});
     const lines = versions.map((change) => {
         const facts = [change === now && "Current version", size(change.size ?? 0), change.user && `by ${change.user}`];
         return make("li", {}, make("div", {}, written(change), make("small", {}, facts.filter(Boolean).join(" · "))),
             make("a", {href: `api/1/file?path=${query(entry.ref)}&version=${change.version}`, download: true}, "Download"),
-            change === now ? null : make("button", {type: "button", onclick: () => {
+            change === now || !restores ? null : make("button", {type: "button", onclick: () => {
                 dialog.close();
                 goBack(entry, change, now).catch(complain);
             }}, "Restore"));
     });
-    dialog.append(make("h2", {}, `Version history of “${entry.name}”`), make("ul", {}, ...lines),
-        make("div", {class: "actions"}, make("button", {type: "button", onclick: () => dialog.close()}, "Close")));
-    dialog.addEventListener("close", () => dialog.remove());
-    document.body.append(dialog);
-    dialog.showModal();
+    const dialog = showDialog(`Version history of “${entry.name}”`, make("ul", {}, ...lines));
+    dialog.className = "versions";
 }

@@ -14,6 +14,8 @@
 #include "client/gateway/web/keys.h"
 #include "client/gateway/web/login.h"
 #include "client/gateway/web/manage.h"
+#include "client/gateway/web/passwords.h"
+#include "client/gateway/web/resumable.h"
 
 enum auth {
     OPEN,    /* needs no authentication */
@@ -37,6 +39,14 @@ static const route_t routes[] = {
     {"GET", "/metrics", "metrics", METRICS, .handler = dashboard_metrics},
     {"POST", "/api/1/login", "login", OPEN, .handler = login_begin},
     {"POST", "/api/1/logout", "logout", LOGIN, .handler = login_end},
+    {"POST", "/api/1/login/password", "login", OPEN, .handler = passwords_login},
+    {"POST", "/api/1/login/invited", "invited", OPEN, .handler = passwords_invited},
+    {"POST", "/api/1/login/accept", "login", OPEN, .handler = passwords_accept},
+    {"POST", "/api/1/password", "password", LOGIN, .handler = passwords_change},
+    {"GET", "/api/1/me", "me", LOGIN, .action = account_describe},
+    {"GET", "/api/1/sessions", "sessions", LOGIN, .action = account_sessions},
+    {"DELETE", "/api/1/sessions", "session-end", LOGIN, .action = account_end_session},
+    {"GET", "/api/1/overview", "overview", LOGIN, .action = overview_get},
     {"GET", "/api/1/status", "status", LOGIN, .handler = dashboard_status},
     {"GET", "/api/1/speeds", "speeds", LOGIN, .handler = dashboard_throughput},
     {"GET", "/api/1/what-if", "what-if", LOGIN, .handler = dashboard_what_if},
@@ -48,6 +58,12 @@ static const route_t routes[] = {
     {"GET", "/api/1/file", "download", LOGIN, .with_path = files_download},
     {"PUT", "/api/1/file", "upload", LOGIN, .with_path = files_upload},
     {"GET", "/api/1/archive", "archive", LOGIN, .with_path = files_archive},
+    {"GET", "/api/1/preview", "preview", LOGIN, .with_path = files_preview},
+    {"GET", "/api/1/search", "search", LOGIN, .action = files_search},
+    {"POST", "/api/1/copy", "copy", LOGIN, .action = files_copy},
+    {"POST", "/api/1/upload", "upload-start", LOGIN, .action = resumable_create},
+    {"PUT", "/api/1/upload", "upload", LOGIN, .action = resumable_write},
+    {"DELETE", "/api/1/upload", "upload-end", LOGIN, .action = resumable_cancel},
     {"POST", "/api/1/directory", "mkdir", LOGIN, .with_path = files_make_directory},
     {"POST", "/api/1/rename", "rename", LOGIN, .with_path = files_rename},
     {"POST", "/api/1/remove", "remove", LOGIN, .with_path = files_remove},
@@ -117,24 +133,14 @@ static void ask_for_login (request_t *request, enum auth auth)
                                   "and open the link that it prints\n");
 }
 
-static void run_action (const gateway_t *gateway, request_t *request,
-                        api_action_f *action)
-{
-    dfs_error_t err = {0};
-    dfs_t *dfs = backend_dfs (gateway->backend, &err);
-
-    if (dfs)
-        api_run (request, dfs, action);
-    else
-        api_reply_error (request, &err);
-}
-
 static void run_route (const gateway_t *gateway, request_t *request,
                        const route_t *route)
 {
     char as[TOKEN_USER] = "";
     request_set_operation (request, route->operation);
     reply_field (request, "Cache-Control", "no-store");
+    if (route->auth == LOGIN) /* other ports of this host also get the cookie */
+        reply_field (request, "Cross-Origin-Resource-Policy", "same-origin");
     if (!is_authorized (gateway, request_head (request), route->auth, as)) {
         ask_for_login (request, route->auth);
         return;
@@ -145,6 +151,7 @@ static void run_route (const gateway_t *gateway, request_t *request,
     }
     /* The handler acts with the permissions of the logged-in user. */
     gateway_t scoped = *gateway;
+    scoped.as = *as ? as : NULL;
     if (*as)
         scoped.backend = backend_pool_acquire (scoped.backend_pool, as);
     if (*as && login_is_refused (&scoped)) {
@@ -156,7 +163,7 @@ static void run_route (const gateway_t *gateway, request_t *request,
     if (route->handler)
         route->handler (&scoped, request);
     else if (route->action)
-        run_action (&scoped, request, route->action);
+        api_run (&scoped, request, route->action);
     else if (path)
         route->with_path (&scoped, request, path);
     free (path);
@@ -166,7 +173,17 @@ static void run_route (const gateway_t *gateway, request_t *request,
 
 size_t web_prefetch (const head_t *head)
 {
+    if (strncmp (head->path, "/api/1/login/", strlen ("/api/1/login/")) == 0)
+        return PASSWORDS_BODY_MAX + 1;
     return strcmp (head->path, "/api/1/login") == 0 ? TOKEN_USER + 1 : 0;
+}
+
+bool web_is_file_operation (const char *operation)
+{
+    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++)
+        if (routes[i].with_path && strcmp (routes[i].operation, operation) == 0)
+            return true;
+    return false;
 }
 
 void web_serve (void *arg, request_t *request)

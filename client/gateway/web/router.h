@@ -10,5 +10,7 @@
 void web_serve (void *arg, request_t *request);
 /* Implements the `prefetch` callback of server_options_t. */
 size_t web_prefetch (const head_t *head);
+/* Returns true if OPERATION, a label of the metrics, reads or changes one path. */
+bool web_is_file_operation (const char *operation);
 
 #endif

@@ -47,7 +47,7 @@ export function explain(loss) {
     if (loss.workers_left < loss.min_replicas)
         lines.push(`Writes would fail, because they need at least ${count(loss.min_replicas, "worker")}.`);
     if (loss.sample !== null)
-        lines.push(`This estimate uses a sample of ${count(loss.sample, "chunk")}. "dfs-client analyze --fail" checks all of them.`);
+        lines.push(`This estimate uses a sample of ${count(loss.sample, "chunk")}.`);
     return lines;
 }
 

@@ -3,15 +3,14 @@
 
 import {call, encode, query} from "./api.js";
 import {actionButton, ask, copyable, item, make, showDialog} from "./dom.js";
-import {count, size} from "./words.js";
+import {PERMISSIONS} from "./me.js";
+import {quotaLine} from "./quotas.js";
+import {size} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{who: string, right: string, inherited_from: string | null}} Share */
-/** @typedef {{shares: Share[], private: boolean, public: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quota_files: number}} Settings */
+/** @typedef {{shares: Share[], private: boolean, public: boolean, may_manage: boolean, bytes: number, quota_bytes: number, quotas: import("./quotas.js").Quota[]}} Settings */
 /** @typedef {(route: string, parameters: string) => Promise<void>} Change */
-
-/** @type {Record<string, string>} */
-const PERMISSIONS = {read: "Read", add: "Read and add", write: "Read and write", manage: "Write and share"};
 
 /** Returns a row of inputs that the Enter key submits. @param {() => void} submit @param {...(HTMLElement | null)} controls */
 function inlineForm(submit, ...controls) {
@@ -39,18 +38,17 @@ function permissions(settings, change) {
             make("input", {type: "checkbox", checked: settings.private, onchange: () => change("share", `private=${!settings.private}`)}))];
 }
 
-/** @param {Settings} settings @param {Change} change */
-function quota({bytes, quota_bytes: limit, quota_files: files, may_manage: editable}, change) {
+/** @param {Settings} settings @param {Change} change @param {boolean} editable */
+function quota({bytes, quota_bytes: limit, quotas}, change, editable) {
     const input = make("input", {"aria-label": "New quota", placeholder: "Size, such as 500 GB", required: true});
     return make("section", {}, make("h3", {}, "Quota"),
-        make("p", {}, limit ? `${size(bytes)} of ${size(limit)} used.` : `${size(bytes)} used, with no size limit on this folder.`,
-            files ? ` It can hold ${count(files, "item")}.` : null),
+        make("p", {}, `This folder uses ${size(bytes)}${quotas.some((q) => q.quota_bytes) ? "" : ", and has no size limit"}.`), ...quotas.map(quotaLine),
         editable ? inlineForm(() => change("quota", `size=${encode(input.value.trim())}`), input, make("button", {}, "Set quota"),
             limit ? actionButton("Remove quota", () => change("quota", "size=none")) : null) : null);
 }
 
-/** @param {Entry} folder */
-export async function showSharing({name, ref}) {
+/** @param {Entry} folder @param {boolean} managesParent only then may the user set the quota */
+export async function showSharing({name, ref}, managesParent) {
     const content = make("div"), problem = make("p", {class: "problem", role: "alert"});
     /** @type {Change} */
     const change = async (route, parameters) => {
@@ -66,7 +64,7 @@ export async function showSharing({name, ref}) {
     };
     const reload = async () => {
         const settings = await call("GET", `folder?path=${query(ref)}`);
-        content.replaceChildren(...permissions(settings, change), quota(settings, change));
+        content.replaceChildren(...permissions(settings, change), quota(settings, change, managesParent));
     };
     await reload();
     showDialog(`Sharing and quota of “${name}”`, content, problem);

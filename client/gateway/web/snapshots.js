@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: MPL-2.0
 // The views of snapshots: their list, and the folders inside one.
 
-import {call, encode, lastName, names, query} from "./api.js";
-import {actionButton, ask, item, make, rows, tell} from "./dom.js";
-import {trail} from "./files.js";
-import {icon} from "./icons.js";
-import {count, duration, moment, size} from "./words.js";
+import {call, encode, hasCode, isWithin, lastName, query} from "./api.js";
+import {actionButton, ask, item, make, tell} from "./dom.js";
+import {openFolder} from "./listing.js";
+import {allows, me} from "./me.js";
+import {FileTable, entryRow, trail} from "./table.js";
+import {count, duration} from "./words.js";
 
 /** @typedef {import("./types.js").Entry} Entry */
 /** @typedef {{name: string, time: string, user: string, partial: boolean, seconds_left: number | null, seconds_locked: number}} Snapshot */
 
 /** @param {HTMLElement} main */
 async function showList(main) {
-    const [{snapshots}, {admin}] = await Promise.all([call("GET", "snapshots"), call("GET", "users")]);
+    const {snapshots} = await call("GET", "snapshots"), {admin} = me;
     const create = async () => {
         const values = await ask("Create snapshot", "A snapshot keeps the current state of all files. It uses space only when files change.", "Create", {
             fields: {"Name": "", "Delete after (optional, such as 30d)": ""}, check: ([name = ""]) => name.trim() !== "",
@@ -53,15 +54,11 @@ async function restore(snapshot, ref) {
     tell(`Restored “${name}” from “${snapshot}”.`);
 }
 
-/** @param {string} snapshot @param {Entry} entry */
-function entryRow(snapshot, entry) {
+/** @param {string} snapshot @param {Entry} entry @param {boolean} restores */
+function snapshotRow(snapshot, entry, restores) {
     const folder = entry.type === "directory", at = encode(snapshot);
     const href = folder ? `#/snapshots/${at}${entry.ref}` : `api/1/file?path=${query(entry.ref)}&at=${at}`;
-    return make("tr", {class: entry.type},
-        make("td", {class: "name"}, make("div", {}, icon(entry.type), make("span", {}, make("a", {href, download: !folder}, entry.name)))),
-        make("td", {class: "size"}, folder ? "" : size(entry.size)),
-        make("td", {class: "time"}, moment(new Date(entry.mtime))),
-        make("td", {class: "do"}, actionButton("Restore", () => restore(snapshot, entry.ref))));
+    return entryRow(entry, make("a", {href, download: !folder}, entry.name), {controls: restores ? actionButton("Restore", () => restore(snapshot, entry.ref)) : null});
 }
 
 /**
@@ -70,13 +67,15 @@ function entryRow(snapshot, entry) {
  */
 async function listFolder(snapshot, ref) {
     try {
-        const {entries, more} = await names("list", ref, snapshot);
-        return {entries, note: more ? `Only the first ${count(entries.length, "item")} are shown.` : entries.length ? "" : "This folder was empty."};
+        const folder = await openFolder(ref, snapshot);
+        return {folder, note: folder.entries.length ? "" : "This folder was empty."};
     } catch (error) {
-        if (!(error instanceof Error && "code" in error && error.code === "DFS_EPRUNED"))
+        if (!hasCode(error, "DFS_EPRUNED"))
             throw error;
-        const {entries} = await names("list", ref);
-        return {entries: entries.filter((entry) => entry.type === "directory"),
+        const folder = await openFolder(ref);
+        while (folder.more)
+            await folder.load();
+        return {folder: {...folder, entries: folder.entries.filter((entry) => entry.type === "directory")},
             note: "The snapshot does not cover this folder. These are its current subfolders, which the snapshot may cover."};
     }
 }
@@ -89,11 +88,12 @@ export async function showSnapshots(main, place) {
         return {};
     }
     const snapshot = lastName(first), ref = `/${parts.join("/")}`;
-    const {entries, note} = await listFolder(snapshot, ref);
-    main.replaceChildren(trail(ref, `#/snapshots/${first}`, `Snapshot ${snapshot}`), make("p", {class: "note"}, note),
-        make("table", {class: "files"},
-            make("thead", {}, make("tr", {}, make("th", {}, "Name"), make("th", {class: "size"}, "Size"), make("th", {class: "time"}, "Modified"),
-                make("th", {class: "do"}, make("span", {class: "unseen"}, "Actions")))),
-            rows(entries.map((entry) => () => entryRow(snapshot, entry)))));
-    return {};
+    const {folder, note} = await listFolder(snapshot, ref);
+    /* A folder that no longer exists has no permission to report, so the shared folders above it count too. */
+    const restores = (/** @type {Entry} */ entry) => me.admin || allows(folder.right, "write") ||
+        Boolean(me.shared?.some((shared) => isWithin(entry.ref, shared.ref) && allows(shared.right, "write")));
+    const table = new FileTable((entry) => snapshotRow(snapshot, entry, restores(entry)));
+    await table.show(folder);
+    main.replaceChildren(trail(ref, `#/snapshots/${first}`, `Snapshot ${snapshot}`), make("p", {class: "note"}, note), table.element);
+    return {leave: () => table.stop()};
 }

@@ -1,70 +1,77 @@
 // SPDX-License-Identifier: MPL-2.0
-// The view of the last hour's speed.
+// The live plots of throughput and latency, drawn with dygraphs.
 
 import {call} from "./api.js";
-import {complain, make} from "./dom.js";
+import {make} from "./dom.js";
 import {size} from "./words.js";
 
 /** @typedef {import("./types.js").Speed} Speed */
 
-const WIDTH = 720, HEIGHT = 160, HOUR = 3600, AGAIN_MS = 10000;
+const COLORS = ["#2f7de1", "#d9730d"], WINDOW_MIN_MS = 300000;
 
-/** @param {string} tag @param {Record<string, string | number>} attributes @param {...(Node | string)} children */
-function draw(tag, attributes, ...children) {
-    const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
-    for (const [name, value] of Object.entries(attributes))
-        element.setAttribute(name, String(value));
-    element.append(...children);
-    return element;
-}
+/** @type {Promise<any> | null} */
+let library = null;
 
-/** The next of 1, 2, 5, 10, … times a unit. @param {number} n */
-function roundUp(n) {
-    let unit = 1024;
-    while (unit * 1000 < n)
-        unit *= 1024;
-    for (let step = 1; ; step *= 10)
-        for (const factor of [1, 2, 5])
-            if (step * factor * unit >= n)
-                return step * factor * unit;
-}
+/** Only administrators need the library, so it loads on demand. */
+const loadLibrary = () => library ??= new Promise((resolve, reject) => document.head.append(make("script", {src: "dygraph.min.js",
+    onload: () => resolve(Reflect.get(window, "Dygraph")), onerror: () => {
+        library = null;
+        reject(new Error("Cannot load the plotting library."));
+    }})));
 
-/** @param {string} title @param {Speed[]} speeds @param {"read" | "written"} key @param {number} seconds of a sample */
-function chart(title, speeds, key, seconds) {
-    const now = Date.now() / 1000;
-    const top = roundUp(Math.max(...speeds.map((s) => s[key]), 1));
-    const x = (/** @type {number} */ at) => Math.max(0, WIDTH * (1 - (now - at) / HOUR));
-    const y = (/** @type {number} */ value) => HEIGHT - HEIGHT * value / top;
-    /* Each sample is the mean of the time before it; a gap is one. */
-    let line = "", area = "", last = 0;
-    for (const speed of speeds) {
-        const from = x(speed.at - seconds), to = x(speed.at), height = y(speed[key]).toFixed(1);
-        line += `${speed.at - last > 2 * seconds ? "M" : "L"}${from.toFixed(1)} ${height}L${to.toFixed(1)} ${height}`;
-        area += `M${from.toFixed(1)} ${HEIGHT}V${height}H${to.toFixed(1)}V${HEIGHT}Z`;
-        last = speed.at;
-    }
-    const latest = speeds[speeds.length - 1]?.[key] ?? 0;
-    const most = Math.max(...speeds.map((s) => s[key]), 0);
-    return make("figure", {class: key},
-        make("figcaption", {}, make("strong", {}, title), ` ${size(latest)}/s current, ${size(most)}/s peak`),
-        make("div", {class: "scale"}, `${size(top)}/s`),
-        draw("svg", {viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", role: "img", "aria-label": `${title} throughput in the last hour, with a peak of ${size(most)} per second`},
-            ...[0, 0.5, 1].map((part) => draw("line", {class: "grid", x1: 0, x2: WIDTH, y1: HEIGHT * part, y2: HEIGHT * part})),
-            draw("path", {class: "area", d: area}), draw("path", {class: "curve", d: line})),
-        make("div", {class: "scale"}, make("span", {}, "1 hour ago"), make("span", {}, "now")));
-}
-
-/** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
-export async function showSpeed(main) {
-    const charts = make("div", {});
-    const refresh = async () => {
-        const {seconds, speeds} = await call("GET", "speeds");
-        charts.replaceChildren(speeds.length === 0 ? make("p", {class: "note"}, "No data yet. The first samples appear in a few seconds.")
-            : make("div", {}, chart("Read", speeds, "read", seconds), chart("Write", speeds, "written", seconds)));
+/** @param {string} title @param {[keyof Speed, string][]} series @param {(value: number) => string} format @param {number} least the lowest top of the scale */
+function plot(title, series, format, least) {
+    const area = make("div", {class: "plot", role: "img", "aria-label": title}), values = series.map(([, label], i) => make("span", {class: `series${i}`}, label));
+    /** @type {any} */
+    let graph;
+    /** @param {any} Dygraph @param {Speed[]} samples @param {number} seconds of one sample */
+    const draw = (Dygraph, samples, seconds) => {
+        /** @type {(Date | number | null)[][]} */
+        const file = samples.flatMap((sample, i) => [ /* an outage leaves a gap */
+            ...sample.at - (samples[i - 1] ?? sample).at > 3 * seconds ? [[new Date((sample.at - seconds) * 1000), null, null]] : [],
+            [new Date(sample.at * 1000), ...series.map(([key]) => sample[key])]]);
+        const caption = (row = file.length - 1) => series.forEach(([, label], i) => {
+            const value = file[row]?.[i + 1];
+            values[i]?.replaceChildren(`${label} ${typeof value === "number" ? format(value) : "–"}`);
+        });
+        const end = Number(file.at(-1)?.[0]), peak = Math.max(...samples.flatMap((sample) => series.map(([key]) => sample[key] ?? 0)));
+        const options = {dateWindow: [Math.min(Number(file[0]?.[0]), end - WINDOW_MIN_MS), end], valueRange: [0, Math.max(least, peak * 1.15)],
+            highlightCallback: (/** @type {any[]} */ ...event) => caption(event[3]), unhighlightCallback: () => caption()};
+        area.ariaLabel = `${title} in the last hour, with a peak of ${format(peak)}`;
+        caption();
+        graph?.updateOptions({file, ...options});
+        Dygraph.PLUGINS = [Dygraph.Plugins.Axes, Dygraph.Plugins.Grid]; /* its legend needs inline styles, which the page forbids */
+        graph ??= new Dygraph(area, file, {...options, labels: ["Time", ...series.map(([, label]) => label)], colors: COLORS, strokeWidth: 2, pointSize: 2,
+            interactionModel: {}, gridLineColor: "#999", axisLineColor: "#999", axisLabelFontSize: 12, labelsKMG2: least >= 1024,
+            axes: {x: {drawGrid: false}, y: {axisLabelWidth: 72, axisLabelFormatter: format}}});
     };
-    await refresh();
-    const timer = setInterval(() => refresh().catch(complain), AGAIN_MS);
-    main.replaceChildren(make("h1", {}, "Throughput in the last hour"),
-        make("p", {class: "note"}, "The charts show the data that all workers sent (read) and received (write), including replication and repair traffic."), charts);
-    return {leave: () => clearInterval(timer)};
+    return {element: make("figure", {}, make("figcaption", {}, make("strong", {}, title), ...values), area), draw, destroy: () => graph?.destroy()};
+}
+
+export function plots() {
+    const all = [plot("Throughput", [["read", "Read"], ["written", "Write"]], (bytes) => bytes ? `${size(bytes)}/s` : "0", 1 << 20),
+        plot("Latency", [["broker_ms", "Brokers"], ["request_ms", "Gateway"]], (ms) => `${Number(ms.toPrecision(3))} ms`, 5)];
+    const state = make("p", {class: "note"});
+    let shown = 0, busy = false, left = false;
+    const load = async () => {
+        const [Dygraph, {seconds, speeds}] = await Promise.all([loadLibrary(), call("GET", "speeds")]), newest = speeds.at(-1)?.at ?? 0;
+        state.textContent = newest ? "" : "The first samples appear in a few seconds.";
+        if (newest && newest !== shown && !left)
+            all.forEach(({draw}) => draw(Dygraph, speeds, seconds));
+        shown = newest;
+    };
+    return {
+        element: make("div", {}, make("div", {class: "plots"}, ...all.map(({element}) => element)), state),
+        async refresh() {
+            if (busy)
+                return;
+            busy = true;
+            await load().catch((error) => state.textContent = `The plots are not current. ${error.message}`);
+            busy = false;
+        },
+        leave() {
+            left = true;
+            all.forEach(({destroy}) => destroy());
+        },
+    };
 }

@@ -11,7 +11,7 @@ import {count, size} from "./words.js";
 const titles = {ssd: "SSD", hdd: "HDD", bucket: "Bucket", plain: "Plain", compressed: "Compressed", coded: "Erasure-coded"};
 
 /** @param {Usage} usage */
-function saved({bytes_saved: bytes, bytes_stored: stored}) {
+export function saved({bytes_saved: bytes, bytes_stored: stored}) {
     const sign = bytes < 0 ? "-" : "", amount = Math.abs(bytes);
     if (bytes + stored <= 0)
         return `${sign}${size(amount)}`;
@@ -30,6 +30,9 @@ function progress(title, {queued, active, done, bytes_done: bytes}) {
     return queued + active + done === 0 ? [] : [`${title}: ${count(queued, "chunk")} queued, ${active} active, ${done} done (${size(bytes)}).`];
 }
 
+/** @param {import("./types.js").Storage} storage */
+export const conversions = (storage) => [...progress("Erasure coding", storage.coding), ...progress("Moves to a bucket", storage.to_bucket)];
+
 export function storageSection() {
     const summary = make("p", {}), body = make("tbody", {}), notes = make("div", {});
     const head = make("tr", {}, ...["Tier and form", "Data", "Stored", "Saved"].map((text) => make("th", {scope: "col"}, text)));
@@ -43,8 +46,7 @@ export function storageSection() {
         body.replaceChildren(...Object.entries(storage.tiers).flatMap(([tier, {forms}]) => Object.entries(forms)
             .filter(([, usage]) => usage.count > 0).map(([form, usage]) => row(`${titles[tier]} · ${titles[form]}`, usage))),
         row("Total", storage));
-        notes.replaceChildren(...[...progress("Erasure coding", storage.coding), ...progress("Moves to a bucket", storage.to_bucket)]
-            .map((line) => make("p", {class: "note"}, line)));
+        notes.replaceChildren(...conversions(storage).map((line) => make("p", {class: "note"}, line)));
     };
     return {element, update};
 }

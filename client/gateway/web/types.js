@@ -5,7 +5,14 @@
  * A name in a directory. `ref` is its path, percent-encoded byte for byte; `below` the bytes in a folder, where
  * the brokers know them. `encrypted` marks a folder that has its own key.
  * @typedef {{name: string, path: string, ref: string, type: string, size: number,
- *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean}} Entry
+ *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string}} Entry
+ *
+ * The first batch of a folder. `right` is the user's permission.
+ * @typedef {{entries: any[], more: boolean, right: string, quotas: import("./quotas.js").Quota[], encryption?: string,
+ *   bucket?: import("./buckets.js").Bucket}} Listing
+ *
+ * An entry that an action has left out.
+ * @typedef {{ref: string, text: string}} Problem
  *
  * A name that was deleted.
  * @typedef {Entry & {removed: string | null, removed_by: string, removed_version: number}} Removed
@@ -16,7 +23,7 @@
  *
  * @typedef {{name: string, role: string, endpoint: string}} Broker
  *
- * @typedef {{name: string, state: string, location: string,
+ * @typedef {{name: string, state: string, location: string, endpoint: string, condition: string, trouble: string | null,
  *   chunks: number, bytes_used: number, bytes_free: number, drained: boolean,
  *   heard_ago_ms: number, disk_permille: number, bucket: boolean,
  *   bytes_by_tier: {ssd: number, hdd: number, bucket: number}}} Worker
@@ -34,7 +41,9 @@
  * @typedef {{state: string, conditions: Condition[]}} Health
  *
  * @typedef {Health & {cluster: string, brokers: Broker[], workers: Worker[], files: number,
- *   bytes_logical: number, lost_files: string[], replicas: number, storage: Storage}} Status
+ *   bytes_logical: number, lost_files: string[], replicas: number, storage: Storage, bytes_unique: number,
+ *   chunks_under_replicated: number, chunks_lost: number, chunks_moving: number,
+ *   repair: {active: number, waiting: number, no_room: number, bytes_per_second: number, eta_seconds: number | null, held: boolean}}} Status
  *
  * The predicted effect of a failure.
  * @typedef {{unreadable_chunks: number, unreadable_bytes: number, degraded_chunks: number, exposed_chunks: number,
@@ -46,7 +55,7 @@
  * @typedef {{name: string, id: string, dir: string, read_only: boolean, adds: boolean, manages: boolean,
  *   expires: string | null, secret?: string}} Key
  *
- * @typedef {{at: number, written: number, read: number}} Speed
+ * @typedef {{at: number, written: number, read: number, broker_ms: number | null, request_ms: number | null}} Speed
  */
 
 export {};

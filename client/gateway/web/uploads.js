@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: MPL-2.0
 // Files on their way to the cluster: a few at a time, each with its progress.
 
-import {alreadyExists, below, call, lastName, parent, query, refusal} from "./api.js";
+import {Unreachable, alreadyExists, below, call, lastName, parent, query} from "./api.js";
 import {make, need} from "./dom.js";
+import {release, send} from "./send.js";
 import {count, size} from "./words.js";
 
 const AT_ONCE = 3;
 const SHOWN = 50; /* lines; the others are counted */
 const AGAIN_MS = 3000; /* after a connection that broke */
-const BROKEN = "Connection lost. The upload will be retried automatically.";
 const EXISTS = "An item with this name already exists.";
 
-/** Nobody said no: it is worth another try. */
-class Broken extends Error {}
-
 /**
- * @typedef {{ref: string, file: File | null, state: "waiting" | "sending" | "failed",
- *   replace: boolean, broke: boolean, sent: number, request: XMLHttpRequest | null, text: string,
- *   line: HTMLElement | null}} Upload FILE null: a directory. BROKE: it may be there already.
+ * An upload without a `file` creates a directory. One that is `paused` continues by itself.
+ * @typedef {import("./send.js").Transfer & {file: File | null, state: "waiting" | "sending" | "paused" | "failed",
+ *   sent: number, text: string, line: HTMLElement | null}} Upload
  */
 /** @type {Set<Upload>} */
 const uploads = new Set();
@@ -28,14 +25,15 @@ let done = 0;
 
 /** @param {Upload} upload */
 function drop(upload) {
-    upload.request?.abort();
+    upload.cancel.abort();
+    release(upload);
     uploads.delete(upload);
     upload.line?.remove();
 }
 
 /** @param {Upload} upload @param {boolean} replace what is there */
 function tryAgain(upload, replace) {
-    Object.assign(upload, {state: "waiting", replace, sent: 0, text: ""});
+    Object.assign(upload, {state: "waiting", replace, text: ""});
     goOn();
 }
 
@@ -54,7 +52,7 @@ function drawLine(upload) {
     const again = (/** @type {boolean} */ replace) => () => tryAgain(upload, replace);
     upload.line.className = upload.state;
     upload.line.replaceChildren(make("span", {class: "name"}, name),
-        upload.state === "failed" ? make("span", {class: "why", role: "alert"}, upload.text) : bar,
+        upload.text ? make("span", {class: "why", role: "alert"}, upload.text) : bar,
         make("span", {class: "size"}, size(total)),
         ...(upload.state !== "failed" ? []
             : upload.text === EXISTS ? [make("button", {type: "button", onclick: again(true)}, "Replace")]
@@ -65,56 +63,6 @@ function drawLine(upload) {
         }}, "×"));
 }
 
-/** Sends the file. @param {Upload} upload @param {File} file @returns {Promise<void>} */
-function send(upload, file) {
-    return new Promise((resolve, reject) => {
-        const request = upload.request = new XMLHttpRequest();
-        request.open("PUT", `api/1/file?path=${query(upload.ref)}`);
-        request.setRequestHeader("X-Dfs", "1");
-        if (!upload.replace)
-            request.setRequestHeader("If-None-Match", "*");
-        request.upload.onprogress = (event) => {
-            upload.sent = event.loaded;
-            const bar = upload.line?.querySelector("progress");
-            if (bar)
-                bar.value = event.loaded;
-        };
-        request.onload = () => {
-            if (request.status < 300)
-                resolve();
-            else
-                reject(refusal(request.status, request.responseText));
-        };
-        request.onerror = () => reject(new Broken(BROKEN));
-        request.onabort = () => resolve();
-        request.send(file);
-    });
-}
-
-/** Whether FILE is what the cluster has there. @param {Upload} upload @param {File} file */
-async function isThere(upload, file) {
-    const cancel = new AbortController();
-    try {
-        const response = await fetch(`api/1/file?path=${query(upload.ref)}`, {signal: cancel.signal});
-        const reader = response.ok && response.body?.getReader();
-        let at = 0;
-        while (reader && uploads.has(upload)) {
-            const {done: all, value} = await reader.read();
-            if (all)
-                return at === file.size;
-            const own = new Uint8Array(await file.slice(at, at + value.length).arrayBuffer());
-            if (own.length < value.length || own.some((byte, i) => byte !== value[i]))
-                break;
-            at += value.length;
-        }
-        return false;
-    } catch {
-        throw new Broken(BROKEN);
-    } finally {
-        cancel.abort();
-    }
-}
-
 /** @param {Upload} upload */
 async function run(upload) {
     upload.state = "sending";
@@ -122,9 +70,9 @@ async function run(upload) {
     try {
         const {file} = upload;
         if (file)
-            await send(upload, file).catch(async (error) => {
-                if (!upload.broke || !alreadyExists(error) || !await isThere(upload, file))
-                    throw error;
+            await send(upload, file, (bytes) => {
+                upload.sent = bytes;
+                upload.line?.querySelector("progress")?.setAttribute("value", String(bytes));
             });
         else
             await call("POST", `directory?path=${query(upload.ref)}`).catch((error) => {
@@ -137,14 +85,14 @@ async function run(upload) {
             document.dispatchEvent(new CustomEvent("stored", {detail: parent(upload.ref)}));
         }
     } catch (error) {
-        upload.state = "failed";
+        upload.state = error instanceof Unreachable ? "paused" : "failed";
         const text = error instanceof Error ? error.message : String(error);
-        upload.text = alreadyExists(error) ? EXISTS : text;
+        upload.text = alreadyExists(error) ? EXISTS : error instanceof Unreachable ? `${text} The upload will continue automatically.` : text;
         drawLine(upload);
-        if (error instanceof Broken) {
+        if (error instanceof Unreachable) {
             upload.broke = true;
             setTimeout(() => {
-                if (uploads.has(upload) && upload.state === "failed")
+                if (uploads.has(upload))
                     tryAgain(upload, upload.replace);
             }, AGAIN_MS);
         }
@@ -152,10 +100,16 @@ async function run(upload) {
     goOn();
 }
 
+export function cancelUploads() {
+    [...uploads].forEach(drop);
+    done = 0;
+    box.hidden = true;
+}
+
 /** Starts what there is room for, and shows how far all is. */
-export function goOn() {
+function goOn() {
     const all = [...uploads];
-    let sending = all.filter((u) => u.state === "sending").length;
+    let sending = all.filter((u) => u.state === "sending" || u.state === "paused").length;
     for (const upload of all)
         if (upload.state === "waiting" && sending < AT_ONCE) {
             sending++;
@@ -167,17 +121,12 @@ export function goOn() {
     title.textContent = left > 0 ? `Uploading ${count(left, "item")}` : failed > 0 ? `${count(failed, "upload")} failed` : `${count(done, "item")} uploaded`;
     box.hidden = uploads.size === 0 && done === 0;
     if (!box.firstChild)
-        box.append(make("div", {class: "line"}, title, make("button", {type: "button", class: "quiet", "aria-label": "Cancel all and close", onclick: () => {
-            for (const upload of [...uploads])
-                drop(upload);
-            done = 0;
-            box.hidden = true;
-        }}, "×")), list);
+        box.append(make("div", {class: "line"}, title, make("button", {type: "button", class: "quiet", "aria-label": "Cancel all and close", onclick: cancelUploads}, "×")), list);
 }
 
 /** @param {string} ref @param {File | null} file */
 function add(ref, file) {
-    uploads.add({ref, file, state: "waiting", replace: false, broke: false, sent: 0, request: null, text: "", line: null});
+    uploads.add({ref, file, state: "waiting", replace: false, broke: false, sent: 0, id: null, cancel: new AbortController(), text: "", line: null});
 }
 
 /** Files that were chosen; those of a folder have its name in front. @param {string} ref @param {File[]} files */

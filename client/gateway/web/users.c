@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "client/gateway/web/manage.h"
-#include "client/lib/dfs_people.h"
+#include "client/lib/dfs_account.h"
 #include "client/tool/output.h"
 #include "common/clock.h"
 #include "msgs/config/cluster.h"
@@ -22,10 +22,12 @@ static int add_user (const dfs_user_t *user, void *arg)
         invitations += key->invitation && !key->used_ns && key->ends_ns > clock_wall ();
     }
     json_array_append_new (
-        arg, json_pack ("{s:o, s:b, s:b, s:o, s:o, s:o}", "name", out_text (user->name),
-                        "admin", user->admin, "disabled", user->disabled, "machines",
-                        out_number (machines), "invitations", out_number (invitations),
-                        "bytes", out_number (user->usage.bytes)));
+        arg,
+        json_pack ("{s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:b}", "name",
+                   out_text (user->name), "admin", user->admin, "disabled",
+                   user->disabled, "machines", out_number (machines), "invitations",
+                   out_number (invitations), "bytes", out_number (user->usage.bytes),
+                   "password", user->password, "invited", user->invited));
     return 0;
 }
 
@@ -40,6 +42,16 @@ int users_list (api_call_t *call)
     if (!own.admin)
         return rc == DFS_EPERM ? 0 : rc;
     return dfs_users (call->dfs, add_user, list, &call->err);
+}
+
+/* Adds the secret of a new invitation link to the reply. */
+static int invite_to_web (api_call_t *call, const char *name)
+{
+    char secret[DFS_ACCOUNT_TEXT];
+    const int rc = dfs_account_invite (call->dfs, name, 0, secret, &call->err);
+
+    json_object_set_new (call->reply, "secret", json_string (secret));
+    return rc;
 }
 
 int users_change (api_call_t *call)
@@ -60,11 +72,18 @@ int users_change (api_call_t *call)
         rc = dfs_user_add (call->dfs, name, &options, &token, err);
     else if (strcmp (action, "invite") == 0)
         rc = dfs_user_invite (call->dfs, name, NULL, &token, err);
+    else if (strcmp (action, "add-web") == 0)
+        rc = dfs_account_add (call->dfs, name, options.admin, err) < 0
+                 ? err->code
+                 : invite_to_web (call, name);
+    else if (strcmp (action, "invite-web") == 0)
+        rc = invite_to_web (call, name);
     else if (strcmp (action, "remove") == 0)
         rc = dfs_user_remove (call->dfs, name, err);
     else
         rc = fail (err, DFS_EINVAL,
-                   "'action' must be add, invite, disable, enable or remove");
+                   "'action' must be add, add-web, invite, invite-web, disable, enable "
+                   "or remove");
     if (token)
         json_object_set_new (call->reply, "invitation", json_string (token));
     free (token);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // The view in which administrators manage users and invitations.
 
-import {call, encode} from "./api.js";
+import {call, encode, hasCode} from "./api.js";
 import {actionButton, ask, copyable, item, make, showDialog} from "./dom.js";
 import {count, size} from "./words.js";
 
-/** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number}} User */
+/** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean}} User */
 
 /** @param {string} name @param {string} token */
 function showInvitation(name, token) {
@@ -14,11 +14,21 @@ function showInvitation(name, token) {
         copyable(`dfs-client join ${token}`));
 }
 
+/** @param {string} name @param {string} secret */
+function showLink(name, secret) {
+    showDialog(`Invitation link for ${name}`,
+        make("p", {}, `Send this link to ${name}. It works once and expires in 3 days. Anyone who has it can set the password of this user.`),
+        copyable(new URL(`#invitation=${secret}`, location.href).href),
+        location.protocol === "https:" ? null : make("p", {class: "note"}, "This gateway has no certificate, so the link works only on its own host or through a tunnel."));
+}
+
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showUsers(main) {
     /** @param {string} action @param {string} name @param {string} [admin] */
     const change = async (action, name, admin = "") => {
-        const {invitation} = await call("POST", `users?action=${action}&name=${encode(name)}&admin=${admin}`);
+        const {invitation, secret} = await call("POST", `users?action=${action}&name=${encode(name)}&admin=${admin}`);
+        if (secret)
+            showLink(name, secret);
         if (invitation)
             showInvitation(name, invitation);
         await reload();
@@ -27,8 +37,14 @@ export async function showUsers(main) {
         const values = await ask("Add user", "A new user can access only the folders that are shared with that user or with everyone.", "Add", {
             fields: {"Name": "", "Administrator": false}, check: ([name = ""]) => name.trim() !== "",
         });
-        if (values)
-            await change("add", values[0]?.trim() ?? "", values[1]);
+        const [name = "", admin] = values ?? [];
+        if (values) /* a cluster that was not upgraded has no passwords */
+            await change("add-web", name.trim(), admin).catch((error) => hasCode(error, "DFS_EVERSION") ? change("add", name.trim(), admin) : Promise.reject(error));
+    };
+    /** @param {User} user */
+    const invite = async ({name, password}) => {
+        if (!password || await ask(`Reset the password of ${name}?`, "The password stops working at once, and its sessions end. You get a link with which the user sets a new one.", "Reset password", {danger: true}))
+            await change("invite-web", name);
     };
     /** @param {string} name */
     const disable = async (name) => {
@@ -37,21 +53,22 @@ export async function showUsers(main) {
     };
     /** @param {string} name */
     const remove = async (name) => {
-        if (await ask(`Remove ${name}?`, "The user's keys are revoked permanently, and the files stay. To keep the keys, first run “dfs-client admin user transfer”.", "Remove user", {danger: true}))
+        if (await ask(`Remove ${name}?`, "The user's keys are revoked permanently, and the files stay. To block the user without losing the keys, select Disable instead.", "Remove user", {danger: true}))
             await change("remove", name);
     };
     /** @param {User} user */
     const row = (user) => item(user.name,
-        [user.admin && "Administrator", user.disabled && "Disabled", count(user.machines, "machine"),
+        [user.admin && "Administrator", user.disabled && "Disabled", user.password && "Has a password", user.invited && "Invited", user.machines > 0 && count(user.machines, "machine"),
             user.invitations > 0 && count(user.invitations, "open invitation"), size(user.bytes)],
-        actionButton("Invite", () => change("invite", user.name)),
+        actionButton(user.password ? "Reset password" : "Invitation link", () => invite(user)),
+        actionButton("Add machine", () => change("invite", user.name)),
         user.disabled ? actionButton("Enable", () => change("enable", user.name)) : actionButton("Disable", () => disable(user.name)),
         actionButton("Remove", () => remove(user.name), "danger"));
     /** @returns {Promise<void>} */
     const reload = async () => {
-        const {admin, users} = await call("GET", "users");
+        const {users} = await call("GET", "users");
         main.replaceChildren(make("h1", {}, "Users"),
-            make("p", {}, admin ? actionButton("Add user", add, "main") : "Only administrators can manage users."),
+            make("p", {}, actionButton("Add user", add, "main")),
             make("ul", {class: "keys items"}, ...users.map(row)));
     };
     await reload();

@@ -6,7 +6,7 @@ const units = ["bytes", "KiB", "MiB", "GiB", "TiB", "PiB"];
 /** @param {number} n */
 export function size(n) {
     let unit = 0;
-    while (n >= 1024 && unit < units.length - 1) {
+    while (n >= 1023.5 && unit < units.length - 1) {
         n /= 1024;
         unit++;
     }

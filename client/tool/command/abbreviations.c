@@ -17,6 +17,7 @@ static const struct {
     {"dfs-client", "admin", "help", "h"},
     {"dfs-client", "admin", "older", "o"},
     {"dfs-client", "admin", "recursive", "rec"},
+    {"dfs-client", "admin", "write", "w"},
     {"dfs-client", "analyze", "files", "f"},
     {"dfs-client", "df", "help", "h"},
     {"dfs-client", "du", "help", "h"},

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/lib/dfs_account.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "t/unit/client/cli_fake_private.h"
@@ -426,6 +427,25 @@ int dfs_login (dfs_t *dfs, const char *gateway, dfs_login_t *login, dfs_error_t 
     *login =
         (dfs_login_t){.token = "token", .gateway = "g1", .host = "host", .port = 80};
     fake_trace ("login %s", gateway ? gateway : "");
+    return 0;
+}
+
+int dfs_account_add (dfs_t *dfs, const char *name, bool admin, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("account add %s %d", name, admin);
+    return 0;
+}
+
+int dfs_account_invite (dfs_t *dfs, const char *name, uint64_t for_ns, char *secret,
+                        dfs_error_t *err)
+{
+    (void)dfs;
+    (void)for_ns;
+    (void)err;
+    fake_trace ("account invite %s", name);
+    snprintf (secret, DFS_ACCOUNT_TEXT, "secret");
     return 0;
 }
 

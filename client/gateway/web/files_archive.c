@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Streams a directory tree as a tar archive, on the request's thread. All names are
- * listed first and reflect one point in time. Each file is then read at the version
- * that it has when the archive reaches it. */
+/* Streams a directory tree as a tar or ZIP archive, on the request's thread. The names
+ * of each tree are listed first and reflect one point in time. Each file is then read
+ * at the version that it has when the archive reaches it. */
 #include <archive.h>
 #include <archive_entry.h>
 #include <assert.h>
@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <wchar.h>
 
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/files.h"
@@ -32,6 +33,9 @@ typedef struct member {
 } member_t;
 
 typedef struct names {
+    bool zip;
+    const char *top;
+    const char *prefix; /* of the names that are being listed, with a slash; or "" */
     member_t **all;
     size_t n, cap, bytes;
     FILE *omitted; /* one line for each entry that the archive lacks */
@@ -47,9 +51,8 @@ static void omit (names_t *names, const char *name, const char *reason)
              path_escape (name, strlen (name), shown, sizeof shown), reason);
 }
 
-static int add_name (const char *name, const dfs_stat_t *st, void *arg)
+static int add_path (names_t *names, const char *name, const dfs_stat_t *st)
 {
-    names_t *names = arg;
     size_t len = strlen (name) + 1;
     names->bytes += sizeof (member_t) + len;
     if (names->bytes > NAMES_MAX)
@@ -73,6 +76,18 @@ static int add_name (const char *name, const dfs_stat_t *st, void *arg)
     memcpy (member->name, name, len);
     names->all[names->n++] = member;
     return 0;
+}
+
+static int add_name (const char *name, const dfs_stat_t *st, void *arg)
+{
+    names_t *names = arg;
+    char *path = memory_printf ("%s%s", names->prefix, name);
+    const bool hidden =
+        names->zip && !names->top[1] && path_is_within (path, FILES_SYSTEM_DIR);
+    const int rc = hidden ? 0 : add_path (names, path, st);
+
+    free (path);
+    return rc;
 }
 
 static int ignore_name (const char *name, const dfs_stat_t *st, void *arg)
@@ -162,8 +177,10 @@ static int omit_encrypted (dfs_t *dfs, const char *top, names_t *names,
             continue;
         const int code = check_key (dfs, (dfs_at_t){entry->attr.inode, ""}, &why);
         if (code == DFS_ENOKEY) {
-            omit (names, entry->path, why.text);
-            drop_members (names, entry->path);
+            char *name = memory_printf ("%s%s", names->prefix, entry->path);
+            omit (names, name, why.text);
+            drop_members (names, name);
+            free (name);
             free (omitted);
             omitted = memory_strdup (entry->path);
         } else if (code < 0)
@@ -212,21 +229,45 @@ static int add_content (struct archive *archive, dfs_file_t *file, dfs_error_t *
     return n < 0 ? (int)n : 0;
 }
 
-static int add_member (const gateway_t *gateway, struct archive *archive,
-                       const char *top, const member_t *member, dfs_error_t *err)
+/* Percent-encodes two kinds of bytes for ZIP. Windows reads a backslash as a separator,
+ * with which a name could leave the folder in which it is unpacked. A name that is not
+ * UTF-8 makes some programs reject the entire archive. */
+static void make_portable (char **name)
 {
-    char *path = NULL, *name = NULL;
-    const char *base = strrchr (top, '/') + 1;
+    char *result = memory_zalloc (3 * strlen (*name) + 1), *to = result;
+
+    for (const char *from = *name; *from;) {
+        const ssize_t len = (ssize_t)mbrlen (from, strnlen (from, 4), &(mbstate_t){0});
+
+        if (len < 0 || *from == '\\')
+            to += snprintf (to, 4, "%%%02X", (unsigned char)*from++);
+        else {
+            to = mempcpy (to, from, (size_t)len);
+            from += len;
+        }
+    }
+    free (*name);
+    *name = result;
+}
+
+static int add_member (const gateway_t *gateway, struct archive *archive,
+                       names_t *names, const member_t *member, dfs_error_t *err)
+{
+    const char *base = strrchr (names->top, '/') + 1;
+    char *path = files_path_in (names->top, member->name);
+    char *name = memory_printf ("%s%s%s", base, *base ? "/" : "", member->name);
     struct timespec mtime = filetime_unpack (member->mtime_ns);
-    if (asprintf (&path, "%s/%s", top[1] ? top : "", member->name) < 0 ||
-        asprintf (&name, "%s%s%s", base, *base ? "/" : "", member->name) < 0)
-        abort ();
     dfs_file_t *file = NULL;
     int rc = 0;
+    if (names->zip)
+        make_portable (&name);
     if (member->type == DFS_FILE &&
-        !(file = backend_open_file (gateway->backend, path, err)))
-        rc = err->code == DFS_ENOENT ? 0 : err->code; /* removed since the listing */
-    else {
+        !(file = backend_open_file (gateway->backend, path, err))) {
+        if (err->code == DFS_EPERM)
+            omit (names, member->name, "you do not have permission to read this file");
+        else if (err->code != DFS_ENOENT) /* it was not removed since the listing */
+            rc = err->code;
+    } else {
         struct archive_entry *entry = archive_entry_new ();
         archive_entry_set_pathname (entry, name);
         archive_entry_set_mtime (entry, mtime.tv_sec, mtime.tv_nsec);
@@ -266,18 +307,30 @@ static int add_omissions (struct archive *archive, const names_t *names,
     return failed ? fail (err, DFS_EIO, "%s", archive_error_string (archive)) : 0;
 }
 
-static void send_archive (const gateway_t *gateway, request_t *request, const char *top,
-                          const names_t *names)
+static void send_archive (const gateway_t *gateway, request_t *request, names_t *names)
 {
+    const locale_t previous = files_use_utf8 (); /* ZIP then marks its names as UTF-8 */
     dfs_error_t err = {0};
     struct archive *archive = archive_write_new ();
     assert (archive);
-    archive_write_set_format_pax_restricted (archive);
-    archive_write_set_options (archive, "hdrcharset=BINARY");
+    if (names->zip) {
+        archive_write_set_format_zip (archive);
+        /* This selects deflate without compression. Compressing is slower than the
+         * network, and some programs cannot read streamed members of the method
+         * "store". */
+        archive_write_set_options (archive, "compression-level=0,compression=deflate");
+        archive_write_set_bytes_in_last_block (archive, 1);
+    } else {
+        archive_write_set_format_pax_restricted (archive);
+        archive_write_set_options (archive, "hdrcharset=BINARY");
+    }
     archive_write_open (archive, request, NULL, write_archive, NULL);
-    int rc = names->omitted_len > 0 ? add_omissions (archive, names, &err) : 0;
+    int rc = 0;
     for (size_t i = 0; i < names->n && rc == 0; i++)
-        rc = add_member (gateway, archive, top, names->all[i], &err);
+        rc = add_member (gateway, archive, names, names->all[i], &err);
+    fflush (names->omitted);
+    if (rc == 0 && names->omitted_len > 0)
+        rc = add_omissions (archive, names, &err);
     if (rc < 0) {
         char text[600];
         log_warn ("archive", "err=%s", log_quote (text, sizeof text, err.text));
@@ -285,24 +338,82 @@ static void send_archive (const gateway_t *gateway, request_t *request, const ch
         reply_abort (request);
     }
     archive_write_free (archive);
+    uselocale (previous);
+}
+
+/* Adds the entries below the folder PATH, with PREFIX in front of their names. */
+static int add_tree (dfs_t *dfs, const char *path, const char *prefix, names_t *names,
+                     dfs_error_t *err)
+{
+    const dfs_list_options_t options = {.recursive = true};
+    int rc = check_key (dfs, (dfs_at_t){0, path}, err);
+
+    names->prefix = prefix;
+    if (rc == 0)
+        rc = dfs_list (dfs, path, &options, add_name, names, err);
+    return rc == 0 ? omit_encrypted (dfs, path, names, err) : rc;
+}
+
+/* Adds the selected entry NAME, and everything below it. */
+static int add_selected (dfs_t *dfs, const char *name, names_t *names, dfs_error_t *err)
+{
+    char *given = files_path_in (names->top, name),
+         *prefix = memory_printf ("%s/", name);
+    char path[PATH_MAX_LEN + 1];
+    dfs_stat_t st = {0};
+    int rc = path_normalise (given, strlen (given), path, err);
+
+    if (rc >= 0)
+        rc = *name && strcmp (given, path) == 0
+                 ? dfs_stat (dfs, path, false, &st, err)
+                 : fail (err, DFS_EINVAL, "'only' must list relative paths");
+    if (rc == 0)
+        rc = check_key (dfs, (dfs_at_t){0, st.type == DFS_SYMLINK ? names->top : path},
+                        err);
+    if (rc == 0)
+        rc = add_path (names, name, &st);
+    if (rc == DFS_EPERM || rc == DFS_ENOENT || rc == DFS_ENOKEY) {
+        omit (names, name, err->text);
+        rc = 0;
+    } else if (rc == 0 && st.type == DFS_DIRECTORY)
+        rc = add_tree (dfs, path, prefix, names, err);
+    dfs_stat_clear (&st);
+    free (given);
+    free (prefix);
+    return rc == DFS_EPERM ? 0 : rc; /* omit_unreadable reports the folder */
+}
+
+/* Lists the members. ONLY is the value of that query parameter, and is overwritten. */
+static int list_members (dfs_t *dfs, char *only, names_t *names, dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    int rc = *only ? dfs_at_stat (dfs, (dfs_at_t){0, names->top}, true, &attr, err)
+                   : add_tree (dfs, names->top, "", names, err);
+
+    for (char *name = *only ? only : NULL; name && rc == 0;) {
+        char *end = strstr (name, "//");
+
+        if (end)
+            *end = 0;
+        rc = add_selected (dfs, name, names, err);
+        name = end ? end + 2 : NULL;
+    }
+    return rc == 0 ? omit_unreadable (dfs, names->top, names, err) : rc;
 }
 
 void files_archive (const gateway_t *gateway, request_t *request, const char *path)
 {
+    char *format = api_query (request, "format"), *only = api_query (request, "only");
     dfs_error_t err = {0};
-    names_t names = {0};
-    const dfs_list_options_t options = {.recursive = true};
+    names_t names = {.zip = strcmp (format, "zip") == 0, .top = path};
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     names.omitted = open_memstream (&names.omitted_text, &names.omitted_len);
     assert (names.omitted);
-    int rc = dfs ? check_key (dfs, (dfs_at_t){0, path}, &err) : err.code;
+    int rc = dfs ? 0 : err.code;
+    if (*format && !names.zip && strcmp (format, "tar") != 0)
+        rc = fail (&err, DFS_EINVAL, "'format' must be tar or zip");
     if (rc == 0)
-        rc = dfs_list (dfs, path, &options, add_name, &names, &err);
-    if (rc == 0)
-        rc = omit_unreadable (dfs, path, &names, &err);
-    if (rc == 0)
-        rc = omit_encrypted (dfs, path, &names, &err);
-    fclose (names.omitted);
+        rc = list_members (dfs, only, &names, &err);
     if (rc == DFS_ETOOBIG)
         fail (&err, rc,
               "the folder has too many files for one archive: download its subfolders "
@@ -310,9 +421,12 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
     if (rc < 0)
         api_reply_error (request, &err);
     else {
-        files_attach (request, path, ".tar");
+        files_attach (request, path, names.zip ? ".zip" : ".tar");
         reply_begin (request, 200, REPLY_UNKNOWN);
-        send_archive (gateway, request, path, &names);
+        send_archive (gateway, request, &names);
     }
+    fclose (names.omitted);
     free_names (&names);
+    free (format);
+    free (only);
 }

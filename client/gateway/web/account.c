@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Describes the logged-in user, and lists and ends that user's sessions. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/web/manage.h"
+#include "client/lib/dfs_account.h"
+#include "client/tool/output.h"
+#include "client/tool/paths.h"
+#include "msgs/auth/token.h"
+
+static int describe_self (const dfs_user_t *user, void *arg)
+{
+    const api_call_t *call = arg;
+
+    if (user->id == token_user (call->gateway->as))
+        json_object_update_new (
+            call->reply, json_pack ("{s:o, s:b, s:b}", "name", out_text (user->name),
+                                    "admin", user->admin, "password", user->password));
+    return 0;
+}
+
+static int add_shared (const char *path, enum dfs_right right, void *arg)
+{
+    json_array_append_new (arg, json_pack ("{s:o, s:s}", "ref", api_ref (path), "right",
+                                           permission_names[right]));
+    return 0;
+}
+
+/* Brokers of earlier releases cannot list the shared folders, so the reply omits them.
+ */
+int account_describe (api_call_t *call)
+{
+    json_t *shared = json_array ();
+    int rc = dfs_users (call->dfs, describe_self, call, &call->err);
+
+    if (rc == 0)
+        rc = dfs_account_shared (call->dfs, add_shared, shared, &call->err);
+    if (rc == 0)
+        json_object_set (call->reply, "shared", shared);
+    json_decref (shared);
+    return rc == DFS_EVERSION ? 0 : rc;
+}
+
+static int add_session (const dfs_web_session_t *session, void *arg)
+{
+    const api_call_t *call = arg;
+    uint64_t own = 0, expires;
+
+    token_parse (call->gateway->as, &own, &expires);
+    json_array_append_new (
+        json_object_get (call->reply, "sessions"),
+        json_pack (
+            "{s:o, s:b, s:b, s:o, s:o, s:o, s:o}", "id",
+            json_sprintf ("%016" PRIx64, session->id), "current", session->id == own,
+            "link", session->link, "started", out_optional_time (session->made_ns),
+            "expires", out_optional_time (session->expires_ns), "address",
+            out_text (session->address), "browser", out_text (session->browser)));
+    return 0;
+}
+
+int account_sessions (api_call_t *call)
+{
+    json_object_set_new (call->reply, "sessions", json_array ());
+    return dfs_account_sessions (call->dfs, add_session, call, &call->err);
+}
+
+int account_end_session (api_call_t *call)
+{
+    const char *id = api_param (call, "id");
+
+    if (strlen (id) != 16 || strspn (id, "0123456789abcdef") != 16)
+        return fail (&call->err, DFS_EINVAL, "'id' must have 16 hexadecimal digits");
+    return dfs_account_end_session (call->dfs, strtoull (id, NULL, 16), &call->err);
+}

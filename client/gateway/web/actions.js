@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: MPL-2.0
+// The actions on one or several entries: download, rename, copy, move and delete.
+// An action on a selection returns false if the user cancels it.
+
+import {alreadyExists, below, call, isWithin, parent, query, sentence, shownPath} from "./api.js";
+import {ask, item, make, messageOf, showDialog, tell} from "./dom.js";
+import {UNDO_SECONDS, remove, renew} from "./past.js";
+import {pickFolder} from "./picker.js";
+import {count, duration} from "./words.js";
+
+/** @typedef {import("./types.js").Entry} Entry */
+/** @typedef {import("./types.js").Problem} Problem */
+
+const QUERY_MAX = 24000, PROBLEMS_SHOWN = 200, COPIES_MAX = 100;
+
+/** @param {Entry[]} entries */
+const describe = (entries) => entries.length === 1 ? `“${entries[0]?.name}”` : count(entries.length, "item");
+
+/** Keeps the bytes of the name, which need not be UTF-8. @param {string} folder @param {Entry} entry */
+const placeIn = (folder, {ref}) => `${folder === "/" ? "" : folder}${ref.slice(ref.lastIndexOf("/"))}`;
+
+/** The results of a search can include both a folder and its contents. @param {Entry[]} entries */
+export const outermost = (entries) => entries.filter((entry) => !entries.some((other) => other !== entry && isWithin(entry.ref, other.ref)));
+
+/** @param {string} title @param {Problem[]} problems */
+export function showProblems(title, problems) {
+    showDialog(title, make("ul", {class: "keys"}, ...problems.slice(0, PROBLEMS_SHOWN).map(({ref, text}) => item(shownPath(ref), [sentence(text)]))),
+        problems.length > PROBLEMS_SHOWN ? make("p", {}, `Only the first ${PROBLEMS_SHOWN} are listed.`) : null);
+}
+
+/**
+ * Runs ACT for each entry, lists the failures, and returns the entries that have succeeded.
+ * @param {Entry[]} entries @param {string} participle @param {(entry: Entry, problems: Problem[]) => Promise<unknown>} act
+ */
+async function runAll(entries, participle, act) {
+    /** @type {Problem[]} */
+    const problems = [];
+    const done = [], warn = (/** @type {Event} */ event) => event.preventDefault();
+    addEventListener("beforeunload", warn);
+    for (const entry of entries)
+        try {
+            await act(entry, problems);
+            done.push(entry);
+        } catch (error) {
+            problems.push({ref: entry.ref, text: messageOf(error)});
+        }
+    removeEventListener("beforeunload", warn);
+    entries.forEach(({ref}) => renew(ref));
+    if (problems.length > 0)
+        showProblems(`${count(problems.length, "item was", "items were")} not ${participle}`, problems);
+    return done;
+}
+
+/** @param {string} ref @param {Entry[]} entries a selection below that folder */
+export async function downloadZip(ref, entries) {
+    const only = entries.map((entry) => entry.ref.split("/").slice(ref.split("/").filter(Boolean).length + 1).join("/")).join("//");
+    if (only.length > QUERY_MAX)
+        throw new Error("Too many items are selected for one archive. Select fewer, or download the entire folder.");
+    make("a", {href: `api/1/archive?format=zip&path=${query(ref)}&only=${only}`, download: true}).click();
+}
+
+/** @param {string} from @param {string} to */
+async function move(from, to) {
+    await call("POST", `rename?path=${query(from)}&to=${query(to)}`);
+    renew(from);
+    renew(to);
+}
+
+/** @param {Entry} entry */
+export async function rename(entry) {
+    const [name] = await ask(`Rename “${entry.name}”`, "", "Rename", {
+        fields: {"Name": entry.name}, check: ([text = ""]) => text !== "" && text !== entry.name && !text.includes("/"),
+    }) ?? [];
+    if (!name)
+        return;
+    const to = below(parent(entry.ref), name);
+    await move(entry.ref, to);
+    tell(`Renamed “${entry.name}” to “${name}”.`, () => move(to, entry.ref));
+}
+
+/** @param {Entry[]} entries */
+export async function moveAll(entries) {
+    const folder = await pickFolder(`Move ${describe(entries)}`, "Move", entries);
+    if (!folder)
+        return false;
+    const done = await runAll(entries, "moved", (entry) => move(entry.ref, placeIn(folder, entry)));
+    if (done.length > 0)
+        tell(`Moved ${describe(done)} to ${shownPath(folder)}.`, () => runAll(done, "moved back", (entry) => move(placeIn(folder, entry), entry.ref)));
+}
+
+/** Runs the first step of a copy. If the name is taken, the copy becomes "name (2).txt". @param {Entry} entry @param {string} folder */
+async function startCopy(entry, folder) {
+    for (let n = 1; ; n++) {
+        const to = placeIn(folder, entry).replace(entry.type === "file" ? /([^/])(\.[^./]*)?$/ : /(.)()$/, n > 1 ? `$1%20%28${n}%29$2` : "$&");
+        const request = `copy?path=${query(entry.ref)}&to=${query(to)}`;
+        try {
+            return {request, first: await call("POST", request)};
+        } catch (error) {
+            if (!alreadyExists(error) || n === COPIES_MAX)
+                throw error;
+        }
+    }
+}
+
+/** @param {Entry[]} entries */
+export async function copyAll(entries) {
+    const folder = await pickFolder(`Copy ${describe(entries)}`, "Copy", entries);
+    if (!folder)
+        return false;
+    let copied = 0, omitted = 0;
+    tell(`Copying ${describe(entries)}…`);
+    const done = await runAll(entries, "copied", async (entry, problems) => {
+        const {request, first} = await startCopy(entry, folder);
+        for (let step = first; step; step = step.next && await call("POST", `${request}&after=${step.next}`)) {
+            problems.push(...step.problems ?? []);
+            omitted += step.problems?.length ?? 0;
+            copied += step.copied;
+            tell(`Copying… ${count(copied, "item")} so far. Keep this tab open.`);
+        }
+        renew(placeIn(folder, entry));
+    });
+    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.` : "The copy has failed.");
+}
+
+/** @param {Entry[]} entries */
+export async function removeAll(entries) {
+    if (entries.length === 1 && entries[0])
+        return remove(entries[0]);
+    let seconds = Infinity;
+    for (const {ref} of entries)
+        seconds = Math.min(seconds, (await call("GET", `kept?path=${query(ref)}`).catch(() => ({seconds: 0}))).seconds);
+    const kept = seconds >= UNDO_SECONDS;
+    if (!await ask(`Delete ${describe(entries)}?`, kept ? `You can restore them within ${duration(seconds)}.` : "This cannot be undone. Type “delete” to confirm.",
+        "Delete items", {danger: true, fields: kept ? {} : {"Confirmation": ""}, check: ([word]) => kept || word === "delete"}))
+        return false;
+    const done = await runAll(entries, "deleted", ({ref, version}) => call("POST", `remove?path=${query(ref)}&version=${version}`));
+    if (done.length > 0)
+        tell(`Deleted ${describe(done)}.`, kept ? () => runAll(done, "restored", ({ref}) => call("POST", `restore?path=${query(ref)}`)) : undefined);
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: MPL-2.0
+// Sources of entries that load in batches: the contents of a folder, and the results of a search.
+
+import {call, encode, names, query, readableNames} from "./api.js";
+
+/** @typedef {import("./types.js").Entry} Entry */
+/** `load` appends the next batch while `more` is true. @typedef {{entries: Entry[], more: boolean, load: () => Promise<void>}} Source */
+
+const FIRST_BATCH = 500, BATCH = 10000;
+
+/** @param {string} ref @param {string} [at] a snapshot @returns {Promise<Source & import("./types.js").Listing>} */
+export async function openFolder(ref, at) {
+    /** @param {number} limit @param {Entry} [last] */
+    const batch = (limit, last) => names("list", ref, `&limit=${limit}${at ? `&at=${encode(at)}` : ""}${last ? `&after=${last.ref.split("/").at(-1)}` : ""}`);
+    const folder = {...await batch(FIRST_BATCH), async load() {
+        const last = folder.entries.at(-1), {entries, more} = await batch(BATCH, last);
+        if (last !== folder.entries.at(-1)) /* another call has added this batch */
+            return;
+        folder.entries.push(...entries);
+        folder.more = more;
+    }};
+    return folder;
+}
+
+/** @param {string} ref @param {string} text */
+export function openSearch(ref, text) {
+    let after = "";
+    /** @type {Source & {problems: import("./types.js").Problem[]}} */
+    const search = {entries: [], problems: [], more: true, async load() {
+        const from = after;
+        const reply = await call("GET", `search?path=${query(ref)}&text=${encode(text.normalize("NFC"))}&or=${encode(text.normalize("NFD"))}&after=${from}`);
+        if (from !== after)
+            return;
+        search.entries.push(...readableNames(reply.entries));
+        search.problems.push(...reply.problems ?? []);
+        after = reply.next;
+        search.more = Boolean(after);
+    }};
+    return search;
+}

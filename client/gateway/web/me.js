@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: MPL-2.0
+// The logged-in user, and the order of the permissions.
+
+import {call} from "./api.js";
+
+/** @typedef {{ref: string, right: string}} Shared */
+/** Without a name, the user is not known yet. @type {{name: string, admin: boolean, password: boolean, shared?: Shared[]}} */
+export const me = {name: "", admin: false, password: false};
+
+/** In ascending order. @type {Record<string, string>} */
+export const PERMISSIONS = {read: "Read", add: "Read and add", write: "Read and write", manage: "Write and share"};
+
+/** @param {string} right @param {"read" | "add" | "write" | "manage"} needed */
+export const allows = (right, needed) => Object.keys(PERMISSIONS).indexOf(right) >= Object.keys(PERMISSIONS).indexOf(needed);
+
+export async function loadMe() {
+    Object.assign(me, await call("GET", "me"));
+}

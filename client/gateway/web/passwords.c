@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Each check of a password passes the limits of attempts.h, and then waits for one of
+ * the HASHERS turns, because Argon2id needs 64 MiB. */
+#include "client/gateway/web/passwords.h"
+
+#include <inttypes.h>
+#include <semaphore.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/gateway/web/api.h"
+#include "client/gateway/web/attempts.h"
+#include "client/gateway/web/login.h"
+#include "client/tool/output.h"
+#include "common/clock.h"
+#include "common/log.h"
+#include "msgs/auth/account.h"
+
+#define HASHERS 2
+
+typedef struct form {
+    json_t *body; /* owns the texts */
+    const char *name, *password, *current, *secret;
+    dfs_t *dfs;
+    dfs_session_options_t options;
+    dfs_login_t login;
+    dfs_error_t err;
+} form_t;
+
+static sem_t turns;
+
+static void __attribute__ ((constructor)) init_turns (void)
+{
+    sem_init (&turns, 0, HASHERS);
+}
+
+/* The origin shows whether a proxy on this host has received the request in plaintext.
+ */
+static bool is_confidential (request_t *request)
+{
+    const head_t *head = request_head (request);
+    static const char *const local[] = {"http://localhost", "http://127.0.0.1",
+                                        "http://[::1]"};
+    const char *origin = head_field (head, "origin");
+    bool secure = !origin || strncmp (origin, "http://", 7) != 0;
+
+    for (size_t i = 0; !secure && i < sizeof local / sizeof *local; i++) {
+        const size_t len = strlen (local[i]);
+        secure = strncmp (origin, local[i], len) == 0 &&
+                 (!origin[len] || origin[len] == ':');
+    }
+    return secure && (head->tls || request_peer (request)->loopback);
+}
+
+static int parse_form (request_t *request, form_t *form)
+{
+    size_t len;
+    int remember = 0;
+    char *text = request_read_all (request, PASSWORDS_BODY_MAX, &len);
+
+    if (text) {
+        form->body = json_loadb (text, len, JSON_REJECT_DUPLICATES, NULL);
+        explicit_bzero (text, len);
+        free (text);
+    }
+    if (json_unpack (form->body, "{s?s, s?s, s?s, s?s, s?b}", "name", &form->name,
+                     "password", &form->password, "current", &form->current, "secret",
+                     &form->secret, "remember", &remember) < 0)
+        return fail (&form->err, DFS_EINVAL, "the form is malformed or too long");
+    if (remember)
+        form->options.seconds = ACCOUNT_SESSION_DAYS * 24ULL * 3600;
+    return 0;
+}
+
+/* Returns false if the request is refused. close_form must follow in either case. */
+static bool open_form (const gateway_t *gateway, request_t *request, form_t *form)
+{
+    const head_t *head = request_head (request);
+
+    *form = (form_t){.name = "",
+                     .password = "",
+                     .current = "",
+                     .secret = "",
+                     .options = login_session_options (gateway, request)};
+    if (!head_field (head, "x-dfs"))
+        fail (&form->err, DFS_EPERM, "the header X-Dfs is missing");
+    else if (!is_confidential (request))
+        fail (
+            &form->err, DFS_EPERM,
+            "passwords are accepted only over HTTPS: ask an administrator to set up a "
+            "certificate");
+    else if (!gateway->as && !request_take_slot (request, 0))
+        reply_busy (request);
+    else if (parse_form (request, form) == 0)
+        form->dfs = backend_dfs (gateway->backend, &form->err);
+    return form->dfs;
+}
+
+/* Replies with the error of FORM or with success, unless the request has a reply. */
+static void close_form (const gateway_t *gateway, request_t *request, form_t *form)
+{
+    const char *secrets[] = {form->password, form->current, form->secret};
+
+    if (form->err.code == DFS_EAUTH && !gateway->as) /* the gateway's key is at fault */
+        form->err.code = DFS_EUNAVAIL;
+    if (!reply_status (request))
+        api_reply_result (request, form->err.code, &form->err);
+    for (size_t i = 0; i < sizeof secrets / sizeof *secrets; i++)
+        explicit_bzero ((char *)(uintptr_t)secrets[i], strlen (secrets[i]));
+    explicit_bzero (&form->login, sizeof form->login);
+    json_decref (form->body);
+}
+
+/* Runs CHECK within the limits, and returns true if it succeeds. */
+static bool run_attempt (request_t *request, form_t *form, const attempt_t *attempt,
+                         int (*check) (form_t *form))
+{
+    const unsigned wait = attempts_begin (attempt, clock_mono ());
+    char name[100];
+
+    if (wait) {
+        reply_field (request, "Retry-After", "%u", wait);
+        reply_text (request, 429, "Too many attempts. Try again in %u second%s.\n",
+                    wait, wait == 1 ? "" : "s");
+        return false;
+    }
+    while (sem_wait (&turns) < 0)
+        continue;
+    const int rc = form->err.code = check (form);
+    sem_post (&turns);
+    attempts_end (attempt,
+                  rc == 0           ? ATTEMPT_RIGHT
+                  : rc == DFS_EPERM ? ATTEMPT_WRONG
+                                    : ATTEMPT_UNCHECKED,
+                  clock_mono ());
+    if (rc == DFS_EPERM)
+        log_warn ("login_failed", "address=%s name=%s", request_peer (request)->address,
+                  log_quote (name, sizeof name, attempt->name));
+    return rc == 0;
+}
+
+static int check_login (form_t *form)
+{
+    return dfs_account_login (form->dfs, form->name, form->password, &form->options,
+                              &form->login, &form->err);
+}
+
+void passwords_login (const gateway_t *gateway, request_t *request)
+{
+    const head_t *head = request_head (request);
+    form_t form;
+
+    if (open_form (gateway, request, &form)) {
+        const attempt_t attempt = {form.name, request_peer (request)->network,
+                                   login_knows_browser (gateway, head, form.name)};
+
+        if (run_attempt (request, &form, &attempt, check_login)) {
+            login_set_session (gateway, request, form.login.token,
+                               form.options.seconds);
+            login_remember_browser (gateway, request, form.name);
+        }
+    }
+    close_form (gateway, request, &form);
+}
+
+void passwords_invited (const gateway_t *gateway, request_t *request)
+{
+    char name[DFS_ACCOUNT_TEXT];
+    form_t form;
+
+    if (open_form (gateway, request, &form) &&
+        dfs_account_invited (form.dfs, form.secret, name, &form.err) == 0)
+        api_reply_json (request, 200, json_pack ("{s:o}", "name", out_text (name)));
+    close_form (gateway, request, &form);
+}
+
+static int check_invitation (form_t *form)
+{
+    return dfs_account_accept (form->dfs, form->secret, form->password, &form->options,
+                               &form->login, &form->err);
+}
+
+void passwords_accept (const gateway_t *gateway, request_t *request)
+{
+    char name[DFS_ACCOUNT_TEXT];
+    form_t form;
+
+    if (open_form (gateway, request, &form) &&
+        dfs_account_invited (form.dfs, form.secret, name, &form.err) == 0 &&
+        run_attempt (request, &form, &(attempt_t){name, form.secret, true},
+                     check_invitation)) {
+        login_set_session (gateway, request, form.login.token, form.options.seconds);
+        login_remember_browser (gateway, request, name);
+    }
+    close_form (gateway, request, &form);
+}
+
+static int check_change (form_t *form)
+{
+    const int rc = dfs_account_change_password (form->dfs, form->current,
+                                                form->password, &form->err);
+
+    return rc == DFS_EPERM ? fail (&form->err, rc, "the current password is wrong")
+                           : rc;
+}
+
+void passwords_change (const gateway_t *gateway, request_t *request)
+{
+    char user[32];
+    form_t form;
+
+    snprintf (user, sizeof user, "user %" PRIu32, token_user (gateway->as));
+    if (open_form (gateway, request, &form))
+        run_attempt (request, &form, &(attempt_t){user, gateway->as, true},
+                     check_change);
+    close_form (gateway, request, &form);
+}

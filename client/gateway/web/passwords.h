@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The routes that receive a password or the secret of an invitation link, as a JSON
+ * object in the body. They refuse a connection that others could read. Each handler
+ * runs on the request's thread. */
+#ifndef CLIENT_GATEWAY_WEB_PASSWORDS_H
+#define CLIENT_GATEWAY_WEB_PASSWORDS_H
+
+#include "client/gateway/gateway.h"
+#include "client/gateway/http/request.h"
+
+#define PASSWORDS_BODY_MAX 4096
+
+/* Starts a session for "name" and "password". With "remember", it lasts 30 days. */
+void passwords_login (const gateway_t *gateway, request_t *request);
+/* Replies with the name of the user whom "secret" invites. */
+void passwords_invited (const gateway_t *gateway, request_t *request);
+/* Uses "secret" to set "password", and starts a session. */
+void passwords_accept (const gateway_t *gateway, request_t *request);
+/* Replaces the password "current" of the logged-in user by "password". */
+void passwords_change (const gateway_t *gateway, request_t *request);
+
+#endif

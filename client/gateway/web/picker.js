@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: MPL-2.0
+// The dialog in which the user chooses the destination of a copy or a move.
+
+import {below, call, isWithin, parent, query, shownPath} from "./api.js";
+import {actionButton, ask, make, openDialog} from "./dom.js";
+import {icon} from "./icons.js";
+import {openFolder} from "./listing.js";
+import {allows} from "./me.js";
+
+/** Asks for a name, and returns the new folder in REF, or null. @param {string} ref */
+export async function makeFolder(ref) {
+    const values = await ask("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")});
+    const folder = values && below(ref, values[0] ?? "");
+    if (folder)
+        await call("POST", `directory?path=${query(folder)}`);
+    return folder;
+}
+
+/**
+ * @param {string} title @param {"Copy" | "Move"} verb @param {import("./types.js").Entry[]} sources
+ * @returns {Promise<string | null>} the chosen folder
+ */
+export async function pickFolder(title, verb, sources) {
+    let here = parent(sources[0]?.ref ?? "/"), turn = 0;
+    const start = await openFolder(here);
+    const path = make("strong", {tabindex: "-1"}), list = make("ul", {class: "folders"}), note = make("p", {class: "note", role: "status"});
+    const up = actionButton("Up", () => enter(parent(here)));
+    const create = actionButton("New folder", async () => enter(await makeFolder(here) ?? here));
+    const choose = actionButton(`${verb} here`, async () => dialog.close(here), "main");
+
+    /** @param {typeof start} folder */
+    const draw = (folder) => {
+        const folders = folder.entries.filter(({type, ref}) => type === "directory" && !sources.some((source) => isWithin(ref, source.ref)));
+        list.replaceChildren(...folders.sort((a, b) => a.name.localeCompare(b.name)).map(({name, ref}) => {
+            const button = actionButton(name, () => enter(ref));
+            button.prepend(icon("directory"));
+            return make("li", {}, button);
+        }));
+        if (folder.more)
+            list.append(make("li", {}, actionButton("Show more folders", () => folder.load().then(() => draw(folder)))));
+        else if (folders.length === 0)
+            list.append(make("li", {class: "note"}, "There are no subfolders."));
+        path.textContent = here === "/" ? "All files" : shownPath(here);
+        up.disabled = here === "/";
+        create.disabled = !allows(folder.right, "add");
+        choose.disabled = create.disabled || (verb === "Move" && sources.every(({ref}) => parent(ref) === here));
+        note.textContent = create.disabled ? "You cannot add items to this folder."
+            : verb === "Copy" && start.encryption && !folder.encryption ? "This folder is not encrypted, so the copies will not be encrypted." : "";
+        path.focus();
+    };
+    /** @param {string} ref @returns {Promise<void>} */
+    const enter = async (ref) => {
+        const mine = ++turn, folder = await openFolder(ref);
+        if (mine !== turn)
+            return;
+        here = ref;
+        draw(folder);
+    };
+    /** @type {HTMLDialogElement} */
+    const dialog = openDialog(title, "picker", make("div", {class: "line"}, path, up), list, note,
+        make("div", {class: "actions"}, create, actionButton("Cancel", async () => dialog.close()), choose));
+    draw(start);
+    return new Promise((resolve) => dialog.addEventListener("close", () => resolve(dialog.returnValue || null)));
+}

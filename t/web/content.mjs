@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: MPL-2.0
+// Checks previews, hostile content, an interrupted upload and a large folder.
+import assert from "node:assert/strict";
+import {randomBytes} from "node:crypto";
+import {mkdirSync, writeFileSync} from "node:fs";
+import {connect, createServer} from "node:net";
+import {run} from "./browser.mjs";
+
+/** @typedef {import("./browser.mjs").Tab} Tab */
+
+const SCRIPT = "<script>localStorage.ran = 1</script>", MIB = 1 << 20;
+
+/** Forwards to the gateway's PORT, and drops all connections after CUT bytes, until `repaired` is set. @param {number} port @param {number} cut */
+async function startProxy(port, cut) {
+    const proxy = {port: 0, bytes: 0, repaired: false};
+    const server = createServer((client) => {
+        const gateway = connect(port, "127.0.0.1"), drop = () => [client, gateway].forEach((socket) => socket.destroy());
+        client.on("error", drop).pipe(gateway).on("error", drop).pipe(client);
+        client.on("data", ({length}) => {
+            if (proxy.bytes >= cut && !proxy.repaired)
+                drop();
+            else
+                proxy.bytes += length;
+        });
+    }).unref();
+    await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
+    proxy.port = server.address().port;
+    return proxy;
+}
+
+/** Records a few frames in the browser. */
+async function recordVideo() {
+    const canvas = document.createElement("canvas"), pen = canvas.getContext("2d"), parts = [];
+    const recorder = new MediaRecorder(canvas.captureStream(), {mimeType: "video/webm"});
+    const timer = setInterval(() => pen.fillRect(0, 0, 300, 150), 30);
+    recorder.ondataavailable = ({data}) => data.size > 0 && parts.push(data) === 3 && recorder.stop();
+    recorder.start(50);
+    await new Promise((resolve) => recorder.onstop = resolve);
+    clearInterval(timer);
+    return [...new Uint8Array(await new Blob(parts).arrayBuffer())];
+}
+
+/** @param {Tab} tab */
+async function previews({page, dialog, link, button, follow, check}) {
+    const wave = Buffer.from("52494646641f000057415645666d74201000000001000100401f0000401f00000100080064617461401f0000", "hex");
+    const files = {"photo.png": await page.screenshot(), "report.pdf": await page.pdf(), "call.wav": Buffer.concat([wave, Buffer.alloc(8000, 128)]),
+        "clip.webm": Buffer.from(await page.evaluate(recordVideo)), "page.html": SCRIPT, "fake.png": SCRIPT,
+        "logo.svg": `<svg xmlns="http://www.w3.org/2000/svg" width="50" height="50">${SCRIPT}</svg>`};
+    for (const [name, bytes] of Object.entries(files))
+        run(`dfs-client put - /media/${name}`, bytes);
+    await follow("media");
+    const loaded = () => page.waitForFunction(() => [...document.querySelectorAll("dialog *")].some((e) => e.naturalWidth > 0 || e.readyState > 0));
+    const pdf = async () => {
+        const isViewer = (frame) => frame.url().startsWith("chrome-extension:");
+        if (!page.frames().some(isViewer))
+            await page.waitForEvent("framenavigated", isViewer);
+        await page.frames().find(isViewer).locator("#pagelength").getByText("1").waitFor();
+        await check("pdf");
+    };
+    const shown = {"report.pdf": pdf, "page.html": () => dialog.getByText(SCRIPT).waitFor(), "fake.png": () => dialog.getByText("cannot show this file").waitFor(),
+        "photo.png": () => loaded().then(() => check("image"))};
+    for (const name of Object.keys(files)) {
+        await link(name).click();
+        await (shown[name] ?? loaded)();
+        await button("Close", dialog).click();
+        await dialog.waitFor({state: "detached"});
+    }
+    await Promise.all([page.waitForEvent("download"), page.evaluate(() => location.assign("api/1/preview?path=/media/logo.svg"))]);
+    assert.equal(await page.evaluate(() => localStorage.ran), undefined);
+}
+
+/** @param {Tab} tab */
+async function largeFolder({page, see, button, check}) {
+    const total = process.env.DFS_LONG ? 100000 : 1200, pager = page.locator(".pager");
+    const name = (/** @type {number} */ i) => `scan-${String(i).padStart(6, "0")}`;
+    mkdirSync("scans");
+    for (let i = 1; i <= total; i++)
+        writeFileSync(`scans/${name(i)}`, "");
+    run("dfs-client put -q -r scans /media/");
+    const requests = [];
+    page.on("request", (request) => request.url().includes("list?path=/media/scans") && requests.push(new URL(request.url()).searchParams.get("limit")));
+    await page.evaluate(() => location.hash = "#/files/media/scans");
+    await see(name(1));
+    assert.deepEqual(requests, ["500"]);
+    await button("Last", pager).click();
+    await see(name(total));
+    await see(`of ${total.toLocaleString("en")} items`);
+    if (process.env.DFS_LONG)
+        await check("large");
+}
+
+/** @param {Tab} tab */
+export async function content(tab) {
+    run("dfs-client mkdir /media && dfs-client admin user add -q carl --here --write /media");
+    const address = new URL(run("dfs-client login --user carl")), proxy = await startProxy(Number(address.port), 14 * MIB);
+    address.port = String(proxy.port);
+    await tab.page.goto(address.href);
+    await tab.see("Shared with you");
+    await previews(tab);
+
+    writeFileSync("film.bin", randomBytes(20 * MIB));
+    await tab.page.locator("input[type=file]").first().setInputFiles("film.bin");
+    await tab.see("The upload will continue automatically.");
+    proxy.repaired = true;
+    await tab.see("1 item uploaded");
+    run("dfs-client cat /media/film.bin | cmp - film.bin");
+    assert.ok(proxy.bytes < 30 * MIB, `the upload has started again: ${proxy.bytes} bytes were sent`);
+    await tab.button("Cancel all and close").click();
+    await largeFolder(tab);
+}
