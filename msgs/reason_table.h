@@ -793,7 +793,7 @@
     X (342, ID_TAKEN, (NUMBER, NUMBER, TEXT), \
        "{1:U|G}ID {2n} is already mapped to {3}", NOT_FROZEN) \
     X (343, ID_INVALID, (), \
-       "only a user can have a UID, which must not be 0, and only a user or a group " \
+       "only a user can have a UID, and only a user or a group " \
        "can have a GID", NOT_FROZEN) \
     X (344, MODE_DENIES, (), "permission denied by a mode or an ACL", NOT_FROZEN) \
     X (345, MODE_NEEDS_OWNER, (), \
@@ -803,6 +803,9 @@
     X (347, MODES_TREE_LIMIT, (NUMBER), \
        "the modes of more than {1} entries cannot be checked in one step: remove the " \
        "subdirectories first, or ask an administrator", NOT_FROZEN) \
+    X (349, RULES_MODES, (), \
+       "lifecycle rules ignore modes, so only an administrator may set them where " \
+       "modes are enforced", NOT_FROZEN) \
     X (348, ROOT_MODES, (), \
        "modes can be enforced only in a directory below the root", NOT_FROZEN) \
     X (360, PASSWORD_WRONG, (), "the user name or the password is wrong", NOT_FROZEN) \

@@ -130,6 +130,7 @@ SHELL_TESTS += \
 	t/5295-version-model.t \
 	t/5170-mount-security.t \
 	t/5172-acls.t \
+	t/5174-enforced-modes.t \
 	t/5180-mount-permanent.t \
 	t/5190-mount-shutdown.t \
 	t/5191-file-handles.t \

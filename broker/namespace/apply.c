@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/program_keys.h"
 #include "broker/namespace/access/public.h"
@@ -186,6 +187,8 @@ static int tell_attributes (namespace_t *ns, uint32_t user, arena_t *arena,
                          err);
     if (rc == 0)
         rc = expiry_describe (&ns->view, ns->scratch, rec, arena, result->attr, err);
+    if (rc == 0)
+        rc = modes_redact (&ns->view, ns->scratch, user, result->attr, err);
     return rc < 0 ? rc : quota_redact (&ns->view, ns->scratch, user, result->attr, err);
 }
 

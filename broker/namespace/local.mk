@@ -67,6 +67,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/versions/version_save.c broker/namespace/versions/version_save.h \
 	broker/namespace/versions/version_tree.c broker/namespace/versions/version_tree.h \
 	broker/namespace/access/version_path.c broker/namespace/access/version_path.h \
+	broker/namespace/access/modes.c broker/namespace/access/modes.h \
+	broker/namespace/access/modes_use.c \
 	broker/namespace/access/users_map.c \
 	broker/namespace/access/logout.c \
 	broker/namespace/access/accounts.c \
@@ -119,6 +121,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/query/erase_check.c broker/namespace/query/erase_check.h \
 	broker/namespace/query/shred_check.c broker/namespace/query/shred_check.h \
 	broker/namespace/restore/restore_keys.c \
+	broker/namespace/restore/restore_modes.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
 	broker/namespace/ops/write.c \

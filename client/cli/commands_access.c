@@ -74,7 +74,10 @@ const tool_verb_t access_verbs[] = {
          "The list shows the directory on which each permission was granted, and who "
          "granted it when. --why shows only the rows that contribute to the "
          "permission of WHO. --reach lists each directory at which the effective "
-         "permission of WHO changes, and --all includes the private directories.",
+         "permission of WHO changes, and --all includes the private directories.\n\n"
+         "A permission ignores the modes and ACLs of files, unless an administrator "
+         "has set --enforce-modes on the tree. See 'dfs-client admin id' for the UIDs "
+         "that then apply.",
      .examples = "dfs-client share /docs everyone\n"
                  "dfs-client share --write /projects anna\n"
                  "dfs-client share --why anna /projects/bridge\n"
@@ -87,7 +90,8 @@ const tool_verb_t access_verbs[] = {
      .run = verb_unshare,
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "
-                    "a group or a parent directory. With --private or --anonymous, WHO "
+                    "a group or a parent directory. With --private, --enforce-modes or "
+                    "--anonymous, WHO "
                     "is optional.",
      .details =
          "--dry-run lists the permissions and the download links that would end. Only "
@@ -100,7 +104,8 @@ const tool_verb_t access_verbs[] = {
      .options = chmod_options,
      .run = verb_chmod,
      .description = "Set the mode of each PATH to MODE, which is octal or symbolic as "
-                    "for chmod(1). Modes apply in mounts and downloads. To control the "
+                    "for chmod(1). Modes apply in mounts, in downloads, and in trees "
+                    "that enforce them. To control the "
                     "access of dfs users, use 'dfs-client share'.",
      .details = "--recursive does not follow the symbolic links in a tree.",
      .examples = "dfs-client chmod -R u=rwX,go=rX /docs\n"},

@@ -23,6 +23,7 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/buckets/version.c \
 	client/cli/access/audit.c client/cli/access/audit.h \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
+	client/cli/access/share_modes.c client/cli/access/share_modes.h \
 	client/cli/access/ids.c client/cli/access/ids.h \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
 	client/cli/access/join.c \

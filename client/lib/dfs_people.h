@@ -277,6 +277,9 @@ int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right rig
  * again if IS_PRIVATE is false. Requires the manage permission on PATH, which a caller
  * who is not an administrator keeps. */
 int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err);
+/* Sets whether modes and POSIX ACLs also restrict the users of dfs in the tree PATH.
+ * Requires an administrator. */
+int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *err);
 
 /* A permission that is set on a directory. The library allocates this struct, and may
  * add members at its end. */
@@ -292,7 +295,10 @@ typedef struct dfs_rights {
     bool admin;           /* the user is an administrator, with all permissions */
     bool is_private;
     uint64_t is_public; /* 1: the directory itself has public grants */
-    uint64_t reserved[7];
+    uint64_t enforces_modes; /* 1: the directory has the setting of dfs_enforce_modes */
+    uint64_t
+        modes_apply; /* 1: it or an ancestor has it, and RIGHT reflects the modes */
+    uint64_t reserved[5];
 } dfs_rights_t;
 /* Fills *RIGHTS for WHO at PATH. A NULL WHO means the user of DFS. Calls EACH (may be
  * NULL) for every permission that is set on the directory itself. */

@@ -33,14 +33,14 @@ int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
         rc = dfs_at_stat (dfs, (dfs_at_t){0, dirname (copy)}, true, &parent, err);
     if (rc == DFS_ENOTDIR) /* it was removed in between */
         rc = fail (err, DFS_ENOENT, "no such directory");
-    *out =
-        (folder_t){.inode = st.inode,
-                   .key_id = extra.key_id,
-                   .mode = st.mode,
-                   .implicit = extra.implicit,
-                   .is_private = extra.is_private,
-                   .is_bucket = extra.is_bucket,
-                   .confidential = extra.is_private || extra.key_id != parent.key_id};
+    *out = (folder_t){.inode = st.inode,
+                      .key_id = extra.key_id,
+                      .mode = st.mode,
+                      .implicit = extra.implicit,
+                      .is_private = extra.is_private || extra.enforces_modes,
+                      .is_bucket = extra.is_bucket,
+                      .confidential = extra.is_private || extra.enforces_modes ||
+                                      extra.key_id != parent.key_id};
     out->has_settings = out->confidential || extra.shares || extra.quota_bytes ||
                         extra.quota_files || extra.is_bucket ||
                         st.policy != parent.policy;
@@ -80,7 +80,8 @@ static int collect (const char *path, const dfs_stat_t *st, const list_extra_t *
         self->occupied = true;
         return 1;
     }
-    self->confidential |= extra->is_private || extra->key_id != self->top.key_id;
+    self->confidential |=
+        extra->is_private || extra->enforces_modes || extra->key_id != self->top.key_id;
     self->paths[self->n] = strdup (path);
     assert (self->paths[self->n]);
     self->n++;

@@ -11,7 +11,7 @@ int dirkey_access (view_t *view, arena_t *arena, uint32_t user, const where_t *w
 {
     place_t at;
     int right = DFS__RIGHT__RIGHT_READ;
-    int rc = permissions_check (view, arena, user, where, flags, USE_READ, err);
+    int rc = permissions_check (view, arena, user, where, flags, USE_KEY, err);
 
     if (rc == 0)
         rc = walk (view, arena, where, flags | WALK_PARENTS, &at, err);
@@ -20,6 +20,6 @@ int dirkey_access (view_t *view, arena_t *arena, uint32_t user, const where_t *w
     const uint64_t inode = at.inode ? at.inode : at.parent;
     rc = inode_must (view, arena, inode, out, err);
     if (rc == 0 && user && (*out)->type == DFS__FILE_TYPE__FILE_DIRECTORY)
-        rc = permissions_at (view, arena, user, inode, &right, err);
+        rc = permissions_shared_at (view, arena, user, inode, &right, err);
     return rc == 0 && right < DFS__RIGHT__RIGHT_READ ? refuse (err, DFS_EPERM) : rc;
 }

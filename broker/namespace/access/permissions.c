@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
@@ -122,8 +123,8 @@ int permissions_find_published (view_t *view, arena_t *arena, uint32_t key,
     return 0;
 }
 
-int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
-                    int *right, dfs_error_t *err)
+int permissions_shared_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                           int *right, dfs_error_t *err)
 {
     const Dfs__User *program = principal_program_key (view->catalog, user);
 
@@ -143,12 +144,25 @@ int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                : multipart_permission (view, arena, user, dir, right, err);
 }
 
+int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                    int *right, dfs_error_t *err)
+{
+    int rc = permissions_shared_at (view, arena, user, dir, right, err);
+
+    if (rc == 0 && *right &&
+        (rc = modes_allow (view, arena, user, 0, dir, MODE_R | MODE_X, err)) <= 0)
+        *right = 0;
+    return rc < 0 ? rc : 0;
+}
+
 bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int right)
 {
     const Dfs__User *program = principal_program_key (view->catalog, user);
     Dfs__RecAcl *acl;
 
     if (program && (program->dir != ROOT_INODE || (int)program->most < right))
+        return false;
+    if (modes_restrict (view, arena, user))
         return false;
     user = program ? program->owner : user;
 
@@ -217,7 +231,7 @@ static int find_visible_dirs (view_t *view, arena_t *arena, uint32_t user,
         uint64_t top = program->dir;
         rc = dir_settings_resolve (view, &top, err);
         if (rc == 0)
-            rc = permissions_at (view, arena, user, top, &right, err);
+            rc = permissions_shared_at (view, arena, user, top, &right, err);
         if (rc == 0 && right >= READ)
             rc = add_ancestors (view, arena, top, out, n, &cap, err);
         if (rc < 0)
@@ -283,7 +297,7 @@ static int find_minimum (view_t *view, arena_t *arena, uint32_t user, uint64_t d
     size_t len = key_id (key, ROOT_INODE);
     MDB_val k, v;
     Dfs__RecAcl *all;
-    int rc = permissions_at (view, arena, user, dir, right, err);
+    int rc = permissions_shared_at (view, arena, user, dir, right, err);
 
     if (rc < 0 ||
         principal_is_admin (view->catalog, principal_owner (view->catalog, user)))

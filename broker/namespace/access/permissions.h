@@ -22,6 +22,9 @@ enum use {
     /* Reads a file or lists a directory. Needs read. A user may also list a directory
      * that leads to a directory that the user may read. */
     USE_READ,
+    /* Obtains a directory key. Works like USE_READ, but needs no mode bit, because
+       writers need the key too. */
+    USE_KEY,
     /* Reads the history of a name. Works like USE_STAT, but the parent directory must
      * still exist. */
     USE_HISTORY,
@@ -33,6 +36,8 @@ enum use {
     /* Creates the name, which needs add, or replaces an existing file, which needs
      * write. */
     USE_PUT,
+    /* Works like USE_PUT, but replaces the name instead of the content of its file. */
+    USE_REPLACE,
     /* Names the source of a restore. Works like USE_PUT. Below
      * FEATURE_RESTORE_PARENTS, the parent directory must still exist. */
     USE_RESTORE_FROM,
@@ -67,6 +72,9 @@ int permissions_check (view_t *view, arena_t *arena, uint32_t user,
 int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
                           const where_t *where, unsigned flags, enum use use,
                           uint64_t now, dfs_error_t *err);
+/* Works like permissions_check_at for the user of OP, and also sets op->not_owner. */
+int permissions_check_change (op_t *op, const where_t *where, unsigned flags,
+                              enum use use, dfs_error_t *err);
 /* Returns 0 if a walk for view->asker may follow a symbolic link in DIR. This needs
  * read on DIR, because following the link reveals that the link exists. */
 int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
@@ -78,19 +86,23 @@ int permissions_check_old_gateway (op_t *op, const Dfs__Op *what, dfs_error_t *e
 
 /* Sets *RIGHT to the permission of USER on the directory DIR, or to 0 if USER has none.
  * An administrator has RIGHT_MANAGE. */
+int permissions_shared_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
+                           int *right, dfs_error_t *err);
+/* Works like permissions_shared_at, but the result is 0 if enforced modes do not let
+ * USER list DIR. */
 int permissions_at (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                     int *right, dfs_error_t *err);
 /* Returns 1 if USER may read DIR, which may have been deleted, 0 if not, or a negative
  * code. This is a last_name_filter_f. */
 int permissions_may_read_history (const view_t *view, arena_t *arena, uint32_t user,
                                   uint64_t dir, dfs_error_t *err);
-/* Works like permissions_at, but finds the lowest permission on DIR and on all
+/* Works like permissions_shared_at, but finds the lowest permission on DIR and on all
  * directories below it. */
 int permissions_min_in_tree (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
                              int *right, dfs_error_t *err);
 /* Returns true if USER has RIGHT on every directory, so that no path needs a check. For
  * a user other than an administrator, the root must grant RIGHT, and no directory may
- * be private. */
+ * be private or enforce modes. */
 bool permissions_everywhere (view_t *view, arena_t *arena, uint32_t user, int right);
 /* Returns in *OUT the sorted inode numbers of the directories that are shared with USER
  * for reading, and of their ancestors. The array belongs to ARENA or to the cache of

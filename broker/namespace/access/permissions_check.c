@@ -2,6 +2,7 @@
 /* Decides whether a user may use a path, from the permissions on its directories. */
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/multipart.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/public.h"
@@ -33,19 +34,19 @@ static int governing_permission (view_t *view, arena_t *arena, uint32_t user,
     int rc = dir || !at->inode ? 0 : inode_read (view, arena, at->inode, &rec, err);
 
     if (rc <= 0)
-        return rc < 0 ? rc : permissions_at (view, arena, user, dir, right, err);
+        return rc < 0 ? rc : permissions_shared_at (view, arena, user, dir, right, err);
     if (rec->hidden) {
         version_key_t key;
         rc = version_key_of_inode (view, arena, at->inode, &key, err);
         return rc <= 0 ? rc : version_permission (view, arena, user, &key, right, err);
     }
     if (!rec->orphan || !rec->last_parent)
-        return permissions_at (view, arena, user, rec->parent, right, err);
+        return permissions_shared_at (view, arena, user, rec->parent, right, err);
     view_t latest = *view;
     latest.at = INT64_MAX; /* includes deleted directories, as the history does */
     rc = open_files_orphan_dir (view, arena, rec, &dir, err);
     if (rc == 0)
-        rc = permissions_at (&latest, arena, user, dir, right, err);
+        rc = permissions_shared_at (&latest, arena, user, dir, right, err);
     view->broken |= latest.broken;
     return rc;
 }
@@ -104,7 +105,7 @@ static int permission_by_links (view_t *view, arena_t *arena, uint32_t user,
             return rc < 0 ? rc : 0;
         uint64_t dir = get_be64 ((const uint8_t *)k.mv_data + 8);
         int here;
-        rc = permissions_at (view, arena, user, dir, &here, err);
+        rc = permissions_shared_at (view, arena, user, dir, &here, err);
         if (rc < 0)
             return rc;
         *right = here > *right ? here : *right;
@@ -149,7 +150,7 @@ static int allows (view_t *view, arena_t *arena, uint32_t user, const place_t *a
         return multipart_may_remove (view, arena, user, at, now, err);
     if (use > USE_ENSURE || !directory)
         return 0;
-    rc = permissions_at (view, arena, user, at->inode, &right, err);
+    rc = permissions_shared_at (view, arena, user, at->inode, &right, err);
     if (rc < 0 || right >= READ)
         return rc < 0 ? rc : 1;
     rc = permissions_visible_dirs (view, arena, user, &visible, &n, err);
@@ -170,13 +171,16 @@ static int deny (view_t *view, arena_t *arena, uint32_t user, dfs_error_t *err)
                         principal_name (view->catalog, user));
 }
 
-int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
-                          const where_t *where, unsigned flags, enum use use,
-                          uint64_t now, dfs_error_t *err)
+/* Stores the place that WHERE names in *AT, unless USER needs no check. */
+static int check_path (view_t *view, arena_t *arena, uint32_t user,
+                       const where_t *where, unsigned flags, enum use use, uint64_t now,
+                       place_t *at, dfs_error_t *err)
 {
     view_t asked = *view;
-    place_t at = {0};
+    const uint32_t requester = user;
+    const enum use mode_use = use;
 
+    use = use == USE_KEY ? USE_READ : use == USE_REPLACE ? USE_PUT : use;
     if (use == USE_NOTHING || principal_is_admin (view->catalog, user))
         return 0;
     if (use == USE_ADMIN)
@@ -188,24 +192,53 @@ int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
         user = granted ? principal_owner (view->catalog, user) : user;
     }
     if (use < USE_MANAGE &&
+        (user == requester || !modes_restrict (view, arena, requester)) &&
         permissions_everywhere (view, arena, user, use <= USE_HISTORY ? READ : WRITE))
         return 0;
     asked.asker = user;
-    int rc = walk (&asked, arena, where, flags | WALK_PARENTS, &at, err);
-    if (rc == 0 && flags & WALK_LIFT && at.inode &&
-        at.type == DFS__FILE_TYPE__FILE_DIRECTORY) { /* the object's data is in there */
-        const where_t bytes = {at.inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)};
-        rc = walk (&asked, arena, &bytes, WALK_PARENTS, &at, err);
+    int rc = walk (&asked, arena, where, flags | WALK_PARENTS, at, err);
+    if (rc == 0 && flags & WALK_LIFT && at->inode &&
+        at->type ==
+            DFS__FILE_TYPE__FILE_DIRECTORY) { /* the object's data is in there */
+        const where_t bytes = {at->inode, OBJECT_PLAIN, strlen (OBJECT_PLAIN)};
+        rc = walk (&asked, arena, &bytes, WALK_PARENTS, at, err);
     }
     view->broken |= asked.broken && !view->at;
     /* The other cluster decides, or a later attempt does. */
     if (rc == DFS_EELSEWHERE || rc == DFS_EAGAIN)
         return rc;
-    if (rc < 0 && !at.parent && !at.inode) /* an invalid path, or a deleted base */
+    if (rc < 0 && !at->parent && !at->inode) /* an invalid path, or a deleted base */
         return rc;
-    rc = allows (view, arena, user, &at, use, now, err);
+    rc = allows (view, arena, user, at, use, now, err);
     /* The operation itself reports any other fault of the path. */
-    return rc > 0 ? 0 : rc < 0 ? rc : deny (view, arena, user, err);
+    if (rc <= 0)
+        return rc < 0 ? rc : deny (view, arena, user, err);
+    return modes_require (modes_allow_use (view, arena, requester, at, mode_use, err),
+                          err);
+}
+
+int permissions_check_at (view_t *view, arena_t *arena, uint32_t user,
+                          const where_t *where, unsigned flags, enum use use,
+                          uint64_t now, dfs_error_t *err)
+{
+    return check_path (view, arena, user, where, flags, use, now, &(place_t){0}, err);
+}
+
+int permissions_check_change (op_t *op, const where_t *where, unsigned flags,
+                              enum use use, dfs_error_t *err)
+{
+    place_t at = {0};
+    int rc = check_path (op->view, op->scratch, op->user, where, flags, use, op->time,
+                         &at, err);
+
+    if (rc < 0 || !at.inode ||
+        !(use == USE_CHANGE ||
+          (use == USE_PUT && at.type == DFS__FILE_TYPE__FILE_REGULAR)))
+        return rc;
+    rc = modes_allow (op->view, op->scratch, op->user, at.parent, at.inode, MODE_OWNER,
+                      err);
+    op->not_owner = rc == 0;
+    return rc < 0 ? rc : 0;
 }
 
 int permissions_check (view_t *view, arena_t *arena, uint32_t user,

@@ -105,7 +105,7 @@ static need_t need_mkdir (const Dfs__OpMkdir *mkdir)
 
 static need_t need_symlink (const Dfs__OpSymlink *symlink)
 {
-    return AT (symlink, symlink->replace ? USE_PUT : USE_ENSURE);
+    return AT (symlink, symlink->replace ? USE_REPLACE : USE_ENSURE);
 }
 
 /* The owner is a setting of this cluster, like a quota. A mirror does not copy it, so
@@ -134,7 +134,7 @@ static need_t need_rename (const Dfs__OpRename *rename)
 {
     if (rename->exchange)
         return FROM_TO (rename, USE_REMOVE, USE_REMOVE);
-    return FROM_TO (rename, USE_REMOVE, rename->no_replace ? USE_ENSURE : USE_PUT);
+    return FROM_TO (rename, USE_REMOVE, rename->no_replace ? USE_ENSURE : USE_REPLACE);
 }
 
 static need_t need_clone (const Dfs__OpClone *clone)
@@ -250,12 +250,14 @@ int permissions_check_op (op_t *op, const Dfs__Op *what, dfs_error_t *err)
     if (need.at)
         rc = history_view (op->view, need.at, op->index, &then, err);
     if (rc == 0)
-        rc = permissions_check_at (need.at ? &then : op->view, op->scratch, op->user,
-                                   &need.where, need.flags, need.use, op->time, err);
+        rc = need.at ? permissions_check_at (&then, op->scratch, op->user, &need.where,
+                                             need.flags, need.use, op->time, err)
+                     : permissions_check_change (op, &need.where, need.flags, need.use,
+                                                 err);
     return rc < 0 || need.other == USE_NOTHING
                ? rc
-               : permissions_check_at (op->view, op->scratch, op->user, &need.to,
-                                       need.to_flags, need.other, op->time, err);
+               : permissions_check_change (op, &need.to, need.to_flags, need.other,
+                                           err);
 }
 
 int permissions_check_old_gateway (op_t *op, const Dfs__Op *what, dfs_error_t *err)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/principal.h"
@@ -107,6 +108,8 @@ void namespace_read_all (namespace_t *self, Dfs__User *const *users, size_t n,
             out[i] = owner && *owner && users[i]->dir == ROOT_INODE &&
                      users[i]->most >= DFS__RIGHT__RIGHT_READ;
     }
+    for (size_t i = 0; open && all->enforcing > 0 && i < n; i++)
+        out[i] &= modes_exempt (&self->catalog, users[i]->id);
 }
 
 static uint64_t hash_shares (const Dfs__RecAcl *acl)
@@ -141,6 +144,11 @@ int permissions_describe (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr
     if (rc < 0)
         return rc;
     message_tell (attr, closed, rc > 0 && acl->closed);
+    const int enforced = modes_enforced (view, arena, dir, err);
+    if (enforced < 0)
+        return enforced;
+    message_tell (attr, modes_apply, enforced);
+    message_tell (attr, enforce_modes, rc > 0 && acl->enforce_modes);
     message_tell (attr, denied, right < DFS__RIGHT__RIGHT_READ);
     if (attr->denied) {
         attr->tracked = NULL;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/public.h"
 #include "broker/namespace/access/walk.h"
@@ -14,6 +15,7 @@
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/transport/envelope.h"
 
 /* --- changing permissions --- */
 
@@ -104,6 +106,14 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
         rc = fail_reason (err, DFS_ENOTDIR, REASON_SHARE_NOT_DIRECTORY);
     if (rc == 0 && request->closed && at.inode == ROOT_INODE)
         rc = fail_reason (err, DFS_EINVAL, REASON_ROOT_PRIVATE);
+    if (rc == 0 && request->has_enforce_modes &&
+        !principal_is_admin (&op->ns->catalog, op->user))
+        rc = fail_reason (err, DFS_EPERM, REASON_ADMIN_ONLY);
+    if (rc == 0 && request->has_enforce_modes &&
+        (request->who || request->has_closed || request->home))
+        rc = refuse (err, DFS_EINVAL); /* the audit record names only one change */
+    if (rc == 0 && request->enforce_modes && at.inode == ROOT_INODE)
+        rc = fail_reason (err, DFS_EINVAL, REASON_ROOT_MODES);
     if (rc == 0 && request->who)
         rc = find_principal (&op->ns->catalog, request->who, &share.who, err);
     if (rc == 0 && principal_program_key (&op->ns->catalog, share.who))
@@ -157,6 +167,10 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
         acl.has_closed = acl.closed = request->closed;
         lost |= request->closed;
     }
+    if (request->has_enforce_modes) {
+        lost |= request->enforce_modes && !acl.enforce_modes;
+        message_tell (&acl, enforce_modes, request->enforce_modes);
+    }
     if (acl.home && request->home && !*request->home)
         expiry_note_rescan (op, at.inode); /* lifecycle rules apply after a takeover */
     rc = request->home ? mirror_set_primary (op, request->home, &acl, err) : 0;
@@ -171,6 +185,27 @@ int op_share (op_t *op, const Dfs__OpShare *request, dfs_error_t *err)
 /* --- reporting permissions --- */
 
 #define ANYONE UINT32_MAX /* a user who has only the permissions of everyone */
+
+/* Lowers *RIGHT, which is shared with WHO at AT, to what enforced modes allow. */
+static int apply_modes (namespace_t *self, uint32_t who, const place_t *at, int *right,
+                        Dfs__RightsReply *out, dfs_error_t *err)
+{
+    view_t *view = &self->view;
+    int rc = modes_enforced (
+        view, self->scratch,
+        at->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at->inode : at->parent, err);
+
+    message_tell (out, modes_apply, rc > 0);
+    if (rc <= 0)
+        return rc;
+    if ((rc = modes_allow_use (view, self->scratch, who, at, USE_READ, err)) == 0)
+        *right = 0;
+    else if (rc > 0 && *right &&
+             (rc = modes_allow_use (view, self->scratch, who, at, USE_CHANGE, err)) ==
+                 0)
+        *right = DFS__RIGHT__RIGHT_READ;
+    return rc < 0 ? rc : 0;
+}
 
 int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t asker,
                       arena_t *arena, Dfs__RightsReply *out, dfs_error_t *err)
@@ -196,10 +231,12 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
     if (rc == 0 && request->who && who == 0)
         who = ANYONE;
     if (rc == 0)
-        rc = permissions_at (&self->view, self->scratch, who,
-                             at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode
-                                                                       : at.parent,
-                             &right, err);
+        rc = permissions_shared_at (
+            &self->view, self->scratch, who,
+            at.type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode : at.parent, &right,
+            err);
+    if (rc == 0)
+        rc = apply_modes (self, who, &at, &right, out, err);
     if (rc == 0)
         rc = table_read (&self->view, T_ACL, key, key_id (key, at.inode),
                          &dfs__rec_acl__descriptor, self->scratch, &acl, err);
@@ -211,6 +248,7 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
     if (rc == 0)
         return 0;
     set_field (out, closed, acl->closed);
+    message_tell (out, enforce_modes, acl->enforce_modes);
     rc = public_describe (&self->view, at.inode, acl, request->policy, arena, out, err);
     if (rc < 0)
         return rc;

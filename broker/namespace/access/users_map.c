@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Maps users and groups to the numbers that they have on file servers, on the storage
- * thread. A UID belongs to at most one user, and a GID to at most one group. */
+ * thread. A UID other than 0 belongs to at most one user, and a GID to at most one
+ * group. */
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/users.h"
 #include "broker/namespace/db/catalog.h"
@@ -13,8 +14,7 @@ int users_map (op_t *op, const Dfs__OpUserEdit *request, dfs_error_t *err)
 
     if (!old)
         return fail_reason (err, DFS_ENOENT, REASON_NO_PRINCIPAL, request->name);
-    if (old->owner || old->gateway ||
-        (request->has_uid && (old->group || request->uid == 0)))
+    if (old->owner || old->gateway || (request->has_uid && old->group))
         return fail_reason (err, DFS_EINVAL, REASON_ID_INVALID);
     Dfs__User user = *old;
     user.has_uid = request->has_uid && request->uid != UINT32_MAX;

@@ -2,6 +2,7 @@
 /* Implements the permissions of versions on top of those of files. */
 #include "broker/namespace/access/version_access.h"
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
@@ -22,6 +23,25 @@ int version_permission (view_t *view, arena_t *arena, uint32_t user,
     return rc < 0 ? rc : permissions_at (view, arena, user, at.parent, right, err);
 }
 
+/* Where modes are enforced, only the owner may delete a version. */
+static int check_modes (op_t *op, const version_key_t *key,
+                        const ProtobufCBinaryData *id, bool deletes, dfs_error_t *err)
+{
+    version_t found;
+    int rc =
+        modes_restrict (op->view, op->scratch, op->user)
+            ? version_find (op->view, op->scratch, key, id->data, id->len, &found, err)
+            : 0;
+
+    if (rc <= 0)
+        return rc;
+    rc = modes_allow (op->view, op->scratch, op->user, 0, found.inode, MODE_OWNER, err);
+    op->not_owner = rc == 0;
+    if (rc == 0 && !deletes)
+        rc = modes_allow (op->view, op->scratch, op->user, 0, found.inode, MODE_W, err);
+    return modes_require (rc, err);
+}
+
 int version_check_change (op_t *op, const where_t *where, const ProtobufCBinaryData *id,
                           bool deletes, dfs_error_t *err)
 {
@@ -40,9 +60,11 @@ int version_check_change (op_t *op, const where_t *where, const ProtobufCBinaryD
         return rc;
     }
     if (rc <= 0)
-        return permissions_check_at (view, op->scratch, op->user, where, WALK_LIFT,
-                                     deletes ? USE_REMOVE : USE_CHANGE, op->time, err);
+        return permissions_check_change (op, where, WALK_LIFT,
+                                         deletes ? USE_REMOVE : USE_CHANGE, err);
     rc = version_permission (view, op->scratch, op->user, &key, &right, err);
+    if (rc == 0 && right >= DFS__RIGHT__RIGHT_ADD)
+        rc = check_modes (op, &key, id, deletes, err);
     if (rc < 0 || right >= DFS__RIGHT__RIGHT_WRITE)
         return rc;
     /* The add permission covers the user's own recent files. */

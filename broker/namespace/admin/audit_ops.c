@@ -97,6 +97,8 @@ static int audit_share (op_t *op, const Dfs__OpShare *share, dfs_error_t *err)
     const uint32_t right = share->has_right ? share->right : 0;
     const bool revokes = share->has_closed ? !share->closed : !right;
 
+    if (share->has_enforce_modes)
+        return RECORD (REASON_AUDIT_ENFORCE_MODES, PATH (share), share->enforce_modes);
     if (!share->home)
         return RECORD (REASON_AUDIT_SHARE, revokes, PATH (share), share->who, right,
                        share->has_closed);

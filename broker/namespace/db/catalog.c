@@ -55,7 +55,7 @@ static void index_user (catalog_t *self, Dfs__User *user, bool remove)
 {
     const uint64_t key = posix_key (user->group, user->group ? user->gid : user->uid);
 
-    if (user->removed || !(user->group ? user->has_gid : user->has_uid))
+    if (user->removed || !(user->group ? user->has_gid : user->uid != 0))
         return;
     if (!self->by_posix_id)
         self->by_posix_id = map_new (0);

@@ -169,7 +169,7 @@ static int change_owner (const op_t *op, const char *name, Dfs__RecInode *rec,
         return fail_reason (err, DFS_EPERM, REASON_CHOWN_DENIED);
     if (!owner)
         return fail_reason (err, DFS_EINVAL, REASON_OWNER_NOT_USER, name);
-    if (owner->has_uid && rec->has_uid && rec->uid != owner->uid) {
+    if (owner->uid && rec->has_uid && rec->uid != owner->uid) {
         setid_revoke (op, rec);
         rec->uid = owner->uid;
     }

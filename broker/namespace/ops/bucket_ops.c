@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "broker/namespace/access/mirror.h"
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/tables.h"
@@ -107,11 +108,14 @@ static int store_settings (op_t *op, uint64_t dir, Dfs__RecBucket *row,
 static int check_may_expire (op_t *op, uint64_t dir, dfs_error_t *err)
 {
     int right;
-    const int rc =
+    int rc =
         permissions_min_in_tree (op->view, op->scratch, op->user, dir, &right, err);
 
     if (rc == 0 && right < DFS__RIGHT__RIGHT_WRITE)
         return fail_reason (err, DFS_EPERM, REASON_RULES_PRIVATE);
+    if (rc == 0 && modes_restrict (op->view, op->scratch, op->user) &&
+        (rc = modes_overlap (op->view, op->scratch, dir, err)) > 0)
+        return fail_reason (err, DFS_EPERM, REASON_RULES_MODES);
     return rc;
 }
 

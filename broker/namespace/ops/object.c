@@ -127,7 +127,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
 
     if (rc > 0 && namespace_level (op->ns) >= FEATURE_FOLDER_SETTINGS)
         /* A row outlives its last share. */
-        rc = acl.n_shares || acl.closed || acl.home || acl.anonymous;
+        rc = acl.n_shares || acl.closed || acl.enforce_modes || acl.home ||
+             acl.anonymous;
     if (rc != 0 || (rc = dirstat_read (op->view, at->inode, &row, err)) < 0 ||
         (rc = inherited_policy (op, at, &policy, err)) < 0)
         return rc;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* OpRename: two names change, whatever hangs below them. */
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/walk.h"
@@ -253,6 +254,19 @@ static int exchange (op_t *op, side_t sides[2], dfs_error_t *err)
 
 /* --- the operation --- */
 
+/* As on Linux, a directory that gets another parent must be writable. */
+static int check_modes (op_t *op, const place_t *from, const place_t *to,
+                        dfs_error_t *err)
+{
+    const int allowed =
+        from->type == DFS__FILE_TYPE__FILE_DIRECTORY && from->parent != to->parent
+            ? modes_allow (op->view, op->scratch, op->user, 0, from->inode, MODE_W, err)
+            : 1;
+
+    return allowed > 0 ? modes_check_move (op, from, to->parent, err)
+                       : modes_require (allowed, err);
+}
+
 int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
 {
     keys_t keys = {.from.hint = WHERE_FROM (rename), .to.hint = WHERE_TO (rename)};
@@ -281,6 +295,9 @@ int op_rename (op_t *op, const Dfs__OpRename *rename, dfs_error_t *err)
     answer (op, from.inode, rec);
     if (to.inode == from.inode) /* the same name, or two names of one file */
         return 0;
+    if ((rc = check_modes (op, &from, &to, err)) < 0 ||
+        (rename->exchange && (rc = check_modes (op, &to, &from, err)) < 0))
+        return rc;
     if (rename->exchange)
         return exchange (op, (side_t[]){{from, rec, keys.from}, {to, NULL, keys.to}},
                          err);

@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/restore_gate.h"
 #include "broker/namespace/access/walk.h"
@@ -31,6 +32,12 @@ static bool matches (const lister_t *l, const char *name, size_t len)
     return fnmatch (l->asked->pattern, text, 0) == 0;
 }
 
+/* The directory has been checked, so the record alone decides in the current tree. */
+bool list_is_readable (const lister_t *l, const Dfs__RecInode *rec)
+{
+    return !l->modes || (!l->view->at && modes_grant (l->view, l->asker, rec, MODE_R));
+}
+
 /* What the answer says of INODE, from ARENA. */
 static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType type,
                      Dfs__Attr **out)
@@ -56,11 +63,13 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && l->asked->small_xattrs && !l->asked->xattrs && !l->asked->basic)
         rc = xattrs_describe_small (l->view, arena, rec, *out, l->err);
-    if (rc < 0 || !l->asked->xattrs)
-        return rc;
-    return xattrs_describe (l->view, arena, rec,
-                            l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
-                            l->err);
+    if (rc == 0 && l->asked->xattrs)
+        rc = xattrs_describe (l->view, arena, rec,
+                              l->asked->has_xattr ? &l->asked->xattr : NULL, *out,
+                              l->err);
+    return rc < 0 || list_is_readable (l, rec)
+               ? rc
+               : modes_redact (l->view, l->scratch, l->asker, *out, l->err);
 }
 
 int list_add_row (lister_t *l, const Dfs__Attr *attr)
@@ -274,6 +283,7 @@ static int bound (lister_t *l, view_t *view, namespace_reader_t *reader,
     int right = 0, rc;
 
     l->asker = reader_asker (reader);
+    l->modes = modes_restrict (view, arena, l->asker);
     l->restricted =
         !permissions_everywhere (view, arena, l->asker, DFS__RIGHT__RIGHT_READ);
     rc = l->restricted && asked->removed
@@ -349,6 +359,10 @@ int namespace_list (namespace_reader_t *self, const Dfs__List *asked, arena_t *a
         rc = asked->removed
                  ? list_deleted (&snapshot.view, at.inode, asked, arena, listing, err)
                  : list (l, &at);
+        for (size_t i = 0;
+             rc == 0 && asked->removed && l->modes && i < listing->n_entries; i++)
+            listing->entries[i]->attr->has_sha256_tree =
+                listing->entries[i]->attr->has_xattrs_hash = false;
     }
     reader_give (self, &snapshot, rc == 0 && listing->has_cursor && !asked->at);
     return rc;

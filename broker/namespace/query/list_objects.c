@@ -321,7 +321,8 @@ static int enter (merge_t *self, step_t *step)
                          &dfs__rec_acl__descriptor, l->scratch, &acl, l->err);
     if (rc < 0)
         return rc;
-    const bool inherits = step->readable && !acl && step->dir != self->uploads;
+    const bool inherits =
+        step->readable && !acl && !l->modes && step->dir != self->uploads;
     const bool readable = inherits || list_may_read (l, step->inode);
     const bool denied =
         !readable &&

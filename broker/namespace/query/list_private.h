@@ -31,6 +31,7 @@ typedef struct level {
 
 typedef struct lister {
     bool restricted;        /* the user may not read the whole namespace */
+    bool modes;             /* enforced modes restrict the user */
     uint64_t *visible_dirs; /* if restricted: directories that lead to readable ones */
     size_t n_visible_dirs;
     const namespace_reader_t *reader;
@@ -111,5 +112,8 @@ void list_versions_shorten (ProtobufCBinaryData *path);
  * file's contents to the page if the request asks for them. Sets *ENDED if the page
  * ends before the scan is complete. */
 int list_scan_content (lister_t *l, uint64_t inode, uint64_t *lost, bool *ended);
+/* Returns true if the listed record REC alone shows that its mode lets the user read
+ * it. */
+bool list_is_readable (const lister_t *l, const Dfs__RecInode *rec);
 
 #endif

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
@@ -194,8 +195,8 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
     lister_t *l = self->l;
     const ProtobufCBinaryData *wanted = &l->asked->xattr;
     arena_t *arena = self->versions ? l->arena : l->scratch;
-    const int rc =
-        attributes_new (l->view, arena, inode, rec, !self->versions, out, l->err);
+    const bool readable = list_is_readable (l, rec);
+    int rc = attributes_new (l->view, arena, inode, rec, !self->versions, out, l->err);
     size_t n = 0;
 
     if (rc < 0)
@@ -208,7 +209,10 @@ static int describe (merge_t *self, uint64_t inode, Dfs__RecInode *rec, Dfs__Att
             memcmp (rec->xattrs[i]->name.data, wanted->data, wanted->len) == 0)
             rec->xattrs[n++] = rec->xattrs[i];
     rec->n_xattrs = n;
-    return xattrs_describe (l->view, arena, rec, NULL, *out, l->err);
+    rc = xattrs_describe (l->view, arena, rec, NULL, *out, l->err);
+    return rc < 0 || readable
+               ? rc
+               : modes_redact (l->view, l->scratch, l->asker, *out, l->err);
 }
 
 /* Adds the first LEN bytes of KEY. ATTR is NULL for a common prefix. */

@@ -2,6 +2,7 @@
 /* Point look-ups of the owner's thread: they see everything applied. */
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/chunk.h"
@@ -62,6 +63,8 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
     if (rc == 0)
         rc = attributes_stat (&self->view, self->scratch, where, how, arena, attr, err);
     if (rc == 0)
+        rc = modes_redact (&self->view, self->scratch, self->asker, *attr, err);
+    if (rc == 0)
         rc = quota_redact (&self->view, self->scratch, self->asker, *attr, err);
     if (rc == 0)
         rc = permissions_describe (&self->view, self->scratch, self->asker, *attr, err);
@@ -121,6 +124,8 @@ int namespace_stat_at (namespace_t *self, uint64_t at, const where_t *where,
         rc = check (self, &past, where, how, err);
     if (rc == 0)
         rc = attributes_stat (&past, self->scratch, where, how, arena, attr, err);
+    if (rc == 0)
+        rc = modes_redact (&past, self->scratch, self->asker, *attr, err);
     return rc < 0
                ? rc
                : permissions_describe (&past, self->scratch, self->asker, *attr, err);

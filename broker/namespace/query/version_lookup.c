@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/version_path.h"
@@ -62,6 +63,9 @@ static int find_version (view_t *view, arena_t *arena, uint32_t user,
         return rc < 0 ? rc : refuse (err, DFS_EPERM);
     rc = version_find (view, arena, key, id->data, id->len, &found, err);
     *inode = rc > 0 ? found.inode : 0;
+    if (rc > 0 && !found.rec->marker)
+        rc = modes_require (modes_allow (view, arena, user, 0, *inode, MODE_R, err),
+                            err);
     return rc < 0 ? rc : 0;
 }
 

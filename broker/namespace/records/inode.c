@@ -158,7 +158,7 @@ inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec)
         rec->has_rdev ||
         (rec->type == DFS__FILE_TYPE__FILE_REGULAR && rec->mode & (S_ISUID | S_ISGID));
 
-    if (!owner || owner->removed || !owner->has_uid)
+    if (!owner || owner->removed || owner->uid == 0)
         return ids;
     if (ids.uid == UINT32_MAX && !lends_privileges)
         ids.uid = owner->uid;

@@ -214,6 +214,8 @@ static int add_directory (restore_t *r, const pair_t *pair, uint64_t *id,
         if (rc == 0)
             rc = dir_settings_copy (r->op, pair->want.id, *id, err);
     }
+    if (rc == 0)
+        rc = restore_keep_enforcing (r, pair->want.id, *id, err);
     return rc < 0 ? rc : add_name (r, pair, *id, err);
 }
 
@@ -321,6 +323,8 @@ static int succeed_source (restore_t *r, const pair_t *pair, dfs_error_t *err)
         r->protected ++;
         rc = dir_settings_make_private (r->op, source, pair->have.id, err);
     }
+    if (rc == 0)
+        rc = restore_keep_enforcing (r, source, pair->have.id, err);
     if (rc == 0)
         rc = dir_settings_resolve (r->op->view, &source, err);
     if (rc == 0)

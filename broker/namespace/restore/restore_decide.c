@@ -228,7 +228,8 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
         return rc;
     if (pair->incomplete)
         fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);
-    return keep_settings (r, pair, err);
+    rc = keep_settings (r, pair, err);
+    return rc < 0 ? rc : restore_check_modes (r, pair, err);
 }
 
 int restore_decide (restore_t *r, pair_t *pair, dfs_error_t *err)

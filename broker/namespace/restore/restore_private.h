@@ -142,4 +142,12 @@ int restore_check_pair_keys (restore_t *r, const pair_t *pair, dfs_error_t *err)
 int restore_check_target_key (restore_t *r, const where_t *path, const place_t *to,
                               dfs_error_t *err);
 
+/* --- restore_modes.c --- */
+
+/* Returns DFS_EPERM if enforced modes forbid the decision for PAIR. */
+int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Makes the directory TARGET enforce modes if they are enforced in SOURCE. */
+int restore_keep_enforcing (restore_t *r, uint64_t source, uint64_t target,
+                            dfs_error_t *err);
+
 #endif

@@ -53,6 +53,11 @@ void losses_of_policy (const char *path)
     show ("anonymous", "permission", path, "bucket policy");
 }
 
+void losses_of_modes (const char *path)
+{
+    show ("everyone", "restriction", path, "modes and ACLs");
+}
+
 void losses_end (void)
 {
     if (tool_common.json)

@@ -19,6 +19,8 @@ int losses_of_unshare (dfs_t *dfs, const char *path, char **names, bool inherit,
                        dfs_error_t *err);
 /* Previews "unshare --anonymous" for a published directory. */
 void losses_of_policy (const char *path);
+/* Previews "unshare --enforce-modes". */
+void losses_of_modes (const char *path);
 /* Completes the output of all previews. */
 void losses_end (void);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/cli/access/losses.h"
+#include "client/cli/access/share_modes.h"
 #include "client/cli/util/preview.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
@@ -22,6 +23,7 @@ enum {
     KEY_WRITE,
     KEY_MANAGE,
     KEY_PRIVATE,
+    KEY_MODES,
     KEY_WHY,
     KEY_ALL,
     KEY_REACH,
@@ -36,6 +38,8 @@ const tool_option_t share_options[] = {
     {KEY_PRIVATE, "private", NULL,
      "make PATH private, so that it inherits no permissions from its parent "
      "directories"},
+    {KEY_MODES, "enforce-modes", NULL,
+     "make modes and ACLs below PATH restrict users in every interface"},
     {KEY_WHY, "why", "WHO", "show the effective permission of WHO, and its origin"},
     {KEY_ALL, "all", NULL,
      "list all permissions that are set at or below PATH (default: /)"},
@@ -47,6 +51,7 @@ const tool_option_t share_options[] = {
 const tool_option_t unshare_options[] = {
     {KEY_PRIVATE, "private", NULL,
      "make PATH inherit permissions from its parents again"},
+    {KEY_MODES, "enforce-modes", NULL, "stop enforcing modes and ACLs below PATH"},
     {KEY_ANONYMOUS, "anonymous", NULL, "remove the S3 bucket policy of PATH"},
     PREVIEW_OPTION,
     {0, NULL, NULL, NULL},
@@ -182,10 +187,10 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
         begin_table (&listing);
     table_destroy (&listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:o, s:s, s:b, s:b, s:O*}", "shares", listing.rows,
+        out_json (json_pack ("{s:o, s:s, s:b, s:b, s:b, s:O*}", "shares", listing.rows,
                              "right", permission_names[first.right], "admin",
-                             first.admin, "private", first.is_private, "public",
-                             listing.public_grants));
+                             first.admin, "private", first.is_private, "modes_enforced",
+                             first.modes_apply != 0, "public", listing.public_grants));
     else
         json_decref (listing.rows);
     json_decref (listing.public_grants);
@@ -196,6 +201,9 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
             shown);
         free (shown);
     }
+    if (rc == 0 && first.modes_apply && !tool_common.json)
+        printf (
+            "modes and ACLs are enforced here, and can restrict these permissions\n");
     if (rc == 0 && why && !tool_common.json) {
         if (first.admin)
             tool_say ("%s is an administrator and has all permissions\n", why);
@@ -210,7 +218,7 @@ static int explain (dfs_t *dfs, char *path, const char *why, dfs_error_t *err)
 
 typedef struct overview {
     listing_t listing;
-    json_t *private_dirs;
+    json_t *private_dirs, *enforcing_dirs;
 } overview_t;
 
 static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t *err)
@@ -220,28 +228,37 @@ static int show_directory (dfs_t *dfs, const char *path, void *arg, dfs_error_t 
 
     self->listing.path = path;
     int rc = show_grants (dfs, &self->listing, &rights, err);
+    if (rights.enforces_modes)
+        json_array_append_new (self->enforcing_dirs, out_text (path));
     if (rights.is_private)
         json_array_append_new (self->private_dirs, out_text (path));
     return rc;
 }
 
+static void print_paths (const json_t *paths, const char *property)
+{
+    for (size_t i = 0; !tool_common.json && i < json_array_size (paths); i++)
+        printf ("%s %s\n", json_string_value (json_array_get (paths, i)), property);
+}
+
 static int show_all (dfs_t *dfs, const char *top, dfs_error_t *err)
 {
     overview_t self = {.listing.rows = tool_common.json ? json_array () : NULL,
-                       .private_dirs = json_array ()};
+                       .private_dirs = json_array (),
+                       .enforcing_dirs = json_array ()};
     int rc = settings_scan (dfs, top, SETTING_SHARES, show_directory, &self, err);
 
     if (rc == 0)
         begin_table (&self.listing);
     table_destroy (&self.listing.table);
     if (rc == 0 && tool_common.json)
-        out_json (json_pack ("{s:O, s:O, s:O*}", "shares", self.listing.rows,
-                             "private_directories", self.private_dirs, "public",
+        out_json (json_pack ("{s:O, s:O, s:O, s:O*}", "shares", self.listing.rows,
+                             "private_directories", self.private_dirs, "modes_enforced",
+                             self.enforcing_dirs, "public",
                              self.listing.public_grants));
-    for (size_t i = 0; !tool_common.json && i < json_array_size (self.private_dirs);
-         i++)
-        printf ("%s is private\n",
-                json_string_value (json_array_get (self.private_dirs, i)));
+    print_paths (self.private_dirs, "is private");
+    print_paths (self.enforcing_dirs, "enforces modes and ACLs");
+    json_decref (self.enforcing_dirs);
     json_decref (self.listing.rows);
     json_decref (self.listing.public_grants);
     json_decref (self.private_dirs);
@@ -349,13 +366,15 @@ int verb_share (int argc, char **argv)
 {
     enum dfs_right right = DFS_RIGHT_READ;
     const char *value, *why = NULL, *reach = NULL;
-    bool make_private = false, right_given = false, overview = false;
+    bool make_private = false, modes = false, right_given = false, overview = false;
     dfs_error_t err = {0};
     int key, rc = 0;
 
     while ((key = tool_next (argc, argv, &value)) != -1)
         if (key == KEY_PRIVATE)
             make_private = true;
+        else if (key == KEY_MODES)
+            modes = true;
         else if (key == KEY_WHY)
             why = value;
         else if (key == KEY_ALL || key == KEY_REACH) {
@@ -368,25 +387,29 @@ int verb_share (int argc, char **argv)
             right = asked > right ? asked : right; /* each includes the lower ones */
             right_given = true;
         }
-    if (overview && (why || make_private || right_given || argc - optind > 1))
+    if (overview && (why || make_private || modes || right_given || argc - optind > 1))
         tool_usage ("--all and --reach accept only a PATH");
     if (overview)
         return run_overview (argv[optind], reach);
     tool_operands (argc, 1, INT32_MAX);
     int n = argc - optind - 1;
-    if ((right_given && n == 0) || (why && (n > 0 || make_private)))
+    if ((right_given && n == 0) || (why && (n > 0 || make_private || modes)))
         tool_usage (right_given && !why
                         ? "missing operand WHO: name a user, a group or 'everyone'"
                         : "--why accepts only a PATH, without other operands or "
                           "permission options");
     char *path = path_remote (argv[optind]);
     dfs_t *dfs = tool_open ();
-    if (make_private)
+    if (modes)
+        rc = dfs_enforce_modes (dfs, path, true, &err);
+    if (rc == 0 && make_private)
         rc = share_privately (dfs, path, argv + optind + 1, n, right, &err);
-    else if (n == 0)
+    else if (n == 0 && !modes)
         rc = explain (dfs, path, why, &err);
     for (int i = 0; rc == 0 && !make_private && i < n; i++)
         rc = dfs_share (dfs, path, argv[optind + 1 + i], right, &err);
+    if (rc == 0 && n > 0)
+        share_warn_of_private_files (dfs, path);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);
     free (path);
@@ -436,23 +459,27 @@ static int unpublish (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *e
 int verb_unshare (int argc, char **argv)
 {
     dfs_error_t err = {0};
-    bool inherit = false, anonymous = false, dry_run = false;
+    bool inherit = false, anonymous = false, modes = false, dry_run = false;
     int key;
 
     while ((key = tool_next (argc, argv, NULL)) != -1)
         if (key == PREVIEW_KEY)
             dry_run = true;
+        else if (key == KEY_MODES)
+            modes = true;
         else if (key == KEY_ANONYMOUS)
             anonymous = true;
         else
             inherit = true;
-    tool_operands (argc, inherit || anonymous ? 1 : 2, INT32_MAX);
+    tool_operands (argc, inherit || anonymous || modes ? 1 : 2, INT32_MAX);
     char *path = path_remote (argv[optind]), **names = argv + optind + 1;
     dfs_t *dfs = tool_open ();
     int rc = anonymous ? unpublish (dfs, path, dry_run, &err) : 0;
     if (rc == 0)
         rc = dry_run ? losses_of_unshare (dfs, path, names, inherit, &err)
                      : revoke_all (dfs, path, names, inherit, &err);
+    if (rc == 0 && modes)
+        rc = share_stop_enforcing (dfs, path, dry_run, &err);
     if (dry_run)
         losses_end ();
     int status = rc < 0 ? tool_fail (path, &err) : 0;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/cli/access/losses.h"
+#include "client/cli/access/share_modes.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -361,6 +362,10 @@ int users_run (users_options_t *args, char **operands, int n)
         status = check_directory (dfs, args->write);
     if (!status)
         status = check_directory (dfs, args->read);
+    if (!status && args->write)
+        share_warn_of_private_files (dfs, args->write);
+    if (!status && args->read)
+        share_warn_of_private_files (dfs, args->read);
     if (revokes)
         status = revoke_machines (dfs, args, operands[1], operands + 2, n - 2);
     for (int k = status || revokes ? n : 1; k < n; k++)

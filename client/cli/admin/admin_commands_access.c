@@ -178,8 +178,9 @@ const tool_verb_t admin_access_commands[] = {
      .description =
          "Map the user or group NAME to IDS, which has the form UID:GID for a user and "
          "GID for a group. Without IDS, use the numbers that NAME has on this machine.",
-     .details = "A UID belongs to one user, and cannot be 0. The GID of a user is that "
-                "of the primary group. Stored UIDs and ACLs do not change.",
+     .details = "The GID of a user is that of the primary group. A UID belongs to one "
+                "user, except for 0, which exempts users from enforced modes. Stored "
+                "UIDs and ACLs do not change.",
      .examples = "dfs-client admin id set anna 1001:100\n"
                  "dfs-client admin id set design 2000\n"},
     {.name = "id remove",

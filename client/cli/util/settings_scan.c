@@ -19,9 +19,10 @@ static int on_entry (const char *rel, const dfs_stat_t *st, const list_extra_t *
                      void *arg)
 {
     found_t *self = arg;
-    bool has_setting = self->kind == SETTING_QUOTA
-                           ? extra->quota_bytes || extra->quota_files
-                           : extra->shares || extra->is_private;
+    bool has_setting =
+        self->kind == SETTING_QUOTA
+            ? extra->quota_bytes || extra->quota_files
+            : extra->shares || extra->is_private || extra->enforces_modes;
 
     if (st->type == DFS_DIRECTORY && !extra->denied && (has_setting || !*rel)) {
         ARRAY_GROW (self->paths, self->cap, self->n);

@@ -58,6 +58,18 @@ int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_
     return change (dfs, &op, err);
 }
 
+int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *err)
+{
+    Dfs__OpShare body = share_at (path);
+    Dfs__Op op = DFS__OP__INIT;
+
+    body.has_enforce_modes = true;
+    body.enforce_modes = enforce;
+    op.op_case = DFS__OP__OP_SHARE;
+    op.share = &body;
+    return change (dfs, &op, err);
+}
+
 int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rights,
                 int (*each) (const dfs_grant_t *grant, void *arg), void *arg,
                 dfs_error_t *err)
@@ -79,6 +91,8 @@ int dfs_rights (dfs_t *dfs, const char *path, const char *who, dfs_rights_t *rig
             .right = result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE,
             .admin = result->admin,
             .is_private = result->closed,
+            .enforces_modes = result->enforce_modes,
+            .modes_apply = result->modes_apply,
             .is_public = result->publisher != NULL};
     for (size_t i = 0; result && each && rc == 0 && i < result->n_rows; i++) {
         const Dfs__RightsRow *row = result->rows[i];

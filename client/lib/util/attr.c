@@ -148,6 +148,8 @@ list_extra_t attr_to_extra (const Dfs__Attr *attr)
         .rdev = attr->rdev,
         .implicit = is_implicit (attr),
         .is_private = attr->closed,
+        .enforces_modes = attr->enforce_modes,
+        .modes_apply = attr->modes_apply,
         .is_bucket = attr->tracked != NULL,
         .denied = attr->denied,
         .shares = attr->shares_hash,

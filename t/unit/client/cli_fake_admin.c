@@ -469,6 +469,14 @@ int dfs_share (dfs_t *dfs, const char *path, const char *who, enum dfs_right rig
     return 0;
 }
 
+int dfs_enforce_modes (dfs_t *dfs, const char *path, bool enforce, dfs_error_t *err)
+{
+    (void)dfs;
+    (void)err;
+    fake_trace ("enforce-modes %s %d", path, enforce);
+    return 0;
+}
+
 int dfs_share_private (dfs_t *dfs, const char *path, bool is_private, dfs_error_t *err)
 {
     (void)dfs;

@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* The warning searches a bounded part of the tree for one example. */
+#include "client/cli/access/share_modes.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "client/cli/access/losses.h"
+#include "client/lib/dfs_people.h"
+#include "client/lib/internal.h"
+#include "client/tool/paths.h"
+#include "client/tool/tool.h"
+#include "common/error.h"
+
+enum { ENTRIES_MAX = 100000 };
+
+typedef struct search {
+    const char *top;
+    char *skipped; /* the last directory whose content the permission does not open */
+    char *found;
+    uint32_t mode;
+    size_t entries;
+} search_t;
+
+static int examine (const char *rel, const dfs_stat_t *st, const list_extra_t *extra,
+                    void *arg)
+{
+    search_t *self = arg;
+    char *path = path_join (self->top, rel);
+
+    if (self->skipped && path_is_within (path, self->skipped))
+        free (path);
+    else if (extra->modes_apply || (*rel && extra->is_private)) {
+        free (self->skipped);
+        self->skipped = path;
+    } else if (!(st->mode & S_IROTH)) {
+        self->found = path;
+        self->mode = st->mode;
+    } else
+        free (path);
+    return self->found || ++self->entries > ENTRIES_MAX;
+}
+
+void share_warn_of_private_files (dfs_t *dfs, const char *path)
+{
+    search_t self = {.top = path};
+    list_extra_t extra = {0};
+    dfs_stat_t st = {0};
+    dfs_error_t err = {0};
+    int code;
+
+    if (stat_with_extra (dfs, &path, 1, true, &st, &extra, &code, &err) == 0 &&
+        !extra.modes_apply && !examine ("", &st, &extra, &self))
+        list_with_extra (dfs, path, &(dfs_list_options_t){.recursive = true}, examine,
+                         &self, &err);
+    char *found = tool_quoted (self.found ? self.found : ""),
+         *top = tool_quoted (strcmp (path, "/") == 0 ? "DIR" : path);
+    if (self.found)
+        tool_error (path,
+                    "warning: this permission also opens private files, such as %s "
+                    "(mode %o); to respect modes and ACLs, an administrator can run "
+                    "'dfs-client share --enforce-modes %s'",
+                    found, self.mode, top);
+    else if (self.entries > ENTRIES_MAX)
+        tool_error (path,
+                    "warning: this permission ignores modes, and only the first %d "
+                    "entries were checked for private files",
+                    ENTRIES_MAX);
+    dfs_stat_clear (&st);
+    free (top);
+    free (found);
+    free (self.found);
+    free (self.skipped);
+}
+
+int share_stop_enforcing (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *err)
+{
+    dfs_rights_t rights = {0};
+    const int rc = dfs_rights (dfs, path, NULL, &rights, NULL, NULL, err);
+
+    if (rc < 0 || !rights.enforces_modes)
+        return rc < 0 ? rc
+                      : fail (err, DFS_ENOENT,
+                              "this directory does not have the setting; 'dfs-client "
+                              "share --all' lists those that have it");
+    if (dry_run)
+        losses_of_modes (path);
+    return dry_run ? 0 : dfs_enforce_modes (dfs, path, false, err);
+}

@@ -1,0 +1,140 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="In a tree that enforces modes, every interface gives the same answer as a shared mount"
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/office.sh"
+fuse_prereq
+: >probe && setfacl -m u:1:r probe 2>/dev/null && test_set_prereq ACL
+umask 022
+
+mode_is () {
+    test "$(stat -c "%a %u" "m/$1")" = "$2"
+}
+
+test_expect_success FUSE,ACL 'share warns when it opens private files' '
+    cluster_up c --workers 1 --replicas 1 --gateways 1 && office_up && office_mount m cache=0s &&
+    chgrp 2000 m && chmod 2775 m && dfs-client share /office carl --write 2>err && test_must_be_empty err &&
+    as_anna sh -c "cd m && mkdir -m 700 hr && echo pay >hr/pay && echo diary >diary && chmod 600 diary &&
+        setfattr -n user.note -v hidden diary && echo memo >memo && echo plan >plan && chmod 660 plan &&
+        setfacl -m u:1003:r plan && ln -s hr/pay link" &&
+    dfs-client share /office carl --write 2>err && grep "opens private files, such as /office/diary (mode 600)" err &&
+    carl cat /office/diary && carl cat /office/hr/pay
+'
+
+test_expect_success FUSE,ACL 'only an administrator changes the setting' '
+    dfs-client share /office ben --manage && ! ben share --enforce-modes /office && ! dfs-client share --enforce-modes / &&
+    dfs-client share --enforce-modes /office carl --write 2>err && test_must_be_empty err &&
+    ! ben unshare --enforce-modes /office && ! dfs-client unshare --enforce-modes /office/hr &&
+    dfs-client unshare --dry-run --enforce-modes /office >out && grep "modes and ACLs" out &&
+    dfs-client share --all >out && grep "^/office enforces modes" out &&
+    dfs-client admin audit >out && grep "are enforced in /office" out &&
+    dfs-client share / ben --write && dfs-client mkdir /open && dfs-client snapshot create first
+'
+
+test_expect_success FUSE,ACL 'the brokers agree with the kernel on random ACLs' '
+    python3 "$srcdir/t/mount/acl_model.py" m/model /office/model $((${DFS_LONG:+200 + }12)) && dfs-client rm -r /office/model
+'
+
+test_expect_success FUSE,ACL 'no command reveals a private file' '
+    anna cat /office/diary /office/link && carl cat /office/plan && dfs-client cat /office/diary &&
+    for name in diary hr/pay link hr/missing; do
+        denied ben cat /office/$name && denied ben cat --at first /office/$name &&
+        denied ben cp /office/$name /open/x || return 1
+    done &&
+    denied ben stat /office/hr/pay && denied ben history /office/hr/pay && denied ben ls --deleted /office/hr &&
+    denied ben restore --at first /office/diary --to /open/x && denied ben restore --at first /office/hr --to /open/x &&
+    ! ben restore --at first /office --to /open/x && denied ben ln /office/diary /office/mine &&
+    ! ben get -r /office got && test -f got/memo && test ! -e got/diary && test ! -e got/hr/pay &&
+    anna stat --json /office/diary >out && grep -E "[0-9a-f]{64}" out &&
+    ben stat --json /office/diary >out && ! grep -E "[0-9a-f]{64}" out
+'
+
+test_expect_success FUSE,ACL 'share --why takes the modes into account' '
+    dfs-client share --why ben /office/diary >out && grep "ben has no permission" out &&
+    dfs-client share --why carl /office/plan >out && grep "carl has read permission" out && grep "enforced here" out
+'
+
+test_expect_success FUSE,ACL 'a user without a UID is one of the others, and UID 0 is exempt' '
+    dfs-client -u it cat /office/memo && denied dfs-client -u it cat /office/plan &&
+    dfs-client admin id set it 0:0 && dfs-client -u it cat /office/hr/pay && denied dfs-client -u it ls /open &&
+    dfs-client admin id remove it && denied dfs-client -u it cat /office/hr/pay
+'
+
+test_expect_success FUSE,ACL 'a writer changes the content, but neither the mode nor the ACL' '
+    acl_of m/plan >expected && echo new >new && chmod 666 new && ben put new /office/plan &&
+    ben cp /office/memo /office/plan && acl_of m/plan >actual && test_cmp expected actual && mode_is plan "660 1001" &&
+    ! ben chmod 666 /office/plan 2>err && grep "only the owner" err && denied ben chmod 777 /office/hr &&
+    anna chmod g+x /office/plan && anna chmod g-x /office/plan
+'
+
+test_expect_success FUSE,ACL 'root on a personal machine has only the access of the key' '
+    mkdir own && dfs-mount -u ben -o cache=0s /office "$PWD/own" && cat own/memo &&
+    denied cat own/diary && denied ls own/hr && denied cat own/.at/first/diary &&
+    ! getfattr -n user.note own/diary && ! setfacl -m u:7:r own/plan && ! setfacl -d -m o::rwx own &&
+    (umask 222 && echo x >own/fixed) && mode_is fixed "444 1002" && test -s m/fixed &&
+    as_anna sh -c "mkdir m/closing && echo x >m/closing/f" &&
+    (cd own/closing && cat f && anna chmod 700 /office/closing && ! cat f)
+'
+
+test_expect_success FUSE,ACL 'files cannot be moved or linked out of the tree' '
+    ! ben mv /office/diary /open && ! ben ln /office/plan /open/plan &&
+    ! dfs-client mv /office/hr /open 2>err && grep "copy the files" err && test -f m/diary &&
+    ben mv /office /moved && denied ben cat /moved/diary && ben mv /moved /office
+'
+
+test_expect_success FUSE,ACL 'rm -r needs the write permission on every directory' '
+    as_ben mkdir -m 775 m/tree m/tree/a && as_anna sh -c "mkdir m/tree/a/b && echo x >m/tree/a/b/f" &&
+    denied ben rm -r /office/tree && denied ben rm -r /office && chmod 1777 m/tree/a/b && denied ben rm -r /office/tree &&
+    chmod -t m/tree/a/b && ben rm -r /office/tree
+'
+
+test_expect_success FUSE,ACL 'an old version needs both the old and the current permission' '
+    ben cat --at first /office/memo && chmod 600 m/memo && denied ben cat --at first /office/memo && chmod 644 m/memo &&
+    as_anna sh -c "umask 077 && echo saved >m/tmp && mv m/tmp m/memo" && denied ben cat --at first /office/memo &&
+    denied ben restore --at first /office/memo &&
+    rm m/hr/pay && chmod 755 m/hr && denied ben cat --at first /office/hr/pay && denied ben restore /office/hr/pay --to /open/x &&
+    anna restore --at first /office/hr && anna restore --at first /office/memo && test "$(ben cat /office/memo)" = memo
+'
+
+test_expect_success FUSE,ACL 'a user restores what that user could copy back' '
+    denied carl restore --at first /office/plan && ben restore --at first /office/plan && test "$(cat m/plan)" = plan &&
+    ben restore /office/tree && mode_is tree/a/b/f "644 1001" &&
+    echo later >m/diary && echo later >m/plan && ! ben restore --at first /office && test "$(cat m/plan)" = later &&
+    { ben restore --partial --at first /office; test "$(cat m/plan m/diary | xargs)" = "plan later"; } && test -f m/closing/f
+'
+
+test_expect_success FUSE,ACL 'the copies that an administrator makes enforce modes too' '
+    dfs-client restore --at first /office/hr --to /open/restored && denied ben cat /open/restored/pay &&
+    dfs-client cp -r /office/hr /open/copied && denied ben cat /open/copied/pay &&
+    anna cp -r /office/hr /office/hr2
+'
+
+test_expect_success FUSE,ACL 'S3 obeys modes, also for anonymous requests and noncurrent versions' '
+    s3_key bens --owner ben && s3_curl "$s3/office/memo" && test "$(s3_status "$s3/office/diary")" = 403 &&
+    test "$(s3_status -T new "$s3/office/memo")" = 403 && test "$(s3_status -X DELETE "$s3/office/hr/pay")" = 403 &&
+    test "$(s3_status -X PUT -H "x-amz-copy-source: /office/diary" "$s3/open/x")" = 403 &&
+    test "$(s3_status "$s3/office?prefix=h")" = 403 && s3_curl "$s3/office?delimiter=%2F" >out && grep "<Key>diary" out &&
+    setfacl -d -m g::rwx,o::- m && s3_curl -T new "$s3/office/new/object" && mode_is new/object "660 1002" &&
+    as_anna sh -c "echo x >>m/new/object" &&
+    rm m/link && dfs-client bucket set --versioning enabled /office && anna rm -r /office/hr/pay && anna rmdir /office/hr &&
+    anna version cat /office/hr/pay null && denied ben version cat /office/hr/pay null &&
+    test "$(s3_status -X DELETE "$s3/office/hr/pay?versionId=null")" = 403 &&
+    test "$(s3_status "$s3/office/diary?versionId=null")" = 403 &&
+    s3_key admins --owner admin --manage && s3_curl -X PUT "$s3/office?policy=" --data-binary \
+        "{\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\",\"Resource\":\"arn:aws:s3:::office/*\"}]}" &&
+    unsigned 200 "$s3/office/memo" && unsigned 403 "$s3/office/diary"
+'
+
+test_expect_success FUSE,ACL 'the web interface obeys modes, and its uploads belong to their author' '
+    login ben && web=${link%%/#*} && api GET files/office/memo -f &&
+    test "$(api GET files/office/diary -o /dev/null -w "%{http_code}")" = 403 &&
+    api PUT files/office/upload -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload"
+'
+
+test_expect_success FUSE,ACL 'the setting can be removed' '
+    dfs-client unshare --enforce-modes /office && ben cat /office/diary && denied ben cat /open/restored/pay
+'
+
+test_done
