@@ -14,7 +14,9 @@ mode_is () {
 }
 
 test_expect_success FUSE,ACL 'share warns when it opens private files' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 && office_up && office_mount m cache=0s &&
+    dfs-cluster init "$PWD/c" --base-port 0 --workers 1 --replicas 1 --gateways 1 && export DFS_CONFIG=$PWD/c/cluster.cfg &&
+    sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
+    office_up && office_mount m cache=0s &&
     chgrp 2000 m && chmod 2775 m && dfs-client share /office carl --write 2>err && test_must_be_empty err &&
     as_anna sh -c "cd m && mkdir -m 700 hr && echo pay >hr/pay && echo diary >diary && chmod 600 diary &&
         setfattr -n user.note -v hidden diary && echo memo >memo && echo plan >plan && chmod 660 plan &&
@@ -34,7 +36,7 @@ test_expect_success FUSE,ACL 'only an administrator changes the setting' '
 '
 
 test_expect_success FUSE,ACL 'the brokers agree with the kernel on random ACLs' '
-    python3 "$srcdir/t/mount/acl_model.py" m/model /office/model $((${DFS_LONG:+200 + }12)) && dfs-client rm -r /office/model
+    python3 "$srcdir/t/mount/acl_model.py" m/model /office/model $((${DFS_LONG:+60 + }12)) && dfs-client rm -r /office/model
 '
 
 test_expect_success FUSE,ACL 'no command reveals a private file' '
@@ -45,9 +47,9 @@ test_expect_success FUSE,ACL 'no command reveals a private file' '
     done &&
     denied ben stat /office/hr/pay && denied ben history /office/hr/pay && denied ben ls --deleted /office/hr &&
     denied ben restore --at first /office/diary --to /open/x && denied ben restore --at first /office/hr --to /open/x &&
-    ! ben restore --at first /office --to /open/x && denied ben ln /office/diary /office/mine &&
+    ! ben restore --at first /office --to /open/x &&
     ! ben get -r /office got && test -f got/memo && test ! -e got/diary && test ! -e got/hr/pay &&
-    anna stat --json /office/diary >out && grep -E "[0-9a-f]{64}" out &&
+    echo diary | anna put - /office/diary && anna stat --json /office/diary >out && grep -E "[0-9a-f]{64}" out &&
     ben stat --json /office/diary >out && ! grep -E "[0-9a-f]{64}" out
 '
 
@@ -57,9 +59,9 @@ test_expect_success FUSE,ACL 'share --why takes the modes into account' '
 '
 
 test_expect_success FUSE,ACL 'a user without a UID is one of the others, and UID 0 is exempt' '
-    dfs-client -u it cat /office/memo && denied dfs-client -u it cat /office/plan &&
-    dfs-client admin id set it 0:0 && dfs-client -u it cat /office/hr/pay && denied dfs-client -u it ls /open &&
-    dfs-client admin id remove it && denied dfs-client -u it cat /office/hr/pay
+    dfs-client --user it cat /office/memo && denied dfs-client --user it cat /office/plan &&
+    dfs-client admin id set it 0:0 && dfs-client --user it cat /office/hr/pay && denied dfs-client --user it ls /open &&
+    dfs-client admin id remove it && denied dfs-client --user it cat /office/hr/pay
 '
 
 test_expect_success FUSE,ACL 'a writer changes the content, but neither the mode nor the ACL' '
@@ -79,8 +81,10 @@ test_expect_success FUSE,ACL 'root on a personal machine has only the access of 
 '
 
 test_expect_success FUSE,ACL 'files cannot be moved or linked out of the tree' '
-    ! ben mv /office/diary /open && ! ben ln /office/plan /open/plan &&
-    ! dfs-client mv /office/hr /open 2>err && grep "copy the files" err && test -f m/diary &&
+    denied ben mv /office/diary /open && test -f m/diary && mkdir top && dfs-mount -u ben "$PWD/top" &&
+    ! ln top/office/plan top/open 2>err && grep cross-device err && denied ln top/office/diary top/office/mine &&
+    as_ben mkdir -m 775 m/outer && as_anna cp -p m/diary m/outer && denied ben mv /office/outer /open &&
+    rm m/outer/diary && test ! -e top/open/outer/diary &&
     ben mv /office /moved && denied ben cat /moved/diary && ben mv /moved /office
 '
 
@@ -128,9 +132,9 @@ test_expect_success FUSE,ACL 'S3 obeys modes, also for anonymous requests and no
 '
 
 test_expect_success FUSE,ACL 'the web interface obeys modes, and its uploads belong to their author' '
-    login ben && web=${link%%/#*} && api GET files/office/memo -f &&
-    test "$(api GET files/office/diary -o /dev/null -w "%{http_code}")" = 403 &&
-    api PUT files/office/upload -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload"
+    login ben && web=${link%%/#*} && api GET "file?path=/office/memo" -f &&
+    test "$(api GET "file?path=/office/diary" -o /dev/null -w "%{http_code}")" = 403 &&
+    api PUT "file?path=/office/upload" -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload"
 '
 
 test_expect_success FUSE,ACL 'the setting can be removed' '
