@@ -5,6 +5,7 @@ test_description="In a tree that enforces modes, every interface gives the same 
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/office.sh"
+. "$srcdir/t/lib/two_clusters.sh"
 fuse_prereq
 : >probe && setfacl -m u:1:r probe 2>/dev/null && test_set_prereq ACL
 umask 022
@@ -14,8 +15,8 @@ mode_is () {
 }
 
 test_expect_success FUSE,ACL 'share warns when it opens private files' '
-    dfs-cluster init "$PWD/c" --base-port 0 --workers 1 --replicas 1 --gateways 1 && export DFS_CONFIG=$PWD/c/cluster.cfg &&
-    sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
+    dfs-cluster init "$PWD/away" --base-port $away_port --workers 1 --replicas 1 --gateways 1 && export DFS_CONFIG=$PWD/away/cluster.cfg &&
+    sed -i "s/^\( *\)g1\$/&\n\1    s3-public = yes/" away/cluster.cfg && patient away/cluster.cfg && dfs-cluster start "$PWD/away" &&
     office_up && office_mount m cache=0s &&
     chgrp 2000 m && chmod 2775 m && dfs-client share /office carl --write 2>err && test_must_be_empty err &&
     as_anna sh -c "cd m && mkdir -m 700 hr && echo pay >hr/pay && echo diary >diary && chmod 600 diary &&
@@ -113,6 +114,16 @@ test_expect_success FUSE,ACL 'the copies that an administrator makes enforce mod
     dfs-client restore --at first /office/hr --to /open/restored && denied ben cat /open/restored/pay &&
     dfs-client cp -r /office/hr /open/copied && denied ben cat /open/copied/pay &&
     anna cp -r /office/hr /office/hr2
+'
+
+test_expect_success FUSE,ACL 'a mirror needs UID 0 for the private files, and protects them too' '
+    test_when_finished "DFS_CONFIG=\$PWD/away/cluster.cfg" &&
+    dfs-client remote invite --read /office home >invitation && cluster_up home --workers 1 --replicas 1 &&
+    dfs-client remote add invitation && dfs-client mirror create away:/office /office && link_up &&
+    wait_until 60 dfs-client cat /office/memo && ! dfs-client cat /office/diary && ! dfs-client mirror check /office &&
+    dfs-client mirror list && away dfs-client admin id set home 0:0 && wait_until 120 dfs-client cat /office/diary /office/hr/pay &&
+    dfs-client admin user add anna --here --read / && denied anna cat /office/diary &&
+    dfs-client admin id set anna 1001:1001 && anna cat /office/diary && end_job $link
 '
 
 test_expect_success FUSE,ACL 'S3 obeys modes, also for anonymous requests and noncurrent versions' '

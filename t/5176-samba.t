@@ -49,7 +49,7 @@ test_expect_success SMB 'two people save a document in turns, and the history na
 
 test_expect_success SMB 'a Windows ACL has the same effect in SMB and in dfs-client' '
     smb_refuses ACCESS_DENIED carl "get report.docx got" && denied carl cat /office/files/report.docx &&
-    cacls anna report.docx --add "ACL:FILES\\carl:ALLOWED/0/READ" &&
+    cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" &&
     reads carl report.docx three && carl cat /office/files/report.docx >got && cmp got three &&
     smb_refuses ACCESS_DENIED carl "put one report.docx" && denied carl put one /office/files/report.docx
 '
@@ -93,7 +93,7 @@ test_expect_success SMB 'one connection keeps saving while the leader and a work
 '
 
 test_expect_success SMB 'a standby serves the same files and Windows ACLs after a crash' '
-    cacls anna report.docx --add "ACL:FILES\\carl:ALLOWED/0/READ" && cacls anna report.docx >expected &&
+    cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" && cacls anna report.docx >expected &&
     tar -C /var/lib/samba -cf accounts.tar . && samba_kill && end_job $samba_mount_pid KILL && umount -l /srv/office &&
     find /var/lib/samba /var/cache/samba /run/samba -mindepth 1 -delete && tar -C /var/lib/samba -xf accounts.tar &&
     samba_mount && samba_up && cacls anna report.docx >actual && test_cmp expected actual &&

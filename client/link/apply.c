@@ -299,19 +299,21 @@ static void prepare_keys (apply_t *self, const link_plan_t *plan)
     }
 }
 
-static void make_private (apply_t *self, const link_plan_t *plan)
+static void protect (apply_t *self, const link_paths_t *dirs, bool modes)
 {
-    for (size_t i = 0; i < plan->private_dirs.n && !self->canceled; i++) {
-        char *path = link_path_join (self->to->path, plan->private_dirs.paths[i]);
+    for (size_t i = 0; i < dirs->n && !self->canceled; i++) {
+        char *path = link_path_join (self->to->path, dirs->paths[i]);
         dfs_error_t cause, err;
-        if (dfs_share_private (self->to->dfs, path, true, &cause) < 0 &&
-            cause.code != DFS_ENOENT) {
+        const int rc = (modes ? dfs_enforce_modes
+                              : dfs_share_private) (self->to->dfs, path, true, &cause);
+        /* An ordinary user copies only the files that this user can read. */
+        const bool optional = modes && rc == DFS_EPERM && !self->options->is_mirror;
+        if (rc < 0 && rc != DFS_ENOENT && !optional) {
             fail (&err, cause.code,
-                  "cannot make the directory private, so its files are not copied: "
-                  "%.300s",
-                  cause.text);
+                  "cannot make the directory %s, so its files are not copied: %.300s",
+                  modes ? "enforce modes" : "private", cause.text);
             apply_record_failure (self, path, &err);
-            link_paths_add (&self->exposed, plan->private_dirs.paths[i]);
+            link_paths_add (&self->exposed, dirs->paths[i]);
         }
         free (path);
         apply_wait_for_calls (self, 1);
@@ -445,7 +447,8 @@ int link_apply (const link_tree_t *from, const link_tree_t *to, const link_plan_
     count_totals (plan, &self);
     apply_metadata (&self, plan, LINK_MAKE, true);
     apply_directory_acls (&self, plan);
-    make_private (&self, plan);
+    protect (&self, &plan->private_dirs, false);
+    protect (&self, &plan->enforcing_dirs, true);
     apply_copy_files (&self, plan);
     apply_metadata (&self, plan, LINK_MAKE, false);
     copy_versions (&self, plan);

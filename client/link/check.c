@@ -91,6 +91,8 @@ int link_check (const link_tree_t *from, const link_tree_t *to,
     }
     for (size_t i = 0; rc == 0 && i < plan.private_dirs.n; i++, result->differences++)
         on_difference (plan.private_dirs.paths[i], NULL, arg);
+    for (size_t i = 0; rc == 0 && i < plan.enforcing_dirs.n; i++, result->differences++)
+        on_difference (plan.enforcing_dirs.paths[i], NULL, arg);
     result->omitted = plan.omitted;
     plan.omitted = (link_paths_t){0};
     link_plan_clear (&plan);

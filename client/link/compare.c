@@ -221,6 +221,9 @@ static bool enter (planner_dir_t *dir, void *arg)
         add_new (self, from);
     if (from->is_private && !dir->to.is_private)
         link_paths_add (&self->plan->private_dirs, from->path);
+    if ((*from->path ? from->enforces_modes : from->modes_apply) &&
+        !dir->to.modes_apply)
+        link_paths_add (&self->plan->enforcing_dirs, from->path);
     if (from->state == ENTRY_UNREADABLE)
         link_paths_add (&self->plan->omitted, from->path);
     note_keys (self, dir);

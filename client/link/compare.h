@@ -70,6 +70,7 @@ typedef struct link_plan {
     link_removal_t *removals; /* files and trees that only the destination has */
     size_t n_removals;
     link_paths_t private_dirs; /* directories that are private only at the source */
+    link_paths_t enforcing_dirs; /* those in which only the source enforces modes */
     /* Directories that cannot be read at the source. The destination keeps their
      * content. */
     link_paths_t omitted;

@@ -166,6 +166,7 @@ void link_plan_clear (link_plan_t *plan)
         free (plan->removals[i].path);
     free (plan->changes);
     link_paths_clear (&plan->private_dirs);
+    link_paths_clear (&plan->enforcing_dirs);
     link_paths_clear (&plan->omitted);
     link_key_dirs_clear (plan);
     free (plan->removals);

@@ -75,6 +75,19 @@ class Private(Attachment):
         return kept_if(self.cell.query("share", self.dir)["private"])
 
 
+class EnforcedModes(Attachment):
+    variants = ("enforcing",)
+
+    def set_old(self):
+        client("chmod", "-R", "a+w", self.cell.dir)
+
+    def set_current(self):
+        client("share", self.cell.dir, "--enforce-modes")
+
+    def observe(self):
+        return kept_if(self.cell.query("share", self.dir)["modes_enforced"])
+
+
 class Revocation(Attachment):
     """Revoking a permission on the result also closes the history of the original."""
 
@@ -380,7 +393,8 @@ class Lifecycle(Attachment):
 
 
 ATTACHMENTS = {
-    "permissions": Permissions, "private": Private, "revocation": Revocation, "bucket-policy": BucketPolicy, "quota": Quota, "policy": Policy,
+    "permissions": Permissions, "private": Private, "enforced-modes": EnforcedModes,
+    "revocation": Revocation, "bucket-policy": BucketPolicy, "quota": Quota, "policy": Policy,
     "access-key": AccessKey, "rate-limit": RateLimit,
     "mount": Mount, "mirror": Mirror, "file-replicas": FileReplicas, "file-owner": FileOwner,
     "file-lock": FileLock, "file-mode": FileMode, "file-attribute": FileAttribute, "content": Content,

@@ -18,6 +18,7 @@ TABLE = """
                 restore  undelete  recreate  restore-to  rename  copy  rewrite  fetch  overwrite  rename-over  delete  empty  exchange
 permissions     kept     kept      kept      kept        kept    none  none     none   kept       kept         none    kept   kept
 private         kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept   kept
+enforced-modes  kept     kept      kept      kept        kept    kept  none     kept   kept       kept         none    kept   kept
 revocation      kept     kept      kept      none        kept    none  none     none   kept       kept         none    kept   kept
 bucket-policy   kept     kept      none      none        kept    none  none     none   kept       kept         none    kept   kept
 quota           kept     kept      none      kept        kept    none  none     none   kept       kept         none    kept   kept
@@ -90,6 +91,7 @@ def main(operation):
     runs = [(interface, variant) for interface in OPERATIONS[operation] for variant in VARIANTS + BUCKETS]
     if operation in SAMPLE and not os.environ.get("DFS_LONG"):
         runs = list(zip(SAMPLE[operation] * 2, VARIANTS + BUCKETS, strict=True))
+    runs += [(interface, "enforcing") for interface in OPERATIONS[operation]]
     with concurrent.futures.ThreadPoolExecutor() as pool:
         results = [pool.submit(check, operation, interface, variant) for interface, variant in runs]
         wrong = [line for result in results for line in result.result()]

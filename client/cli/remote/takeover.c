@@ -341,6 +341,8 @@ static int plan_merge (const link_tree_t *base, const link_tree_t *mine,
         link_merge_keys (&my_plan, out);
         out->private_dirs = my_plan.private_dirs;
         my_plan.private_dirs = (link_paths_t){0};
+        out->enforcing_dirs = my_plan.enforcing_dirs;
+        my_plan.enforcing_dirs = (link_paths_t){0};
         if (!remote_buckets_supported (theirs->dfs)) /* the versions stay here */
             link_bucket_set_clear (buckets->set);
         rc = link_buckets_narrow_merge (buckets, out, err);

@@ -284,6 +284,16 @@ static void make_private (const copy_t *copy, const char *to)
                     err.text);
 }
 
+static void enforce_modes (const copy_t *copy, const char *to)
+{
+    dfs_rights_t rights = {0};
+    dfs_error_t err = {0};
+
+    dfs_rights (copy->dfs, to, NULL, &rights, NULL, NULL, NULL);
+    if (!rights.modes_apply && dfs_enforce_modes (copy->dfs, to, true, &err) < 0)
+        tool_error (to, "warning: modes are enforced only at the source: %s", err.text);
+}
+
 static int extra_of (dfs_t *dfs, const char *path, list_extra_t *extra,
                      dfs_error_t *err)
 {
@@ -306,6 +316,8 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
         dfs_stat_t marked = *st;
         marked.mode = list_copy_mode (st, extra);
         rc = copy_directory (copy, rel, to, false, &marked, extra);
+        if (rc == 0 && extra->enforces_modes && !extra->denied)
+            enforce_modes (copy, to);
         if (rc == 0 && extra->is_private && !extra->denied)
             make_private (copy, to);
         if (descend_skips (&copy->way, rel))
@@ -345,6 +357,8 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
     copy->to = to;
     if (copy_directory (copy, "", to, named, st, &extra) == 0) {
         copy->told = false;
+        if (extra.modes_apply)
+            enforce_modes (copy, to);
         if (extra.is_private)
             make_private (copy, to);
         if (omitted_list (copy->source, from, each, copy, &copy->status, &err) < 0 &&

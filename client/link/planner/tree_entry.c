@@ -27,6 +27,8 @@ tree_entry_t tree_entry_of (const char *path, const dfs_stat_t *st,
                           .xattrs_hash = extra->xattrs,
                           .has_digest = st->has_tree,
                           .is_private = extra->is_private,
+                          .enforces_modes = extra->enforces_modes,
+                          .modes_apply = extra->modes_apply,
                           .is_bucket = extra->is_bucket,
                           .path = path,
                           .xattrs = extra->listed_xattrs};

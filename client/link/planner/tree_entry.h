@@ -29,7 +29,7 @@ typedef struct tree_entry {
     uint64_t version, chunk_size, key_id;
     uint64_t xattrs_hash; /* as in list_extra_t */
     uint8_t digest[32];   /* sha256_tree */
-    bool has_digest, is_private, is_bucket;
+    bool has_digest, is_private, enforces_modes, modes_apply, is_bucket;
     /* These members come last. They are borrowed, except after tree_entry_copy. */
     const char *path;   /* relative to the top of the tree, which is "" */
     const char *target; /* of a symlink, otherwise NULL */
