@@ -149,6 +149,22 @@ test_expect_success 'an ordinary user is told what is not kept, and an explicit 
     getfacl -n unprivileged/acl | grep user:1002:rw && test -z "$(getfattr -m security.capability unprivileged/ping)" && test ! -e unprivileged/null
 '
 
+test_expect_success 'with enforced modes, a user fills and updates a read-only directory' '
+    dfs-client mkdir -m 777 /u/strict && dfs-client admin id set anna 1001:1001 && dfs-client share --enforce-modes /u/strict &&
+    local_anna put -r annas/own /u/strict/put && local_anna sync -aHAX annas/own :/u/strict &&
+    echo more | tee -a annas/own/link annas/own/locked/new && chown 1001:1001 annas/own/locked/new &&
+    local_anna sync -aHAX annas/own :/u/strict && setfattr -n user.a -v 3 annas/own/link annas/own/locked &&
+    local_anna sync -aHAX annas/own :/u/strict && has_copy annas/own :/u/strict/own && changes_nothing local_anna sync -a annas/own :/u/strict
+'
+
+test_expect_success 'with enforced modes, a user gets the readable files, and updates a shared one' '
+    mkdir -p mixed/closed && echo x | tee mixed/secret mixed/shared mixed/closed/file && chown -R 1002:1002 mixed && chmod -R go= mixed/* &&
+    setfacl -m u:1001:rwX mixed mixed/shared && dfs-client sync -a mixed :/u/strict &&
+    test_must_fail local_anna sync -a :/u/strict/mixed annas 2>err && grep -i "secret.*permission" err && grep -i "closed.*permission" err &&
+    test "$(find annas/mixed -type f)" = annas/mixed/shared && echo y >annas/mixed/shared &&
+    local_anna sync -a --exclude closed annas/mixed :/u/strict && test "$(anna cat /u/strict/mixed/shared)" = y
+'
+
 test_expect_success 'a copy without the ACL gives no user more access' '
     mkdir -p acls/dir && echo x | tee acls/granted acls/denied && chmod go= acls acls/dir acls/granted &&
     setfacl -m u:1002:rwX acls acls/dir acls/granted && setfacl -m u:1002:- acls/denied && dfs-client sync -a acls :/ && ln -s acls alias &&

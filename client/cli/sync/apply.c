@@ -78,13 +78,10 @@ static bool is_drop_directory (const sync_t *sync, const char *path)
            rights.right == DFS_RIGHT_ADD;
 }
 
-/* Most trees in a cluster ignore modes, so a directory may be writable without
- * SYNC_UNLOCK. */
 static bool is_harmless (const applier_t *self, const char *path, int code)
 {
     if (code == DFS_EPERM && self->sync->dest.in_cluster)
-        return self->phase == SYNC_UNLOCK ||
-               (self->phase >= SYNC_ATTRIBUTES && is_drop_directory (self->sync, path));
+        return self->phase >= SYNC_ATTRIBUTES && is_drop_directory (self->sync, path);
     return code == DFS_ENOENT && actions[self->phase] == SYNC_DELETED;
 }
 
@@ -338,8 +335,6 @@ static void apply_phase (applier_t *self, enum sync_phase phase)
     for (const tree_entry_t *step = spool_first (steps); step && !is_stopped (self);
          step = spool_next (steps)) {
         char *path = path_join (sync->dest.top, step->path);
-        if (step->type == DFS_DIRECTORY && !(step->mode & S_IXUSR))
-            flush (self); /* its entries may become unreachable */
         if (phase == SYNC_COPY)
             copy_file (self, path, step);
         else if (sync->dry_run || !sync->dest.in_cluster ||

@@ -54,7 +54,7 @@ static void add_mode (sync_t *sync, enum sync_phase phase, const tree_entry_t *e
 /* Makes the destination's directory DIR writable. Returns false if it already is. */
 static bool unlock (sync_t *sync, const tree_entry_t *dir)
 {
-    if ((dir->mode & 0700) == 0700)
+    if (sync->dest.in_cluster || (dir->mode & 0700) == 0700)
         return false;
     add_mode (sync, SYNC_UNLOCK, dir, dir->mode | 0700);
     return true;

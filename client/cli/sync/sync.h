@@ -15,7 +15,7 @@
 /* The phases of a plan, in the order in which they are applied. */
 enum sync_phase {
     SYNC_RENAME,  /* change the case of local names; TARGET is the old path */
-    SYNC_UNLOCK,  /* make directories writable */
+    SYNC_UNLOCK,  /* make local directories writable */
     SYNC_REPLACE, /* delete the entries whose names are needed for another type */
     SYNC_MKDIR,
     SYNC_COPY, /* a step describes the replaced file, but has the new size */

@@ -120,7 +120,7 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
     tree_t *tree = arg;
     dfs_t *dfs = tree->batch->dfs;
     dfs_error_t err = {0};
-    const uint32_t mode = directory_mode (path, st) | 0700;
+    const uint32_t mode = directory_mode (path, st);
     char *dest = path_join (tree->dest, rel);
     bool top = !*rel;
     int rc = 0;
