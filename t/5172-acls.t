@@ -107,7 +107,8 @@ test_expect_success FUSE,ACL 'a key that may not store owners cannot act for ano
 
 test_expect_success FUSE,ACL 'quotas tell the users of a shared mount apart' '
     dfs-client quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
-    ! as_ben cp large m/t/team/bens 2>err && grep -i quota err && as_anna cp large m/t/team/annas
+    ! as_ben cp large m/t/team/bens 2>err && grep -i quota err && as_anna cp large m/t/team/annas &&
+    dfs-client quota --owner ben none
 '
 
 test_expect_success FUSE,ACL 'an upload has the UID of its author, but never a set-ID bit for it' '
@@ -126,6 +127,43 @@ test_expect_success FUSE,ACL 'admin id refuses duplicates and typos, and is audi
     dfs-client admin user add daemon --here && dfs-client admin id set daemon &&
     dfs-client admin id >out && grep "^daemon *user *1 *1$" out && grep "^it *user *- *-$" out &&
     dfs-client admin audit >out && grep "carl has UID 1004 and GID 100" out
+'
+
+test_expect_success FUSE,ACL 'on a personal computer with other numbers, a mapped user can still edit files' '
+    mkdir laptop && chown 4000 laptop && cp -r c/cluster.cfg c/keys c/run laptop && chown -R 4000 laptop && mkdir laptop/m &&
+    setpriv --reuid 4000 --regid 4000 --clear-groups --inh-caps +sys_admin,+dac_override --ambient-caps +sys_admin,+dac_override \
+        dfs-mount -u anna -o "config=$PWD/laptop/cluster.cfg" /office "$PWD/laptop/m" &&
+    echo x | ben put - /office/bens-upload && setpriv --reuid 4000 --regid 4000 --clear-groups \
+        sh -c "mkdir laptop/m/d && echo x >laptop/m/d/f && echo y >>laptop/m/d/f && echo y >>laptop/m/bens-upload" &&
+    test "$(stat -c %u n/d/f n/bens-upload | xargs)" = "1001 1002"
+'
+
+# The libdfs of release 3 sends any value.
+store () {
+    DFS_USER=anna release 3 python3 "$srcdir/t/mount/set_xattr.py" "$@"
+}
+owner=01000600ffffffff named=02000400ea030000 group=04000000ffffffff mask=10000400ffffffff other=20000000ffffffff
+
+test_expect_success FUSE,ACL,OLD 'the brokers refuse a malformed ACL' '
+    for value in "" 02000000 01000000$owner$group$other 02000000$owner$group${other}00 02000000$owner$other \
+        02000000$owner$named$group$other 02000000$group$owner$other 02000000$owner$owner$group$other \
+        02000000${owner}04000800ffffffff$other 02000000$owner${group}0c000000ffffffff$other \
+        02000000${owner}02000400ffffffff$group$mask$other "02000000$owner$(yes $named | head -n 1021 | xargs)$group$mask$other"; do
+        ! store /office/d/f system.posix_acl_access "$value" 2>err && grep malformed err || return 1
+    done &&
+    ! store /office/d/f system.posix_acl_default 02000000$owner$group$other 2>err && grep "only a directory" err &&
+    store /office/d/f system.posix_acl_access 02000000$owner$named$group$mask$other &&
+    test "$(stat -c %a n/d/f)" = 640 && as_ben cat n/d/f
+'
+
+test_expect_success FUSE,ACL,OLD 'level 3 refuses ACLs, and a capability from that level never takes effect' '
+    mounts_down && cluster_down c && release 3 cluster_up c3 --workers 1 --replicas 1 && DFS_CONFIG=$PWD/c3/cluster.cfg &&
+    dfs-client admin user add anna --here --write / && anna put /bin/true /program &&
+    store /program security.capability ${net_raw#0x} && store /program system.posix_acl_access 00 &&
+    cluster_down c3 && dfs-cluster start c3 && mount_at m && ! has_capability m/program && as_ben cmp m/program /bin/true &&
+    ! setfacl -m u:1:r m/program 2>err && grep "not supported" err && mkdir plain && cp -a local/plain plain && cp -a plain m &&
+    wait_until 60 dfs-client admin upgrade && chmod 750 m/program && ! has_capability m/program &&
+    setfacl -m u:1002:r m/program && as_ben cmp m/program /bin/true && grant m/program && has_capability m/program
 '
 
 test_done

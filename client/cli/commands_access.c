@@ -118,7 +118,8 @@ const tool_verb_t access_verbs[] = {
                     "toward that user's quota. If OWNER has the form UID:GID, UID: or "
                     ":GID, set the numeric IDs that mounts show instead. The command "
                     "requires an administrator, and grants no permissions.",
-     .details = "Setting the numeric IDs clears the set-ID bits of files.",
+     .details = "If OWNER has a mapped UID, the files get that UID. A change of the "
+                "numeric IDs clears the set-ID bits of files.",
      .examples = "dfs-client chown -R ben /projects/bridge\n"
                  "dfs-client chown -R 1000:1000 /home/ben\n"},
     {.name = "whoami",
