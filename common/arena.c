@@ -162,6 +162,27 @@ void arena_reset (arena_t *self)
     self->out = 0;
 }
 
+size_t arena_mark (const arena_t *self)
+{
+    return self->out;
+}
+
+void arena_rewind (arena_t *self, size_t mark)
+{
+    while (self->out > mark) {
+        block_t *newest = self->blocks;
+
+        if (newest->used >= self->out - mark) {
+            newest->used -= self->out - mark;
+            self->out = mark;
+        } else {
+            self->out -= newest->used;
+            self->blocks = newest->next;
+            free (newest);
+        }
+    }
+}
+
 void arena_swap (arena_t *a, arena_t *b)
 {
     block_t *blocks = a->blocks;

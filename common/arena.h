@@ -28,6 +28,9 @@ void *arena_dup (arena_t *self, const void *data, size_t len);
 size_t arena_size (const arena_t *self);
 /* Everything allocated so far is gone; memory is kept for the next use. */
 void arena_reset (arena_t *self);
+/* Frees everything that was allocated since arena_mark returned MARK. */
+size_t arena_mark (const arena_t *self);
+void arena_rewind (arena_t *self, size_t mark);
 /* Each has what was allocated from the other. Both have the same budget. */
 void arena_swap (arena_t *a, arena_t *b);
 /* Returns borrowed, valid as long as the arena. Its free does nothing. */

@@ -126,6 +126,12 @@ test_expect_success FUSE,ACL 'a mirror needs UID 0 for the private files, and pr
     dfs-client admin id set anna 1001:1001 && anna cat /office/diary && end_job $link
 '
 
+test_expect_success FUSE,ACL 'the ACLs of a very deep tree do not exhaust the memory of the broker' '
+    as_ben mkdir m/deep && setfacl -d -m "$(seq -s , -f u:%g:r 500)" m/deep && deep=/office/deep$(printf "/d%.0s" $(seq 300)) &&
+    ben mkdir -p $deep/a && ben mv $deep/a $deep/b && anna ls $deep >out && grep ^b out && ben rm -r /office/deep &&
+    anna ls /office
+'
+
 test_expect_success FUSE,ACL 'S3 obeys modes, also for anonymous requests and noncurrent versions' '
     s3_key bens --owner ben && s3_curl "$s3/office/memo" && test "$(s3_status "$s3/office/diary")" = 403 &&
     test "$(s3_status -T new "$s3/office/memo")" = 403 && test "$(s3_status -X DELETE "$s3/office/hr/pay")" = 403 &&

@@ -83,18 +83,15 @@ static int changed_dir (op_t *op, const where_t *where, unsigned flags, enum use
 static int find_mirror (view_t *view, arena_t *arena, uint64_t dir, uint32_t keeper,
                         Dfs__RecAcl **acl, dfs_error_t *err)
 {
-    Dfs__RecInode *rec;
-
     for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
         int rc = read_acl (view, arena, dir, acl, err);
         if (rc > 0 && (*acl)->home && (!keeper || (*acl)->keeper != keeper))
             return 1;
         if (rc < 0 || dir == ROOT_INODE)
             return rc < 0 ? rc : 0;
-        rc = inode_read (view, arena, dir, &rec, err);
-        if (rc <= 0)
+        rc = inode_to_parent (view, arena, INODE_READ, &dir, err);
+        if (rc < 0)
             return rc;
-        dir = rec->parent;
     }
     return 0;
 }

@@ -99,10 +99,13 @@ static int read_latest (view_t *view, arena_t *arena, uint64_t *id, Dfs__RecInod
     return rc < 0 ? rc : inode_latest (view, arena, *id, rec, &end, err);
 }
 
-int modes_enforced (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+/* Works like modes_enforced, and returns IF_TOO_DEEP if the root is out of reach. */
+static int is_enforced (view_t *view, arena_t *arena, uint64_t dir, bool if_too_deep,
+                        dfs_error_t *err)
 {
     if (!any_enforced (view, arena))
         return 0;
+    const size_t mark = arena_mark (arena);
     for (unsigned depth = 0; dir > ROOT_INODE && depth < DEPTH_MAX; depth++) {
         Dfs__RecInode *rec;
         Dfs__RecAcl *row;
@@ -112,8 +115,14 @@ int modes_enforced (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err
             (rc > 0 && row->enforce_modes))
             return rc;
         dir = rec->parent;
+        arena_rewind (arena, mark);
     }
-    return 0;
+    return dir > ROOT_INODE && if_too_deep;
+}
+
+int modes_enforced (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
+{
+    return is_enforced (view, arena, dir, true, err);
 }
 
 int modes_overlap (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
@@ -122,7 +131,8 @@ int modes_overlap (view_t *view, arena_t *arena, uint64_t dir, dfs_error_t *err)
     MDB_val k, v;
     int rc = modes_enforced (view, arena, dir, err);
 
-    for (uint64_t at = 0; rc == 0;) {
+    const size_t mark = arena_mark (arena);
+    for (uint64_t at = 0; rc == 0; arena_rewind (arena, mark)) {
         Dfs__RecAcl *row;
 
         if ((rc = table_seek (view, T_ACL, key, key_id (key, at + 1), &k, &v, err)) <=
@@ -166,6 +176,8 @@ typedef struct access {
 static int check_upward (view_t *view, arena_t *arena, access_t at, bool old,
                          dfs_error_t *err)
 {
+    const size_t mark = arena_mark (arena);
+
     for (unsigned depth = 0; at.inode > ROOT_INODE && depth <= DEPTH_MAX; depth++) {
         Dfs__RecInode *rec;
         int rc = old ? inode_read (view, arena, at.inode, &rec, err) : 0;
@@ -183,8 +195,9 @@ static int check_upward (view_t *view, arena_t *arena, access_t at, bool old,
             return rc < 0 ? rc : !rc;
         }
         at = (access_t){at.user, 0, at.dir, MODE_X};
+        arena_rewind (arena, mark);
     }
-    return 1;
+    return at.inode <= ROOT_INODE;
 }
 
 int modes_allow (view_t *view, arena_t *arena, uint32_t user, uint64_t dir,
@@ -223,7 +236,7 @@ int modes_check_move (op_t *op, const place_t *from, uint64_t to, dfs_error_t *e
         rc = find_parent (op->view, op->scratch, from->inode, rec, &dir, err);
     if (rc >= 0)
         rc = modes_enforced (op->view, op->scratch, dir, err);
-    if (rc > 0 && (rc = modes_enforced (op->view, op->scratch, to, err)) == 0)
+    if (rc > 0 && (rc = is_enforced (op->view, op->scratch, to, false, err)) == 0)
         return fail_reason (err, DFS_EXDEV, REASON_LEAVES_MODES);
     return rc < 0 ? rc : 0;
 }

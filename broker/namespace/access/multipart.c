@@ -64,7 +64,8 @@ int multipart_permission (view_t *view, arena_t *arena, uint32_t program, uint64
     int rc = multipart_find_root (view, arena, &top, err);
     if (rc <= 0)
         return rc;
-    for (unsigned depth = 0; dir != top; depth++) {
+    const size_t mark = arena_mark (arena);
+    for (unsigned depth = 0; dir != top; depth++, arena_rewind (arena, mark)) {
         Dfs__RecInode *rec;
         if (dir == ROOT_INODE || dir == 0 || depth >= DEPTH_MAX)
             return 0;

@@ -55,14 +55,14 @@ static int resolve (view_t *view, uint64_t *dir, dfs_error_t *err)
 /* Replaces *DIR by its parent, or by 0. */
 static int to_parent (view_t *view, arena_t *arena, uint64_t *dir, dfs_error_t *err)
 {
-    Dfs__RecInode *rec;
-    uint64_t end;
-    int rc = *dir == ROOT_INODE ? 0
-             : view->at && view->level >= FEATURE_RESTORE_IN_PLACE
-                 ? inode_latest (view, arena, *dir, &rec, &end, err)
-                 : inode_read (view, arena, *dir, &rec, err);
+    const bool latest = view->at && view->level >= FEATURE_RESTORE_IN_PLACE;
+    int rc = 0;
 
-    *dir = rc > 0 ? rec->parent : 0;
+    if (*dir == ROOT_INODE)
+        *dir = 0;
+    else
+        rc =
+            inode_to_parent (view, arena, latest ? INODE_LATEST : INODE_READ, dir, err);
     return rc < 0 ? rc : resolve (view, dir, err);
 }
 
@@ -193,7 +193,6 @@ static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t *
                           size_t *n, size_t *cap, dfs_error_t *err)
 {
     for (unsigned depth = 0; dir != 0 && depth < DEPTH_MAX; depth++) {
-        Dfs__RecInode *rec;
         if (*n == *cap) {
             size_t more = *cap ? 2 * *cap : 64;
             uint64_t *grown = arena_alloc (arena, more * sizeof *grown);
@@ -205,10 +204,11 @@ static int add_ancestors (view_t *view, arena_t *arena, uint64_t dir, uint64_t *
             *cap = more;
         }
         (*list)[(*n)++] = dir;
-        int rc = dir == ROOT_INODE ? 0 : inode_read (view, arena, dir, &rec, err);
-        if (rc <= 0)
+        if (dir == ROOT_INODE)
+            break;
+        int rc = inode_to_parent (view, arena, INODE_READ, &dir, err);
+        if (rc < 0)
             return rc;
-        dir = rec->parent;
     }
     return 0;
 }

@@ -27,12 +27,10 @@ int permissions_note_revoked (op_t *op, dfs_error_t *err)
 /* Replaces *DIR by its parent, or by 0 if it has none. */
 static int to_parent (op_t *op, uint64_t *dir, dfs_error_t *err)
 {
-    Dfs__RecInode *rec;
-    int rc =
-        *dir == ROOT_INODE ? 0 : inode_read (op->view, op->scratch, *dir, &rec, err);
-
-    *dir = rc > 0 ? rec->parent : 0;
-    return rc < 0 ? rc : 0;
+    if (*dir != ROOT_INODE)
+        return inode_to_parent (op->view, op->scratch, INODE_READ, dir, err);
+    *dir = 0;
+    return 0;
 }
 
 /* Replaces *DIR by the nearest directory, itself or an ancestor, that has shares or is

@@ -47,16 +47,12 @@ static int step_down (arena_t *arena, uint64_t dir, const way_t **way, dfs_error
 static int step_up (view_t *view, arena_t *arena, uint64_t *dir, const way_t **way,
                     dfs_error_t *err)
 {
-    Dfs__RecInode *rec;
     if (*way) {
         *dir = (*way)->dir;
         *way = (*way)->up;
         return 0;
     }
-    int rc = inode_must (view, arena, *dir, &rec, err);
-    if (rc == 0)
-        *dir = rec->parent;
-    return rc;
+    return inode_to_parent (view, arena, INODE_MUST, dir, err);
 }
 
 /* The walk stands in directory DIR without a name. */
@@ -118,15 +114,14 @@ static int check_attached (view_t *view, arena_t *arena, uint64_t id,
 {
     if (table_size (view, T_JOB) == 0)
         return 0;
+    uint64_t parent = rec->parent;
     for (unsigned depth = 0; id != ROOT_INODE; depth++) {
-        Dfs__RecInode *above;
-        id = rec->parent;
+        id = parent;
         if (id == 0 || depth == DEPTH_MAX)
             return fail_reason (err, DFS_ESTALE, REASON_DIRECTORY_REMOVED);
-        int rc = inode_must (view, arena, id, &above, err);
+        int rc = inode_to_parent (view, arena, INODE_MUST, &parent, err);
         if (rc < 0)
             return rc;
-        rec = above;
     }
     return 0;
 }

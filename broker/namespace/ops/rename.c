@@ -22,11 +22,9 @@ static int check_above (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
             return fail_reason (err, DFS_ELOOP, REASON_MOVE_INTO_ITSELF);
         if (dir == ROOT_INODE)
             return 0;
-        Dfs__RecInode *rec;
-        int rc = inode_must (op->view, op->scratch, dir, &rec, err);
+        int rc = inode_to_parent (op->view, op->scratch, INODE_MUST, &dir, err);
         if (rc < 0)
             return rc;
-        dir = rec->parent;
     }
     return refuse (err, DFS_ENAMETOOLONG);
 }

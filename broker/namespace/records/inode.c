@@ -132,6 +132,22 @@ int inode_generation_end (view_t *view, arena_t *arena, uint64_t id,
     return *end != 0;
 }
 
+int inode_to_parent (view_t *view, arena_t *arena, enum inode_record how, uint64_t *id,
+                     dfs_error_t *err)
+{
+    const size_t mark = arena_mark (arena);
+    Dfs__RecInode *rec = NULL;
+    uint64_t end;
+    const int rc = how == INODE_LATEST
+                       ? inode_latest (view, arena, *id, &rec, &end, err)
+                   : how == INODE_MUST ? inode_must (view, arena, *id, &rec, err)
+                                       : inode_read (view, arena, *id, &rec, err);
+
+    *id = rc > 0 || (rc == 0 && how == INODE_MUST) ? rec->parent : 0;
+    arena_rewind (arena, mark);
+    return rc < 0 ? rc : 0;
+}
+
 void inode_part_owner (const op_t *op, Dfs__RecInode *rec)
 {
     if (rec->has_user || namespace_level (op->ns) < 2)

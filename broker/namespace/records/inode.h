@@ -69,4 +69,11 @@ typedef struct inode_ids {
 /* Returns the stored UID and GID of REC, or else those that are mapped to its owner. */
 inode_ids_t inode_ids (const catalog_t *catalog, const Dfs__RecInode *rec);
 
+enum inode_record { INODE_READ, INODE_MUST, INODE_LATEST };
+/* Replaces *ID by its parent, or by 0 if it has none. HOW names the function that finds
+ * the record. This function keeps no memory in ARENA, because the extended attributes
+ * of all ancestors can exceed any arena. Returns 0 or a negative code. */
+int inode_to_parent (view_t *view, arena_t *arena, enum inode_record how, uint64_t *id,
+                     dfs_error_t *err);
+
 #endif

@@ -61,14 +61,13 @@ static int remember_parent (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
         return 0;
     for (unsigned depth = 0;
          dir > ROOT_INODE && !(key && key->dir == dir) && depth < DEPTH_MAX; depth++) {
-        Dfs__RecInode *above;
         Dfs__RecAcl acl;
         int rc = acl_read (op, dir, &acl, err);
         if (rc > 0)
             break;
-        if (rc < 0 || (rc = inode_read (op->view, op->scratch, dir, &above, err)) < 0)
+        if (rc < 0 ||
+            (rc = inode_to_parent (op->view, op->scratch, INODE_READ, &dir, err)) < 0)
             return rc;
-        dir = rc > 0 ? above->parent : 0;
     }
     set_field (rec, last_parent, rec->parent);
     set_field (rec, last_scope, dir);
@@ -78,14 +77,12 @@ static int remember_parent (op_t *op, Dfs__RecInode *rec, dfs_error_t *err)
 int open_files_orphan_dir (view_t *view, arena_t *arena, const Dfs__RecInode *orphan,
                            uint64_t *out, dfs_error_t *err)
 {
-    uint64_t dir = orphan->last_parent, end;
+    uint64_t dir = orphan->last_parent;
 
     for (unsigned depth = 0; dir > ROOT_INODE && depth < DEPTH_MAX; depth++) {
-        Dfs__RecInode *rec;
-        int rc = inode_latest (view, arena, dir, &rec, &end, err);
+        int rc = inode_to_parent (view, arena, INODE_LATEST, &dir, err);
         if (rc < 0)
             return rc;
-        dir = rc > 0 ? rec->parent : 0;
     }
     *out = dir ? orphan->last_parent : orphan->last_scope;
     return 0;
