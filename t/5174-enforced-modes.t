@@ -154,6 +154,13 @@ test_expect_success FUSE,ACL 'the web interface obeys modes, and its uploads bel
     api PUT "file?path=/office/upload" -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload"
 '
 
+test_expect_success FUSE,ACL 'a copy in the web interface keeps ACLs, and a default ACL does not open it' '
+    as_ben sh -c "mkdir -p m/source/named m/source/own && setfacl -bk m/source/own && chmod 700 m/source/own &&
+        setfacl -m g::-,u:1003:rwx,d:u:1003:r m/source/named" &&
+    api POST "copy?path=/office/source&to=/office/target" -f && mode_is target/own "2700 1002" &&
+    acl_of m/source/named >expected && acl_of m/target/named >actual && test_cmp expected actual
+'
+
 test_expect_success FUSE,ACL 'the setting can be removed' '
     dfs-client unshare --enforce-modes /office && ben cat /office/diary && denied ben cat /open/restored/pay
 '

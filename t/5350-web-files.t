@@ -3,6 +3,7 @@
 test_description="The web API for pages of a folder, search, ZIP, copies, previews and resumable uploads"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+test -z "$DFS_LONG" || test_set_prereq LONG
 
 # steps METHOD PATH: runs all steps of a walk, and collects ./entries and ./problems.
 steps () {
@@ -22,7 +23,7 @@ unpack () { # QUERY
     rm -rf unpacked && api_is 200 GET "archive?format=zip&$1" && python3 -X utf8 -m zipfile -e out unpacked
 }
 start_upload () { # PATH SIZE
-    api_is 200 POST "upload?path=$1&size=$2" && upload=upload?id=$(json id out)
+    api_is 200 POST "upload?path=$1&size=$2" && upload="upload?id=$(json id out)"
 }
 
 test_expect_success 'a user has a folder with odd names and an unreadable subfolder' '
@@ -74,6 +75,21 @@ test_expect_success 'a copy keeps a folder private or encrypted, and leaves out 
     api_is 403 GET "list?path=/team/full/secret" && api_is 200 GET "list?path=/team/full/keyed" && test "$(json encryption out)" = managed &&
     dfs-client cat /team/full/keyed/big | cmp - tree/big &&
     unpack "path=/team/tree&only=keyed//vault" && cmp tree/big unpacked/tree/keyed/big && grep "^vault: .*end-to-end" unpacked/NOT-IN*
+'
+
+test_expect_success 'a search, an archive and a copy report the entries that modes protect' '
+    mkdir -p office/closed office/listed && for name in diary memo closed/memo listed/memo; do echo text >office/$name || return 1; done &&
+    chmod -R a+rX office && chmod 600 office/diary && chmod 700 office/closed && chmod 744 office/listed &&
+    dfs-client put -r office /team/ && dfs-client share --enforce-modes /team/office &&
+    steps GET "search?path=/team/office&text=memo" && has_lines entries /team/office/memo && has_lines problems /team/office/closed /team/office/listed &&
+    for only in "" closed//diary//listed//memo; do
+        unpack "path=/team/office&only=$only" && test "$(find unpacked/office -type f)" = unpacked/office/memo &&
+        cut -d : -f 1 unpacked/NOT-IN* | sort >actual && has_lines actual closed diary listed || return 1
+    done &&
+    steps POST "copy?path=/team/office&to=/team/part" && test "$(dfs-client ls /team/part)" = memo &&
+    cut -d / -f 4 problems | sort >actual && has_lines actual closed diary listed &&
+    api_is 200 POST "copy?path=/team/office/memo&to=/team/memo" && test "$(json modes_lost out)" = true &&
+    login admin && steps POST "copy?path=/team/office/closed&to=/team/kept" && login anna && api_is 403 GET "file?path=/team/kept/memo"
 '
 
 test_expect_success 'a preview has a harmless type, and needs the read permission' '

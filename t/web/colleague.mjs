@@ -108,4 +108,8 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await type("Password", `new ${PASSWORD}`.normalize("NFD"));
     await press("Log in");
     await see("Shared with you");
+    await page.evaluate(() => location.hash = "#/servers");
+    await see("Only administrators can open this page.");
+    run(`dfs-client admin user disable ${name}`);
+    await button("Log in").waitFor();
 }

@@ -107,7 +107,7 @@ export async function copyAll(entries) {
     const folder = await pickFolder(`Copy ${describe(entries)}`, "Copy", entries);
     if (!folder)
         return false;
-    let copied = 0, omitted = 0;
+    let copied = 0, omitted = 0, warning = "";
     tell(`Copying ${describe(entries)}…`);
     const done = await runAll(entries, "copied", async (entry, problems) => {
         const {request, first} = await startCopy(entry, folder);
@@ -115,11 +115,13 @@ export async function copyAll(entries) {
             problems.push(...step.problems ?? []);
             omitted += step.problems?.length ?? 0;
             copied += step.copied;
+            if (step.modes_lost)
+                warning = " The permissions of single files do not apply there, so everyone who can read that folder can read the copies.";
             tell(`Copying… ${count(copied, "item")} so far. Keep this tab open.`);
         }
         renew(placeIn(folder, entry));
     });
-    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.` : "The copy has failed.");
+    tell(done.length > 0 ? `Copied ${describe(done)} to ${shownPath(folder)}${omitted ? `, except for ${count(omitted, "item")}` : ""}.${warning}` : "The copy has failed.");
 }
 
 /** @param {Entry[]} entries */

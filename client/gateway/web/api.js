@@ -31,7 +31,7 @@ const WORDING = new Map([["permission denied", "You do not have permission to do
 
 /** Turns an error text of the cluster into a sentence, without its advice for the command line. @param {string} text */
 export function sentence(text) {
-    const plain = text.replace(/[:;] (?:(?![:;] ).)*?(?:\bdfs-(?:client|cluster)\b|(?<![^ '])--[a-z]).*/, "");
+    const plain = text.replace(/ \([^()]* --[a-z][^()]*\)$/, "").replace(/[:;] (?:(?![:;] ).)*?(?:\bdfs-(?:client|cluster)\b|(?<![^ '])--[a-z]).*/, "");
     return WORDING.get(plain) ?? `${plain.replace(/^[a-z]/, (c) => c.toUpperCase())}${plain.endsWith(".") ? "" : "."}`;
 }
 

@@ -13,6 +13,7 @@
 #include "client/gateway/web/api.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
+#include "msgs/reason.h"
 
 #define PIECE   (256 * 1024)
 #define OPAQUE  "application/octet-stream" /* browsers neither execute nor render it */
@@ -203,6 +204,9 @@ void files_rename (const gateway_t *gateway, request_t *request, const char *pat
               bucket_refused_rename (&err)
                   ? "cannot rename this item in one step, because of the settings of a "
                     "bucket"
+              : error_reason (&err) == REASON_LEAVES_MODES
+                  ? "cannot move an item out of a folder in which files have their own "
+                    "permissions"
                   : "cannot move between folders that have different encryption keys");
     api_reply_result (request, rc, &err);
     free (to);

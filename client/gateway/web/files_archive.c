@@ -315,10 +315,8 @@ static void send_archive (const gateway_t *gateway, request_t *request, names_t 
     assert (archive);
     if (names->zip) {
         archive_write_set_format_zip (archive);
-        /* This selects deflate without compression. Compressing is slower than the
-         * network, and some programs cannot read streamed members of the method
-         * "store". */
-        archive_write_set_options (archive, "compression-level=0,compression=deflate");
+        /* Deflating is slower than the network, and most large files do not shrink. */
+        archive_write_set_options (archive, "compression=store");
         archive_write_set_bytes_in_last_block (archive, 1);
     } else {
         archive_write_set_format_pax_restricted (archive);

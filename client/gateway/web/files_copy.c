@@ -98,6 +98,17 @@ static int copy_data (const api_call_t *call, const char *from, const char *to,
     return rc;
 }
 
+/* Makes the modes of the copy TO restrict all users, as they do at its source. That
+ * needs an administrator and a folder, so otherwise the reply has a warning. */
+static void enforce_modes (api_call_t *call, const char *to)
+{
+    dfs_rights_t rights = {0};
+
+    dfs_rights (call->dfs, to, NULL, &rights, NULL, NULL, NULL);
+    if (!rights.modes_apply && dfs_enforce_modes (call->dfs, to, true, NULL) < 0)
+        json_object_set_new (call->reply, "modes_lost", json_true ());
+}
+
 static int copy_folder (api_call_t *call, const char *from, const char *to,
                         const dfs_attr_t *attr, dfs_error_t *err)
 {
@@ -118,6 +129,8 @@ static int copy_folder (api_call_t *call, const char *from, const char *to,
                  : dfs_mkdir (call->dfs, to, options.mode, false, err);
     if (rc == 0)
         rc = copy_acls (call->dfs, from, to, NULL, err);
+    if (rc == 0 && rights.enforces_modes)
+        enforce_modes (call, to);
     if (rc < 0 || !rights.is_private ||
         dfs_share_private (call->dfs, to, true, err) == 0)
         return rc;
@@ -228,7 +241,13 @@ static int copy_top (copy_t *self, const char *from)
                           &call->err) < 0))
         return call->err.code;
     self->copied++;
-    return copy_entry (call, from, self->to, &top, &call->err);
+    dfs_rights_t rights;
+    if (dfs_rights (call->dfs, from, NULL, &rights, NULL, NULL, NULL) < 0)
+        rights.modes_apply = false; /* as for a dangling symlink */
+    const int rc = copy_entry (call, from, self->to, &top, &call->err);
+    if (rc == 0 && rights.modes_apply && !S_ISLNK (top.attr.mode))
+        enforce_modes (call, self->to);
+    return rc;
 }
 
 int files_copy (api_call_t *call)
