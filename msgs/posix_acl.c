@@ -77,6 +77,21 @@ uint32_t posix_acl_mode (posix_acl_t acl)
                       entry_at (acl, count (acl) - 1).perm);
 }
 
+uint32_t posix_acl_narrow_mode (posix_acl_t acl, uint32_t mode)
+{
+    const uint32_t mask = mode >> 3 & 7;
+    uint32_t group = mask, other = mode & 7;
+
+    for (size_t i = 0; i < count (acl); i++) {
+        const entry_t entry = entry_at (acl, i);
+        if (entry.tag & (ACL_USER | ACL_GROUP_OBJ))
+            group &= entry.perm;
+        if (entry.tag & (ACL_USER | ACL_GROUP))
+            other &= entry.perm & mask;
+    }
+    return (mode & ~077u) | group << 3 | other;
+}
+
 void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode)
 {
     uint8_t *other = data + len - ENTRY_SIZE, *group = other - ENTRY_SIZE;

@@ -136,6 +136,7 @@ SHELL_TESTS += \
 	t/5190-mount-shutdown.t \
 	t/5191-file-handles.t \
 	t/5192-exchange.t \
+	t/5193-nfs.t \
 	t/5450-vault.t \
 	t/5460-key-safety.t \
 	t/5465-markers.t \

@@ -325,6 +325,7 @@ int main (int argc, char **argv)
                      .source = options.source,
                      .shared = options.shared,
                      .indexed = options.indexed,
+                     .ganesha = options.ganesha,
                      .gmt_names = options.gmt_names,
                      .cache_ns = options.cache_ns};
     mount.session = new_session (&mount, &options);

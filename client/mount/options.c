@@ -46,6 +46,7 @@ static const char help[] =
     "  connect=MODE  mount only once the cluster replies ('wait'), or also before\n"
     "                ('background', the default for /etc/fstab and systemd)\n"
     "  snapshots=gmt list the snapshots in .at by their times, as Samba expects\n"
+    "  ganesha       report modes that are safe for nfs-ganesha, which ignores ACLs\n"
     "  dir32         use 32-bit directory offsets, for old programs; not for NFS\n"
     "  updatedb      let updatedb(8) index the mount\n"
     "  wait=TIME     fail a call with EIO if the cluster is unavailable for TIME\n"
@@ -249,6 +250,8 @@ static void parse_mount_option (options_t *self, char *option)
         self->indexed = true;
     else if (strcmp (option, "dir32") == 0)
         self->dir32 = true;
+    else if (strcmp (option, "ganesha") == 0)
+        self->ganesha = true;
     else if (match_option (option, "connect", &value))
         parse_connect (self, value);
     else if (match_option (option, "config", &value))
@@ -330,8 +333,9 @@ static void parse_flag (options_t *self, int key)
 
 static void check_action (const options_t *self, int operands)
 {
-    static const char *const fixed[] = {"cache",    "close",     "merge", "wait",
-                                        "updatedb", "snapshots", "dir32", NULL};
+    static const char *const fixed[] = {"cache", "close",    "merge",
+                                        "wait",  "updatedb", "snapshots",
+                                        "dir32", "ganesha",  NULL};
     const bool installs =
         self->action == ACTION_INSTALL || self->action == ACTION_UNINSTALL;
 

@@ -39,6 +39,7 @@ typedef struct options {
     bool indexed;    /* updatedb may list the mount */
     bool gmt_names;  /* .at lists the snapshots by their times */
     bool dir32;      /* directory offsets fit into 32 bits */
+    bool ganesha;    /* the mount serves nfs-ganesha */
     bool has_source; /* the command line has a PATH */
     const char *config, *user;
     const char *plain_user; /* of user=, which mount(8) may add itself */

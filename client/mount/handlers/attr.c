@@ -33,6 +33,7 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
     const bool cacheable = report == REPORT_OK;
     node_xattrs_set_lifetime (request->node, age < cache_ns ? cache_ns - age : 0);
     entry_fill_stat (request->mount, attr, &st);
+    entry_narrow_mode (request->mount, request->node->inode, &st);
     request_end (request);
     /* The kernel ignores a reply that follows an invalidation. If the file has grown,
      * the read that waits for this reply would then stop at the old size. */

@@ -106,13 +106,14 @@ static void history_getattr (fuse_req_t req, fuse_ino_t node, struct fuse_file_i
     int rc = origin.time_id == TIME_ID_AT_DIR
                  ? 0
                  : stat_history (&request, "", &origin, &attr);
-    if (rc < 0) {
+    entry_fill_history_stat (request.mount, origin, &attr, &st);
+    if (rc < 0 || (rc = history_access_narrow (&request, &st)) < 0) {
         request_reply (&request, rc);
         return;
     }
-    entry_fill_history_stat (request.mount, origin, &attr, &st);
     request_end (&request);
-    fuse_reply_attr (req, &st, seconds (request.mount->cache_ns));
+    fuse_reply_attr (req, &st,
+                     request.mount->ganesha ? 0 : seconds (request.mount->cache_ns));
 }
 
 static void history_readlink (fuse_req_t req, fuse_ino_t node)

@@ -92,11 +92,32 @@ static int assign_number (dir_t *self, const char *name)
     return 1;
 }
 
+/* nfs-ganesha gives up a listing if the lookup of one name fails. */
+static bool is_hidden_snapshot (request_t *request, dfs_t *dfs, const char *name)
+{
+    node_origin_t origin;
+    dfs_attr_t attr;
+
+    if (!request->mount->ganesha)
+        return false;
+    int rc = history_reader_resolve (request, name, &origin);
+    if (rc == 0) {
+        dfs_read_at (dfs, origin.version);
+        rc =
+            dfs_at_stat (dfs, at_name (request->node, ""), false, &attr, &request->err);
+        dfs_read_at (dfs, 0);
+    }
+    return is_path_error (rc) || rc == DFS_EPRUNED;
+}
+
 /* Makes self->entry the first entry whose number is at least NUMBER. Returns 1, 0 at
  * the end, or an error. */
 static int find_entry (request_t *request, dir_t *self, dfs_t *dfs, uint64_t number)
 {
     if (request->node->origin.time_id == TIME_ID_AT_DIR) {
+        while (number < self->n_snapshots &&
+               is_hidden_snapshot (request, dfs, self->snapshots[number].path))
+            number++;
         self->entry = number < self->n_snapshots ? &self->snapshots[number] : NULL;
         self->next = number + 1;
         return self->entry != NULL;

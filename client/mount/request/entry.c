@@ -72,6 +72,21 @@ void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat 
     st->st_ctim = time_of (attr->ctime_ns);
 }
 
+void entry_narrow_mode (const mount_t *mount, uint64_t inode, struct stat *st)
+{
+    uint8_t acl[POSIX_ACL_SIZE_MAX];
+
+    if (!mount->ganesha)
+        return;
+    const ssize_t n = dfs_xattr_cached (mount->dfs, inode, false, XATTR_ACL_ACCESS, acl,
+                                        sizeof acl, NULL);
+    if (n > 0)
+        st->st_mode =
+            posix_acl_narrow_mode ((posix_acl_t){acl, (size_t)n}, st->st_mode);
+    else if (n != DFS_ENOATTR)
+        st->st_mode &= ~(mode_t)(S_IRWXG | S_IRWXO);
+}
+
 enum report entry_report_attr (mount_t *mount, node_t *node, dfs_attr_t *attr)
 {
     enum report result;
@@ -97,6 +112,7 @@ void entry_fill_node (mount_t *mount, node_t *node, dfs_attr_t attr, uint64_t ca
 
     memset (entry, 0, sizeof *entry);
     entry_fill_stat (mount, &attr, &entry->attr);
+    entry_narrow_mode (mount, node->inode, &entry->attr);
     entry->ino = node->id;
     entry->generation = node->epoch;
     entry->entry_timeout = seconds (cache_ns);
@@ -145,6 +161,8 @@ node_t *entry_fill_history (mount_t *mount, const node_t *parent, const char *na
     /* All users share the kernel's names, but each needs a check (history_access.h). */
     if (mount->shared && same_time)
         entry->entry_timeout = 0;
+    if (mount->ganesha) /* only a getattr narrows the mode */
+        entry->attr_timeout = 0;
     node_table_report_attr (mount->nodes, node, attr, false);
     entry_fill_history_stat (mount, origin, attr, &entry->attr);
     return node;

@@ -10,6 +10,9 @@ node_t *node_of (const mount_t *mount, fuse_ino_t id);
 dfs_at_t at_name (const node_t *parent, const char *name);
 double seconds (uint64_t ns);
 void entry_fill_stat (const mount_t *mount, const dfs_attr_t *attr, struct stat *st);
+/* With the option ganesha, removes the permissions from ST that the ACL of the live
+ * INODE denies to any user of their class. */
+void entry_narrow_mode (const mount_t *mount, uint64_t inode, struct stat *st);
 /* Prepares ATTR of NODE for the kernel. If the file is open, its attributes replace
  * ATTR, because they include the uncommitted changes and match the content that reads
  * return. Unless the result is REPORT_OK, the kernel has stale pages. It must not cache

@@ -58,6 +58,16 @@ static int stat_successor (request_t *request, dfs_attr_t *attr)
     return rc;
 }
 
+/* Returns 1, 0 if the request's node has no counterpart, or an error. */
+static int find_counterpart (request_t *request, dfs_attr_t *attr)
+{
+    int rc = stat_inode (request, request->node->inode, attr);
+
+    if (rc == DFS_ESTALE)
+        rc = stat_successor (request, attr);
+    return rc == 0 ? 1 : rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
+}
+
 /* Adds the changes that this mount has not yet committed to ATTR. */
 static void add_uncommitted (mount_t *mount, dfs_attr_t *attr)
 {
@@ -99,13 +109,50 @@ int history_access_check (request_t *request, mode_t needed)
     if (time_id == 0 || time_id == TIME_ID_AT_DIR ||
         fuse_req_ctx (request->req)->uid == getuid ())
         return 0;
-    int rc = stat_inode (request, request->node->inode, &current);
-    if (rc == DFS_ESTALE)
-        rc = stat_successor (request, &current);
-    if (rc != 0)
-        return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
+    const int rc = find_counterpart (request, &current);
+    if (rc <= 0)
+        return rc;
     if (!allows (request, &current, needed))
         return DFS_EPERM;
     add_uncommitted (request->mount, &current);
     return allows (request, &current, needed) ? 0 : DFS_EPERM;
+}
+
+static void intersect (const mount_t *mount, const dfs_attr_t *attr, struct stat *old)
+{
+    struct stat current;
+
+    entry_fill_stat (mount, attr, &current);
+    entry_narrow_mode (mount, attr->inode, &current);
+    mode_t allowed = current.st_mode;
+    if (current.st_gid != old->st_gid) {
+        const mode_t everyone = allowed >> 3 & allowed & S_IRWXO;
+        allowed = (allowed & S_IRWXU) | everyone << 3 | everyone;
+    }
+    old->st_mode &= allowed | ~(mode_t)ACCESSPERMS;
+    if (current.st_uid !=
+        old->st_uid) /* neither owner may have the owner's permissions */
+        old->st_uid = 0;
+}
+
+int history_access_narrow (request_t *request, struct stat *st)
+{
+    uint8_t acl[POSIX_ACL_SIZE_MAX];
+    dfs_attr_t current;
+
+    if (!request->mount->ganesha || request->node->origin.time_id == TIME_ID_AT_DIR)
+        return 0;
+    const ssize_t n = node_xattrs_read (request, XATTR_ACL_ACCESS, acl, sizeof acl);
+    if (n < 0 && n != DFS_ENOATTR)
+        return (int)n;
+    if (n > 0)
+        st->st_mode =
+            posix_acl_narrow_mode ((posix_acl_t){acl, (size_t)n}, st->st_mode);
+    const int rc = find_counterpart (request, &current);
+    if (rc <= 0 || (st->st_mode ^ current.mode) & S_IFMT)
+        return rc < 0 ? rc : 0;
+    intersect (request->mount, &current, st);
+    add_uncommitted (request->mount, &current);
+    intersect (request->mount, &current, st);
+    return 0;
 }

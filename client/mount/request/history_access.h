@@ -12,5 +12,8 @@
  * counterpart is the same inode under any name or, after its deletion, the file that
  * has its name. */
 int history_access_check (request_t *request, mode_t needed);
+/* With the option ganesha, changes ST of the request's node so that its mode and owner
+ * alone allow no more than its ACL and its counterpart do. */
+int history_access_narrow (request_t *request, struct stat *st);
 
 #endif

@@ -1,0 +1,80 @@
+#!/bin/sh
+# SPDX-License-Identifier: MPL-2.0
+test_description="nfs-ganesha exports a mount with the example configuration (the cases are in t/mount/nfs.py)"
+if test -z "${NETWORK_READY-}" && unshare -n ip link set lo up 2>/dev/null; then
+    exec env NETWORK_READY=1 unshare -n "${TEST_SHELL_PATH:-sh}" "$0" "$@"
+fi
+. "${srcdir:-.}/t/lib/mounts.sh"
+. "${srcdir:-.}/t/lib/cluster.sh"
+. "$srcdir/t/lib/office.sh"
+fuse_prereq
+tools=$srcdir/build-tools/ganesha
+PATH=$tools/usr/bin:$tools/usr/sbin:$tools/sbin:$PATH
+test -z "${DFS_LONG-}" || test_set_prereq LONG
+command -v setfacl >/dev/null && test_set_prereq ACL
+test_have_prereq FUSE && test -n "${NETWORK_READY-}" && test -d "$tools" &&
+    python=$(python3 -c "import sys; print(sys.executable)") && "$python" -BS "$srcdir/t/mount/nfs_client.py" && test_set_prereq NFS
+
+# server_up MOUNT: exports MOUNT with the example. Only paths, clients and the grace period differ, and the protocols for NFSv3.
+server_up () {
+    active=$1 plugins=$(dirname "$(find "$tools" -name libfsalvfs.so)") &&
+        sed -e "s|= /srv/nfs\(.*\);|= \"$PWD/$active\1\";|; s|192.0.2.0/24|127.0.0.1|; s|Grace_Period = 90|Graceless = true|" \
+            -e "s|^NFS_CORE_PARAM {|& Plugins_Dir = \"$plugins\";|; s|Protocols = 4|&, $NFS_VERSION|" \
+            "$srcdir/etc/examples/ganesha.conf" >ganesha.conf && : >ganesha.log || return 1
+    LD_LIBRARY_PATH=$tools/usr/lib/ganesha:$plugins:$plugins/.. ganesha.nfsd -F -f "$PWD/ganesha.conf" -L "$PWD/ganesha.log" -p "$PWD/ganesha.pid" &
+    server=$!
+    wait_until 120 grep "NFS SERVER INITIALIZED" ganesha.log && ! grep -E ":CONFIG :(CRIT|WARN)" ganesha.log | grep -v RADOS
+}
+# The standby mounts first, so that it has another device number.
+switch_servers () {
+    office_mount "${active}2" ganesha && kill -KILL "$(mount_pid "$active")" && end_job "$server" KILL && umount "$active" && server_up "${active}2"
+}
+kill_nodes () {
+    victim=$(who_leads) && dfs-cluster kill c "$victim" KILL && dfs-cluster kill c w1 KILL
+}
+nfs () {
+    "$python" -BS "$srcdir/t/mount/nfs.py" "$1"
+}
+# during CASE COMMAND: runs COMMAND in the middle of CASE.
+during () {
+    rm -f ready resume
+    nfs "$1" >client.log 2>&1 &
+    client=$!
+    wait_until 120 test -e ready -o -s client.log && "$2" && : >resume && wait_job $client client.log
+}
+case_failed () {
+    : >resume
+    tail -n 20 ganesha.log
+}
+
+test_expect_success NFS 'an office has a server and a desktop on a private network' '
+    ip link set lo up && mount -t tmpfs none /run && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
+    office_mount srv ganesha && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
+    cp /etc/passwd passwd && echo _rpc:x:65533:65534::/run:/bin/false >>passwd && mount --bind passwd /etc/passwd && { rpcbind -f & } &&
+    wait_until 30 rpcinfo -p 127.0.0.1
+'
+
+for NFS_VERSION in 4 3; do
+    export NFS_VERSION
+    v=NFSv$NFS_VERSION needs=NFS
+    test $NFS_VERSION = 4 || needs=NFS,LONG
+    test_expect_success NFS "$v: two people save a document in turns, and modes keep others out" 'server_up $active && nfs office'
+    test_expect_success $needs "$v: changes from other interfaces are visible" 'nfs elsewhere'
+    test_expect_success $needs "$v: a person restores a previous version, which the current mode protects" 'nfs previous'
+    test_expect_success $needs "$v: a save beyond a quota fails, and keeps the document" 'nfs quota'
+    test_expect_success $needs "$v: quotas and the history tell people apart" 'nfs people'
+    test_expect_success $needs,ACL "$v: new files inherit ACLs, and nobody gets more than an ACL grants" 'nfs acls'
+    test $NFS_VERSION = 3 || test_expect_success NFS "$v: a lock applies to other mounts" 'nfs locks'
+    test_expect_success NFS,LONG "$v: saves continue while the leader and a worker are killed" '
+        test_when_finished "dfs-cluster start c && wait_until 120 health_is ok" && during faults kill_nodes
+    '
+    test_expect_success NFS "$v: handles stay valid on the standby after a crash of the server" '
+        test_when_finished "end_job \$server KILL" && during standby switch_servers
+    '
+done
+
+test_expect_success NFS 'the metadata is consistent' '
+    umount $active desk && cluster_down c && dfs-broker --config "$DFS_CONFIG" --node b1 --fsck
+'
+
+test_done
