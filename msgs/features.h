@@ -40,6 +40,7 @@ enum {
     FEATURE_ERASE_REPORT = 4,     /* an erasure stores its position and its outcome */
     FEATURE_RESTORE_PARENTS = 4,  /* any user restores a path without its parents */
     FEATURE_NODE_REPORTS = 4,     /* of a program: it sends or accepts NodeReport */
+    FEATURE_BIRTH_TIME = 4,       /* of a program: it reports Attr.born_ns */
     FEATURE_REASONS = 4,          /* results and audit records store no text */
     FEATURE_RESULT_LIMIT = 4,     /* every entry drops outdated results of requests */
     FEATURE_ASSIGN_AUDIT = 4,     /* the audit log records policy assignments */

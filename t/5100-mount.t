@@ -109,6 +109,15 @@ test_expect_success FUSE 'what was written in small pieces is put together when 
     stat -c %y merged/pieces >now && test_cmp then now && umount merged
 '
 
+uname -r | awk -F. '{ exit $1 * 100 + $2 < 606 }' && test_set_prereq BTIME
+test_expect_success FUSE,BTIME 'the birth time outlasts changes, and the other attributes come with it' '
+    mknod a/born c 300 70000 && created=$(stat -c %z a/born) && chown 5:6 a/born && touch -d @-5.25 a/born && mv a/born a/renamed &&
+    test "$(stat -c %w a/renamed)" = "$created" && fields="%i %f %h %u %g %s %b %o %t %T %x %y %z" &&
+    for file in b/renamed b/pieces; do
+        stat -c "$fields" $file >plain && stat -c "$fields|%w" $file | cut -d"|" -f1 | cmp - plain || return 1
+    done && test "$(stat -c %w b/renamed)" = "$created" && rm a/renamed
+'
+
 log_is_merged () {
     dfs-client stat /short-lived/log --json >s.json && test "$(json chunks s.json)" -lt 10
 }

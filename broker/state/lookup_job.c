@@ -19,7 +19,8 @@
 static size_t attr_bytes (const Dfs__Attr *attr)
 {
     return attr->n_xattrs || attr->n_quotas || attr->shares_hash || attr->quota_bytes ||
-                   attr->quota_files || attr->bucket || attr->tracked || attr->object
+                   attr->quota_files || attr->bucket || attr->tracked || attr->object ||
+                   attr->has_born_ns
                ? dfs__attr__get_packed_size (attr)
                : ATTR_BYTES + (attr->has_target ? attr->target.len : 0) +
                      (attr->owner ? strlen (attr->owner) : 0);

@@ -41,6 +41,10 @@ void dfs_xattr_cache_enable (dfs_t *dfs);
  * with "content." are omitted. Below format level 4, so are file capabilities. */
 ssize_t dfs_xattr_cached (dfs_t *dfs, uint64_t inode, bool refresh, const char *name,
                           void *value, size_t size, dfs_error_t *err);
+/* Returns the time at which INODE was created, in nanoseconds since 1970, or 0 if the
+ * brokers do not know it. The function needs dfs_xattr_cache_enable, and usually sends
+ * no request after a lookup or listing of INODE. */
+int64_t dfs_birth_time (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
 
 /* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
  * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. A cache

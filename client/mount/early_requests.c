@@ -14,13 +14,13 @@
 
 #include "client/mount/background/shutdown.h"
 #include "client/mount/request/caller.h"
+#include "client/mount/request/statx.h"
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
 
 enum { QUEUE_MAX = 1024, TICK_MS = 200 };
-enum { OPCODE_STATX = 52 }; /* missing from the headers before Linux 6.6 */
 
 static struct {
     struct fuse_in_header *request;
@@ -37,7 +37,8 @@ static void reply (const mount_t *mount, const struct fuse_in_header *request,
                                      .unique = request->unique};
     const struct iovec parts[] = {{&header, sizeof header}, {body, size}};
 
-    if (writev (fuse_session_fd (mount->session), parts, 2) < 0 && errno != ENOENT)
+    if (statx_write_reply (fuse_session_fd (mount->session), parts, 2) < 0 &&
+        errno != ENOENT)
         fuse_session_exit (mount->session);
 }
 
@@ -57,8 +58,6 @@ static void receive (const mount_t *mount, const struct fuse_buf *buf)
         return;
     if (request->opcode == FUSE_INIT)
         fuse_session_process_buf (mount->session, buf);
-    else if (request->opcode == OPCODE_STATX) /* the kernel then uses FUSE_GETATTR */
-        reply (mount, request, ENOSYS, NULL, 0);
     else if (request->opcode == FUSE_STATFS) {
         struct fuse_statfs_out empty = {
             .st = {.bsize = 4096, .frsize = 4096, .namelen = 255}};

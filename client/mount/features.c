@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "client/mount/early_requests.h"
+#include "client/mount/request/statx.h"
 
 #define WANTED (FUSE_HANDLE_KILLPRIV_V2 | FUSE_PARALLEL_DIROPS)
 
@@ -29,6 +30,8 @@ static ssize_t read_request (int fd, void *buf, size_t size, void *arg)
         const struct fuse_init_in *init = (const void *)(header + 1);
         offered = header->opcode == FUSE_INIT ? init->flags & WANTED : 0;
     }
+    if (n >= (ssize_t)sizeof (struct fuse_in_header))
+        statx_convert_request (buf);
     return n;
 }
 
@@ -41,7 +44,7 @@ static ssize_t write_reply (int fd, struct iovec *parts, int n, void *arg)
         init->flags |= offered;
     }
     replied = true;
-    return writev (fd, parts, n);
+    return statx_write_reply (fd, parts, n);
 }
 
 int features_negotiate (struct fuse_session *session)

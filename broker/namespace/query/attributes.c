@@ -182,6 +182,8 @@ int attributes_stat (view_t *view, arena_t *scratch, const where_t *where, unsig
         rc = xattrs_describe (view, arena, rec, NULL, *attr, err);
     else if (rc == 0 && how & STAT_SMALL_XATTRS)
         rc = xattrs_describe_small (view, arena, rec, *attr, err);
+    if (rc == 0 && how & STAT_SMALL_XATTRS)
+        set_field (*attr, born_ns, rec->born_ns);
     if (rc == 0 && how & STAT_QUOTAS && view->counted && !view->at)
         rc = quota_list (view, scratch,
                          rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? at.inode

@@ -63,6 +63,8 @@ static int describe (lister_t *l, arena_t *arena, uint64_t inode, Dfs__FileType 
         rc = permissions_describe (l->view, l->scratch, l->asker, *out, l->err);
     if (rc == 0 && l->asked->small_xattrs && !l->asked->xattrs && !l->asked->basic)
         rc = xattrs_describe_small (l->view, arena, rec, *out, l->err);
+    if (rc == 0 && l->asked->small_xattrs)
+        set_field (*out, born_ns, rec->born_ns);
     if (rc == 0 && l->asked->xattrs)
         rc = xattrs_describe (l->view, arena, rec,
                               l->asked->has_xattr ? &l->asked->xattr : NULL, *out,

@@ -16,6 +16,7 @@
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
 #include "client/lib/util/xattr_cache.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/posix_acl.h"
 
@@ -163,6 +164,28 @@ ssize_t dfs_xattr_cached (dfs_t *dfs, uint64_t inode, bool refresh, const char *
                              &output, err);
     dfs__attr__free_unpacked (cached, NULL);
     return rc < 0 ? rc : output.len;
+}
+
+static int use_birth_time (void *born_ns, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    (void)err;
+    *(int64_t *)born_ns = (int64_t)(attr->born_ns & INT64_MAX);
+    return 0;
+}
+
+int64_t dfs_birth_time (dfs_t *dfs, uint64_t inode, dfs_error_t *err)
+{
+    int rc = client_check (dfs, err);
+
+    if (rc < 0 || client_facts (dfs).level_max < FEATURE_BIRTH_TIME)
+        return rc;
+    if (!dfs->caches_xattrs)
+        return fail (err, DFS_EINVAL, "call dfs_xattr_cache_enable first");
+    int64_t born_ns = xattr_cache_birth_time (dfs->xattrs, dfs->at, inode);
+    if (born_ns < 0)
+        rc = at_lookup (dfs, (dfs_at_t){inode, ""}, false, false, use_birth_time,
+                        &born_ns, err);
+    return rc < 0 ? rc : born_ns;
 }
 
 typedef struct query {

@@ -16,6 +16,7 @@
 typedef struct entry {
     TAILQ_ENTRY (entry) link;
     uint64_t inode, at, ctime_ns, hash;
+    int64_t born_ns; /* -1: no reply has had it */
     size_t len; /* of the packed values, which follow the entry; 0: they are unknown */
 } entry_t;
 
@@ -103,6 +104,9 @@ void xattr_cache_note (xattr_cache_t *self, uint64_t at, const Dfs__Attr *attr,
 
     pthread_mutex_lock (&self->lock);
     entry_t *old = find (self, at, attr->inode);
+    head.born_ns = attr->has_born_ns ? (int64_t)attr->born_ns : old ? old->born_ns : -1;
+    if (old)
+        old->born_ns = head.born_ns;
     if (old && old->hash == head.hash) {
         old->ctime_ns = head.ctime_ns =
             old->ctime_ns > head.ctime_ns ? old->ctime_ns : head.ctime_ns;
@@ -126,4 +130,13 @@ Dfs__Attr *xattr_cache_find (xattr_cache_t *self, uint64_t at, uint64_t inode)
             : NULL;
     pthread_mutex_unlock (&self->lock);
     return attr;
+}
+
+int64_t xattr_cache_birth_time (xattr_cache_t *self, uint64_t at, uint64_t inode)
+{
+    pthread_mutex_lock (&self->lock);
+    const entry_t *entry = find (self, at, inode);
+    const int64_t born_ns = entry ? entry->born_ns : -1;
+    pthread_mutex_unlock (&self->lock);
+    return born_ns;
 }

@@ -21,5 +21,8 @@ void xattr_cache_note (xattr_cache_t *self, uint64_t at, const Dfs__Attr *attr,
 /* Returns an Attr that has only the extended attributes of INODE, or NULL on a miss.
  * The caller frees it with dfs__attr__free_unpacked. */
 Dfs__Attr *xattr_cache_find (xattr_cache_t *self, uint64_t at, uint64_t inode);
+/* Returns the birth time of INODE, which arrives in the same replies, or -1 on a miss.
+ */
+int64_t xattr_cache_birth_time (xattr_cache_t *self, uint64_t at, uint64_t inode);
 
 #endif

@@ -11,6 +11,7 @@
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
+#include "client/mount/request/statx.h"
 #include "common/clock.h"
 #include "common/units.h"
 
@@ -18,7 +19,7 @@
 
 /* Replies with ATTR, which the cluster confirmed at the monotonic time VALIDATED_AT.
  * MAY_WAIT is false for a setattr, which cannot wait for an invalidation because the
- * kernel blocks the file's writeback meanwhile. */
+ * kernel blocks the file's writeback meanwhile, and for a statx. */
 static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
                         uint64_t validated_at, bool may_wait)
 {
@@ -44,6 +45,27 @@ static void reply_attr (request_t *request, int code, dfs_attr_t *attr,
                          seconds (cacheable && age < cache_ns ? cache_ns - age : 0));
 }
 
+/* The kernel sends a statx even if it has just received all attributes but the birth
+ * time. Returns their age, or UINT64_MAX if the name cache no longer has them. */
+static uint64_t recall_lookup (const request_t *request, dfs_attr_t *attr)
+{
+    mount_t *mount = request->mount;
+    char name[NAME_MAX + 1];
+    dfs_attr_t last;
+    node_t *parent = node_table_parent (mount->nodes, request->node, name);
+
+    if (!parent)
+        return UINT64_MAX;
+    const uint64_t age =
+        name_cache_find (mount->name_cache, at_name (parent, name), attr);
+    node_table_put (mount->nodes, parent, 1);
+    node_table_last_attr (mount->nodes, request->node, &last);
+    return age != UINT64_MAX && attr->inode == last.inode &&
+                   attr->version == last.version && attr->ctime_ns == last.ctime_ns
+               ? age
+               : UINT64_MAX;
+}
+
 /* The kernel requests the attributes of a directory before each name that it creates
  * there, so the attributes of directories are cached. */
 static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validated_at)
@@ -53,6 +75,8 @@ static int stat_closed (request_t *request, dfs_attr_t *attr, uint64_t *validate
     uint64_t age = dir_attr_cache_find (mount->dir_attr_cache, request->node->inode,
                                         attr, &changes);
 
+    if (age >= mount->cache_ns && statx_is_pending ())
+        age = recall_lookup (request, attr);
     if (age < mount->cache_ns) {
         *validated_at -= age;
         return 0;
@@ -88,6 +112,8 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         open_files_put (mount->open_files, open);
     } else
         rc = stat_closed (&request, &attr, &validated_at);
+    if (rc == 0 && statx_is_pending ())
+        statx_set_birth_time (dfs_birth_time (mount->dfs, attr.inode, NULL));
     if (rc == DFS_ECANCELED && request.deadline) {
         node_table_last_attr (mount->nodes, request.node, &attr);
         attr.nlink = 1;
@@ -102,7 +128,7 @@ static void do_getattr (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
         validated_at = request.started_at - mount->cache_ns;
         rc = 0;
     }
-    reply_attr (&request, rc, &attr, validated_at, true);
+    reply_attr (&request, rc, &attr, validated_at, !statx_is_pending ());
 }
 
 /* Times beyond the years 1678 to 2262 are clamped, as utimensat(2) specifies. */
