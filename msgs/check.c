@@ -12,7 +12,6 @@
 #include "msgs/version_id.h"
 
 #define CHUNK_MAX    (64ULL * 1024 * 1024)
-#define FILE_MAX     (1ULL << 60)
 #define STAGE_MAX    512 /* extents of one page */
 #define COMMIT_MAX   512 /* extents in a commit; longer lists are staged */
 #define INLINE_COUNT 64
@@ -35,6 +34,14 @@ int check_bytes (const ProtobufCBinaryData *data, size_t want, const char *field
         return fail (err, DFS_EPROTO, "%s has %zu bytes instead of %zu", field,
                      data->len, want);
     return DFS_OK;
+}
+
+int check_file_range (uint64_t offset, uint64_t length, dfs_error_t *err)
+{
+    return offset > FILE_SIZE_MAX || length > FILE_SIZE_MAX - offset
+               ? fail (err, DFS_ETOOBIG,
+                       "the offset or length exceeds the maximum file size")
+               : 0;
 }
 
 int check_copykey (const Dfs__CopyKey *key, copykey_t *out, dfs_error_t *err)
@@ -99,7 +106,8 @@ int check_extents (Dfs__Extent *const *extents, size_t n, uint64_t first_offset,
             return fail (err, DFS_EPROTO,
                          "extent %zu starts at offset %llu instead of %llu", i,
                          (unsigned long long)e->offset, (unsigned long long)at);
-        if (e->length == 0 || e->length > FILE_MAX || at > FILE_MAX - e->length)
+        if (e->length == 0 || e->length > FILE_SIZE_MAX ||
+            at > FILE_SIZE_MAX - e->length)
             return fail (err, DFS_EPROTO, "extent %zu has an invalid length", i);
         if (e->kind == DFS__EXTENT_KIND__EXTENT_HOLE) {
             if (e->has_digest)
@@ -213,7 +221,7 @@ static int check_commit (const Dfs__OpCommit *c, dfs_error_t *err)
         rc = fail (err, DFS_EPROTO,
                    "commit: the extents end at offset %llu, but the file size is %llu",
                    (unsigned long long)end, (unsigned long long)c->size);
-    if (rc == 0 && c->size > FILE_MAX)
+    if (rc == 0 && c->size > FILE_SIZE_MAX)
         rc = fail (err, DFS_ETOOBIG, "commit: the file exceeds the maximum file size");
     if (rc == 0)
         rc = check_inline (c->inline_, c->n_inline_, INLINE_COUNT, err);
@@ -232,7 +240,7 @@ static int check_write (const Dfs__OpWrite *w, dfs_error_t *err)
         const Dfs__WriteRange *r = w->ranges[i];
         uint64_t end = r->offset + r->length;
         n += r->n_extents;
-        if (r->length == 0 || r->length > FILE_MAX || r->offset > FILE_MAX)
+        if (r->length == 0 || r->length > FILE_SIZE_MAX || r->offset > FILE_SIZE_MAX)
             rc = fail (err, DFS_EPROTO,
                        "write: range %zu has an invalid offset or length", i);
         else if (r->n_extents)
@@ -242,7 +250,7 @@ static int check_write (const Dfs__OpWrite *w, dfs_error_t *err)
     }
     if (rc == 0 && n > COMMIT_MAX)
         rc = fail (err, DFS_EPROTO, "write: too many extents (%zu)", n);
-    if (rc == 0 && w->has_size && w->size > FILE_MAX)
+    if (rc == 0 && w->has_size && w->size > FILE_SIZE_MAX)
         rc = fail (err, DFS_ETOOBIG,
                    "write: the file would exceed the maximum file size");
     if (rc == 0)

@@ -11,7 +11,10 @@
 #include "msgs/copykey.h"
 
 #define CHECK_KEEP_MAX 64 /* open files that an operation names */
+#define FILE_SIZE_MAX  (1ULL << 60)
 
+/* Returns DFS_ETOOBIG if LENGTH bytes at OFFSET do not fit into a file. */
+int check_file_range (uint64_t offset, uint64_t length, dfs_error_t *err);
 int check_copykey (const Dfs__CopyKey *key, copykey_t *out, dfs_error_t *err);
 int check_bytes (const ProtobufCBinaryData *data, size_t want, const char *field,
                  dfs_error_t *err);

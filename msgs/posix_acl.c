@@ -17,7 +17,7 @@ typedef struct entry {
 
 static size_t count (posix_acl_t acl)
 {
-    return acl.len / ENTRY_SIZE;
+    return acl.len < HEADER_SIZE ? 0 : (acl.len - HEADER_SIZE) / ENTRY_SIZE;
 }
 
 static entry_t entry_at (posix_acl_t acl, size_t i)
@@ -77,6 +77,8 @@ uint32_t posix_acl_mode (posix_acl_t acl)
                       entry_at (acl, count (acl) - 1).perm);
 }
 
+/* The group's bits of MODE are the mask. Without the ACL, a named user falls into the
+ * owning group or among the others, and a member of a named group among the others. */
 uint32_t posix_acl_narrow_mode (posix_acl_t acl, uint32_t mode)
 {
     const uint32_t mask = mode >> 3 & 7;

@@ -31,7 +31,8 @@ bool posix_acl_is_valid (posix_acl_t acl);
 bool posix_acl_is_minimal (posix_acl_t acl);
 /* Returns the nine permission bits that correspond to ACL. */
 uint32_t posix_acl_mode (posix_acl_t acl);
-/* Returns MODE without the permissions that ACL denies to any user of their class. */
+/* Returns MODE without the permissions that ACL denies to any user of their class. ACL
+ * may be malformed. */
 uint32_t posix_acl_narrow_mode (posix_acl_t acl, uint32_t mode);
 /* Changes the LEN bytes of an ACL as chmod(2) does. */
 void posix_acl_set_mode (uint8_t *data, size_t len, uint32_t mode);

@@ -3,9 +3,6 @@
 #include "msgs/xattr_set.h"
 
 #include <assert.h>
-#include <endian.h>
-#include <linux/posix_acl.h>
-#include <linux/posix_acl_xattr.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -233,24 +230,11 @@ xattr_set_t xattr_set_diff_renewed (const xattr_set_t *source, const xattr_set_t
     return self;
 }
 
-/* The group's bits of MODE are the mask. Without the ACL, a named user falls into the
- * owning group or among the others, and a member of a named group among the others. */
 uint32_t xattr_set_mode_without_acl (const xattr_set_t *self, uint32_t mode)
 {
     const Dfs__Xattr *acl = xattr_set_find (self, XATTR_ACL_ACCESS);
-    const uint32_t mask = mode >> 3 & 7;
-    uint32_t group = mask, others = mode & 7;
-    struct posix_acl_xattr_entry entry;
 
-    for (size_t at = sizeof (struct posix_acl_xattr_header);
-         acl && at + sizeof entry <= acl->value.len; at += sizeof entry) {
-        memcpy (&entry, acl->value.data + at, sizeof entry);
-        const uint32_t tag = le16toh (entry.e_tag),
-                       granted = le16toh (entry.e_perm) & mask;
-        if (tag == ACL_USER || tag == ACL_GROUP_OBJ)
-            group &= granted;
-        if (tag == ACL_USER || tag == ACL_GROUP)
-            others &= granted;
-    }
-    return (mode & ~0077u) | group << 3 | others;
+    return acl ? posix_acl_narrow_mode ((posix_acl_t){acl->value.data, acl->value.len},
+                                        mode)
+               : mode;
 }

@@ -55,6 +55,7 @@ sharing 'extended attributes are copied out of .at' attributes past_xattrs
 sharing 'a directory below .at keeps its path' attributes past_directory_keeps_its_path
 sharing 'df shows the quota of a directory' attributes df_shows_quota
 sharing 'set-user-ID bits and trusted attributes depend on capabilities' attributes capabilities_count
+sharing 'a call beyond the largest file fails at once, and loses no other write' attributes largest_file
 sharing 'times outside the stored range are clamped' attributes extreme_times
 sharing 'a fatal signal ends a wait for the cluster, also after a caught one' attributes kill_ends_waits '$(cluster_pid c b1)'
 

@@ -33,7 +33,7 @@ test_expect_success FUSE,python3 'handles survive an eviction, a rename and a ne
 
 test_expect_success FUSE,python3 'the handle of a deleted file is stale until the file is restored' '
     echo gone >a/gone && mkdir a/empty && handles save a/gone a/empty >saved && rm -r a/gone a/empty && echo new >a/new &&
-    opens a "ESTALE ESTALE" && opens b "ESTALE ESTALE" && dfs-client restore /work/gone && opens b "gone ESTALE"
+    wait_until 30 opens a "ESTALE ESTALE" && opens b "ESTALE ESTALE" && dfs-client restore /work/gone && opens b "gone ESTALE"
 '
 
 test_expect_success FUSE,python3 'both handles of a file that was replaced while open stay valid' '

@@ -15,11 +15,20 @@ command -v setfacl >/dev/null && test_set_prereq ACL
 test_have_prereq FUSE && test -n "${NETWORK_READY-}" && test -d "$tools" &&
     python=$(python3 -c "import sys; print(sys.executable)") && "$python" -BS "$srcdir/t/mount/nfs_client.py" && test_set_prereq NFS
 
+# Version 6 otherwise needs CAP_SYS_RESOURCE, which containers lack.
+unprivileged=$(! grep -qsi allow_set_io_flusher_fail "$tools/usr/bin/ganesha.nfsd" || echo "Allow_Set_Io_Flusher_Fail = true;")
+
+# Hides the machine's sockets, and adds the account of rpcbind. nfs-ganesha needs /etc/mtab, which a bare system lacks.
+private_system () {
+    mount -t tmpfs none /run && mkdir /run/etc && ln -s /proc/mounts /run/etc/mtab &&
+        { test -e /etc/mtab || mount -t overlay -o lowerdir=/run/etc:/etc none /etc; } &&
+        cp /etc/passwd passwd && echo _rpc:x:65533:65534::/run:/bin/false >>passwd && mount --bind passwd /etc/passwd
+}
 # server_up MOUNT: exports MOUNT with the example. Only paths, clients and the grace period differ, and the protocols for NFSv3.
 server_up () {
     active=$1 plugins=$(dirname "$(find "$tools" -name libfsalvfs.so)") &&
         sed -e "s|= /srv/nfs\(.*\);|= \"$PWD/$active\1\";|; s|192.0.2.0/24|127.0.0.1|; s|Grace_Period = 90|Graceless = true|" \
-            -e "s|^NFS_CORE_PARAM {|& Plugins_Dir = \"$plugins\";|; s|Protocols = 4|&, $NFS_VERSION|" \
+            -e "s|^NFS_CORE_PARAM {|& Plugins_Dir = \"$plugins\"; $unprivileged|; s|Protocols = 4|&, $NFS_VERSION|" \
             "$srcdir/etc/examples/ganesha.conf" >ganesha.conf && : >ganesha.log || return 1
     LD_LIBRARY_PATH=$tools/usr/lib/ganesha:$plugins:$plugins/.. ganesha.nfsd -F -f "$PWD/ganesha.conf" -L "$PWD/ganesha.log" -p "$PWD/ganesha.pid" &
     server=$!
@@ -48,9 +57,9 @@ case_failed () {
 }
 
 test_expect_success NFS 'an office has a server and a desktop on a private network' '
-    ip link set lo up && mount -t tmpfs none /run && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
+    ip link set lo up && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
     office_mount srv ganesha && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
-    cp /etc/passwd passwd && echo _rpc:x:65533:65534::/run:/bin/false >>passwd && mount --bind passwd /etc/passwd && { rpcbind -f & } &&
+    private_system && { rpcbind -f & } &&
     wait_until 30 rpcinfo -p 127.0.0.1
 '
 

@@ -103,6 +103,20 @@ def capabilities_count():
         assert os.stat(A + "/f").st_mode & 0o7777 == mode, script
 
 
+def largest_file() -> None:
+    limit, fd = 1 << 60, os.open(A + "/f", os.O_RDWR | os.O_CREAT)
+    os.pwrite(fd, b"a", limit - 1)
+    fails(errno.EFBIG, os.pwrite, fd, b"b", limit)
+    fails(errno.EFBIG, os.write, os.open(A + "/f", os.O_WRONLY | os.O_APPEND), b"b")
+    fails(errno.EFBIG, os.ftruncate, fd, limit + 1)
+    fails(errno.EFBIG, os.posix_fallocate, fd, limit, 1)
+    fails(errno.EFBIG, os.copy_file_range, fd, fd, 1, 0, limit)
+    os.close(fd)
+    fails(errno.EFBIG, os.truncate, B + "/f", limit + 1)
+    assert os.pread(os.open(B + "/f", os.O_RDONLY), 2, limit - 1) == b"a"
+    os.unlink(A + "/f")
+
+
 def extreme_times():
     write(A + "/f", b"")
     for year, stored in ((2300, 2262), (1500, 1677), (1960, 1960)):

@@ -169,11 +169,12 @@ int64_t dfs_file_copy (dfs_file_t *from, uint64_t from_offset, dfs_file_t *to,
 
     if (rc == 0 && !to->writable)
         rc = fail (err, DFS_EINVAL, "the destination file is not open for writing");
-    if (rc == 0 && max_offset > OVERLAY_END)
-        rc = fail (err, DFS_ETOOBIG,
-                   "the offset or length exceeds the maximum file size");
-    if (rc == 0 && length > OVERLAY_END - max_offset)
-        length = OVERLAY_END - max_offset;
+    if (rc == 0)
+        rc = check_file_range (to_offset, length > 0, err);
+    if (rc == 0)
+        rc = check_file_range (from_offset, 0, err);
+    if (rc == 0 && length > FILE_SIZE_MAX - max_offset)
+        length = FILE_SIZE_MAX - max_offset;
     if (rc == 0 && from->attr.inode == to->inode && from_offset < to_offset + length &&
         to_offset < from_offset + length)
         rc = fail (err, DFS_EINVAL,

@@ -110,6 +110,8 @@ static int extend_in_cluster (dfs_file_t *self, uint64_t size, dfs_error_t *err)
 
 int dfs_file_extend (dfs_file_t *self, uint64_t size, dfs_error_t *err)
 {
+    if (check_file_range (size, 0, err) < 0)
+        return DFS_ETOOBIG;
     if (size <= dfs_file_size (self))
         return 0;
     pthread_mutex_lock (&self->lock);

@@ -147,9 +147,8 @@ static int check_write (dfs_file_t *self, uint64_t offset, uint64_t length,
         rc = fail (err, DFS_EINVAL, "the file is not open for writing");
     if (rc == 0 && self->locks_lost)
         rc = fail (err, DFS_ESTALE, "the locks on this file were lost");
-    if (rc == 0 && (offset > OVERLAY_END || length > OVERLAY_END - offset))
-        rc = fail (err, DFS_ETOOBIG,
-                   "the offset or length exceeds the maximum file size");
+    if (rc == 0)
+        rc = check_file_range (offset, length, err);
     return rc == 0 && self->key_outdated ? check_key (self, err) : rc;
 }
 
@@ -190,7 +189,7 @@ static void unlock_after_write (dfs_file_t *self)
 static int write_in_steps (dfs_file_t *self, const uint8_t *data, size_t len,
                            uint64_t offset, bool append, dfs_error_t *err)
 {
-    int rc = check_write (self, offset, len, err);
+    int rc = check_write (self, append ? dfs_file_size (self) : offset, len, err);
 
     while (rc == 0 && len > 0) {
         size_t n = len < WRITE_STEP ? len : WRITE_STEP;
@@ -239,7 +238,7 @@ int dfs_file_truncate (dfs_file_t *self, uint64_t size, dfs_error_t *err)
 int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,
                     dfs_error_t *err)
 {
-    int rc = check_write (self, offset, length, err);
+    int rc = check_write (self, 0, 0, err);
 
     if (rc == 0)
         rc = lock_for_write (self, false, err);

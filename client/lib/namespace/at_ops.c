@@ -8,6 +8,7 @@
 #include "client/lib/internal.h"
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
+#include "msgs/check.h"
 #include "msgs/transport/envelope.h"
 
 typedef struct link_text {
@@ -50,6 +51,8 @@ int dfs_at_setattr (dfs_t *dfs, dfs_at_t at, const dfs_attr_t *attr, int fields,
     SETS (set, attr, fields);
 
     if (fields & DFS_ATTR_SIZE) {
+        if (check_file_range (attr->size, 0, err) < 0)
+            return DFS_ETOOBIG;
         AT_PUT (write, path, at);
         write.has_size = true;
         write.size = attr->size;

@@ -200,8 +200,14 @@ static void do_getlk (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi,
     dfs_lock_t wanted = lock_of (lock, fi->lock_owner);
 
     request_begin (&request, req, id);
-    int rc = dfs_lock (request.mount->dfs, request.node->inode, &wanted, false, true,
+    /* A program that has just closed the file expects its locks to be gone. */
+    pthread_mutex_t *releasing = &handle_of (fi->fh)->file->releasing;
+    int rc = request_lock (&request, releasing);
+    if (rc == 0) {
+        pthread_mutex_unlock (releasing);
+        rc = dfs_lock (request.mount->dfs, request.node->inode, &wanted, false, true,
                        &request.err);
+    }
     request_end (&request);
     if (rc < 0 && rc != DFS_EINUSE) {
         fuse_reply_err (req, errno_of (rc));

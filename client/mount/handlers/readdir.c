@@ -193,11 +193,15 @@ static int resolve_offset (request_t *request, dir_t *self, dfs_t *dfs, uint64_t
     const uint64_t position = (offset - DOT_ENTRIES) % (1U << TAG_SHIFT);
     char *name;
 
-    if (tag == 0 || !request->mount->offset_names ||
+    if (!request->mount->offset_names ||
         request->node->origin.time_id == TIME_ID_AT_DIR) {
+        *number = offset - DOT_ENTRIES;
+        return 0;
+    }
+    if (tag == 0) { /* the offset follows .., or no mount has issued it */
         if (self->adopted)
             restart (self);
-        *number = offset - DOT_ENTRIES;
+        *number = 0;
         return 0;
     }
     *number = position - self->base;
