@@ -53,7 +53,7 @@ static void append (spool_t *self, const void *data, size_t len)
 
 static void take (spool_t *self, void *data, size_t len)
 {
-    if (len > 0 && fread_unlocked (data, len, 1, self->file) != 1)
+    if (len > 0 && fread (data, len, 1, self->file) != 1)
         spool_exit_failed ();
 }
 
