@@ -69,6 +69,7 @@ test_expect_success FUSE,ACL 'uploads inherit default ACLs, and keep the ACL of 
     echo x | anna put - /office/t/team/piped && anna mkdir -p /office/t/team/x/y &&
     test "$(acl_of n/t/team/piped)" = "$(acl_of local/team/file)" &&
     test "$(acl_of n/t/team/x)" = "$(acl_of local/team/a)" && test "$(acl_of n/t/team/x/y)" = "$(acl_of local/team/a)" &&
+    anna mkdir --encrypt end-to-end /office/t/team/vault >/dev/null && test "$(acl_of n/t/team/vault)" = "$(acl_of local/team/a)" &&
     cp local/plain local/team/private && anna put local/plain /office/t/team/put &&
     anna cp /office/t/plain /office/t/team/cloned &&
     test "$(acl_of n/t/team/put)" = "$(acl_of local/team/private)" &&

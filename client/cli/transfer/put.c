@@ -210,7 +210,9 @@ static int find_target (dfs_t *dfs, const order_t *order, const char *dest, bool
     if (order->dry_run)
         return 0;
     char *dir = target->into ? path_join (target->path, "") : path_above (target->path);
-    rc = strcmp (dir, "/") == 0 ? 0 : path_make (dfs, dir, 0777 & ~io_umask (), &err);
+    rc = strcmp (dir, "/") == 0
+             ? 0
+             : path_make (dfs, dir, DFS_MODE_UMASK (0777, io_umask ()), &err);
     if (rc == DFS_EEXIST)
         rc = fail (&err, DFS_ENOTDIR, "not a directory");
     int status = rc < 0 ? error_path_report (dfs, NULL, dir, &err) : 0;

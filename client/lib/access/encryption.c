@@ -271,7 +271,8 @@ static int mkdir_encrypted (dfs_t *dfs, const char *path,
         key.id = rng_secret_u64 ();
     request.step = DFS__DIR_KEY_STEP__DIR_KEY_CREATE;
     request.key = &key;
-    request.has_mode = true;
+    /* Without a mode, a default ACL takes the place of this umask. */
+    request.has_mode = options->mode != DFS_MODE_UMASK (0777, 022);
     request.mode = options->mode & 03777;
     request.has_parents = request.parents = options->parents;
     key.kind = DFS__DIR_KEY_KIND__DIR_KEY_MANAGED;

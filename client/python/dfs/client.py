@@ -330,11 +330,11 @@ class Client:
         """Return the names of the entries in a directory."""
         return [entry.path.rpartition("/")[2] for entry in self.scandir(path)]
 
-    def mkdir(self, path: Path, mode: int = 0o755) -> None:
+    def mkdir(self, path: Path, mode: int = library.DIRECTORY_MODE) -> None:
         """Create a directory."""
         self._call("dfs_mkdir", path, mode, False)
 
-    def makedirs(self, path: Path, mode: int = 0o755, exist_ok: bool = False) -> None:
+    def makedirs(self, path: Path, mode: int = library.DIRECTORY_MODE, exist_ok: bool = False) -> None:
         """Create a directory and any missing parent directories."""
         if not exist_ok and self.exists(path):
             raise FileExistsError(17, "already exists", path)
@@ -382,12 +382,12 @@ class Client:
 
     # --- encrypted directories ---
 
-    def mkdir_encrypted(self, path: Path, mode: int = 0o755) -> None:
+    def mkdir_encrypted(self, path: Path, mode: int = library.DIRECTORY_MODE) -> None:
         """Create a directory with its own managed key, which the brokers keep."""
         options = library.EncryptOptions(kind=library.KEY_MANAGED, mode=mode)
         self._call("dfs_mkdir_encrypted", path, byref(options), None)
 
-    def create_vault(self, path: Path, mode: int = 0o755, compress: bool = False) -> str:
+    def create_vault(self, path: Path, mode: int = library.DIRECTORY_MODE, compress: bool = False) -> str:
         """Create an end-to-end encrypted directory, store its key here, and return its token."""
         options = library.EncryptOptions(kind=library.KEY_END_TO_END, mode=mode, compress=compress)
         token = c_void_p()

@@ -101,7 +101,8 @@ class Writer(io.FileIO):
         self._connections = connections
         self.process = os.getpid()
         self.store_when_dropped = False
-        mode = 0o666 & ~_umask() | library.MODE_IF_NEW
+        masked = 0o666 & _umask()
+        mode = 0o666 & ~masked | masked << library.MODE_MASKED_SHIFT | library.MODE_IF_NEW
         self._item = library.PutItem(dest=name, mode=mode, mtime_ns=library.UNCHANGED_64, fd=self.fileno())
         self._options = library.PutOptions(flags=flags)
         self._given_up = False

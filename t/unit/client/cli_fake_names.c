@@ -130,7 +130,8 @@ int dfs_mkdir (dfs_t *dfs, const char *path, uint32_t mode, bool parents,
                dfs_error_t *err)
 {
     (void)dfs;
-    fake_trace ("mkdir %s %o%s", path, mode, parents ? " parents" : "");
+    fake_trace ("mkdir %s %o%s", path, mode & ~DFS_MODE_UMASK (0777, 0777),
+                parents ? " parents" : "");
     if (parents)
         fake_parents (path);
     if (mkdir (fake_path (path), 0755) < 0 && !(parents && errno == EEXIST))

@@ -163,10 +163,10 @@ static const failure_t *make_bucket (s3_t *s3, const char *path,
                                      const metadata_t *metadata)
 {
     dfs_error_t err = {0};
-    int rc = dfs_mkdir (s3->dfs, path, 0755, false, &err);
+    int rc = dfs_mkdir (s3->dfs, path, DFS_MODE_UMASK (0777, 022), false, &err);
 
     if (rc == DFS_ENOENT) /* the S3 root is missing */
-        rc = dfs_mkdir (s3->dfs, path, 0755, true, &err);
+        rc = dfs_mkdir (s3->dfs, path, DFS_MODE_UMASK (0777, 022), true, &err);
     if (rc == DFS_EEXIST) { /* in us-east-1, creating a bucket again succeeds */
         const failure_t *absent = object_check_bucket (s3, s3->dfs);
         if (absent)

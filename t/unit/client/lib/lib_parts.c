@@ -127,7 +127,7 @@ static void test_source_kinds (void **state)
     assert_int_equal (source_open (&source, NULL, fds[0], &err), 0);
     umask (old);
     assert_true (source.stream);
-    assert_int_equal (source.mode, 0640);
+    assert_int_equal (source.mode, DFS_MODE_UMASK (0666, 027));
     /* nobody writes: only the cancellation ends it */
     assert_int_equal (source_read (&source, buf, 8, 0, &cancel, &err), DFS_ECANCELED);
     assert_int_equal (write (fds[1], "abc", 3), 3);
