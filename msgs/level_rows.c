@@ -421,6 +421,7 @@ const level_field_t level_fields[] = {
     {&dfs__list__descriptor, "small_xattrs", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "enforce_modes", LEVEL_FIRST},
     {&dfs__rights_reply__descriptor, "modes_apply", LEVEL_FIRST},
+    {&dfs__rights_reply__descriptor, "in_mirror", LEVEL_FIRST},
     {&dfs__entry__descriptor, "caller_uid", 4},
     {&dfs__user__descriptor, "uid", 4},
     {&dfs__user__descriptor, "gid", 4},

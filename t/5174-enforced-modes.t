@@ -151,7 +151,8 @@ test_expect_success FUSE,ACL 'S3 obeys modes, also for anonymous requests and no
 test_expect_success FUSE,ACL 'the web interface obeys modes, and its uploads belong to their author' '
     login ben && web=${link%%/#*} && api GET "file?path=/office/memo" -f &&
     test "$(api GET "file?path=/office/diary" -o /dev/null -w "%{http_code}")" = 403 &&
-    api PUT "file?path=/office/upload" -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload"
+    api PUT "file?path=/office/upload" -f -T new && mode_is upload "660 1002" && as_ben sh -c "echo x >>m/upload" &&
+    api POST "directory?path=/office/folder" -f && as_anna touch m/folder/file
 '
 
 test_expect_success FUSE,ACL 'a copy in the web interface keeps ACLs, and a default ACL does not open it' '

@@ -130,7 +130,8 @@ test_expect_success LONG 'an upload survives a pause that is longer than every t
 test_expect_success 'the overview has the disks and the mirrors' '
     cluster_up annex --workers 1 --replicas 1 && dfs-client mkdir /docs && dfs-client remote invite >invitation && DFS_CONFIG=$PWD/c/cluster.cfg &&
     dfs-client remote add invitation && dfs-client mirror create annex:/docs /docs && login admin && api_is 200 GET overview && cat out &&
-    test "$(json disks.0.worker out) $(json mirrors.0.path out) $(json mirrors.0.cluster out)" = "w1 /docs annex" && cluster_down annex
+    test "$(json disks.0.worker out) $(json mirrors.0.path out) $(json mirrors.0.cluster out)" = "w1 /docs annex" &&
+    api_is 200 GET "list?path=/docs" && test "$(json right out) $(json may_manage out)" = "read true" && cluster_down annex
 '
 
 test_expect_success 'the gateway stops cleanly with open uploads' 'cluster_down c'

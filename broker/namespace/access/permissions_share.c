@@ -236,6 +236,9 @@ int namespace_rights (namespace_t *self, const Dfs__Rights *request, uint32_t as
     if (rc == 0)
         rc = apply_modes (self, who, &at, &right, out, err);
     if (rc == 0)
+        rc = mirror_contains (&self->view, self->scratch, at.inode, err);
+    message_tell (out, in_mirror, rc > 0);
+    if (rc >= 0)
         rc = table_read (&self->view, T_ACL, key, key_id (key, at.inode),
                          &dfs__rec_acl__descriptor, self->scratch, &acl, err);
     if (rc < 0)

@@ -25,15 +25,15 @@ static const tool_option_t add_options[] = {
 };
 
 static const tool_option_t invite_options[] = {
-    {USERS_WEB, "web", NULL,
-     "reset the password: print a link with which the user sets a new one in a "
-     "browser"},
     {USERS_FOR, "for", "TIME",
      "let the invitation token expire after TIME (default: 3d)"},
     {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
     {USERS_HERE, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
      "NAME' works immediately"},
+    {USERS_WEB, "web", NULL,
+     "reset the password: print a link with which the user sets a new one in a "
+     "browser"},
     {0, NULL, NULL, NULL},
 };
 

@@ -187,7 +187,8 @@ void files_make_directory (const gateway_t *gateway, request_t *request,
 {
     dfs_error_t err = {0};
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    int rc = dfs ? dfs_mkdir (dfs, path, 0755, false, &err) : err.code;
+    int rc =
+        dfs ? dfs_mkdir (dfs, path, DFS_MODE_UMASK (0777, 022), false, &err) : err.code;
     api_reply_result (request, rc, &err);
 }
 

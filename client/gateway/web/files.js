@@ -52,7 +52,7 @@ function menu(entry, folder) {
         button(changeable, "Rename", () => rename(entry)), button(changeable, "Move", () => moveAll([entry])),
         button(readable, "Copy", () => copyAll([entry])),
         button(file && readable, "Share a link", () => createLink(entry)),
-        button(directory, "Sharing and quota", () => showSharing(entry, allows(folder.right, "manage"))),
+        button(directory, "Sharing and quota", () => showSharing(entry, Boolean(folder.may_manage))),
         button(changeable, "Delete", () => remove(entry), "danger")));
     details.addEventListener("keydown", (event) => event.key === "Escape" && close());
     details.addEventListener("focusout", (event) => {

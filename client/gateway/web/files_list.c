@@ -133,6 +133,10 @@ static void describe_folder (dfs_t *dfs, const char *path, json_t *o)
     bucket_path_clear (&at);
     if (dfs_rights (dfs, path, NULL, &rights, NULL, NULL, NULL) == DFS_EVERSION)
         rights.right = DFS_RIGHT_WRITE; /* format level 1 has no permissions */
+    json_object_set_new (o, "may_manage",
+                         json_boolean (rights.right == DFS_RIGHT_MANAGE));
+    if (rights.in_mirror && rights.right > DFS_RIGHT_READ)
+        rights.right = DFS_RIGHT_READ;
     json_object_set_new (o, "right", json_string (permission_names[rights.right]));
     json_object_set_new (o, "quotas", files_quotas_json (dfs, path));
 }

@@ -8,7 +8,7 @@
  *   mtime: string, version: number, target?: string, below?: number, encrypted?: boolean, media_type?: string}} Entry
  *
  * The first batch of a folder. `right` is the user's permission.
- * @typedef {{entries: any[], more: boolean, right: string, quotas: import("./quotas.js").Quota[], encryption?: string,
+ * @typedef {{entries: any[], more: boolean, right: string, may_manage?: boolean, quotas: import("./quotas.js").Quota[], encryption?: string,
  *   bucket?: import("./buckets.js").Bucket}} Listing
  *
  * An entry that an action has left out.
