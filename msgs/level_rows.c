@@ -430,6 +430,7 @@ const level_field_t level_fields[] = {
     {&dfs__op_share__descriptor, "enforce_modes", 4},
     {&dfs__rec_xattr__descriptor, "privileged", 4},
     {&dfs__rec_inode__descriptor, "via", 4},
+    {&dfs__rec_restore__descriptor, "partial", 4},
     {&dfs__rec_acl__descriptor, "enforce_modes", 4},
     {&dfs__rec_acl__descriptor, "enforcing", 4},
 

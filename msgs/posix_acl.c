@@ -70,6 +70,11 @@ bool posix_acl_is_minimal (posix_acl_t acl)
     return count (acl) == 3;
 }
 
+bool posix_acl_equal (posix_acl_t a, posix_acl_t b)
+{
+    return a.len == b.len && (a.len == 0 || memcmp (a.data, b.data, a.len) == 0);
+}
+
 uint32_t posix_acl_mode (posix_acl_t acl)
 {
     return (uint32_t)(entry_at (acl, 0).perm << 6 |

@@ -29,6 +29,7 @@ bool posix_acl_is_capability (const void *name, size_t len);
 bool posix_acl_is_valid (posix_acl_t acl);
 /* Returns true if a mode can express all of ACL. */
 bool posix_acl_is_minimal (posix_acl_t acl);
+bool posix_acl_equal (posix_acl_t a, posix_acl_t b);
 /* Returns the nine permission bits that correspond to ACL. */
 uint32_t posix_acl_mode (posix_acl_t acl);
 /* Returns MODE without the permissions that ACL denies to any user of their class. ACL

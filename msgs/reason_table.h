@@ -806,6 +806,9 @@
     X (349, RULES_MODES, (), \
        "lifecycle rules ignore modes, so only an administrator may set them where " \
        "modes are enforced", NOT_FROZEN) \
+    X (350, RESTORE_KEEPS_MOVED, (), \
+       "it was moved here, and stays because its old place may be skipped", \
+       NOT_FROZEN) \
     X (348, ROOT_MODES, (), \
        "modes can be enforced only in a directory below the root", NOT_FROZEN) \
     X (360, PASSWORD_WRONG, (), "the user name or the password is wrong", NOT_FROZEN) \

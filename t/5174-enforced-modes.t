@@ -110,6 +110,43 @@ test_expect_success FUSE,ACL 'a user restores what that user could copy back' '
     { ben restore --partial --at first /office; test "$(cat m/plan m/diary | xargs)" = "plan later"; } && test -f m/closing/f
 '
 
+test_expect_success FUSE,ACL 'a symlink in a directory that cannot be listed gives no further access' '
+    echo x | dfs-client put - /outside && as_anna mkdir -m 1733 m/drop && as_carl ln -s / m/drop/root &&
+    carl cat /office/drop/root/office/memo && denied carl cat /office/drop/root/office/diary &&
+    denied carl cat /office/drop/root/outside && denied carl rm /office/drop/root/outside &&
+    denied carl put new /office/drop/root/outside && rm -r m/drop
+'
+
+test_expect_success FUSE,ACL 'a restore deletes nothing that the user could not bring back' '
+    as_anna sh -c "mkdir -m 775 m/p && mkdir -m 700 m/p/hr && echo old >m/p/hr/moved && mkdir m/p/given && echo old >m/p/given/f" &&
+    dfs-client snapshot create second && mv m/p/hr/moved m/p && echo new >m/p/moved && cp -p m/diary m/p/private &&
+    touch m/p/extra && { ben restore --partial --at second /office/p; test "$(ls m/p | xargs)" = "given hr moved private"; } &&
+    chown 1002 m/p/given && echo new >m/p/given/f && denied ben restore --at second /office/p/given &&
+    ben cat --at second /office/p/given/f && mv m/p/given/f m/p/hr && denied ben cat --at second /office/p/given/f
+'
+
+test_expect_success FUSE,ACL 'uploads keep existing modes, and colleagues can edit new files in a shared folder' '
+    mkdir -p up/sub && echo 1 >up/sub/f && anna put up/sub/f /office/p/private && anna cp /office/memo /office/p/private &&
+    mode_is p/private "600 1001" && chmod 00700 m/p/hr && anna sync up/ :/office/p/hr && mode_is p/hr "700 1001" &&
+    setfacl -d -m g::rwx,o::- m/p && anna put -r up /office/p && anna sync up/ :/office/p/synced &&
+    echo 22 >up/sub/f && ben put -r up /office/p && ben sync up/ :/office/p/synced &&
+    for name in up synced; do
+        mode_is p/$name/sub "2770 1001" && mode_is p/$name/sub/f "660 1001" && cmp up/sub/f m/p/$name/sub/f || return 1
+    done &&
+    echo 333 | tee up/sub/f >up/g && anna sync -a up/ :/office/p/synced &&
+    mode_is p/synced/sub/f "644 1001" && mode_is p/synced/g "644 1001"
+'
+
+test_expect_success FUSE,ACL 'a colleague cannot replace the protection of a directory or a Windows ACL' '
+    as_anna mkdir -m 700 m/p/empty && denied ben mkdir --encrypt end-to-end /office/p/empty && touch m/p/empty/f &&
+    s3_key folders --owner ben && s3_curl -X DELETE "$s3/office/p/empty/" &&
+    s3_key annas --owner anna --dir /office && s3_curl -X DELETE "$s3/office/p/empty/f" && s3_curl -T new "$s3/office/p/empty/f" &&
+    denied ben cat /office/p/empty/f &&
+    s3_curl -T new "$s3/office/p/plain/f" && s3_curl -X DELETE "$s3/office/p/plain/f" && test ! -e m/p/plain &&
+    setfattr -n security.NTACL -v kept m/plan && setfattr -n security.NTACL -v other m/memo && ben cp /office/memo /office/plan &&
+    test "$(getfattr --only-values -n security.NTACL m/plan)" = kept && rm -r m/p
+'
+
 test_expect_success FUSE,ACL 'the copies that an administrator makes enforce modes too' '
     dfs-client restore --at first /office/hr --to /open/restored && denied ben cat /open/restored/pay &&
     dfs-client cp -r /office/hr /open/copied && denied ben cat /open/copied/pay &&

@@ -34,7 +34,8 @@ bool storage_reader_knows (const storage_t *self, const job_t *job)
     uint64_t at = moment_of (job->env);
 
     if (at)
-        return namespace_readers_know (self->tables.ns, at);
+        return namespace_readers_know (self->tables.ns, at) &&
+               namespace_modes_committed (self->tables.ns, job->user);
     const bool durable = job->index <= namespace_durable (self->tables.ns);
     if (job->env->body_case == DFS__ENVELOPE__BODY_LIST)
         return durable ||

@@ -125,6 +125,8 @@ typedef struct archive_put_hooks {
                      dfs_error_t *err);
     void *arg;
     bool small_holes; /* also keep holes that are smaller than a chunk */
+    bool exact_modes; /* also replace a mode that a tree with enforced modes would keep
+                       */
 } archive_put_hooks_t;
 /* Works like dfs_put. */
 int archive_put (dfs_t *dfs, dfs_put_item_t *items, size_t n,

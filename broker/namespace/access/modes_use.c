@@ -72,7 +72,10 @@ int modes_allow_read (view_t *view, arena_t *arena, uint32_t user, const place_t
     if (rc <= 0 || !view->at || !dir || at->name_len == 0)
         return rc;
     now.at = now.at_ns = 0;
-    if ((rc = inode_read (&now, arena, at->inode, &rec, err)) != 0)
+    rc = inode_read (&now, arena, at->inode, &rec, err);
+    if (rc > 0 && rec->nlink == 1) /* the file may be in another directory now */
+        return modes_allow (&now, arena, user, 0, at->inode, MODE_R, err);
+    if (rc < 0 || (rc > 0 && rec->nlink > 0))
         return rc;
     if ((rc = dir_settings_resolve (&now, &dir, err)) == 0)
         rc = dentry_read (&now, arena, dir, at->name, at->name_len, &current, err);
@@ -175,6 +178,8 @@ int modes_allow_use (view_t *view, arena_t *arena, uint32_t user, const place_t 
         return 1;
     if (!at->inode)
         return allow_missing (view, arena, user, at, use, err);
+    if (use == USE_PUT && is_directory (at)) /* it gets an encryption key */
+        return allow_inode (view, arena, user, at, MODE_OWNER, err);
     if (use == USE_PUT && at->type != DFS__FILE_TYPE__FILE_REGULAR)
         use = USE_REPLACE;
     switch (use) {

@@ -209,7 +209,10 @@ static int check_path (view_t *view, arena_t *arena, uint32_t user,
         return rc;
     if (rc < 0 && !at->parent && !at->inode) /* an invalid path, or a deleted base */
         return rc;
-    rc = allows (view, arena, user, at, use, now, err);
+    /* The operation would follow a symlink at which this walk has stopped. */
+    rc = rc == DFS_EPERM && view->level >= FEATURE_POSIX_ACLS
+             ? 0
+             : allows (view, arena, user, at, use, now, err);
     /* The operation itself reports any other fault of the path. */
     if (rc <= 0)
         return rc < 0 ? rc : deny (view, arena, user, err);

@@ -23,6 +23,14 @@ bool namespace_reads_all (namespace_t *self, uint32_t user)
                                    DFS__RIGHT__RIGHT_READ);
 }
 
+bool namespace_modes_committed (namespace_t *self, uint32_t user)
+{
+    arena_reset (self->leaf);
+    return self->applied <= self->durable ||
+           (state_begin (self, NULL) == 0 &&
+            !modes_restrict (&self->view, self->leaf, user));
+}
+
 int permissions_may_read_history (const view_t *view, arena_t *arena, uint32_t user,
                                   uint64_t dir, dfs_error_t *err)
 {
@@ -165,8 +173,12 @@ int permissions_check_symlink (view_t *view, arena_t *arena, uint64_t dir,
                                dfs_error_t *err)
 {
     int right = DFS__RIGHT__RIGHT_READ;
-    int rc =
-        view->asker ? permissions_at (view, arena, view->asker, dir, &right, err) : 0;
+    int rc = view->asker
+                 ? permissions_shared_at (view, arena, view->asker, dir, &right, err)
+                 : 0;
 
+    if (rc == 0 && view->asker)
+        rc = modes_require (modes_allow (view, arena, view->asker, 0, dir, MODE_X, err),
+                            err);
     return rc < 0 ? rc : right >= DFS__RIGHT__RIGHT_READ ? 0 : refuse (err, DFS_EPERM);
 }

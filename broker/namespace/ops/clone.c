@@ -86,7 +86,8 @@ int file_go_back (op_t *op, uint64_t id, const Dfs__RecInode *version, dfs_error
         rc = lock_check_reassign (op, rec->policy, then->policy, err);
         rec->policy = then->policy;
     }
-    if (rc == 0 && op->not_owner)
+    if (rc == 0 && op->not_owner &&
+        (rc = xattrs_keep_privileged (op, rec, then, err)) == 0)
         rc = inherit_from_replaced (op, rec, true, then, err);
     if (rc == 0)
         rc = version_prepare (op, &at, &change, err);
@@ -163,10 +164,10 @@ int op_clone (op_t *op, const Dfs__OpClone *clone, dfs_error_t *err)
     copy_content (&copy, rec);
     hardlinks_set_parent (op, &copy, to.parent);
     answer (op, id, &copy);
-    if (old)
-        rc =
-            inherit_from_replaced (op, old, clone->object || op->not_owner, &copy, err);
-    else
+    rc = xattrs_keep_privileged (op, old, &copy, err);
+    if (rc == 0 && old && (rc = inherit_keeps_mode (op, old, err)) >= 0)
+        rc = inherit_from_replaced (op, old, clone->object || rc > 0, &copy, err);
+    else if (rc == 0)
         rc = inherit_from_directory (op, &to, 0, &copy, err);
     return rc < 0 ? rc : version_place (op, &change, &to, id, &copy, err);
 }

@@ -319,8 +319,11 @@ static int plan_quota (op_t *op, const plan_t *plan, dfs_error_t *err)
 static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_t *err)
 {
     const Dfs__OpCommit *commit = plan->commit;
+    const int keeps = plan->old ? inherit_keeps_mode (op, plan->old, err) : 0;
 
-    if (commit->has_mode && !(plan->old && op->not_owner) &&
+    if (keeps < 0)
+        return keeps;
+    if (commit->has_mode && !keeps &&
         (!plan->old || !commit->keep_mode || namespace_level (op->ns) < 3))
         rec->mode = commit->mode & 07777;
     if (!plan->old)
@@ -328,8 +331,7 @@ static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_
             op, &plan->at, commit->has_mode ? commit->masked_bits : DEFAULT_UMASK, rec,
             err);
     return inherit_from_replaced (
-        op, plan->old, !commit->has_mode || commit->keep_mode || op->not_owner, rec,
-        err);
+        op, plan->old, !commit->has_mode || commit->keep_mode || keeps, rec, err);
 }
 
 int op_commit (op_t *op, const Dfs__OpCommit *commit, dfs_error_t *err)

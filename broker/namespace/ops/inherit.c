@@ -5,6 +5,7 @@
 
 #include <sys/stat.h>
 
+#include "broker/namespace/access/modes.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
@@ -54,6 +55,42 @@ int inherit_acl (op_t *op, const Dfs__RecInode *dir, uint32_t masked_bits,
                : xattrs_put_acl (op, rec, XATTR_ACL_ACCESS, acl, err);
 }
 
+/* Returns 1 if enforced modes restrict the user of OP in DIR, 0 or a negative code. */
+static int is_restricted (op_t *op, uint64_t dir, dfs_error_t *err)
+{
+    return modes_restrict (op->view, op->scratch, op->user)
+               ? modes_enforced (op->view, op->scratch, dir, err)
+               : 0;
+}
+
+int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, dfs_error_t *err)
+{
+    return op->not_owner ? 1 : is_restricted (op, old->parent, err);
+}
+
+static bool same_acl (const op_t *op, const Dfs__RecInode *a, const Dfs__RecInode *b,
+                      const char *name)
+{
+    return posix_acl_equal (xattrs_acl (op->view, a, name),
+                            xattrs_acl (op->view, b, name));
+}
+
+int inherit_is_narrower (op_t *op, const place_t *at, const Dfs__RecInode *rec,
+                         dfs_error_t *err)
+{
+    Dfs__RecInode fresh = {.type = rec->type, .mode = 0755};
+    int rc = modes_enforced (op->view, op->scratch, at->inode, err);
+
+    if (rc <= 0 || (rc = inherit_acl (op, at->dir, DEFAULT_UMASK, &fresh, err)) < 0 ||
+        (rc = xattrs_settle (op, &fresh, err)) < 0)
+        return rc;
+    inherit_group (op, at->dir, &fresh);
+    return fresh.mode & ~rec->mode & 0055 ||
+           (!(rec->mode & S_IROTH) && fresh.gid != rec->gid) ||
+           !same_acl (op, &fresh, rec, XATTR_ACL_ACCESS) ||
+           !same_acl (op, &fresh, rec, XATTR_ACL_DEFAULT);
+}
+
 int inherit_from_directory (op_t *op, place_t *at, uint32_t masked_bits,
                             Dfs__RecInode *rec, dfs_error_t *err)
 {
@@ -66,7 +103,11 @@ int inherit_from_directory (op_t *op, place_t *at, uint32_t masked_bits,
     inherit_group (op, at->dir, rec);
     setid_revoke (op, rec);
     message_tell (rec, key_id, at->dir->key_id);
-    return inherit_acl (op, at->dir, masked_bits, rec, err);
+    /* A mode such as 644 comes from the umask of another machine. */
+    if ((rec->mode & 0244) == 0244 && !(masked_bits & S_IWGRP) &&
+        at->dir->n_xattrs > 0 && (rc = is_restricted (op, at->parent, err)) > 0)
+        masked_bits |= S_IWGRP;
+    return rc < 0 ? rc : inherit_acl (op, at->dir, masked_bits, rec, err);
 }
 
 int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,

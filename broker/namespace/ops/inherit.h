@@ -36,5 +36,12 @@ int inherit_from_replaced (op_t *op, const Dfs__RecInode *old, bool keep_mode,
                            Dfs__RecInode *rec, dfs_error_t *err);
 /* Returns true if a replacement of OLD through the name AT needs a new inode. */
 bool inherit_breaks_link (const op_t *op, const place_t *at, const Dfs__RecInode *old);
+/* Returns 1 if enforced modes make the replaced file OLD keep its mode, 0 or a negative
+ * code. */
+int inherit_keeps_mode (op_t *op, const Dfs__RecInode *old, dfs_error_t *err);
+/* Returns 1 if modes are enforced, and the directory REC at AT may admit fewer users
+ * than a new one would. Otherwise returns 0 or a negative code. at->dir must be set. */
+int inherit_is_narrower (op_t *op, const place_t *at, const Dfs__RecInode *rec,
+                         dfs_error_t *err);
 
 #endif

@@ -130,7 +130,8 @@ static int has_settings (op_t *op, place_t *at, const Dfs__RecInode *rec,
         rc = acl.n_shares || acl.closed || acl.enforce_modes || acl.home ||
              acl.anonymous;
     if (rc != 0 || (rc = dirstat_read (op->view, at->inode, &row, err)) < 0 ||
-        (rc = inherited_policy (op, at, &policy, err)) < 0)
+        (rc = inherited_policy (op, at, &policy, err)) < 0 ||
+        (rc = inherit_is_narrower (op, at, rec, err)) != 0)
         return rc;
     for (size_t i = 0; i < catalog->n_users; i++)
         if (catalog->users[i]->dir == at->inode && !catalog->users[i]->removed)

@@ -242,8 +242,15 @@ static bool is_setting (const Dfs__RecXattr *xattr)
     return path_xattr_is_setting (xattr->name.data, xattr->name.len);
 }
 
-int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
-                          Dfs__RecInode *then, dfs_error_t *err)
+static bool is_privileged (const Dfs__RecXattr *xattr)
+{
+    return needs_privilege (&(Dfs__Xattr){.name = xattr->name});
+}
+
+/* Replaces the attributes of THEN that SELECTS accepts by those of CURRENT. */
+static int keep_selected (arena_t *arena, bool (*selects) (const Dfs__RecXattr *),
+                          const Dfs__RecInode *current, Dfs__RecInode *then,
+                          dfs_error_t *err)
 {
     const size_t max = current->n_xattrs + then->n_xattrs;
     Dfs__RecXattr **list = max ? arena_alloc (arena, max * sizeof *list) : NULL;
@@ -257,12 +264,29 @@ int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
             (i < then->n_xattrs &&
              compare (&then->xattrs[i]->name, &current->xattrs[k]->name) < 0);
         Dfs__RecXattr *next = old ? then->xattrs[i++] : current->xattrs[k++];
-        if (is_setting (next) != old)
+        if (selects (next) != old)
             list[n++] = next;
     }
     then->xattrs = list;
     then->n_xattrs = n;
     return 0;
+}
+
+int xattrs_keep_settings (arena_t *arena, const Dfs__RecInode *current,
+                          Dfs__RecInode *then, dfs_error_t *err)
+{
+    return keep_selected (arena, is_setting, current, then, err);
+}
+
+int xattrs_keep_privileged (op_t *op, const Dfs__RecInode *old, Dfs__RecInode *copy,
+                            dfs_error_t *err)
+{
+    static const Dfs__RecInode none = DFS__REC_INODE__INIT;
+
+    return !has_acls (op) || principal_may_chown (&op->ns->catalog, op->user)
+               ? 0
+               : keep_selected (op->scratch, is_privileged, old ? old : &none, copy,
+                                err);
 }
 
 static bool is_object_metadata (const ProtobufCBinaryData *name)

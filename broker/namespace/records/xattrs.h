@@ -28,7 +28,7 @@ int xattrs_describe (const view_t *view, arena_t *arena, const Dfs__RecInode *re
 int xattrs_describe_small (const view_t *view, arena_t *arena, const Dfs__RecInode *rec,
                            Dfs__Attr *out, dfs_error_t *err);
 
-/* These four functions have no effect below FEATURE_POSIX_ACLS. */
+/* These five functions have no effect below FEATURE_POSIX_ACLS. */
 
 /* Returns the ACL of REC that has the attribute name NAME. */
 posix_acl_t xattrs_acl (const view_t *view, const Dfs__RecInode *rec, const char *name);
@@ -36,6 +36,10 @@ posix_acl_t xattrs_acl (const view_t *view, const Dfs__RecInode *rec, const char
 int xattrs_put_acl (op_t *op, Dfs__RecInode *rec, const char *name, posix_acl_t acl,
                     dfs_error_t *err);
 int xattrs_drop_capability (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);
+/* Gives COPY the "security." and "trusted." attributes of the file OLD that it
+ * replaces, or none if OLD is NULL, unless the user of OP may set them. */
+int xattrs_keep_privileged (op_t *op, const Dfs__RecInode *old, Dfs__RecInode *copy,
+                            dfs_error_t *err);
 /* Prepares REC for being stored. Its access ACL is made to agree with its mode, and it
  * loses its capability unless the user of OP may grant one. */
 int xattrs_settle (op_t *op, Dfs__RecInode *rec, dfs_error_t *err);

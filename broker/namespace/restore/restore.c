@@ -419,6 +419,7 @@ static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
     state->key = op->index | RESTORE_DECIDED;
     state->n_sums = 2;
     state->report = message_new (op->scratch, restore_report);
+    message_tell (state, partial, request->partial);
     message_tell (state, dry_run, request->dry_run);
     message_tell (state->report, rewrites,
                   namespace_level (op->ns) >= FEATURE_RESTORE_REWRITES);

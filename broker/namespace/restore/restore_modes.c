@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Applies enforced modes to a restore, on the storage thread. A user restores only what
  * that user could also copy back by hand. */
-#include <string.h>
-
 #include "broker/namespace/access/modes.h"
 #include "broker/namespace/records/acl.h"
 #include "broker/namespace/records/inode.h"
@@ -11,10 +9,8 @@
 
 static bool same_acl (const view_t *view, const pair_t *pair, const char *name)
 {
-    const posix_acl_t a = xattrs_acl (view, pair->want.rec, name),
-                      b = xattrs_acl (view, pair->have.rec, name);
-
-    return a.len == b.len && (a.len == 0 || memcmp (a.data, b.data, a.len) == 0);
+    return posix_acl_equal (xattrs_acl (view, pair->want.rec, name),
+                            xattrs_acl (view, pair->have.rec, name));
 }
 
 static bool same_access (const view_t *view, const pair_t *pair)
@@ -65,10 +61,25 @@ static int may_update (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     int rc = has (r, pair, same_access (r->op->view, pair) ? MODE_W : MODE_OWNER, err);
 
+    /* With another owner, the later passes could deny what the check has allowed. */
+    if (rc > 0 && side_is_directory (&pair->have) && !same_access (r->op->view, pair))
+        return modes_allow (&r->then, r->arena, r->state->user, 0, pair->want.id,
+                            MODE_OWNER, err);
     if (rc != 0 || side_is_directory (&pair->have) || pair->have.rec->nlink > 1)
         return rc;
-    rc = has (r, pair, MODE_R, err);
-    return rc <= 0 ? rc : may_replace (r, pair, err);
+    return may_replace (r, pair, err);
+}
+
+/* A partial restore must not remove a moved file that it may not bring back. */
+static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
+{
+    int rc = r->state->partial && r->state->in_place && pair->have.id
+                 ? modes_enforced (r->op->view, r->arena, pair->dir, err)
+                 : 0;
+
+    if (rc > 0 && (rc = restore_is_newer (r, pair->have.id, err)) == 0)
+        return fail_reason (err, DFS_EPERM, REASON_RESTORE_KEEPS_MOVED);
+    return rc < 0 ? rc : 0;
 }
 
 int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err)
@@ -82,11 +93,12 @@ int restore_check_modes (restore_t *r, const pair_t *pair, dfs_error_t *err)
     if (same && !directory)
         return 0;
     int rc = pair->want.id ? may_read_source (r, pair, err) : 1;
-    if (rc > 0 && directory)
-        rc = has (r, pair, MODE_R | MODE_X, err);
+    r->op->records += (unsigned)r->job->n_made / 4; /* each check walks up the tree */
+    if (rc > 0 && pair->have.id) /* the user must be able to undo the restore */
+        rc = has (r, pair, directory ? MODE_R | MODE_X : MODE_R, err);
     if (rc > 0 && !same)
         rc = keep ? may_update (r, pair, err) : may_replace (r, pair, err);
-    return modes_require (rc, err);
+    return rc > 0 && !keep ? check_moved (r, pair, err) : modes_require (rc, err);
 }
 
 int restore_keep_enforcing (restore_t *r, uint64_t source, uint64_t target,

@@ -360,8 +360,9 @@ void sync_apply (sync_t *self)
         .sync = self,
         .replaced = memory_zalloc (PUT_BATCH * sizeof *applier.replaced),
         .changes = {.dfs = self->dfs, .done = on_changed, .arg = &applier}};
-    const archive_put_hooks_t put_hooks = {describe_upload, &applier,
-                                           self->kept & KEEP_HOLES};
+    const archive_put_hooks_t put_hooks = {
+        describe_upload, &applier, self->kept & KEEP_HOLES,
+        self->kept & KEEP_ACLS && sync_dest_enforces (self)};
     const archive_get_hooks_t get_hooks = {sync_local_finish, self};
     put_batch_t *uploads = &applier.uploads;
     get_batch_t *downloads = &applier.downloads;

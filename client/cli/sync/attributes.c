@@ -176,6 +176,11 @@ static xattr_set_t changed_xattrs (const sync_t *self, const tree_entry_t *from,
 
 /* --- modes --- */
 
+bool sync_dest_enforces (const sync_t *self)
+{
+    return self->parent_enforces || self->dest.top_entry.modes_apply;
+}
+
 /* Returns the mode for a copy of FROM that does not get its ACL. */
 static uint32_t mode_without_acl (const sync_t *self, const tree_entry_t *from,
                                   const tree_entry_t *to)
@@ -233,6 +238,13 @@ sync_change_t sync_attributes (const sync_t *self, const tree_entry_t *from,
     if (self->requested & (KEEP_OWNER | KEEP_GROUP) &&
         from->mode & ~step->mode & MODE_SET_ID)
         change.lost |= KEEP_SET_ID;
+    /* Enforced modes are the permissions of the destination, which only -A replaces. */
+    if (sync_dest_enforces (self) && !(self->kept & KEEP_ACLS)) {
+        if (to->type == from->type)
+            step->mode = from->type == DFS_DIRECTORY ? to->mode : to->mode & bits;
+        else if (from->type == DFS_DIRECTORY)
+            step->mode = UINT32_MAX;
+    }
     if (!fresh && step->uid == to->uid)
         step->uid = ID_NONE;
     if (!fresh && step->gid == to->gid)

@@ -142,6 +142,7 @@ static int check_parent (sync_t *self, const char *path, dfs_error_t *err)
             err, DFS_ENOENT,
             "%s: no such directory; sync creates only the last component of DEST", dir);
     self->parent_mode = parent.top_entry.mode;
+    self->parent_enforces = parent.top_entry.modes_apply;
     sync_tree_clear (&parent);
     free (dir);
     return rc;
@@ -171,6 +172,7 @@ static int find_dest (sync_t *self, const char *path, bool must_be_directory,
         self->missing_parent = memory_strdup (path);
     else
         self->parent_mode = tree->top_entry.mode;
+    self->parent_enforces |= tree->top_entry.modes_apply;
     char *top = path_join (path, self->name);
     rc = sync_set_top (self, tree, top, false, err);
     free (top);

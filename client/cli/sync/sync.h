@@ -97,6 +97,7 @@ typedef struct sync {
     hard_links_t links;
     char *name; /* the source's top as patterns see it; "": only its contents */
     char *missing_parent; /* the directory to create for the top of DEST, or NULL */
+    bool parent_enforces; /* modes are enforced above the top of DEST */
     uint32_t parent_mode; /* of the directory in which the top of DEST is created */
     map_t *renames; /* from the hash of a local path to its new path; may be NULL */
     spool_t plan[SYNC_PHASES];
@@ -157,6 +158,8 @@ sync_change_t sync_attributes (const sync_t *self, const tree_entry_t *from,
 /* Returns true if an upload omits the extended attributes that the replaced file TO
  * has. */
 bool sync_relies_on_replaced (const sync_t *self, const tree_entry_t *to);
+/* Returns true if modes are enforced at the destination. */
+bool sync_dest_enforces (const sync_t *self);
 /* Returns the name of the extended attribute that a listing needs, or "" for all. */
 const char *sync_listed_xattr (const sync_t *self);
 

@@ -18,6 +18,7 @@
 #include "client/cli/transfer/walk.h"
 #include "client/cli/util/error_path.h"
 #include "client/cli/util/preview.h"
+#include "client/lib/dfs_people.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
@@ -37,6 +38,8 @@ typedef struct tree {
     put_batch_t *batch;
     const char *dest;
     bool named; /* DEST, by the user */
+    dfs_rights_t
+        rights; /* at DEST; where modes are enforced, directories keep theirs */
     descend_t way;
     later_t *first, **last;
     size_t n_later;
@@ -143,6 +146,8 @@ static int enter (void *arg, const char *path, const char *rel, const struct sta
     if (rc < 0)
         tool_worst (top ? &tree->batch->status : &tree->status,
                     error_path_report (dfs, NULL, dest, &err));
+    if (rc == 0 && top)
+        dfs_rights (dfs, dest, NULL, &tree->rights, NULL, NULL, NULL);
     free (dest);
     return rc < 0 ? WALK_SKIP : go_on (tree);
 }
@@ -155,7 +160,9 @@ static int leave (void *arg, const char *path, const char *rel, const struct sta
         free (dest);
     else
         add_later (tree, (later_t){.path = dest,
-                                   .mode = directory_mode (path, st),
+                                   .mode = tree->rights.modes_apply
+                                               ? UINT32_MAX
+                                               : directory_mode (path, st),
                                    .mtime_ns = filetime_pack (st->st_mtim)});
     return go_on (tree);
 }

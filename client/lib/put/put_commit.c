@@ -154,7 +154,8 @@ static void commit_build (change_t *change, arena_t *arena, Dfs__Op *op)
         commit->imported = task->version->imported;
     }
     const Dfs__OpSetattr *set = task->attributes;
-    if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid))
+    if (set && (set->n_xattrs > 0 || set->has_uid || set->has_gid ||
+                (set->has_mode && !(set->mode & MODE_SET_ID))))
         commit->set = task->plain_attributes
                           ? plain_xattrs_encrypt (task->attributes, file->key, arena)
                           : task->attributes;

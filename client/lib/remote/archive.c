@@ -154,6 +154,8 @@ static int on_opened (source_t *source, void *arg, dfs_error_t *err)
     int rc = self->hooks->describe (self->index, source->fd, &self->change,
                                     self->hooks->arg, err);
     self->set = message_of (&self->change);
+    self->set.has_mode &= self->hooks->exact_modes || self->set.n_xattrs > 0 ||
+                          self->set.has_uid || self->set.has_gid;
     source->mode = self->change.mode & ~MODE_SET_ID;
     source->small_holes = self->hooks->small_holes;
     return rc;
