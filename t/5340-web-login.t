@@ -89,6 +89,16 @@ test_expect_success 'a password and a session of 30 days survive the loss of the
     api_is 200 GET me && try 204 anna "$first"
 '
 
+test_expect_success 'behind a proxy, passwords and cookies stay off plain HTTP' '
+    for header in "X-Forwarded-Proto: http" "X-Forwarded-Proto: https, HTTP" "Forwarded: for=192.0.2.1;proto=\"http\""; do
+        try 403 anna "$first" -H "$header" && grep HTTPS out || return 1
+    done &&
+    for header in "Origin: https://files.example" "X-Forwarded-Proto: https" "Forwarded: proto=https;host=http"; do
+        api_is 204 POST login/password -H "$header" -D head -d "{\"name\": \"anna\", \"password\": \"$first\"}" &&
+        test $(grep -ci "^set-cookie: .*; Secure" head) = 2 || return 1
+    done && try 204 anna "$first" -H "Origin: http://localhost:8080" -H "X-Forwarded-Proto: http" -D head && ! grep Secure head
+'
+
 test_expect_success 'a change needs the current password, and ends the other sessions' '
     change 403 wrong "$second" && ! has_ended anna && change 204 "$first" "$second" && has_ended anna && api_is 200 GET me &&
     try 403 anna "$first" && try 204 anna "$second"

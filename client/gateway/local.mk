@@ -33,6 +33,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/range.c client/gateway/http/range.h \
 	client/gateway/http/request.c client/gateway/http/request.h \
 	client/gateway/http/ring.c client/gateway/http/ring.h \
+	client/gateway/http/scheme.c client/gateway/http/scheme.h \
 	client/gateway/http/send.c client/gateway/http/send.h \
 	client/gateway/http/server.c client/gateway/http/server.h \
 	client/gateway/http/slots.c client/gateway/http/slots.h \

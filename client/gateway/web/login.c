@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/scheme.h"
 #include "client/gateway/web/api.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
@@ -144,11 +145,13 @@ bool login_check_metrics (const gateway_t *gateway, const head_t *head,
 static void set_cookie (const gateway_t *gateway, request_t *request,
                         const char *suffix, const char *value, unsigned seconds)
 {
+    const head_t *head = request_head (request);
+    const bool secure = head->tls || scheme_of_client (head) == SCHEME_HTTPS;
     char name[24];
     cookie_name (gateway, suffix, name);
     reply_field (request, "Set-Cookie",
                  "%s=%s; Path=/; HttpOnly; SameSite=Strict; Max-Age=%u%s", name, value,
-                 seconds, request_head (request)->tls ? "; Secure" : "");
+                 seconds, secure ? "; Secure" : "");
 }
 
 void login_set_session (const gateway_t *gateway, request_t *request, const char *token,

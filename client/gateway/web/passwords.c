@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/gateway/http/scheme.h"
 #include "client/gateway/web/api.h"
 #include "client/gateway/web/attempts.h"
 #include "client/gateway/web/login.h"
@@ -34,22 +35,12 @@ static void __attribute__ ((constructor)) init_turns (void)
     sem_init (&turns, 0, HASHERS);
 }
 
-/* The origin shows whether a proxy on this host has received the request in plaintext.
- */
 static bool is_confidential (request_t *request)
 {
     const head_t *head = request_head (request);
-    static const char *const local[] = {"http://localhost", "http://127.0.0.1",
-                                        "http://[::1]"};
-    const char *origin = head_field (head, "origin");
-    bool secure = !origin || strncmp (origin, "http://", 7) != 0;
 
-    for (size_t i = 0; !secure && i < sizeof local / sizeof *local; i++) {
-        const size_t len = strlen (local[i]);
-        secure = strncmp (origin, local[i], len) == 0 &&
-                 (!origin[len] || origin[len] == ':');
-    }
-    return secure && (head->tls || request_peer (request)->loopback);
+    return scheme_of_client (head) != SCHEME_HTTP &&
+           (head->tls || request_peer (request)->loopback);
 }
 
 static int parse_form (request_t *request, form_t *form)
