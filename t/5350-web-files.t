@@ -52,9 +52,22 @@ test_expect_success 'a ZIP archive has a folder or a selection, and lists its om
     unpack path=/team/tree && rmdir unpacked/tree/secret && diff -r tree unpacked/tree && grep "^secret: .*permission" unpacked/NOT-IN* &&
     unpack "path=/team&only=tree/sub//many/b/n//tree/secret//typo" && diff -r tree/sub unpacked/team/tree/sub && test -f unpacked/team/many/b/n &&
     test ! -e unpacked/team/tree/big && cut -d : -f 1 unpacked/NOT-IN* | sort >actual && has_lines actual tree/secret typo &&
-    api_is 204 PUT "file?path=/team/odd/..%5Cx%FF" -d x && unpack path=/team/odd && test -f "unpacked/odd/..%5Cx%FF" &&
+    api_is 204 PUT "file?path=/team/odd/..%5Cx%FF%F4%90%80%80" -d x && unpack path=/team/odd && test -f "unpacked/odd/..%5Cx%FF%F4%90%80%80" &&
     api_is 400 GET "archive?path=/team&only=../other" && api_is 400 GET "archive?path=/team&format=rar" &&
     api_is 403 GET "archive?format=zip&path=/other&only=a.png"
+'
+
+# The first file is larger than all buffers, so the gateway cannot reach the second before the move.
+test_expect_success 'an archive lists the files that are moved during the download' '
+    head -c 64000000 /dev/zero | dfs-client put -p - /library/busy/a && echo text | dfs-client put -p - /library/busy/old/b &&
+    api GET "archive?format=zip&path=/library/busy" -f |
+        { dd bs=1 count=1 && dfs-client mv /library/busy/old /library/busy/new >&2 && cat; } >busy.zip &&
+    python3 -m zipfile -e busy.zip busy && grep "^old/b: .*moved or deleted" busy/NOT-IN* && rm -r busy busy.zip
+'
+
+test_expect_success 'the targets of symlinks count toward the memory limit of an archive' '
+    mkdir links && python3 -c "import os; [os.symlink(4000 * \"x\", f\"links/{n}\") for n in range(200)]" && dfs-client put -r links /library/ &&
+    api GET "archive?path=/library&only=$(printf "links//%.0s" $(seq 90))links" | head -c 1000 | grep -a "too many files"
 '
 
 test_expect_success 'a copy belongs to the user, replaces nothing, and reports its omissions' '
@@ -111,6 +124,7 @@ test_expect_success 'an upload continues while its previous connection hangs, an
 test_expect_success 'an upload obeys permissions, quotas and files that appear meanwhile' '
     api_is 409 POST "upload?path=/team/new/big&size=1" && api_is 403 POST "upload?path=/other/x&size=1" &&
     api_is 507 POST "upload?path=/team/small/y&size=2000000" && api_is 400 POST "upload?path=/team/x&size=-1" &&
+    api_is 409 POST "upload?path=/team/new&size=1&replace=yes" && grep "a folder" out &&
     start_upload /team/raced 1 && echo first | dfs-client put - /team/raced && api_is 409 PUT "$upload&offset=0" -d x &&
     api_is 409 PUT "$upload&offset=0" && test "$(dfs-client cat /team/raced)" = first
 '
@@ -127,11 +141,16 @@ test_expect_success LONG 'an upload survives a pause that is longer than every t
     tail -c 10000000 large | api_is 200 PUT "$upload&offset=30000000" -T - && dfs-client cat /large | cmp - large
 '
 
+# The directory exists only after dfs-link has started.
+mirror_is_read_only () {
+    api_is 200 GET "list?path=/docs" && test "$(json right out) $(json may_manage out)" = "read true"
+}
 test_expect_success 'the overview has the disks and the mirrors' '
     cluster_up annex --workers 1 --replicas 1 && dfs-client mkdir /docs && dfs-client remote invite >invitation && DFS_CONFIG=$PWD/c/cluster.cfg &&
     dfs-client remote add invitation && dfs-client mirror create annex:/docs /docs && login admin && api_is 200 GET overview && cat out &&
     test "$(json disks.0.worker out) $(json mirrors.0.path out) $(json mirrors.0.cluster out)" = "w1 /docs annex" &&
-    api_is 200 GET "list?path=/docs" && test "$(json right out) $(json may_manage out)" = "read true" && cluster_down annex
+    { dfs-link --config "$DFS_CONFIG" --node l1 2>c/logs/l1.log & } && job=$! && wait_until 60 mirror_is_read_only &&
+    end_job $job && cluster_down annex
 '
 
 test_expect_success 'the gateway stops cleanly with open uploads' 'cluster_down c'

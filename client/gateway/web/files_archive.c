@@ -24,6 +24,8 @@
 #define NAMES_MAX (64 * 1024 * 1024) /* memory for the listing of one archive */
 #define OMISSIONS "NOT-IN-THIS-ARCHIVE.txt"
 
+#define UNICODE_MAX 0x10ffff /* glibc also decodes larger numbers */
+
 typedef struct member {
     enum dfs_type type;
     uint32_t mode;
@@ -54,7 +56,7 @@ static void omit (names_t *names, const char *name, const char *reason)
 static int add_path (names_t *names, const char *name, const dfs_stat_t *st)
 {
     size_t len = strlen (name) + 1;
-    names->bytes += sizeof (member_t) + len;
+    names->bytes += sizeof (member_t) + len + (st->target ? strlen (st->target) : 0);
     if (names->bytes > NAMES_MAX)
         return DFS_ETOOBIG;
     if (st->type == DFS_SPECIAL) {
@@ -237,9 +239,11 @@ static void make_portable (char **name)
     char *result = memory_zalloc (3 * strlen (*name) + 1), *to = result;
 
     for (const char *from = *name; *from;) {
-        const ssize_t len = (ssize_t)mbrlen (from, strnlen (from, 4), &(mbstate_t){0});
+        wchar_t c;
+        const ssize_t len =
+            (ssize_t)mbrtowc (&c, from, strnlen (from, 4), &(mbstate_t){0});
 
-        if (len < 0 || *from == '\\')
+        if (len < 0 || c > UNICODE_MAX || *from == '\\')
             to += snprintf (to, 4, "%%%02X", (unsigned char)*from++);
         else {
             to = mempcpy (to, from, (size_t)len);
@@ -265,7 +269,10 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
         !(file = backend_open_file (gateway->backend, path, err))) {
         if (err->code == DFS_EPERM)
             omit (names, member->name, "you do not have permission to read this file");
-        else if (err->code != DFS_ENOENT) /* it was not removed since the listing */
+        else if (err->code == DFS_ENOENT)
+            omit (names, member->name,
+                  "the file was moved or deleted during the download");
+        else
             rc = err->code;
     } else {
         struct archive_entry *entry = archive_entry_new ();

@@ -114,10 +114,13 @@ static int check_target (api_call_t *call, const char *path, uint64_t size,
 {
     dfs_stat_t st = {0};
     const int rc = dfs_stat (call->dfs, path, false, &st, &call->err);
+    const bool is_folder = rc == 0 && st.type == DFS_DIRECTORY;
 
     dfs_stat_clear (&st);
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
+    if (is_folder)
+        return fail (&call->err, DFS_EISDIR, "a folder with this name already exists");
     if (rc == 0 && !replace)
         return fail (&call->err, DFS_EEXIST, "already exists");
     if (size == 0)
