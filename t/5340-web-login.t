@@ -112,6 +112,10 @@ test_expect_success 'a reset ends the password and its sessions' '
     invite invite anna && has_ended cookies && try 403 anna "$second" && accept 204 "$first"
 '
 
+test_expect_success 'a reset also ends a session from a login link' '
+    cp cookies annas && login && invite invite visitor && has_ended cookies && cp annas cookies
+'
+
 test_expect_success 'the audit log has the logins and changes' '
     dfs-client admin audit >audit && cat audit && grep "anna .*web login with an invitation" audit &&
     grep "anna .*web login with a password at g1 from 127.0.0.2" audit && grep "visitor .*web login with a link" audit &&

@@ -159,6 +159,9 @@ int op_account (op_t *op, const Dfs__OpAccount *request, dfs_error_t *err)
         return rc;
     Dfs__User user = *old;
     user.web = copy_account (op, old, request);
+    /* A reset is the remedy for a stolen browser, however that has logged in. */
+    if (step == DFS__ACCOUNT_STEP__ACCOUNT_INVITE && user.id != op->user)
+        user.web->n_sessions = 0;
     if (step == DFS__ACCOUNT_STEP__ACCOUNT_INVITE)
         rc = invite (op, user.web, request, err);
     if (accepts || step == DFS__ACCOUNT_STEP__ACCOUNT_CHANGE_PASSWORD)
