@@ -70,7 +70,12 @@ static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t
     assert (buf);
     request_begin (&request, req, id);
     ssize_t n = read_xattr (&request, name, buf, size);
-    reply_value (&request, n, buf, size);
+    /* After EOPNOTSUPP, "ls -l" stops asking for the label of each file. */
+    if (n == DFS_ENOATTR && strcmp (name, "security.selinux") == 0) {
+        request_end (&request);
+        fuse_reply_err (req, EOPNOTSUPP);
+    } else
+        reply_value (&request, n, buf, size);
     free (buf);
 }
 
