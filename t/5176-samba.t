@@ -100,7 +100,7 @@ test_expect_success SMB 'a standby serves the same files and Windows ACLs after 
     reads carl report.docx three && smb ben "$(save_commands one report.docx)"
 '
 
-# torture SHARE: prints the cases that pass.
+# torture SHARE: prints the cases that pass. Some cases need an interface with a known speed.
 torture () {
     for group in read rw rename streams lock fileid sharemode ioctl setinfo acls delete-on-close-perms create timestamps; do
         smbtorture "//127.0.0.1/$1" -U anna%secret smb2.$group >"torture-$1-$group.log" 2>&1
@@ -112,7 +112,8 @@ test_expect_success SMB,LONG 'smbtorture passes as on a local disk, except for t
     dfs-cluster start c && wait_until 120 health_is ok && samba_kill &&
     truncate -s 2G disk.img && mounts_loop disk.img /srv/disk -b 4096 && mkdir -m 777 /srv/office/torture /srv/disk/torture &&
     printf "[%s]\npath = /srv/%s/torture\nread only = no\nvfs objects = acl_xattr streams_xattr\n" \
-        dfs office ext4 disk >>/etc/samba/smb.conf && samba_up &&
+        dfs office ext4 disk >>/etc/samba/smb.conf &&
+    printf "[global]\ninterfaces = \"127.0.0.1/8;speed=1000000000\"\n" >>/etc/samba/smb.conf && samba_up &&
     torture ext4 >ext4.passed && torture dfs >dfs.passed && wc -l ext4.passed dfs.passed &&
     comm -23 ext4.passed dfs.passed >missing && cat missing && ! grep -vE "^timestamps.time_t_[0-9]{11}" missing &&
     test "$(wc -l <dfs.passed)" -ge 146

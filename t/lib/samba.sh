@@ -6,7 +6,6 @@
 samba_prereq () {
     test_have_prereq FUSE && test -n "${NETWORK_READY-}" && test -f "$srcdir/build-tools/samba/version" &&
         command -v setfacl >/dev/null && ip link set lo up && mount -t tmpfs none /run &&
-        ip link add lan type veth peer name switch && ip addr add 192.0.2.1/24 brd + dev lan && ip link set lan up &&
         mount -t overlay none -o "lowerdir=$srcdir/build-tools/samba/usr:/usr" /usr &&
         for samba_dir in /srv /etc/samba /var/lib/samba /var/cache/samba /var/log/samba; do
             mount -t tmpfs -o mode=755 none $samba_dir || return
