@@ -386,7 +386,9 @@ void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
     put_t *put = chunk->put;
     bool known = false;
 
-    put_chunk_remember (chunk, code, text);
+    /* A timeout names no cause, so the report of an unreachable worker is kept. */
+    if (code != DFS_ETIMEOUT || !chunk->why || chunk->why->code != DFS_EUNAVAIL)
+        put_chunk_remember (chunk, code, text);
     if (is_out_of_time (chunk, code) ||
         put->dfs->timeout_ns / WAIT_MAX < chunk->attempts / 2) {
         put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
