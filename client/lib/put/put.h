@@ -216,6 +216,10 @@ struct put {
     atomic_bool cancel;
     bool aborting;
     dfs_error_t why;  /* … that */
+
+    /* The last failure of a worker's connection. It explains a later timeout. */
+    char unreachable[300];
+
     bool inline_full; /* the namespace took no content: they go to workers */
     int code;         /* first failure of an item */
     dfs_error_t error;

@@ -386,11 +386,12 @@ void put_chunk_again (put_chunk_t *chunk, uint32_t avoid, bool later, int code,
     put_t *put = chunk->put;
     bool known = false;
 
-    /* A timeout names no cause, so the report of an unreachable worker is kept. */
-    if (code != DFS_ETIMEOUT || !chunk->why || chunk->why->code != DFS_EUNAVAIL)
-        put_chunk_remember (chunk, code, text);
+    put_chunk_remember (chunk, code, text);
     if (is_out_of_time (chunk, code) ||
         put->dfs->timeout_ns / WAIT_MAX < chunk->attempts / 2) {
+        if (code == DFS_ETIMEOUT && put->unreachable[0])
+            fail (chunk->why, code, "%s, and a later attempt timed out",
+                  put->unreachable);
         put_chunk_failed (chunk, chunk->why->code, chunk->why->text);
         return;
     }

@@ -209,6 +209,7 @@ void put_uplink_broken (op_t *op, uint32_t worker, const char *why)
     put_t *put = (put_t *)op;
     put_chunk_t *chunk, *next;
 
+    snprintf (put->unreachable, sizeof put->unreachable, "%s", why);
     struct chunk_queue *lane = lane_of (put, worker);
     for (chunk = lane ? TAILQ_FIRST (lane) : NULL; chunk; chunk = next) {
         next = TAILQ_NEXT (chunk, link);
