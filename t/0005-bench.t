@@ -10,6 +10,14 @@ test_expect_success 'it runs beside whatever runs here already' '
     test "$(grep -c "^dfs .* curve " out)" -eq 10 && test "$(grep -c "^dfs .* none " out)" -eq 8
 '
 
+test_expect_success 'a step that takes less than one clock tick has no figure' '
+    eval "$(sed -n "/^row ()/,/^}/p; /^ratio ()/,/^}/p" "$srcdir/t/bench/run")" &&
+    echo 0.0000 0.00 >instant && echo 1.0 0.50 >fast && echo 2.0 1.00 >slow &&
+    { row put none 1000 1 instant && row repair none 0 1 fast && ratio get fast instant && ratio get instant fast; } >out &&
+    test "$(grep -c "too short to measure" out)" -eq 4 &&
+    ratio get fast slow | grep " 2.00 times the speed, 0.50 times the CPU"
+'
+
 test_expect_success 'a step that fails ends it, and is named with its reason' '
     mkdir -p stub/client && printf "#!/bin/sh\nexit 0\n" >stub/client/dfs-cluster &&
     printf "#!/bin/sh\necho no room >&2\nexit 1\n" >stub/client/dfs-client && chmod +x stub/client/* &&
