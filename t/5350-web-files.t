@@ -53,6 +53,8 @@ test_expect_success 'a ZIP archive has a folder or a selection, and lists its om
     unpack "path=/team&only=tree/sub//many/b/n//tree/secret//typo" && diff -r tree/sub unpacked/team/tree/sub && test -f unpacked/team/many/b/n &&
     test ! -e unpacked/team/tree/big && cut -d : -f 1 unpacked/NOT-IN* | sort >actual && has_lines actual tree/secret typo &&
     api_is 204 PUT "file?path=/team/odd/..%5Cx%FF%F4%90%80%80" -d x && unpack path=/team/odd && test -f "unpacked/odd/..%5Cx%FF%F4%90%80%80" &&
+    api_is 204 PUT "file?path=/team/odd/a%5Cb" -d 1 && api_is 204 PUT "file?path=/team/odd/a%255Cb" -d 2 && unpack path=/team/odd &&
+    test "$(cat unpacked/odd/a%5Cb)" = 2 && grep "^a.*b: .*same name" unpacked/NOT-IN* &&
     api_is 400 GET "archive?path=/team&only=../other" && api_is 400 GET "archive?path=/team&format=rar" &&
     api_is 403 GET "archive?format=zip&path=/other&only=a.png"
 '
@@ -123,6 +125,8 @@ test_expect_success 'an upload continues while its previous connection hangs, an
 
 test_expect_success 'an upload obeys permissions, quotas and files that appear meanwhile' '
     api_is 409 POST "upload?path=/team/new/big&size=1" && api_is 403 POST "upload?path=/other/x&size=1" &&
+    for path in x new/deep/x busy/a; do api_is 403 POST "upload?path=/library/$path&size=1&replace=yes" || return 1; done &&
+    api_is 403 POST "upload?path=/team/office/memo&size=1&replace=yes" &&
     api_is 507 POST "upload?path=/team/small/y&size=2000000" && api_is 400 POST "upload?path=/team/x&size=-1" &&
     api_is 409 POST "upload?path=/team/new&size=1&replace=yes" && grep "a folder" out &&
     start_upload /team/raced 1 && echo first | dfs-client put - /team/raced && api_is 409 PUT "$upload&offset=0" -d x &&

@@ -6,6 +6,7 @@
 #include <archive_entry.h>
 #include <assert.h>
 #include <errno.h>
+#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -43,6 +44,7 @@ typedef struct names {
     FILE *omitted; /* one line for each entry that the archive lacks */
     char *omitted_text;
     size_t omitted_len;
+    void *encoded; /* a tsearch tree of the written names that contain a percent sign */
 } names_t;
 
 static void omit (names_t *names, const char *name, const char *reason)
@@ -203,6 +205,7 @@ static void free_names (names_t *names)
     }
     free (names->all);
     free (names->omitted_text);
+    tdestroy (names->encoded, free);
 }
 
 static la_ssize_t write_archive (struct archive *archive, void *request,
@@ -254,6 +257,23 @@ static void make_portable (char **name)
     *name = result;
 }
 
+static int compare_names (const void *a, const void *b)
+{
+    return strcmp (a, b);
+}
+
+/* Returns false if make_portable has given NAME to an earlier member too. */
+static bool claim_name (names_t *names, const char *name)
+{
+    if (!names->zip || !strchr (name, '%'))
+        return true;
+    if (tfind (name, &names->encoded, compare_names))
+        return false;
+    if (!tsearch (memory_strdup (name), &names->encoded, compare_names))
+        abort ();
+    return true;
+}
+
 static int add_member (const gateway_t *gateway, struct archive *archive,
                        names_t *names, const member_t *member, dfs_error_t *err)
 {
@@ -265,8 +285,10 @@ static int add_member (const gateway_t *gateway, struct archive *archive,
     int rc = 0;
     if (names->zip)
         make_portable (&name);
-    if (member->type == DFS_FILE &&
-        !(file = backend_open_file (gateway->backend, path, err))) {
+    if (!claim_name (names, name))
+        omit (names, member->name, "another item has the same name in the ZIP format");
+    else if (member->type == DFS_FILE &&
+             !(file = backend_open_file (gateway->backend, path, err))) {
         if (err->code == DFS_EPERM)
             omit (names, member->name, "you do not have permission to read this file");
         else if (err->code == DFS_ENOENT)

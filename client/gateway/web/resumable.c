@@ -108,6 +108,23 @@ static bool insert (resumable_t *self)
     return slot;
 }
 
+/* Checks the file PATH or, unless IS_FILE, its nearest folder. An unknown permission
+ * is left to the commit, because a user may be able to write without reading. */
+static bool is_read_only (dfs_t *dfs, const char *path, bool is_file)
+{
+    char *at = memory_strdup (path), *slash;
+    dfs_rights_t rights = {0};
+    int rc =
+        is_file ? dfs_rights (dfs, at, NULL, &rights, NULL, NULL, NULL) : DFS_ENOENT;
+
+    while (rc == DFS_ENOENT && (slash = strrchr (at, '/'))) {
+        *slash = '\0';
+        rc = dfs_rights (dfs, *at ? at : "/", NULL, &rights, NULL, NULL, NULL);
+    }
+    free (at);
+    return rc == 0 && rights.right == DFS_RIGHT_READ;
+}
+
 /* Finds the refusals that would otherwise come only after the last byte. */
 static int check_target (api_call_t *call, const char *path, uint64_t size,
                          bool replace)
@@ -115,6 +132,7 @@ static int check_target (api_call_t *call, const char *path, uint64_t size,
     dfs_stat_t st = {0};
     const int rc = dfs_stat (call->dfs, path, false, &st, &call->err);
     const bool is_folder = rc == 0 && st.type == DFS_DIRECTORY;
+    const bool is_file = rc == 0 && st.type == DFS_FILE;
 
     dfs_stat_clear (&st);
     if (rc < 0 && rc != DFS_ENOENT)
@@ -123,6 +141,8 @@ static int check_target (api_call_t *call, const char *path, uint64_t size,
         return fail (&call->err, DFS_EISDIR, "a folder with this name already exists");
     if (rc == 0 && !replace)
         return fail (&call->err, DFS_EEXIST, "already exists");
+    if (is_read_only (call->dfs, path, is_file))
+        return fail (&call->err, DFS_EPERM, "you do not have permission to write here");
     if (size == 0)
         return fail (&call->err, DFS_EINVAL, "'size' must be greater than 0");
     return dfs_quota_fits (call->dfs, path, size, false, &call->err);
