@@ -56,9 +56,10 @@ case_failed () {
     tail -n 20 ganesha.log
 }
 
+# The first mount must enable the option ganesha by itself.
 test_expect_success NFS 'an office has a server and a desktop on a private network' '
     ip link set lo up && cluster_up c --base-port 7000 --brokers 3 --workers 3 --replicas 2 && office_up &&
-    office_mount srv ganesha && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
+    office_mount srv && active=srv && office_mount desk cache=0s && install -d -g 2000 -m 2775 srv/files && mkdir -m 700 srv/.nfs-state &&
     private_system && { rpcbind -f & } &&
     wait_until 30 rpcinfo -p 127.0.0.1
 '

@@ -46,7 +46,8 @@ typedef struct mount {
     bool shared;       /* other local users can access the mount */
     bool indexed;      /* updatedb may list the mount */
     bool gmt_names;    /* .at lists the snapshots by their times */
-    bool ganesha;      /* a server acts as root, and checks only the reported modes */
+    _Atomic bool
+        ganesha; /* a server acts as root, and checks only the reported modes */
     node_table_t *nodes;
     offset_names_t *offset_names; /* NULL if offsets must fit into 32 bits */
     walk_retry_t *walk_retry;

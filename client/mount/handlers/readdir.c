@@ -20,6 +20,7 @@
 #include "client/mount/request/request.h"
 #include "client/mount/state/readdir_index.h"
 #include "common/clock.h"
+#include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
 
@@ -275,8 +276,15 @@ static void do_opendir (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     /* The list of network file systems in updatedb.conf lacks dfs, and belongs to
      * another package. updatedb skips a directory that it cannot open. */
     if (id == FUSE_ROOT_ID && !request.mount->indexed &&
-        caller_is_updatedb (request.caller))
+        caller_is_program (request.caller, "updatedb"))
         rc = DFS_EPERM;
+    /* nfs-ganesha opens the mount point before it exports a directory of the mount. */
+    if (id == FUSE_ROOT_ID && !request.mount->ganesha && fuse_req_ctx (req)->uid == 0 &&
+        caller_is_program (request.caller, "ganesha")) {
+        request.mount->ganesha = true;
+        log_warn ("option_enabled",
+                  "option=ganesha reason=\"nfs-ganesha has opened the mount\"");
+    }
     pthread_mutex_init (&self->lock, NULL);
     self->name_index = readdir_index_new ();
     if (request.node->origin.time_id == TIME_ID_AT_DIR &&

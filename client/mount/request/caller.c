@@ -49,16 +49,17 @@ bool caller_is_dying (pid_t thread)
             ~(masks[BLOCKED] | masks[IGNORED] | masks[CAUGHT] | harmless)) != 0;
 }
 
-bool caller_is_updatedb (pid_t thread)
+bool caller_is_program (pid_t thread, const char *program)
 {
-    char path[64], name[sizeof "updatedb."];
+    const size_t len = strlen (program);
+    char path[64], name[32];
 
     snprintf (path, sizeof path, "/proc/%d/comm", (int)thread);
     FILE *file = fopen (path, "re");
     if (!file)
         return false;
-    bool found = fgets (name, sizeof name, file) &&
-                 (strcmp (name, "updatedb\n") == 0 || strcmp (name, "updatedb.") == 0);
+    bool found = fgets (name, sizeof name, file) && strncmp (name, program, len) == 0 &&
+                 (name[len] == '\n' || name[len] == '.');
     fclose (file);
     return found;
 }

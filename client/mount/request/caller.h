@@ -11,8 +11,8 @@
 /* Returns true if a pending signal will end THREAD as soon as its system call returns.
  */
 bool caller_is_dying (pid_t thread);
-/* Returns true if THREAD belongs to updatedb(8), which indexes files for locate. */
-bool caller_is_updatedb (pid_t thread);
+/* Returns true if THREAD has the name PROGRAM, or PROGRAM.SUFFIX. */
+bool caller_is_program (pid_t thread, const char *program);
 /* Returns true if the caller is root and has CAPABILITY, such as CAP_FSETID. */
 bool caller_has (fuse_req_t req, int capability);
 /* Returns true if a change of the mode by the caller keeps the set-group-ID bit of a
