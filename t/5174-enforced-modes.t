@@ -122,7 +122,8 @@ test_expect_success FUSE,ACL 'a restore deletes nothing that the user could not 
     dfs-client snapshot create second && mv m/p/hr/moved m/p && echo new >m/p/moved && cp -p m/diary m/p/private &&
     touch m/p/extra && { ben restore --partial --at second /office/p; test "$(ls m/p | xargs)" = "given hr moved private"; } &&
     chown 1002 m/p/given && echo new >m/p/given/f && denied ben restore --at second /office/p/given &&
-    ben cat --at second /office/p/given/f && mv m/p/given/f m/p/hr && denied ben cat --at second /office/p/given/f
+    ben cat --at second /office/p/given/f && mv m/p/given/f m/p/hr && denied ben cat --at second /office/p/given/f &&
+    denied cat own/.at/second/p/given/f
 '
 
 test_expect_success FUSE,ACL 'uploads keep existing modes, and colleagues can edit new files in a shared folder' '

@@ -69,7 +69,7 @@ int modes_allow_read (view_t *view, arena_t *arena, uint32_t user, const place_t
     Dfs__RecInode *rec;
     int rc = allow_inode (view, arena, user, at, MODE_R, err);
 
-    if (rc <= 0 || !view->at || !dir || at->name_len == 0)
+    if (rc <= 0 || !view->at)
         return rc;
     now.at = now.at_ns = 0;
     rc = inode_read (&now, arena, at->inode, &rec, err);
@@ -77,6 +77,8 @@ int modes_allow_read (view_t *view, arena_t *arena, uint32_t user, const place_t
         return modes_allow (&now, arena, user, 0, at->inode, MODE_R, err);
     if (rc < 0 || (rc > 0 && rec->nlink > 0))
         return rc;
+    if (!dir || at->name_len == 0)
+        return 1;
     if ((rc = dir_settings_resolve (&now, &dir, err)) == 0)
         rc = dentry_read (&now, arena, dir, at->name, at->name_len, &current, err);
     if (rc <= 0 || current->type != at->type)
