@@ -22,10 +22,10 @@ extern "C" {
 #define DFS_MODE_UMASK(mode, umask)                                                    \
     (((uint32_t)(mode) & ~(uint32_t)(umask)) | ((uint32_t)(mode) & (umask)&0777) << 20)
 
-/* Attributes the calling thread's later changes, on every handle, to the user who has
- * UID. That user becomes their author, and the owner of new files. The brokers ignore a
- * UID that is 0 or not mapped, and the UIDs from a key that may not store owners.
- * Permissions are always those of the key. */
+/* Sets the UID for which the calling thread acts, on every handle. The user with this
+ * UID becomes the author of later changes, and the owner of new files. The brokers
+ * ignore a UID that is 0 or not mapped, and the UIDs from a key that may not store
+ * owners. Permissions are always those of the key. */
 void dfs_set_caller (uint32_t uid);
 
 /* Makes the handle report no UID and GID for the files of users with a mapped UID. This
