@@ -76,19 +76,27 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await link(ODD).waitFor();
     assert.equal(stored(`${FOLDER}/${ODD}`), ODD);
     await check("restored");
+    await activate(page.getByLabel(`Actions for ${ODD}`));
+    await press("Version history");
+    await dialog.getByText(name).first().waitFor();
+    await check("history");
+    await page.keyboard.press("Escape");
 
     await follow("Access keys");
     await press("Create access key");
     await type("Limit access to folder", "/handbook");
     await press("Create", dialog);
-    await see("Select “Read-only”");
+    await dialog.getByText("Select “Read-only”").waitFor();
+    assert.equal(await page.getByLabel("Limit access to folder").inputValue(), "/handbook");
     await check("error");
+    await press("Cancel", dialog);
     await press("Create access key");
     await press("Create", dialog);
     await see("Copy the secret access key now.");
     assert.equal(await page.getByRole("alert").count(), 0);
     await check("keys");
     await follow("Snapshots");
+    await check("snapshots");
     await follow("monday");
     await check("snapshot");
 

@@ -41,12 +41,21 @@ export async function failure({page, width, dialog, press, see, follow, type, ch
 
     await follow("Users");
     await press("Add user");
+    await type("Name", "admin");
+    await press("Add", dialog);
+    await dialog.getByRole("alert").getByText(/already/).waitFor();
+    await check("error");
     await type("Name", `ben${width}`);
     await press("Add", dialog);
     assert.match(await dialog.locator("pre").innerText(), /^http:\/\/127.0.0.1:\d+\/#invitation=[0-9a-f]{48}$/);
     await check("invitation");
     await page.keyboard.press("Escape");
     await check("users");
+    assert.deepEqual(await page.locator("main li", {hasText: "Administrator"}).getByRole("button").allInnerTexts(), ["Invitation link", "Add machine"]);
     await follow("Snapshots");
     await check("snapshots");
+    await follow("Access keys");
+    await check("keys");
+    await follow("admin");
+    await check("account");
 }

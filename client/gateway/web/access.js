@@ -2,7 +2,7 @@
 // The view of keys: which programs may come in by S3, and the lines that let them.
 
 import {call, encode, names, shownPath} from "./api.js";
-import {actionButton, ask, complain, copyable, make} from "./dom.js";
+import {actionButton, ask, askAndRun, complain, copyable, make} from "./dom.js";
 import {icon} from "./icons.js";
 import {allows, loadMe, me} from "./me.js";
 
@@ -36,6 +36,15 @@ function showSecret(key, endpoint) {
             make("details", {open: i === 0}, make("summary", {}, title), copyable(text))));
 }
 
+/** @param {string[]} values @returns {Promise<Key>} */
+async function createKey(values) {
+    const [name = "", dir = "", read = ""] = values.map(encode), {right} = await names("list", dir, "&limit=1");
+    if (!allows(right, read ? "read" : "add"))
+        throw new Error(right === "read" ? "You can only read that folder. Select “Read-only”, or enter another folder."
+            : "In “Limit access to folder”, enter a folder that is shared with you.");
+    return call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : right === "add" ? "add" : "write"}`);
+}
+
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showAccess(main) {
     const fresh = make("div", {"aria-live": "polite"}), list = make("ul", {class: "keys"});
@@ -66,17 +75,12 @@ export async function showAccess(main) {
             suggestion = `${me.name.replace("@", "-")}-key-${n}`;
     };
     const add = async () => {
-        const values = await ask("Create access key", "Use a separate key for each application, so that you can revoke one without affecting the others.", "Create", {
+        const key = await askAndRun("Create access key", "Use a separate key for each application, so that you can revoke one without affecting the others.", "Create", {
             fields: {"Name": suggestion, "Limit access to folder": shownPath(home?.ref ?? "/"), "Read-only": home?.right === "read"},
             check: ([name = "", dir = ""]) => name.trim() !== "" && dir.startsWith("/"),
-        });
-        if (!values)
+        }, createKey);
+        if (!key)
             return;
-        const [name = "", dir = "", read = ""] = values.map(encode), {right} = await names("list", dir, "&limit=1");
-        if (!allows(right, read ? "read" : "add"))
-            throw new Error(right === "read" ? "You can only read that folder. Select “Read-only”, or enter another folder."
-                : "In “Limit access to folder”, enter a folder that is shared with you.");
-        const key = await call("POST", `keys?name=${name}&dir=${dir}&may=${read ? "read" : right === "add" ? "add" : "write"}`);
         await reload();
         fresh.replaceChildren(showSecret(key, endpoint));
     };

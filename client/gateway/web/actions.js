@@ -3,7 +3,7 @@
 // An action on a selection returns false if the user cancels it.
 
 import {alreadyExists, below, call, isWithin, parent, query, sentence, shownPath} from "./api.js";
-import {ask, item, make, messageOf, showDialog, tell} from "./dom.js";
+import {ask, askAndRun, item, make, messageOf, showDialog, tell} from "./dom.js";
 import {UNDO_SECONDS, remove, renew} from "./past.js";
 import {pickFolder} from "./picker.js";
 import {count, duration} from "./words.js";
@@ -68,14 +68,11 @@ async function move(from, to) {
 
 /** @param {Entry} entry */
 export async function rename(entry) {
-    const [name] = await ask(`Rename “${entry.name}”`, "", "Rename", {
+    const name = await askAndRun(`Rename “${entry.name}”`, "", "Rename", {
         fields: {"Name": entry.name}, check: ([text = ""]) => text !== "" && text !== entry.name && !text.includes("/"),
-    }) ?? [];
-    if (!name)
-        return;
-    const to = below(parent(entry.ref), name);
-    await move(entry.ref, to);
-    tell(`Renamed “${entry.name}” to “${name}”.`, () => move(to, entry.ref));
+    }, ([text = ""]) => move(entry.ref, below(parent(entry.ref), text)).then(() => text));
+    if (name)
+        tell(`Renamed “${entry.name}” to “${name}”.`, () => move(below(parent(entry.ref), name), entry.ref));
 }
 
 /** @param {Entry[]} entries */

@@ -66,32 +66,52 @@ export function need(id) {
 }
 
 /**
- * Asks in a dialog. FIELDS are inputs by label; one that is true or false is a box to tick.
- * Resolves to their values ("" for a box that is not ticked), or null.
- * @param {string} title @param {string} text @param {string} action
- * @param {{fields?: Record<string, string | boolean>, danger?: boolean,
- *   check?: (values: string[]) => boolean}} [options]
- * @returns {Promise<string[] | null>}
+ * `fields` maps labels to initial values. A Boolean becomes a check box, whose value is "yes" or "".
+ * @typedef {{fields?: Record<string, string | boolean>, danger?: boolean, check?: (values: string[]) => boolean}} Question
  */
-export function ask(title, text, action, options = {}) {
+
+/** Asks for a confirmation. @param {string} title @param {string} text @param {string} action @param {Question} [options] */
+export const ask = (title, text, action, options = {}) => askAndRun(title, text, action, options, async () => true);
+
+/**
+ * Passes the values of a dialog to RUN. After an error, the dialog stays open for a correction.
+ * @template T
+ * @param {string} title @param {string} text @param {string} action @param {Question} options
+ * @param {(values: string[]) => Promise<T>} run
+ * @returns {Promise<T | null>} the result of RUN, or null if the user cancels
+ */
+export function askAndRun(title, text, action, options, run) {
     const inputs = Object.values(options.fields ?? {}).map((value) => typeof value === "boolean"
         ? make("input", {type: "checkbox", checked: value})
         : make("input", {value, autocomplete: "off", spellcheck: "false"}));
     const labels = Object.keys(options.fields ?? {}).map((label, i) =>
         make("label", {class: inputs[i]?.type ?? ""}, label, inputs[i]));
-    const submit = make("button", {value: "yes", class: options.danger ? "danger" : "main"}, action);
+    const submit = make("button", {class: options.danger ? "danger" : "main"}, action);
     /** @type {HTMLDialogElement} */
     const dialog = make("dialog", {"aria-label": title});
     /** @type {HTMLFormElement} */
     const form = make("form", {method: "dialog"}, make("h2", {}, title), text ? make("p", {}, text) : null,
         ...labels, make("div", {class: "actions"},
-            make("button", {type: "button", onclick: () => dialog.close("")}, "Cancel"), submit));
+            make("button", {type: "button", onclick: () => dialog.close()}, "Cancel"), submit));
     const values = () => inputs.map((input) => input.type === "checkbox" ? (input.checked ? "yes" : "") : input.value);
     const judge = () => {
         submit.disabled = options.check ? !options.check(values()) : false;
     };
     form.addEventListener("input", judge);
     judge();
+    /** @type {Promise<T> | null} */
+    let result = null;
+    form.addEventListener("submit", (event) => {
+        event.preventDefault();
+        if (result)
+            return;
+        clearComplaints();
+        result = run(values());
+        result.then(() => dialog.close(), (error) => {
+            result = null;
+            complain(error);
+        });
+    });
     dialog.append(form);
     document.body.append(dialog);
     dialog.showModal();
@@ -99,7 +119,7 @@ export function ask(title, text, action, options = {}) {
     return new Promise((resolve) => {
         dialog.addEventListener("close", () => {
             dialog.remove();
-            resolve(dialog.returnValue === "yes" ? values() : null);
+            resolve(result);
         });
     });
 }

@@ -2,18 +2,15 @@
 // The dialog in which the user chooses the destination of a copy or a move.
 
 import {below, call, isWithin, parent, query, shownPath} from "./api.js";
-import {actionButton, ask, make, openDialog} from "./dom.js";
+import {actionButton, askAndRun, make, openDialog} from "./dom.js";
 import {icon} from "./icons.js";
 import {openFolder} from "./listing.js";
 import {allows} from "./me.js";
 
 /** Asks for a name, and returns the new folder in REF, or null. @param {string} ref */
-export async function makeFolder(ref) {
-    const values = await ask("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")});
-    const folder = values && below(ref, values[0] ?? "");
-    if (folder)
-        await call("POST", `directory?path=${query(folder)}`);
-    return folder;
+export function makeFolder(ref) {
+    return askAndRun("New folder", "", "Create", {fields: {"Name": ""}, check: ([name = ""]) => name !== "" && !name.includes("/")},
+        ([name = ""]) => call("POST", `directory?path=${query(below(ref, name))}`).then(() => below(ref, name)));
 }
 
 /**

@@ -2,7 +2,7 @@
 // The dialogs for the permissions and quota of a folder, and for the download link of a file.
 
 import {call, encode, query} from "./api.js";
-import {actionButton, ask, copyable, item, make, showDialog} from "./dom.js";
+import {actionButton, askAndRun, copyable, item, make, showDialog} from "./dom.js";
 import {PERMISSIONS} from "./me.js";
 import {quotaLine} from "./quotas.js";
 import {size} from "./words.js";
@@ -72,11 +72,12 @@ export async function showSharing({name, ref}, managesParent) {
 
 /** @param {Entry} file */
 export async function createLink({name, ref}) {
-    const values = await ask(`Download link for “${name}”`, "Anyone who has the link and can reach this gateway can download the file, including its later versions.",
-        "Create link", {fields: {"Expires after (such as 12h or 4w)": "7d"}});
-    if (!values)
+    const link = await askAndRun(`Download link for “${name}”`, "Anyone who has the link and can reach this gateway can download the file, including its later versions.",
+        "Create link", {fields: {"Expires after (such as 12h or 4w)": "7d"}},
+        ([lifetime = ""]) => call("POST", `link?path=${query(ref)}&for=${encode(lifetime.trim())}`));
+    if (!link)
         return;
-    const {url, key, expires} = await call("POST", `link?path=${query(ref)}&for=${encode(values[0]?.trim() ?? "")}`);
+    const {url, key, expires} = link;
     showDialog(`Download link for “${name}”`, copyable(new URL(url, location.href).href),
         make("p", {}, `The link expires on ${new Date(expires).toLocaleString()}. To revoke it earlier, delete “${key}” under Access keys.`));
 }

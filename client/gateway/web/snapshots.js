@@ -2,7 +2,7 @@
 // The views of snapshots: their list, and the folders inside one.
 
 import {call, encode, hasCode, isWithin, lastName, query} from "./api.js";
-import {actionButton, ask, item, make, tell} from "./dom.js";
+import {actionButton, ask, askAndRun, item, make, tell} from "./dom.js";
 import {openFolder} from "./listing.js";
 import {allows, me} from "./me.js";
 import {FileTable, entryRow, trail} from "./table.js";
@@ -15,14 +15,11 @@ import {count, duration} from "./words.js";
 async function showList(main) {
     const {snapshots} = await call("GET", "snapshots"), {admin} = me;
     const create = async () => {
-        const values = await ask("Create snapshot", "A snapshot keeps the current state of all files. It uses space only when files change.", "Create", {
+        const created = await askAndRun("Create snapshot", "A snapshot keeps the current state of all files. It uses space only when files change.", "Create", {
             fields: {"Name": "", "Delete after (optional, such as 30d)": ""}, check: ([name = ""]) => name.trim() !== "",
-        });
-        if (!values)
-            return;
-        const [name, lifetime] = values.map((value) => encode(value.trim()));
-        await call("POST", `snapshots?name=${name}&for=${lifetime}`);
-        await showList(main);
+        }, ([name = "", lifetime = ""]) => call("POST", `snapshots?name=${encode(name.trim())}&for=${encode(lifetime.trim())}`).then(() => true));
+        if (created)
+            await showList(main);
     };
     /** @param {string} name */
     const remove = async (name) => {

@@ -2,7 +2,8 @@
 // The view in which administrators manage users and invitations.
 
 import {call, encode, hasCode} from "./api.js";
-import {actionButton, ask, copyable, item, make, showDialog} from "./dom.js";
+import {actionButton, ask, askAndRun, copyable, item, make, showDialog} from "./dom.js";
+import {me} from "./me.js";
 import {count, size} from "./words.js";
 
 /** @typedef {{name: string, admin: boolean, disabled: boolean, machines: number, invitations: number, bytes: number, password: boolean, invited: boolean}} User */
@@ -22,24 +23,33 @@ function showLink(name, secret) {
         location.protocol === "https:" ? null : make("p", {class: "note"}, "This gateway has no certificate, so the link works only on its own host or through a tunnel."));
 }
 
+/** @typedef {{name: string, invitation?: string, secret?: string}} Change */
+
+/** @param {string} action @param {string} name @param {string} [admin] @returns {Promise<Change>} */
+const request = async (action, name, admin = "") => ({...await call("POST", `users?action=${action}&name=${encode(name)}&admin=${admin}`), name});
+
+/** A cluster that was not upgraded has no passwords. @param {string[]} values */
+const createUser = ([name = "", admin]) => request("add-web", name.trim(), admin)
+    .catch((error) => hasCode(error, "DFS_EVERSION") ? request("add", name.trim(), admin) : Promise.reject(error));
+
 /** @param {HTMLElement} main @returns {Promise<import("./main.js").View>} */
 export async function showUsers(main) {
-    /** @param {string} action @param {string} name @param {string} [admin] */
-    const change = async (action, name, admin = "") => {
-        const {invitation, secret} = await call("POST", `users?action=${action}&name=${encode(name)}&admin=${admin}`);
+    /** @param {Change} result */
+    const show = async ({name, invitation, secret}) => {
         if (secret)
             showLink(name, secret);
         if (invitation)
             showInvitation(name, invitation);
         await reload();
     };
+    /** @param {string} action @param {string} name */
+    const change = (action, name) => request(action, name).then(show);
     const add = async () => {
-        const values = await ask("Add user", "A new user can access only the folders that are shared with that user or with everyone.", "Add", {
+        const added = await askAndRun("Add user", "A new user can access only the folders that are shared with that user or with everyone.", "Add", {
             fields: {"Name": "", "Administrator": false}, check: ([name = ""]) => name.trim() !== "",
-        });
-        const [name = "", admin] = values ?? [];
-        if (values) /* a cluster that was not upgraded has no passwords */
-            await change("add-web", name.trim(), admin).catch((error) => hasCode(error, "DFS_EVERSION") ? change("add", name.trim(), admin) : Promise.reject(error));
+        }, createUser);
+        if (added)
+            await show(added);
     };
     /** @param {User} user */
     const invite = async ({name, password}) => {
@@ -62,11 +72,14 @@ export async function showUsers(main) {
             user.invitations > 0 && count(user.invitations, "open invitation"), size(user.bytes)],
         actionButton(user.password ? "Reset password" : "Invitation link", () => invite(user)),
         actionButton("Add machine", () => change("invite", user.name)),
-        user.disabled ? actionButton("Enable", () => change("enable", user.name)) : actionButton("Disable", () => disable(user.name)),
-        actionButton("Remove", () => remove(user.name), "danger"));
+        ...user.name === me.name ? [] : [
+            user.disabled ? actionButton("Enable", () => change("enable", user.name)) : actionButton("Disable", () => disable(user.name)),
+            actionButton("Remove", () => remove(user.name), "danger")]);
     /** @returns {Promise<void>} */
     const reload = async () => {
+        /** @type {{users: User[]}} */
         const {users} = await call("GET", "users");
+        users.sort((a, b) => a.name.localeCompare(b.name));
         main.replaceChildren(make("h1", {}, "Users"),
             make("p", {}, actionButton("Add user", add, "main")),
             make("ul", {class: "keys items"}, ...users.map(row)));
