@@ -42,6 +42,7 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/unpack.c msgs/unpack.h \
 	msgs/health/condition.c msgs/health/condition.h msgs/health/condition_table.h \
 	msgs/health/mirror_summary.c msgs/health/mirror_summary.h \
+	msgs/health/heartbeat.h \
 	msgs/config/cluster.c msgs/config/cluster.h \
 	msgs/config/cluster_check.c \
 	msgs/config/cluster_bucket.c msgs/config/cluster_bucket.h \

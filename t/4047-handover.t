@@ -57,13 +57,13 @@ hears_w4 () {
     healthy && test "$(json workers.w4.heard_ago_ms state.json)" -lt 500
 }
 test_expect_success HOSTS 'a worker that every broker loses causes no handover' '
-    begin 1 && wait_until 60 hears_w4 && kill -STOP "$(cluster_pid h4 w4)" && ! wait_at_most 10 more_handovers && kill -CONT "$(cluster_pid h4 w4)"
+    begin 1 && wait_until 60 hears_w4 && kill -STOP "$(cluster_pid h4 w4)" && ! wait_at_most 13 more_handovers && kill -CONT "$(cluster_pid h4 w4)"
 '
 
 test_expect_success HOSTS 'a leader that cannot reach a worker hands over, and the next one stays' '
     begin 1 && host_hush 1 4 && hands_over 1 && count=$(handovers) && wait_until 60 find_leader &&
     is_up () { find_leader && test "$(json workers.w4.state state.json)" = up; } && wait_until 60 is_up &&
-    ! wait_at_most 8 grep " network_handover " "h$lead/logs/b$lead.log" && host_hear 1 4
+    ! wait_at_most 11 grep " network_handover " "h$lead/logs/b$lead.log" && host_hear 1 4
 '
 
 test_expect_success LINE 'a leader with a port of 10 Mbit/s hands over' '
@@ -86,6 +86,14 @@ test_expect_success HOSTS 'a leader that accepts no new client hands over' '
 
 test_expect_success HOSTS 'the cluster recovers, and stops cleanly' '
     wait_until 120 healthy && on 4 dfs-cluster stop "$S" && site_clean 1 2 3 4
+'
+
+# Followers receive every fourth heartbeat, so they miss a worker up to 12 s later than the leader does.
+test_expect_success 'a stopped worker causes no handover with a long heartbeat interval' '
+    dfs-cluster init "$PWD/slow" --base-port 0 --brokers 3 --workers 3 && export DFS_CONFIG=$PWD/slow/cluster.cfg &&
+    sed -i "/^heartbeat/,/^[a-z]/ s/interval = .*/interval = 4s/" "$DFS_CONFIG" && silence 60s && dfs-cluster start slow &&
+    wait_until 120 health_is ok && dfs-cluster kill slow w3 STOP &&
+    ! wait_at_most 24 grep " network_handover " slow/logs/b?.log && dfs-cluster kill slow w3 CONT && cluster_down slow
 '
 
 test_done

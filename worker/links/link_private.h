@@ -14,6 +14,7 @@
 #include "common/arena.h"
 #include "common/thread/mailbox.h"
 #include "common/thread/thread_pool.h"
+#include "msgs/health/heartbeat.h"
 #include "msgs/transport/envelope.h"
 #include "worker/links/actor.h"
 #include "worker/links/broker_link.h"
@@ -26,9 +27,6 @@
 #define LINK_DISKS CLUSTER_DISKS
 
 /* Of a broker, in the order of its ports. */
-/* Heartbeats and pings that the leader gets for one that goes to another broker. */
-#define FOLLOWER_BEATS 4
-
 enum link_socket { LINK_DEALER, LINK_PULSE, LINK_LISTEN, LINK_SOCKETS };
 
 /* One broker. */

@@ -18,12 +18,11 @@
 #include "broker/links/health/network.h"
 #include "broker/links/health/state_check.h"
 #include "broker/links/transport/relay.h"
+#include "msgs/health/heartbeat.h"
 #include "msgs/health/path_fault.h"
 
 #define LATE (2 * SEC) /* a worker with a later heartbeat does not count */
-#define PERSISTENCE                                                                    \
-    (3 * SEC)                /* exceeds the delay of a rating, and of a reconnection   \
-                              */
+#define PERSISTENCE (4 * SEC) /* exceeds the delay of a rating or a reconnection */
 #define PAUSE_MIN (30 * SEC) /* between two handovers of one broker; it doubles */
 #define PAUSE_MAX (3600 * SEC)
 #define LAG_MAX   1024 /* committed entries that the successor may lack */
@@ -119,6 +118,12 @@ static const journal_member_t *find_successor (links_t *links,
     return best;
 }
 
+/* Followers receive fewer heartbeats, so they count a failed worker for longer. */
+static uint64_t handover_delay (const links_t *links)
+{
+    return PERSISTENCE + (FOLLOWER_BEATS - 1) * links->config.cluster->heartbeat_ns;
+}
+
 static void hand_over (links_t *links, const journal_member_t *to)
 {
     state_check_t *self = links->check;
@@ -154,6 +159,6 @@ void connectivity_tick (links_t *links)
         links_is_serving (links) ? find_successor (links, &journal) : NULL;
     if (!successor || !self->best_connected_at)
         self->best_connected_at = links->now;
-    else if (links_time_since (links, self->best_connected_at) > PERSISTENCE)
+    else if (links_time_since (links, self->best_connected_at) > handover_delay (links))
         hand_over (links, successor);
 }
