@@ -81,7 +81,7 @@ static void listing_matches_the_model (void **state)
     make_versioned (fx, "/b");
     for (int i = 0; i < CHANGES; i++) {
         const int k = rand_r (&seed) % KEYS;
-        const char tags[] = {rand_r (&seed) % 3 ? (char)('A' + i % 26) : '-', 0};
+        const char tags[] = {(char)(rand_r (&seed) % 3 ? 'A' + i % 26 : '-'), 0};
         if (*tags == '-')
             delete_key (fx, now.keys[k]);
         else
