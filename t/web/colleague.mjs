@@ -111,7 +111,7 @@ export async function colleague({page, width, dialog, button, link, activate, pr
     await type("User name", name);
     await type("Password", PASSWORD);
     await press("Log in");
-    await see("The user name or the password is wrong.");
+    await see("The user name or the password is wrong. Uppercase and lowercase letters must match");
     await check("login");
     await type("Password", `new ${PASSWORD}`.normalize("NFD"));
     await press("Log in");

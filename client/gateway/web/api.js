@@ -27,6 +27,7 @@ export const hasCode = (error, code) => error instanceof ApiError && error.code 
 export const alreadyExists = (error) => hasCode(error, "DFS_EEXIST");
 
 const WORDING = new Map([["permission denied", "You do not have permission to do this."],
+    ["no space left on device", "The cluster has no free space. Contact an administrator."],
     ["already exists", "An item with this name already exists."], ["no such file or directory", "This item does not exist. It may have been moved or deleted."]]);
 
 /** Turns an error text of the cluster into a sentence, without its advice for the command line. @param {string} text */

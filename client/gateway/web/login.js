@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: MPL-2.0
 // The forms for logging in, and for choosing a password with an invitation link.
 
-import {call} from "./api.js";
+import {call, hasCode} from "./api.js";
 import {form, make} from "./dom.js";
 
 /** Keyboards can produce the same accented letter in two ways. @param {HTMLInputElement} input */
@@ -37,7 +37,9 @@ export function loginPanel(done) {
     const name = make("input", {autocomplete: "username", autocapitalize: "none", spellcheck: "false", required: true});
     const password = passwordInput("current-password"), remember = make("input", {type: "checkbox"});
     const submit = async () => {
-        await call("POST", "login/password", JSON.stringify({name: name.value.trim(), password: passwordOf(password), remember: remember.checked}));
+        await call("POST", "login/password", JSON.stringify({name: name.value.trim(), password: passwordOf(password), remember: remember.checked})).catch((error) => {
+            throw hasCode(error, "DFS_EPERM") ? new Error(`${error.message} Uppercase and lowercase letters must match, also in the user name.`) : error;
+        });
         done();
     };
     return panel("Log in", form("Log in", submit, make("label", {}, "User name", name), make("label", {}, "Password", password), rememberField(remember)),
