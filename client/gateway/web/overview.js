@@ -91,7 +91,7 @@ export function showOverview(main) {
         const age = details?.backup_age_seconds ?? null;
         peak = status.chunks_under_replicated && Math.max(peak, status.chunks_under_replicated);
         update(tiles, [capacityTile(status),
-            tile("Files", size(status.bytes_logical), note(`${count(status.files, "file")}, ${size(status.bytes_unique)} after deduplication`)),
+            tile("Files", size(status.bytes_logical), note(`${count(status.files, "file")}, ${size(status.bytes_unique)} of unique data with their history`)),
             tile("Savings", saved(status.storage), note(`Compared with ${count(status.replicas, "plain replica")}`)),
             repairTile(status, peak), conversionTile(status),
             tile("Metadata backup", age === null ? "Not confirmed" : `${duration(age)} old`, note("The newest backup on a worker"))]);

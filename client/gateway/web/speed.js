@@ -49,7 +49,7 @@ function plot(title, series, format, least) {
 }
 
 export function plots() {
-    const all = [plot("Throughput", [["read", "Read"], ["written", "Write"]], (bytes) => bytes ? `${size(bytes)}/s` : "0", 1 << 20),
+    const all = [plot("Throughput", [["read", "Sent"], ["written", "Received"]], (bytes) => bytes ? `${size(bytes)}/s` : "0", 1 << 20),
         plot("Latency", [["broker_ms", "Brokers"], ["request_ms", "Gateway"]], (ms) => `${Number(ms.toPrecision(3))} ms`, 5)];
     const state = make("p", {class: "note"});
     let shown = 0, busy = false, left = false;
