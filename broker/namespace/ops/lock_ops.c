@@ -56,6 +56,10 @@ static int find_version (op_t *op, const Dfs__OpObjectLock *request, version_key
         return request->has_version_id
                    ? fail_reason (err, DFS_ENOENT, REASON_NO_VERSION)
                    : refuse (err, DFS_ENOENT);
+    /* A file without a key has no versions, so the next write would discard its lock.
+     */
+    if (rc > 0 && !version_key_text (op->scratch, key))
+        return fail_reason (err, DFS_EINVAL, REASON_NAME_WITHOUT_KEY);
     /* A file without a label may still have other names. */
     if (rc > 0 && !version->rec->bucket)
         return fail_reason (err, DFS_EAGAIN, REASON_BUCKET_LABELING);

@@ -122,6 +122,17 @@ static void only_a_manager_releases_a_hold (void **state)
     assert_ok (delete_version (fx, writer, KEY, 1, false));
 }
 
+static void a_file_without_a_key_cannot_be_locked (void **state)
+{
+    ns_fixture_t *fx = *state;
+
+    assert_ok (ns_put (fx, "cp", "/old/%=x", "A"));
+    assert_ok (ns_put (fx, "cp", "/old/x", "B"));
+    enable_versions (fx, "/old", true);
+    assert_ok (set_hold (fx, admin, "/old/x", 0, true));
+    assert_code (set_hold (fx, admin, "/old/%=x", 0, true), DFS_EINVAL);
+}
+
 static void a_clock_jump_ends_no_lock (void **state)
 {
     ns_fixture_t *fx = *state;
@@ -335,6 +346,7 @@ int main (void)
         CASE (nobody_weakens_compliance_mode),
         CASE (a_bypass_needs_a_manager_and_is_audited),
         CASE (only_a_manager_releases_a_hold),
+        CASE (a_file_without_a_key_cannot_be_locked),
         CASE (a_clock_jump_ends_no_lock),
         CASE (the_default_retention_starts_with_the_final_version),
         CASE (invalid_locks_and_settings_are_refused),
