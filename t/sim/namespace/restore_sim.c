@@ -114,24 +114,26 @@ static void assert_tree (ns_fixture_t *fx, where_t where, uint64_t at, char *exp
 }
 
 /* Returns the tree that RESTORE had to reproduce. A directory keeps its history when it
- * is renamed, so a deleted name is looked up in the directory that has the parent's
- * path today, whatever the path of that directory was at the restore point. */
+ * is renamed, so a deleted name is looked up in the directories that have had the
+ * parent's path, the latest first, whatever their paths were at the restore point. */
 static char *source_text (ns_fixture_t *fx, const rollback_t *restore)
 {
     const char *path = restore->path;
 
-    for (size_t len = strlen (path); !restore->at && len > 3;) {
-        Dfs__Attr *dir;
-        len -= 2;
-        if (namespace_stat_at (fx->ns, restore->version - 1, &(where_t){0, path, len},
-                               0, fx->arena, &dir, NULL) < 0)
-            continue;
-        const where_t below = {dir->inode, path + len + 1, strlen (path + len + 1)};
-        char *text = tree_text (fx, below, restore->report.at);
-        if (strncmp (text, "DFS_E", 5) != 0)
-            return text;
-        free (text);
-    }
+    for (uint64_t at = restore->version - 1; !restore->at && at >= restore->report.at;
+         at--)
+        for (size_t len = strlen (path); len > 3;) {
+            Dfs__Attr *dir;
+            len -= 2;
+            if (namespace_stat_at (fx->ns, at, &(where_t){0, path, len}, 0, fx->arena,
+                                   &dir, NULL) < 0)
+                continue;
+            const where_t below = {dir->inode, path + len + 1, strlen (path + len + 1)};
+            char *text = tree_text (fx, below, restore->report.at);
+            if (strncmp (text, "DFS_E", 5) != 0)
+                return text;
+            free (text);
+        }
     return tree_text (fx, by_path (path), restore->report.at);
 }
 
