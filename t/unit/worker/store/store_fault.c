@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <cmocka.h>
 
@@ -260,6 +261,16 @@ static void set_way (load_t *l, uint64_t way)
 static const char *const kind_names[] = {"an I/O error", "no space", "power loss",
                                          "kill, then power loss"};
 
+/* A store that creates this directory syncs its parent, which would hide a missing sync
+ * of the state file's name. */
+static void create_index_directory (const load_t *l)
+{
+    char path[1024];
+
+    snprintf (path, sizeof path, "%s/index", l->t.dirs[0]);
+    assert_int_equal (mkdir (path, 0700), 0);
+}
+
 /* One round; returns false when no operation was left to hit. */
 static bool run_round (void (*load) (load_t *l), enum kind kind, uint64_t k,
                        uint64_t seed, uint64_t way, uint64_t muted, char *why,
@@ -271,6 +282,8 @@ static bool run_round (void (*load) (load_t *l), enum kind kind, uint64_t k,
     l->t.config.volume_size = 600 * KIB;
     l->t.config.compact_rate = 1;
     set_way (l, way);
+    if (muted && seed % 2)
+        create_index_directory (l);
     iofault_start (l->t.root);
     iofault_mute (muted);
     iofault_arm (k, kind == FAIL_ENOSPC ? ENOSPC : EIO, kind >= POWER);
