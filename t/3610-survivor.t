@@ -47,9 +47,10 @@ test_expect_success 'the plan names the survivor, and changes nothing' '
     fails_with 3 "not a reachable node" dfs-cluster recover --apply --from b2 c
 '
 
+# LeakSanitizer cannot run under strace.
 test_expect_success STRACE 'a kill before any rename leaves a survivor with all of its metadata' '
     n=0 && while n=$((n + 1)) && rm -rf k && mkdir -p k/data && cp -a c/cluster.cfg c/keys k && cp -a c/data/b1 k/data &&
-        ! strace -o trace -e inject=/^rename:signal=KILL:when=$n dfs-broker --config k/cluster.cfg --node b1 --sole-voter
+        ! ASAN_OPTIONS=detect_leaks=0 strace -o trace -e inject=/^rename:signal=KILL:when=$n dfs-broker --config k/cluster.cfg --node b1 --sole-voter
     do
         grep -q SIGKILL trace && dfs-cluster recover --look k | grep "b1 log" &&
         dfs-broker --config k/cluster.cfg --node b1 --sole-voter &&
