@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/namespace/db/catalog.h"
 #include "broker/namespace/history/history_view.h"
 #include "broker/namespace/records/inode.h"
 #include "common/map.h"
@@ -11,10 +12,26 @@
 
 enum { LISTED_MAX = 10000, EXTENTS_MAX = 4096 };
 
-/* Omits what changes without a new version: link counts, the parent, the change time,
- * and the modification time of a directory. */
-static uint64_t hash_attributes (const Dfs__Attr *attr)
+static inode_ids_t stored_ids (world_t *w, const Dfs__Attr *attr, uint64_t at)
 {
+    static const catalog_t no_mappings;
+    Dfs__RecInode *rec;
+
+    if (!attr->has_uid && !attr->has_gid)
+        return (inode_ids_t){.uid = UINT32_MAX, .gid = UINT32_MAX};
+    assert_ok (state_begin (w->fx.ns, NULL));
+    view_t view = w->fx.ns->view;
+    view.at = at;
+    assert_int_equal (inode_read (&view, w->fx.arena, attr->inode, &rec, NULL), 1);
+    return inode_ids (&no_mappings, rec);
+}
+
+/* Omits what changes without a new version: link counts, the parent, the change time,
+ * the modification time of a directory, and IDs that come from the owner's mapping.
+ * ATTR was read at the log index AT, or now if AT is 0. */
+static uint64_t hash_attributes (world_t *w, const Dfs__Attr *attr, uint64_t at)
+{
+    const inode_ids_t ids = stored_ids (w, attr, at);
     const bool directory = attr->type == DFS__FILE_TYPE__FILE_DIRECTORY;
     const uint64_t values[] = {
         attr->inode,
@@ -23,8 +40,8 @@ static uint64_t hash_attributes (const Dfs__Attr *attr)
         attr->size,
         attr->version,
         attr->layout,
-        attr->uid,
-        attr->gid,
+        ids.uid,
+        ids.gid,
         attr->policy,
         attr->key_id,
         attr->xattrs_hash,
@@ -114,7 +131,7 @@ static bool describe (world_t *w, const char *path, const Dfs__Attr *attr, node_
     const node_t *old = w->tree ? tree_find (w->tree, path) : NULL;
     Dfs__Policy *policy;
 
-    if (old && old->attributes == hash_attributes (attr)) {
+    if (old && old->attributes == hash_attributes (w, attr, 0)) {
         *node = *old;
         return false;
     }
@@ -126,7 +143,7 @@ static bool describe (world_t *w, const char *path, const Dfs__Attr *attr, node_
                      .key = attr->key_id,
                      .policy = attr->policy,
                      .base = policy->variant_of ? policy->variant_of : attr->policy,
-                     .attributes = hash_attributes (attr),
+                     .attributes = hash_attributes (w, attr, 0),
                      .recounting = read_is_recounting (w, attr->inode, w->index)};
     const char *fault = read_content (w, attr, false, &node->content);
     if (fault)
@@ -198,7 +215,7 @@ const char *read_version (world_t *w, const node_t *node, uint64_t at, bool redu
 
     if (rc < 0)
         return dfs_error_name (rc);
-    if (hash_attributes (attr) != node->attributes)
+    if (hash_attributes (w, attr, at) != node->attributes)
         return "its attributes differ";
     const char *fault = read_content (w, attr, redundant, &content);
     return fault || content == node->content ? fault : "its content differs";
@@ -230,7 +247,7 @@ bool read_is_current (world_t *w, const node_t *node)
 
     /* A directory is out of reach while a job still has to remove it. */
     namespace_totals (w->fx.ns, &totals);
-    return rc == 0 ? hash_attributes (attr) == node->attributes : totals.jobs > 0;
+    return rc == 0 ? hash_attributes (w, attr, 0) == node->attributes : totals.jobs > 0;
 }
 
 bool read_has_key (world_t *w, const node_t *node)
