@@ -4,6 +4,8 @@ test_description="With a cold cache, the pages that a broker reads for an event 
 . "${srcdir:-.}/t/lib/cluster.sh"
 
 test "$(id -u)" -eq 0 && test "$(stat -f -c %T .)" != tmpfs && test_set_prereq EVICT
+# Python can load a libdfs with sanitizers only after their runtime.
+asan=$(ldd "$builddir/broker/dfs-broker" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 
 # A scan of the smallest table takes over 300 pages at the larger size. The background work of a slow machine adds a few.
 reads_no_more () { # EVENT
@@ -12,7 +14,8 @@ reads_no_more () { # EVENT
 }
 
 test_expect_success EVICT 'the benchmark runs with 4,000 and 32,000 files' '
-    TMPDIR=$PWD python3 -B "$srcdir/t/bench/scale.py" "$builddir" 4000 32000 --events --settle 0.5 >table && cat table
+    ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$asan TMPDIR=$PWD \
+        python3 -B "$srcdir/t/bench/scale.py" "$builddir" 4000 32000 --events --settle 0.5 >table && cat table
 '
 
 for event in "start after kill -9" "election" "restart of a worker" "status" "policy for one file"; do
