@@ -19,8 +19,9 @@ subject brokers
 row CLUSTER_UNREACHABLE 'cluster && json_options=--check' 'dfs-cluster kill c b1' 'printed start' except=alarm,text
 row NO_QUORUM 'three_brokers' 'dfs-cluster kill c b1 && dfs-cluster kill c b2' 'printed start'
 # The leader runs the alarm command, and cannot know which clients fail to reach it.
-row LEADER_UNREACHABLE 'three_brokers --base-port 9000' 'block_port 9000' 'unblock_port 9000' \
-    object=b1 needs=HOSTS except=alarm
+# The followers lose their workers too, because a handover would otherwise end the fault.
+row LEADER_UNREACHABLE 'three_brokers --base-port 9000' 'block_port 9006-9008 && block_port 9011-9013 && block_port 9000' \
+    'unblock_port 9000 && unblock_port 9006-9008 && unblock_port 9011-9013' object=b1 needs=HOSTS except=alarm
 row BROKER_DOWN 'three_brokers' 'dfs-cluster kill c b1' 'printed start' object=b1
 row BROKER_NOT_VOTER 'three_brokers' 'start_on_new_disk b3' 'printed replace' object=b3
 row BROKER_STALLED 'three_brokers --base-port 9000' 'block_port 9014 && dfs-client mkdir /new' 'unblock_port 9014' \
