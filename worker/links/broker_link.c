@@ -4,28 +4,13 @@
 
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
-#include "common/log.h"
 #include "common/rng.h"
 #include "common/units.h"
-#include "msgs/node.h"
 #include "worker/links/link_private.h"
 
 #define ACCESS_NS (2 * SEC)
 #define AWAY_NS   (60 * SEC) /* a restart takes less */
 enum { TICK_MS = 200, NAMES_MS = 20, NOTES_BURST = 1024, RESULTS_BURST = 64 };
-
-/* Of the best disk: that is what a chunk can be given to. What is wrong with others
- * stands in the heartbeat's trouble. */
-static int condition_of (const broker_link_t *self)
-{
-    int best = CONDITION_FAILING;
-    for (size_t i = 0; i < self->n_disks; i++) {
-        const store_disk_t *d = &self->disks[i];
-        if (d->usable && d->condition < best)
-            best = d->condition;
-    }
-    return best;
-}
 
 static void beat (broker_link_t *self)
 {
@@ -40,15 +25,7 @@ static void beat (broker_link_t *self)
                 peer_close (self, &self->peers[i]);
                 self->peers[i].dial_at = self->now;
             }
-    int before = self->condition;
-    self->condition = condition_of (self);
-    send_heartbeat (self, asked || self->condition != before);
-    /* It looked at the disks: tell a change at once. */
-    self->condition = condition_of (self);
-    if (self->condition != before) {
-        log_warn ("condition", "condition=%s", worker_condition_name (self->condition));
-        send_heartbeat (self, true);
-    }
+    send_heartbeat (self, asked);
 }
 
 static void take_notes (broker_link_t *self)
@@ -174,7 +151,6 @@ broker_link_t *broker_link_new (const link_config_t *config, dfs_error_t *err)
     for (size_t i = 0; i < LINK_DISKS; i++)
         self->recent[i] = recent_new ();
     self->n_disks = store_disks (config->store, self->disks, LINK_DISKS);
-    self->condition = condition_of (self);
     self->now = clock_mono ();
     self->peer_list = peer_list_new ();
     if (brokers_start (self, err) == DFS_OK &&

@@ -185,9 +185,9 @@ int send_hello (broker_link_t *self, peer_t *peer);
 void send_ping (broker_link_t *self, peer_t *peer);
 /* Sends a note to whom it is for. Changes go through link_changes. */
 void send_note (broker_link_t *self, const note_t *note);
-/* To the leader always; to those that follow only now and then, unless to ALL. */
 /* Sets the report and the trouble of BEAT. It resets and uses the arena of SELF. */
 void link_report_conditions (broker_link_t *self, Dfs__Heartbeat *beat);
+/* To the leader always; to those that follow only now and then, unless to ALL. */
 void send_heartbeat (broker_link_t *self, bool all);
 uint64_t beat_interval (const broker_link_t *self);
 /* It leads, or nobody is known to. */

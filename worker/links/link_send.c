@@ -166,6 +166,22 @@ uint64_t beat_interval (const broker_link_t *self)
     return interval ? interval : 500 * MS;
 }
 
+/* Sets the worker's condition to that of its best disk, which can still take chunks.
+ * Returns whether the condition has changed. */
+static bool update_condition (broker_link_t *self)
+{
+    int best = CONDITION_FAILING;
+
+    for (size_t i = 0; i < self->n_disks; i++)
+        if (self->disks[i].usable && self->disks[i].condition < best)
+            best = self->disks[i].condition;
+    if (best == self->condition)
+        return false;
+    self->condition = best;
+    log_warn ("condition", "condition=%s", worker_condition_name (best));
+    return true;
+}
+
 void send_heartbeat (broker_link_t *self, bool all)
 {
     const link_config_t *config = &self->config;
@@ -173,6 +189,9 @@ void send_heartbeat (broker_link_t *self, bool all)
     store_scrub_t scrub;
     store_scrub_state (config->store, &scrub);
     self->n_disks = store_disks (config->store, self->disks, LINK_DISKS);
+    /* The leader compares the condition with the used space, so both must come from the
+     * same sample. All brokers learn of a change at once. */
+    all |= update_condition (self);
     if (worker == 0)
         return;
     pulse_load_t load;

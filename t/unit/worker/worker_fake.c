@@ -8,6 +8,7 @@
 #include "common/hash/digest.h"
 #include "msgs/control.pb-c.h"
 #include "msgs/frames/frame.h"
+#include "msgs/node.h"
 #include "t/unit/worker/worker_fake.h"
 
 enum { CHUNKS = 4096, CHANGES = 65536, STORES = 8 };
@@ -499,6 +500,7 @@ size_t store_disks (store_t *self, store_disk_t *out, size_t max)
     out->first_seq = self->first_seq;
     out->last_seq = self->last_seq;
     out->capacity = 1ULL << 30;
+    out->used = self->condition == CONDITION_FULL ? out->capacity : 0;
     out->chunks = self->n;
     out->condition = self->condition;
     out->usable = true;

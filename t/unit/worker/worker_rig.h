@@ -90,6 +90,8 @@ typedef struct rig {
     uint32_t cipher;                    /* the client's, in orders to send; 0: none */
     aead_key_t stream;                  /* of the last stream that was ready */
     size_t heartbeats;
+    /* The heartbeats that reported a full worker, and those without free space. */
+    size_t beats_full, beats_without_space;
     int condition; /* of the last heartbeat */
     copykey_t hot; /* the last key that a heartbeat named */
 } rig_t;

@@ -10,6 +10,7 @@
 #include "common/units.h"
 #include "msgs/auth/keys.h"
 #include "msgs/check.h"
+#include "msgs/node.h"
 #include "t/unit/worker/worker_rig_private.h"
 
 void rig_order (rig_t *self, int worker, Dfs__Envelope *env)
@@ -296,6 +297,8 @@ void rig_pump (rig_t *self, int ms)
         assert_int_equal (from.topic, 'H');
         self->heartbeats++;
         self->condition = (int)env->heartbeat->condition;
+        self->beats_full += self->condition == CONDITION_FULL;
+        self->beats_without_space += env->heartbeat->used == env->heartbeat->capacity;
         for (size_t i = 0; i < env->heartbeat->n_hot; i++)
             take_key (env->heartbeat->hot[i], &self->hot);
     }

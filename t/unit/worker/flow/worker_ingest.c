@@ -221,6 +221,14 @@ static void store_trouble_is_reported (void **state)
     for (int i = 0; i < 30000 && rig->condition != CONDITION_FULL; i++)
         rig_pump (rig, 20);
     assert_int_equal (rig->condition, CONDITION_FULL);
+
+    /* The condition and the free space of each heartbeat agree, in both directions. */
+    assert_int_equal (rig->beats_full, rig->beats_without_space);
+    fake_condition (store, CONDITION_OK);
+    for (int i = 0; i < 30000 && rig->condition != CONDITION_OK; i++)
+        rig_pump (rig, 20);
+    assert_int_equal (rig->condition, CONDITION_OK);
+    assert_int_equal (rig->beats_full, rig->beats_without_space);
 }
 
 static void what_is_there_is_reported_again (void **state)
