@@ -126,6 +126,15 @@ void disk_refused (disk_t *self, int code)
     self->space_at = 0;
 }
 
+/* The capacity is the sum of the used and the free space, so the cached free space
+ * would make the disk appear smaller and still full. */
+void disk_freed (disk_t *self, uint64_t bytes)
+{
+    self->used -= bytes;
+    self->quota_at = 0;
+    self->space_at = 0;
+}
+
 static uint64_t bound (const disk_t *self)
 {
     uint64_t fs = self->used + self->space_free;

@@ -245,6 +245,8 @@ void disk_fail (disk_t *self, int code, const char *text);
 int disk_check_present (disk_t *self, const volume_t *vol, dfs_error_t *err);
 /* The file system refused space: with a quota it does not say so before. Locked. */
 void disk_refused (disk_t *self, int code);
+/* Records that BYTES were returned to the file system. The caller holds the lock. */
+void disk_freed (disk_t *self, uint64_t bytes);
 /* What others are told: a disk that is full is full, whoever says so. */
 static inline int disk_said (int code)
 {

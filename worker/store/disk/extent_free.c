@@ -48,8 +48,7 @@ void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
         if (len > vol->end - vol->punched)
             len = vol->end - vol->punched;
         vol->punched += len;
-        self->used -= len;
-        self->quota_at = 0;
+        disk_freed (self, len);
     }
 }
 

@@ -389,8 +389,7 @@ int volume_remove (disk_t *self, volume_t *vol, dfs_error_t *err)
     int rc = io_unlink (path, err);
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
-    self->used -= vol->end - vol->punched;
-    self->quota_at = 0;
+    disk_freed (self, vol->end - vol->punched);
     size_t i = 0;
     while (self->volumes[i] != vol)
         i++;

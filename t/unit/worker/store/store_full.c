@@ -203,7 +203,13 @@ static void a_real_file_system_fills_and_empties (void **state)
             free (storetest_chunk (base + i, len, &key, NULL));
             assert_int_equal (store_drop (t.store, &key, 9, &err), 0);
         }
+        store_disks (t.store, &disk, 1);
+        const uint64_t capacity = disk.capacity;
         assert_int_equal (store_reclaim (t.store, UINT64_MAX, &err), 0);
+        /* Freed space counts as free at once, and not as a loss of capacity. */
+        store_disks (t.store, &disk, 1);
+        assert_int_equal (disk.condition, CONDITION_OK);
+        assert_true (disk.capacity > capacity / 10 * 9);
         assert_int_equal (store_compact (t.store, 80, &err), 0);
         store_disks (t.store, &disk, 1);
         assert_int_equal (disk.chunks, 0);
