@@ -94,12 +94,15 @@ uint32_t members_freeing (const core_t *core, uint64_t length)
         const worker_t *worker = self->all[i];
         const bool full = worker->condition == CONDITION_FULL ||
                           (worker->eligible && worker_free_space (worker) < length);
+        /* After a refused chunk, only the next heartbeat shows the quarantine. */
+        const bool unreported = worker->condition != worker->beat.condition;
 
-        n += full && worker->state == WORKER_UP && !worker->member.bucket &&
-             worker->deleted_at > 0 &&
-             core->now < worker->deleted_at + QUARANTINE_WAIT &&
-             worker_stored (core, worker) + length < worker->beat.used &&
-             worker_has_spare (worker, worker_stored (core, worker) + length);
+        n +=
+            full && worker->state == WORKER_UP && !worker->member.bucket &&
+            worker->deleted_at > 0 &&
+            core->now < worker->deleted_at + QUARANTINE_WAIT &&
+            (unreported || worker_stored (core, worker) + length < worker->beat.used) &&
+            worker_has_spare (worker, worker_stored (core, worker) + length);
     }
     return n;
 }

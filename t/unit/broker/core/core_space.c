@@ -116,6 +116,36 @@ static void test_upload_waits_for_quarantine (void **state)
     }
 }
 
+/* The quarantine can fill up between two heartbeats. The broker then learns from a
+ * refused chunk that the worker is full, and from the next heartbeat why. */
+static void test_upload_waits_after_refusal (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    for (int frees = 0; frees < 2; frees++) {
+        make (&c, 0, 60 * GIB);
+        for (uint32_t id = 1; id <= 3; id++)
+            cluster_change (&c, id, CHANGE_GONE, 9, MIB);
+        for (int i = 0; i < 2; i++) {
+            const uint32_t id = cluster_put (&c, 2, MIB)->grant.targets[0];
+
+            cluster_step (&c, (event_t){.type = EVENT_REFUSED,
+                                        .u.refused = {.worker = id,
+                                                      .key = cluster_key (2),
+                                                      .code = DFS_ENOSPC}});
+        }
+        cluster_place (&c, 1, 2, MIB, 0);
+        assert_int_equal (cluster_status (&c).waiting, 1);
+        for (uint32_t id = 1; id <= 3; id++)
+            cluster_beat (&c, id, frees ? CONDITION_OK : CONDITION_FULL, 60 * GIB, 0);
+        cluster_pass (&c, 500 * MS, 0);
+        assert_int_equal (cluster_status (&c).waiting, 0);
+        assert_int_equal (cluster_status (&c).grants, frees);
+        cluster_free (&c);
+    }
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -125,6 +155,7 @@ int main (void)
         cmocka_unit_test (test_drain),
         cmocka_unit_test (test_failing_disk),
         cmocka_unit_test (test_upload_waits_for_quarantine),
+        cmocka_unit_test (test_upload_waits_after_refusal),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
