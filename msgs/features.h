@@ -53,6 +53,8 @@ enum {
     FEATURE_VERSIONS = 4,       /* object versions, their locks, and lifecycle rules */
     FEATURE_FOLLOWER_READS = 4, /* of a program: it serves reads as a follower */
     FEATURE_RELAY = 4,          /* of a program: it accepts relayed clients */
+
+    FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
 };
 
 #endif

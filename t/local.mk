@@ -172,6 +172,7 @@ SHELL_TESTS += \
 	t/6298-mirror-old-leader.t \
 	t/6500-past.t \
 	t/6510-restore.t \
+	t/6515-restore-access.t \
 	t/6520-snapshots.t \
 	t/6530-backup.t \
 	t/6531-slow-copies.t \

@@ -257,3 +257,29 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     rc = hand_over (arena, result, err);
     return rc < 0 || !attr ? rc : tell_attributes (ns, op.user, arena, *result, err);
 }
+
+int namespace_preview (namespace_t *ns, const void *data, size_t len, dfs_error_t *err)
+{
+    Dfs__OpResult result = DFS__OP_RESULT__INIT;
+
+    if (ns->view.broken || state_begin (ns, err) < 0)
+        return refuse (err, DFS_EAGAIN);
+    arena_reset (ns->scratch);
+    const Dfs__Entry *entry =
+        dfs__entry__unpack (arena_allocator (ns->scratch), len, data);
+    if (!entry)
+        return refuse (err, DFS_ENOMEM);
+    op_t op = {.ns = ns,
+               .view = &ns->view,
+               .index = ns->applied + 1,
+               .time = ns->counters[C_TIME],
+               .session = entry->session,
+               .user = entry->user,
+               .asker = entry->user,
+               .scratch = ns->scratch,
+               .result = &result};
+    int rc = program_keys_impersonate (&op, entry->program, err);
+    if (rc == 0)
+        rc = permissions_check_op (&op, entry->op, err);
+    return rc < 0 ? rc : restore_preview (&op, entry->op->restore, err);
+}

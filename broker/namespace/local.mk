@@ -134,6 +134,7 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/admin/seed.c \
 	broker/namespace/admin/upgrade.c broker/namespace/admin/upgrade.h \
 	broker/namespace/restore/restore.c broker/namespace/restore/restore.h \
+	broker/namespace/restore/restore_access.c broker/namespace/restore/restore_source.c \
 	broker/namespace/restore/restore_apply.c \
 	broker/namespace/restore/restore_check.c \
 	broker/namespace/restore/restore_decide.c \

@@ -408,6 +408,10 @@ typedef struct namespace_totals {
 } namespace_totals_t;
 void namespace_totals (const namespace_t *self, namespace_totals_t *out);
 
+/* Checks the packed entry of a restore against the rule of FEATURE_RESTORE_READERS, and
+ * changes nothing. Returns 0 if the entry may be the next one in the log. */
+int namespace_preview (namespace_t *self, const void *data, size_t len,
+                       dfs_error_t *err);
 /* What was decided for REQUEST of SESSION and is remembered: 1 and *RESULT in ARENA, 0
  * none, negative. */
 int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,

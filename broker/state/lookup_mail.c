@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* What the reactor asks the storage thread about the namespace as a whole. */
+#include <string.h>
+
 #include "broker/state/storage_private.h"
 #include "common/log.h"
 
@@ -118,9 +120,16 @@ void lookup_chores (tables_t *tables, mail_chores_t *mail)
 void lookup_change (tables_t *tables, mail_change_t *mail)
 {
     core_commit_t *commit = &mail->commit;
-    bool refused = commit->code != DFS_OK;
     dfs_error_t err;
 
+    if (mail->entry.len) {
+        commit->code =
+            namespace_preview (tables->ns, mail->entry.data, mail->entry.len, &err);
+        if (commit->code == DFS_OK)
+            return;
+        mail->refusal = arena_dup (mail->arena, err.text, strlen (err.text) + 1);
+    }
+    const bool refused = commit->code != DFS_OK;
     if (!refused)
         core_commit (tables->core, commit);
     if (!refused && commit->code != DFS_EMISSING)

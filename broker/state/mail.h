@@ -251,6 +251,8 @@ typedef struct mail_change {
     Dfs__OpResult *result; /* what it was decided to; NULL: it was not */
     struct shred_check *shred; /* of a shred, which the reader checks; else NULL */
     struct erase_check *erase; /* the same for an erasure */
+    ProtobufCBinaryData entry; /* for namespace_preview; else empty */
+    const char *refusal;       /* the text of the preview's error */
 } mail_change_t;
 
 typedef struct mail_probe {

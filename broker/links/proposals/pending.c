@@ -67,6 +67,7 @@ void change_unregister (pending_t *self, const pending_change_t *change)
 {
     uint64_t id = request_id (change->session, change->request);
 
+    self->submitted -= change->submitted;
     map_remove (self->by_cookie, change->cookie);
     if (change->session && map_get (self->by_request, id) == change)
         map_remove (self->by_request, id);
@@ -240,6 +241,9 @@ void change_propose (links_t *links, pending_change_t *change)
     p->len = len;
     p->cookie = change->cookie;
     self->n_bytes += len;
+    if (change->op->op_case == DFS__OP__OP_RESTORE &&
+        links->level < FEATURE_RESTORE_READERS)
+        change->preview = PREVIEW_NEEDED;
     change->op = NULL;
     change_release_request (links, change);
 }

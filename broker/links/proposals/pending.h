@@ -23,7 +23,8 @@ typedef struct pending {
     size_t held_bytes;       /* memory of the requests that await the core's check */
     bool hash_in_flight;
     uint64_t last_hash_entry; /* index of the last entry that recorded a state hash */
-    /* The batch of this wakeup. */
+    size_t submitted;         /* changes of this term that the journal still holds */
+    /* The batch of this wakeup, and the changes that wait behind a preview. */
     uint8_t *bytes;
     size_t n_bytes;
     size_t cap_bytes;
@@ -64,7 +65,9 @@ void pending_propose_hash (links_t *links, uint64_t index, const uint8_t hash[16
  * refused, or it gets the stored result of an earlier attempt. */
 void pending_checked (links_t *links, const mail_change_t *mail);
 
-/* Submits the collected batch to the journal. */
+/* Submits the collected batch to the journal, up to the first change that needs a
+ * preview. The preview starts when all earlier changes are applied, and later changes
+ * wait for it, so it sees exactly the state to which the entry will be applied. */
 void pending_flush (links_t *links);
 /* Completes the changes whose entries were applied. Returns true if maintenance may
  * have more work. */

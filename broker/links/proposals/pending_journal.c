@@ -4,6 +4,7 @@
  * leadership. This code runs on the reactor thread. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "broker/namespace/query/erase_check.h"
 #include "msgs/operation.h"
@@ -52,31 +53,68 @@ static void handle_rejected (links_t *links, pending_change_t *change, int code,
     }
 }
 
-void pending_flush (links_t *links)
+static pending_change_t *batched (const pending_t *self, size_t i)
+{
+    return map_get (self->by_cookie, self->batch[i].cookie);
+}
+
+/* Removes the first N changes, whose entries have LEN bytes, from the batch. */
+static void shift_batch (pending_t *self, size_t n, size_t len)
+{
+    self->n_batch -= n;
+    self->n_bytes -= len;
+    memmove (self->batch, self->batch + n, self->n_batch * sizeof *self->batch);
+    memmove (self->bytes, self->bytes + len, self->n_bytes);
+}
+
+/* Submits the first changes of the batch in one call. */
+static void submit (links_t *links)
 {
     pending_t *self = links->pending;
-    size_t at = 0, first = 0;
+    size_t n = 0, len = 0;
     dfs_error_t err;
 
-    for (size_t i = 0; i < self->n_batch; i++) {
-        self->batch[i].data = self->bytes + at;
-        at += self->batch[i].len;
+    do {
+        self->batch[n].data = self->bytes + len;
+        len += self->batch[n++].len;
+    } while (n < self->n_batch && len + self->batch[n].len <= BATCH_BYTES_MAX &&
+             batched (self, n)->preview == PREVIEW_NONE);
+    const int rc = journal_propose (links->journal, self->batch, n, &err);
+    for (size_t i = 0; i < n; i++) {
+        batched (self, i)->submitted = true;
+        self->submitted++;
+        if (rc < 0)
+            handle_rejected (links, batched (self, i), rc, err.text);
     }
-    while (first < self->n_batch) {
-        size_t n = 0, len = 0;
+    shift_batch (self, n, len);
+}
 
-        while (first + n < self->n_batch &&
-               (n == 0 || len + self->batch[first + n].len <= BATCH_BYTES_MAX))
-            len += self->batch[first + n++].len;
-        int rc = journal_propose (links->journal, self->batch + first, n, &err);
-        for (size_t i = first; rc < 0 && i < first + n; i++) {
-            pending_change_t *change = map_get (self->by_cookie, self->batch[i].cookie);
-            handle_rejected (links, change, rc, err.text);
-        }
-        first += n;
-    }
-    self->n_batch = 0;
-    self->n_bytes = 0;
+/* Asks the storage thread about the first change of the batch. */
+static void request_preview (links_t *links)
+{
+    const pending_t *self = links->pending;
+    pending_change_t *change = batched (self, 0);
+    mail_change_t *mail = mail_change_new ();
+
+    change->preview = PREVIEW_RUNNING;
+    mail->cookie = change->cookie;
+    mail->request = change->request;
+    mail->commit.session = change->session;
+    mail->entry.len = self->batch[0].len;
+    mail->entry.data = arena_need (mail->arena, mail->entry.len);
+    memcpy (mail->entry.data, self->bytes, mail->entry.len);
+    storage_push (links->storage, &mail->head);
+}
+
+void pending_flush (links_t *links)
+{
+    const pending_t *self = links->pending;
+
+    while (self->n_batch > 0 && batched (self, 0)->preview == PREVIEW_NONE)
+        submit (links);
+    if (self->n_batch > 0 && batched (self, 0)->preview == PREVIEW_NEEDED &&
+        self->submitted == 0)
+        request_preview (links);
 }
 
 void pending_dropped (links_t *links, const mail_dropped_t *mail)
@@ -92,12 +130,18 @@ void pending_dropped (links_t *links, const mail_dropped_t *mail)
 
 void pending_step_down (links_t *links)
 {
+    pending_t *self = links->pending;
     size_t n;
-    void **all = map_all (links->pending->by_cookie, &n);
 
+    for (size_t i = 0; i < self->n_batch; i++)
+        handle_rejected (links, batched (self, i), DFS_ENOTLEADER,
+                         "this broker is not the leader");
+    self->n_batch = self->n_bytes = self->submitted = 0;
+    void **all = map_all (self->by_cookie, &n);
     for (size_t i = 0; i < n; i++) {
         pending_change_t *change = all[i];
 
+        change->submitted = false;
         if (change->op)
             change_refuse (links, change, DFS_ENOTLEADER,
                            "this broker is not the leader");
@@ -172,13 +216,20 @@ void pending_checked (links_t *links, const mail_change_t *mail)
 {
     pending_change_t *change = map_get (links->pending->by_cookie, mail->cookie);
     const core_commit_t *commit = &mail->commit;
-    const char *text = mail->shred   ? mail->shred->err.text
-                       : mail->erase ? mail->erase->err.text
-                                     : dfs_error_text (commit->code);
+    const char *text = mail->shred     ? mail->shred->err.text
+                       : mail->erase   ? mail->erase->err.text
+                       : mail->refusal ? mail->refusal
+                                       : dfs_error_text (commit->code);
 
-    if (!change || !change->op)
+    if (change && change->preview == PREVIEW_RUNNING) {
+        change->preview = PREVIEW_NONE;
+        if (commit->code == DFS_OK)
+            return;
+        shift_batch (links->pending, 1, mail->entry.len);
+    } else if (!change || !change->op)
         return;
     if (mail->result) {
+        links->pending->in_flight -= change->growth;
         results_add (links, change, mail->result);
         results_send (links);
         change_unregister (links->pending, change);

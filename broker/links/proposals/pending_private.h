@@ -6,6 +6,8 @@
 
 #include "broker/links/proposals/pending.h"
 
+enum preview { PREVIEW_NONE, PREVIEW_NEEDED, PREVIEW_RUNNING };
+
 typedef struct pending_change {
     uint64_t cookie;
     uint64_t session; /* 0 unless a client sent the change */
@@ -32,6 +34,8 @@ typedef struct pending_change {
     bool policy;               /* assigns another policy to files */
     bool job_step;             /* is an OpJobStep */
     bool attr;                 /* the client wants the resulting attributes */
+    enum preview preview;      /* see pending_flush */
+    bool submitted;            /* counts in pending_t.submitted */
     job_t *requester;          /* admin request that awaits this internal change */
     size_t held_bytes;         /* memory held during the core's check */
     uint64_t growth;           /* maximum namespace growth; set when proposed */

@@ -14,13 +14,10 @@
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/admin/audit.h"
 #include "broker/namespace/db/tables.h"
-#include "broker/namespace/history/history_view.h"
 #include "broker/namespace/history/past.h"
 #include "broker/namespace/history/time_index.h"
-#include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
-#include "broker/namespace/records/last_name.h"
 #include "broker/namespace/restore/restore_links.h"
 #include "broker/namespace/restore/restore_private.h"
 #include "common/units.h"
@@ -56,21 +53,6 @@ bool restore_needs_leader (const Dfs__RecJob *job, uint64_t now)
 
 /* --- the passes --- */
 
-static int refuse_present (dfs_error_t *err)
-{
-    return fail_reason (err, DFS_EEXIST, REASON_RESTORE_PATH_EXISTS);
-}
-
-static int set_point (restore_t *r, uint64_t at, dfs_error_t *err)
-{
-    int rc = history_view (r->op->view, at, r->op->ns->applied, &r->then, err);
-
-    set_field (r->job, at, at);
-    message_tell (r->report, at, at);
-    message_tell (r->report, at_ns, r->then.at_ns);
-    return rc;
-}
-
 static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
 {
     op_t *op = r->op;
@@ -86,7 +68,7 @@ static int attach (restore_t *r, Dfs__RecJob *job, dfs_error_t *err)
     int rc = restore_reserve (r, err);
     if (rc == 0 && r->state->index)
         rc = restore_find_bucket (r, job->to_base, err);
-    return rc < 0 ? rc : set_point (r, job->at, err);
+    return rc < 0 ? rc : restore_set_point (r, job->at, err);
 }
 
 static int start (restore_t *r, int pass, dfs_error_t *err)
@@ -151,14 +133,15 @@ static int examine (restore_t *r, const Dfs__OpRestore *request, place_t *to,
             return rc;
         const uint64_t at = restore_find_result (r);
         state->n_runs = 0;
-        rc = at ? set_point (r, at, err) : refuse_present (err);
+        rc = at ? restore_set_point (r, at, err)
+                : fail_reason (err, DFS_EEXIST, REASON_RESTORE_PATH_EXISTS);
         if (rc == 0)
             rc = start (r, CHECK, err);
     }
     if (rc < 0 || (rc = continue_pass (r, err)) <= 0)
         return rc;
     if (!request->at && !state->deleted && !r->report->back && !r->report->failed)
-        return refuse_present (err);
+        return fail_reason (err, DFS_EEXIST, REASON_RESTORE_PATH_EXISTS);
     if (state->first_code && !request->partial)
         return refuse_first (r, err);
     rc = restore_check_parents (r, WHERE (request), to, err);
@@ -264,6 +247,8 @@ static int finish_entry (restore_t *r, int outcome, const dfs_error_t *why,
 
     if (op->view->broken)
         return fail_from (err, why->code, why);
+    if (r->preview) /* the entry itself reports any other refusal, and ends the job */
+        return r->unreadable ? fail_from (err, why->code, why) : 0;
     reply (r);
     if (outcome == 0)
         return suspend (r, err);
@@ -280,7 +265,9 @@ static int advance (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *er
     place_t to;
     int rc;
 
-    if (r->state->index)
+    if (r->preview)
+        rc = r->state->index || r->reads_all ? 0 : examine (r, request, &to, &why);
+    else if (r->state->index)
         rc = modify (r, NULL, NULL, &why);
     else if ((rc = examine (r, request, &to, &why)) > 0 && !r->state->dry_run) {
         set_field (r->state, index, r->op->index);
@@ -306,104 +293,6 @@ int restore_step (op_t *op, Dfs__RecJob *job, dfs_error_t *err)
 }
 
 /* --- the first entry --- */
-
-/* Returns DFS_EAGAIN if another job conflicts with a restore to log index AT. For
- * example, the inodes of a tree that is still being removed cannot come back yet. */
-static int wait_for_jobs (op_t *op, uint64_t at, dfs_error_t *err)
-{
-    uint8_t key[KEY_MAX];
-    MDB_val k, v;
-    int rc;
-
-    for (uint64_t id = 0;
-         (rc = table_seek (op->view, T_JOB, key, key_id (key, id), &k, &v, err)) > 0;
-         id = get_be64 (k.mv_data) + 1) {
-        arena_reset (op->ns->leaf);
-        const Dfs__RecJob *job =
-            dfs__rec_job__unpack (arena_allocator (op->ns->leaf), v.mv_size, v.mv_data);
-        if (!job)
-            return broken (op->view, err, DFS_EDAMAGED, "cannot decode a job record",
-                           id);
-        if (job->kind == DFS__JOB_KIND__JOB_REMOVE_TREE
-                ? job->index > at
-                : job->kind != DFS__JOB_KIND__JOB_UPLOAD &&
-                      job->kind != DFS__JOB_KIND__JOB_COPIED &&
-                      job->kind != DFS__JOB_KIND__JOB_RECOUNT &&
-                      job->kind != DFS__JOB_KIND__JOB_SNAPSHOT)
-            return fail_reason (err, DFS_EAGAIN, REASON_RESTORE_WAITS);
-    }
-    return rc;
-}
-
-/* Finds the source of a restore that names no point in time. A directory needs the find
- * pass. The directory may still exist if all of its files were deleted. */
-static int find_deleted (restore_t *r, const Dfs__OpRestore *request, place_t *from,
-                         dfs_error_t *err)
-{
-    op_t *op = r->op;
-    dirstat_t row = {{0}};
-    last_name_t last;
-    int rc =
-        r->reads_all || namespace_level (op->ns) < FEATURE_RESTORE_PARENTS
-            ? last_name_of_path (op->view, op->scratch, WHERE (request), 0,
-                                 r->reads_all, &last, err)
-            : last_name_filtered (op->view, op->scratch, WHERE (request), 0,
-                                  permissions_may_read_history, op->user, &last, err);
-
-    if (rc < 0)
-        return rc;
-    *from = (place_t){
-        .parent = last.dir, .inode = last.dentry->inode, .type = last.dentry->type};
-    const bool directory = from->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    if (last.at == 0 && directory &&
-        (rc = dirstat_read (op->view, from->inode, &row, err)) < 0)
-        return rc;
-    if (last.at == 0 && (!directory || row.n[D_FILES] || row.n[D_OTHERS]))
-        return refuse_present (err);
-    if (directory && !last.dentry->has_to_name)
-        r->state->pass = (Dfs__RestorePass)FIND;
-    message_tell (r->state, deleted, last.at ? last.at + 1 : 0);
-    return set_point (r, last.at ? last.at : op->ns->applied, err);
-}
-
-/* USE_STAT also permits a directory that only leads to a shared one, but a restore
- * copies all of it. */
-static int check_readable (restore_t *r, const place_t *from, dfs_error_t *err)
-{
-    op_t *op = r->op;
-
-    if (r->reads_all || from->type != DFS__FILE_TYPE__FILE_DIRECTORY ||
-        namespace_level (op->ns) < FEATURE_RESTORE_PARENTS)
-        return 0;
-    int rc = permissions_may_read_history (op->view, op->scratch, op->user,
-                                           from->parent, err);
-    if (rc == 0)
-        rc = permissions_may_read_history (op->view, op->scratch, op->user, from->inode,
-                                           err);
-    return rc < 0 ? rc : rc == 0 ? refuse (err, DFS_EPERM) : 0;
-}
-
-static int find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
-{
-    op_t *op = r->op;
-    place_t from;
-    int rc = request->at ? set_point (r, request->at, err)
-                         : find_deleted (r, request, &from, err);
-
-    if (rc == 0 && request->at)
-        rc = permissions_check (&r->then, op->scratch, op->user, WHERE (request), 0,
-                                USE_STAT, err);
-    if (rc == 0 && request->at)
-        rc = walk_existing (&r->then, op->scratch, WHERE (request), 0, &from, err);
-    if (rc == 0 && request->at)
-        rc = check_readable (r, &from, err);
-    if (rc < 0)
-        return rc;
-    r->state->source = from.inode;
-    r->state->source_type = from.type;
-    message_tell (r->state, source_parent, from.parent);
-    return wait_for_jobs (op, (int)r->state->pass == FIND ? 0 : r->job->at, err);
-}
 
 static Dfs__RecJob *new_job (op_t *op, const Dfs__OpRestore *request)
 {
@@ -435,7 +324,7 @@ static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
     if (rc == 0)
         rc = attach (r, new_job (r->op, request), err);
     if (rc == 0)
-        rc = find_source (r, request, err);
+        rc = restore_find_source (r, request, err);
     if (rc == 0)
         rc = find_target (r, request, &to, err);
     if (rc < 0)
@@ -447,6 +336,8 @@ static int begin (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err)
         (request->to.len == 0 ||
          memcmp (request->path.data, request->to.data, request->to.len) == 0);
     message_tell (r->state, in_place, same_path || to.inode == r->state->source);
+    if (namespace_level (r->op->ns) < FEATURE_RESTORE_IN_PLACE)
+        return restore_check_level2_access (r, err);
     rc = start (r, (int)r->state->pass, &why);
     return rc < 0 ? finish_entry (r, rc, &why, err) : advance (r, request, err);
 }
@@ -472,24 +363,39 @@ static int resume (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err
     if (rc <= 0)
         return rc < 0 ? rc : fail_reason (err, DFS_ESTALE, REASON_RESTORE_CANCELED);
     if (job->kind == DFS__JOB_KIND__JOB_RESTORE) /* begun before the upgrade */
-        return restore_level2 (op, request, err);
+        return r->preview ? 0 : restore_level2 (op, request, err);
     if (job->kind != DFS__JOB_KIND__JOB_ROLLBACK || job->session != op->session)
         return fail_reason (err, DFS_EINVAL, REASON_RESTORE_OF_OTHER);
     rc = attach (r, job, err);
     return rc < 0 ? rc : advance (r, request, err);
 }
 
-int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
+static int run_entry (op_t *op, const Dfs__OpRestore *request, bool preview,
+                      dfs_error_t *err)
 {
-    if (namespace_level (op->ns) < FEATURE_RESTORE_IN_PLACE)
-        return restore_level2 (op, request, err);
     if (request->max_records < STEP_MIN || request->max_records > ENTRY_RECORDS)
         return fail_reason (err, DFS_EINVAL, REASON_STEP_LIMIT_INVALID, STEP_MIN,
                             ENTRY_RECORDS);
-    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET)};
+    restore_t r = {.op = op, .arena = arena_new (NAME_BUDGET), .preview = preview};
     op->limit = request->max_records < STEP_MAX ? request->max_records : STEP_MAX;
     int rc = request->job ? resume (&r, request, err) : begin (&r, request, err);
     op->limit = ENTRY_RECORDS;
     arena_destroy (&r.arena);
     return rc;
+}
+
+int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
+{
+    return namespace_level (op->ns) < FEATURE_RESTORE_IN_PLACE
+               ? restore_level2 (op, request, err)
+               : run_entry (op, request, false, err);
+}
+
+int restore_preview (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err)
+{
+    return permissions_everywhere (op->view, op->scratch, op->user,
+                                   DFS__RIGHT__RIGHT_READ) &&
+                   !request->job
+               ? 0
+               : run_entry (op, request, true, err);
 }

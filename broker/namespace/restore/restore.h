@@ -11,6 +11,9 @@
 #include "broker/namespace/db/state.h"
 
 int op_restore (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err);
+/* Visits the names that op_restore would check next, and changes nothing. Returns a
+ * negative code if the leader must not propose REQUEST. */
+int restore_preview (op_t *op, const Dfs__OpRestore *request, dfs_error_t *err);
 /* Returns true if the leader must step JOB, a restore of either format level, at log
  * time NOW. This is the case if the restore is decided, or if its client has abandoned
  * it. */

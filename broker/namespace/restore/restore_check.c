@@ -144,7 +144,7 @@ static int charge_pair (restore_t *r, const pair_t *pair, dfs_error_t *err)
     const bool keep = pair->decision == DECISION_KEEP;
     int rc = 0;
 
-    if (!r->op->ns->counters[C_QUOTAS])
+    if (!r->op->ns->counters[C_QUOTAS] || r->preview)
         return 0;
     const bool saved = pair->flags & DIR_VERSIONED && have->id &&
                        have->type == DFS__FILE_TYPE__FILE_REGULAR;
@@ -180,7 +180,7 @@ static int leave (restore_t *r, uint64_t dir, unsigned flags, dfs_error_t *err)
 
     sums[0] += sums[2];
     sums[1] += sums[3];
-    if (!dir || flags & DIR_TO_REMOVE ||
+    if (!dir || r->preview || flags & DIR_TO_REMOVE ||
         quota_check_dir_only (r->op, dir, &by, &why) == 0)
         return 0;
     return refuse_name (r, &why, err);
@@ -241,7 +241,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         return rc;
     const bool failed = pair->decision == DECISION_FAIL;
     if (failed || pair->decision == DECISION_EXEMPT) {
-        if (failed && pair->top)
+        if (failed && (pair->top || (r->preview && r->unreadable)))
             return refuse_name (r, &pair->why, err);
         note_omission (r, pair, failed);
         return 0;

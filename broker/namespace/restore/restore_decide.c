@@ -102,8 +102,8 @@ static int is_exempt (restore_t *r, pair_t *pair, dfs_error_t *err)
 }
 
 /* Checks that the user may read a source directory that has moved since the restore
- * point, and so has the permissions of its new location. A private directory needs no
- * check, because it stays private. */
+ * point, and so has the permissions of its new location. restore_check_access covers
+ * private directories. */
 static int check_moved (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
     Dfs__RecInode *latest;
@@ -225,6 +225,8 @@ static int decide (restore_t *r, pair_t *pair, dfs_error_t *err)
     pair->decision = rc ? DECISION_KEEP : DECISION_REPLACE;
     if ((rc = restore_decide_versions (r, pair, err)) < 0 ||
         pair->decision > DECISION_REPLACE)
+        return rc;
+    if ((rc = restore_check_access (r, pair, err)) < 0)
         return rc;
     if (pair->incomplete)
         fail_reason (&pair->why, DFS_EPRUNED, REASON_RESTORE_INCOMPLETE);

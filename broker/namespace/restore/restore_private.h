@@ -19,9 +19,11 @@ typedef struct restore {
     Dfs__RestoreReport *report; /* state->report; its notes are those of this entry */
     arena_t *arena;             /* reset for each name */
     bool reads_all;             /* the user may read every directory */
-    uint64_t top_parent;        /* the deepest existing ancestor of the target */
-    unsigned top_flags;         /* enum dir_flags of the target's parent */
-    unsigned protected;         /* directories that this entry has made private */
+    bool preview;        /* the entry is not in the log yet, and must not write */
+    bool unreadable;     /* restore_check_access has refused a name */
+    uint64_t top_parent; /* the deepest existing ancestor of the target */
+    unsigned top_flags;  /* enum dir_flags of the target's parent */
+    unsigned protected;  /* directories that this entry has made private */
 } restore_t;
 
 /* The flags of one directory on the stack. */
@@ -76,6 +78,21 @@ typedef struct pass {
 
 extern const pass_t restore_find_pass, restore_check_pass, restore_remove_pass,
     restore_add_pass;
+
+/* --- restore_source.c --- */
+
+/* Sets the source and the restore point of a new job. */
+int restore_find_source (restore_t *r, const Dfs__OpRestore *request, dfs_error_t *err);
+/* Makes log index AT the restore point. */
+int restore_set_point (restore_t *r, uint64_t at, dfs_error_t *err);
+
+/* --- restore_access.c --- */
+
+/* Returns DFS_EPERM if the decision for PAIR would give other permissions to content
+ * that the user may not read. */
+int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err);
+/* Does the same for the preview of a complete restore at format level 2. */
+int restore_check_level2_access (restore_t *r, dfs_error_t *err);
 
 /* --- restore_walk.c --- */
 
