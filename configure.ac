@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 AC_PREREQ([2.69])
-AC_INIT([dfs], [0.4.0], [], [dfs])
+AC_INIT([dfs], [0.5.0], [], [dfs])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_SRCDIR([common/error.c])

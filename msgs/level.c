@@ -21,6 +21,7 @@ static const struct level {
          "stay usable after being replaced, and sparse files in du"},
     [4] = {"0.4.0", "stronger protection of encryption keys, set-ID programs, open "
                     "files and history"},
+    [5] = {"0.5.0", "stronger protection of private directories and locked files"},
 };
 
 const char *level_version (uint32_t level)
