@@ -188,9 +188,11 @@ SHELL_TESTS += \
 	t/7000-release-1.t \
 	t/7001-release-2.t \
 	t/7002-release-3.t \
+	t/7003-release-4.t \
 	t/7010-upgrade-1.t \
 	t/7011-upgrade-2.t \
 	t/7012-upgrade-3.t \
+	t/7013-upgrade-4.t \
 	t/7020-stored-texts.t \
 	t/8000-large.t \
 	t/8010-flood.t \
@@ -303,3 +305,4 @@ check-packages:
 include t/bench/rack/local.mk
 include t/health/local.mk
 include t/hosts/local.mk
+include t/sweep/local.mk

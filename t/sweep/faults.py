@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Fails the requests of libdfs to the brokers, in every process that has preloaded inject.c."""
+import ctypes
+import mmap
+import os
+
+DFS_EPERM, DFS_EQUOTA, DFS_ETIMEOUT = -10, -11, -15
+
+
+class Plan(ctypes.Structure):
+    _fields_ = [("count", ctypes.c_uint32), ("first", ctypes.c_uint32), ("last", ctypes.c_uint32),
+                ("code", ctypes.c_int32), ("executed", ctypes.c_uint32), ("kind", ctypes.c_char * 32)]
+
+
+class BrokerFaults:
+    """An injector. The engine needs the attribute `failures` and the four methods from each injector."""
+
+    # The error that the caller sees, and whether the broker executes the request.
+    failures = {
+        "timeout": (DFS_ETIMEOUT, False),
+        "lost-reply": (DFS_ETIMEOUT, True),
+        "denial": (DFS_EPERM, False),
+        "no-space": (DFS_EQUOTA, False),
+    }
+
+    def __init__(self):
+        with open(os.environ["DFS_SWEEP_PLAN"], "r+b") as file:
+            self.plan = Plan.from_buffer(mmap.mmap(file.fileno(), 0))
+
+    def start(self, failure=None, first=0, last=0):
+        """Restarts the count, and fails the requests `first` to `last`, which are counted from 1."""
+        self.plan.code, self.plan.executed = self.failures.get(failure, (0, False))
+        self.plan.count, self.plan.kind, self.plan.first, self.plan.last = 0, b"", first, last
+
+    def stop(self):
+        """Lets all further requests pass."""
+        self.plan.last = 0
+
+    def count(self):
+        """Returns the number of requests since the start."""
+        return self.plan.count
+
+    def failed_request(self):
+        """Describes the first request that has failed since the start, or returns an empty string."""
+        return self.plan.kind.decode()
