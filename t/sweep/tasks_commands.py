@@ -3,14 +3,15 @@
 import random
 
 from engine import Task, main
+from state import connect, query
 
 LARGE = random.Random(1).randbytes(20000)  # too large to be stored inline
 TREE = {"src/a": b"new a", "src/d/large": LARGE, "src/hr/pay": b"salaries"}
 OLD_COPY = {"dst/a": b"an older a", "dst/d/large": LARGE, "dst/extra/x": b"extra"}
 
 
-def command(name, prepare, script, **options):
-    return Task(name, prepare, lambda place: place.shell(script), **options)
+def command(name, prepare, script, user="anna", **options):
+    return Task(name, prepare, lambda place: place.shell("dfs-client " + script, user), **options)
 
 
 def upload(place):
@@ -23,7 +24,88 @@ def download(place):
     place.store_local(OLD_COPY)
 
 
+def archive_upload(place):
+    upload(place)
+    place.shell("ln src/a src/hard && ln -s a src/soft && chmod 700 src/hr")
+
+
+def archive_download(place):
+    archive_upload(place)
+    place.store_local(OLD_COPY)
+    place.shell("dfs-client sync -q -a src :$TOP/")
+
+
+def tree(place):
+    place.store(TREE)
+    place.shell("dfs-client share --private --write $TOP/src/hr anna", "admin")
+
+
+def damaged_tree(place):
+    """Leaves the version of the intact tree in a file next to the local directory."""
+    tree(place)
+    place.store({"mark": b""})
+    place.store_local({"../at": b"%d" % connect().stat(place.top + "/mark").version})
+    place.store({"src/a": b"newer work", "src/added": b"added"})
+    connect().rmtree(place.top + "/src/hr")
+    connect().remove(place.top + "/src/d/large")
+
+
+def bucket(place):
+    place.shell("dfs-client bucket set -q --versioning enabled $TOP", "admin")
+    place.store(TREE)
+    place.store({"src/a": b"the second version", "kept": b"kept"})
+
+
+def encrypted(place):
+    connect().mkdir_encrypted(place.top + "/src")
+    place.store(TREE)
+
+
+def versions(place):
+    return place.state() | {("version", row["key"], row["size"]): True for row in query("version", "list", place.top)}
+
+
+def listed(field):
+    """Observes one more field of each entry."""
+    return lambda place: place.state() | {(field, entry.path.removeprefix(place.top)): getattr(entry, field)
+                                          for entry in connect().scandir(place.top, recursive=True)}
+
+
+def hard_links(place):
+    return place.state() | {("links", "dst/a"): query("stat", place.top + "/dst/a")["links"]}
+
+
+def rewritten(place):
+    """A file loses its digest when it is encrypted again."""
+    return place.state() | {("rewritten", name): not query("stat", f"{place.top}/{name}").get("sha256_tree") for name in TREE}
+
+
 main([
-    command("put", upload, "dfs-client put -q -r src/. $TOP/dst"),
-    command("get", download, "dfs-client get -q -r $TOP/src/. dst"),
+    command("put", upload, "put -q -r src/. $TOP/dst"),
+    command("put-new", upload, "put -q -r src/. $TOP/new"),
+    command("put-into", upload, "put -q -r src $TOP/dst"),
+    command("get", download, "get -q -r $TOP/src/. dst"),
+    command("sync-up", upload, "sync -q --delete src/ :$TOP/dst"),
+    command("sync-up-checksum", upload, "sync -q --checksum src/ :$TOP/dst"),
+    command("sync-up-ignore-existing", upload, "sync -q --ignore-existing src/ :$TOP/dst"),
+    command("sync-up-archive", archive_upload, "sync -q -a --delete src/ :$TOP/dst", observe=hard_links),
+    command("sync-down", download, "sync -q --delete :$TOP/src/ dst"),
+    command("sync-down-checksum", download, "sync -q --checksum :$TOP/src/ dst"),
+    command("sync-down-archive", archive_download, "sync -q -a --delete :$TOP/src/ dst"),
+    command("ls", tree, "ls -R $TOP"),
+    command("find", tree, "find '*a*' $TOP"),
+    command("du", tree, "du $TOP/src"),
+    command("cat", tree, "cat $TOP/src/a $TOP/src/d/large"),
+    command("verify", tree, "verify --json $TOP", "admin"),
+    command("diff", damaged_tree, "diff $(cat ../at) $TOP/src"),
+    command("rm", tree, "rm -rf $TOP/src/d $TOP/src/hr"),
+    command("rm-bucket", bucket, "rm -rf $TOP/src", observe=versions),
+    command("rm-purge", bucket, "rm -q -rf --purge $TOP/src", "admin", observe=versions),
+    command("version-remove", bucket, "version remove -q --all $TOP/src", observe=versions),
+    command("chmod", tree, "chmod -q -R 750 $TOP/src"),
+    command("chown", tree, "chown -q -R ben $TOP/src", "admin", observe=listed("owner")),
+    command("policy-assign", tree, "admin policy assign -q -r two $TOP/src", "admin", observe=listed("replicas")),
+    command("restore", damaged_tree, "restore -q --at $(cat ../at) $TOP/src"),
+    command("restore-missing", damaged_tree, "restore -q --missing --at $(cat ../at) $TOP/src"),
+    command("rekey", encrypted, "rekey -q --rewrite $TOP/src", "admin", observe=rewritten),
 ])
