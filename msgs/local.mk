@@ -10,7 +10,7 @@ msgs_libproto_la_CFLAGS = $(AM_CFLAGS) -w
 msgs_libproto_la_LIBADD = $(PROTOBUF_C_LIBS)
 BUILT_SOURCES += $(msgs_generated)
 CLEANFILES += $(msgs_generated)
-EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields t/data/level-3.fields
+EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields t/data/level-3.fields t/data/level-4.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
 msgs_libmsgs_la_SOURCES = \
 	msgs/check.c msgs/check.h \

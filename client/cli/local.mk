@@ -176,7 +176,7 @@ UNIT_TESTS += t/unit/client/cli/cli_abbreviations
 t_unit_client_cli_cli_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cli_cli_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
 t_unit_client_cli_cli_abbreviations_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
-EXTRA_DIST += t/data/release-1.options t/data/release-2.options t/data/release-3.options
+EXTRA_DIST += t/data/release-1.options t/data/release-2.options t/data/release-3.options t/data/release-4.options
 UNIT_TESTS += t/unit/client/cli/cli_monitor
 t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)
 t_unit_client_cli_cli_monitor_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)

@@ -160,6 +160,7 @@ EXTRA_client_libdfs_la_DEPENDENCIES = $(srcdir)/client/lib/libdfs.map
 EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
+EXTRA_DIST += t/data/abi/release-4.abi.gz t/data/abi/release-4
 include_HEADERS += client/lib/dfs.h client/lib/dfs_admin.h client/lib/dfs_fs.h client/lib/dfs_past.h \
 	client/lib/dfs_account.h client/lib/dfs_bucket.h client/lib/dfs_encryption.h client/lib/dfs_people.h
 lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h \

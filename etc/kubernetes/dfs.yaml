@@ -43,7 +43,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
       containers:
         - name: broker
-          image: dfs:0.4.0
+          image: dfs:0.5.0
           env:
             - name: DFS_NEW_UNTIL
               valueFrom: {configMapKeyRef: {name: dfs-new-disks, key: until, optional: true}}
@@ -108,7 +108,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
       containers:
         - name: worker
-          image: dfs:0.4.0
+          image: dfs:0.5.0
           env:
             - name: DFS_NEW_UNTIL
               valueFrom: {configMapKeyRef: {name: dfs-new-disks, key: until, optional: true}}

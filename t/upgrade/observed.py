@@ -19,6 +19,7 @@ import subprocess
 import sys
 from pathlib import Path
 from typing import Any, Iterator
+from xml.etree import ElementTree
 
 DATA = Path(__file__).resolve().parent.parent / "data"
 OBSERVED: dict[str, Any] = {}
@@ -85,6 +86,9 @@ def access() -> Comparisons:
         "the backup key reads elsewhere": exit_status("cat --user nas /t/small"),
         "a put beyond the quota": exit_status("put -q - /limited/x", bytes(range(256)) * 1000),
     }
+    if "removing locked versions" in OBSERVED:
+        seen["removing locked versions"] = exit_status("version remove --all /locked/dump")
+        seen |= {f"anna reads {name}": exit_status(f"cat --user anna /office/{name}") for name in ("closed", "granted")}
     for name, now in seen.items():
         yield name, OBSERVED[name], now
     yield from replies("access")
@@ -117,7 +121,34 @@ def s3_get(url: str) -> bytes:
                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", url)
 
 
+def s3_body(url: str) -> bytes:
+    return s3_get(url).split(b"\r\n\r\n", 1)[1]
+
+
+def http_status(url: str, *options: str) -> int:
+    return int(output("curl", "-sS", "-o", os.devnull, "-w", "%{http_code}", *options, url))
+
+
+def versions(endpoint: str, bucket: str, key: str) -> Comparisons:
+    seen = {}
+    for entry in ElementTree.fromstring(s3_body(f"{endpoint}/{bucket}?versions=")).findall("{*}Version"):
+        version, *fields = (entry.findtext("{*}" + field) for field in ("VersionId", "IsLatest", "LastModified", "ETag"))
+        seen[f"{bucket} {version}"] = [*fields, hashlib.sha256(s3_body(f"{endpoint}/{bucket}/{key}?versionId={version}")).hexdigest()]
+    yield f"the versions of {bucket}", {name: value for name, value in OBSERVED.items() if name.startswith(bucket + " ")}, seen
+
+
+def passwords(endpoint: str) -> Comparisons:
+    for name, password in (("anna's password", "a fixture's password"), ("a wrong password", "not her password")):
+        form = json.dumps({"name": "anna", "password": password})
+        yield name, OBSERVED[name], http_status(f"{endpoint}/api/1/login/password", "-H", "X-Dfs: 1", "-d", form)
+
+
 def s3(endpoint: str) -> Comparisons:
+    if "versions null" in OBSERVED:
+        yield from versions(endpoint, "versions", "plan")
+        yield from versions(endpoint, "locked", "dump")
+        for path in ("public/logo", "locked/dump"):
+            yield f"anonymous GET {path}", OBSERVED[f"anonymous GET {path}"], http_status(f"{endpoint}/{path}")
     if "the object has its tag" in OBSERVED:
         yield "the object has its tag", True, b"<Value>blue</Value>" in s3_get(f"{endpoint}/bucket/tagged?tagging=")
     for name, recorded in OBSERVED.items():
@@ -130,14 +161,15 @@ def s3(endpoint: str) -> Comparisons:
 
 
 def main() -> int:
-    groups = {"files": files, "history": history, "access": access, "mount": mount, "s3": lambda: s3(args.endpoint)}
+    groups = {"files": files, "history": history, "access": access, "mount": mount, "s3": lambda: s3(args.endpoint),
+              "passwords": lambda: passwords(args.endpoint)}
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--endpoint", help="send S3 requests to this URL")
+    parser.add_argument("--endpoint", help="send HTTP requests to this URL")
     parser.add_argument("release", type=int)
     parser.add_argument("group", nargs="+", choices=groups)
     args = parser.parse_args()
-    if "s3" in args.group and not args.endpoint:
-        parser.error("the group s3 needs --endpoint")
+    if {"s3", "passwords"} & {*args.group} and not args.endpoint:
+        parser.error("the groups s3 and passwords need --endpoint")
     OBSERVED.update(json.loads((DATA / f"release-{args.release}.json").read_text()))
     REPLIES.update(json.loads((DATA / f"release-{args.release}-replies.json").read_text()))
     comparisons = [comparison for group in args.group for comparison in groups[group]()]

@@ -39,6 +39,10 @@ cases_features () {
     test_expect_success "$1, the stored access key reads the S3 objects with their ETags and metadata" '
         objects_intact
     '
+
+    test "$old_release" -lt 4 || test_expect_success "$1, only the stored password opens the web interface" '
+        stored --endpoint "http://127.0.0.1:$(gateway_port c g1 web)" passwords
+    '
 }
 
 cases_before_upgrade hard-link

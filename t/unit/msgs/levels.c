@@ -82,7 +82,7 @@ static void each_of_all (each_f *each)
 
 /* --- comparing with the fields of each release --- */
 
-#define RELEASED 3 /* the last level that is frozen */
+#define RELEASED 4 /* the last level that is frozen */
 
 static char *released; /* lines of "TYPE.NAME NUMBER" */
 static size_t n_without;

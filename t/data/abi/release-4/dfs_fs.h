@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* libdfs: calls for programs that present a cluster as a file system. The rules of
+ * dfs.h for threads, errors and ownership also apply here. */
+#ifndef DFS_FS_H
+#define DFS_FS_H
+
+#include "dfs.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* --- names and attributes: dfs_fs(3) --- */
+
+/* A field for dfs_at_setattr and dfs_file_setattr. Unless the mode is set too, the
+ * brokers clear the set-ID bits as an unprivileged write(2) does. For an open file,
+ * this happens with its next commit. The field has no effect below format level 4. */
+#define DFS_ATTR_CLEAR_SETID 64
+
+/* Applies UMASK to MODE, for a call that creates a file or directory. If the parent has
+ * a default ACL, that ACL limits MODE instead of the umask. */
+#define DFS_MODE_UMASK(mode, umask)                                                    \
+    (((uint32_t)(mode) & ~(uint32_t)(umask)) | ((uint32_t)(mode) & (umask)&0777) << 20)
+
+/* Sets the UID for which the calling thread acts, on every handle. The user with this
+ * UID becomes the author of later changes, and the owner of new files. The brokers
+ * ignore a UID that is 0 or not mapped, and the UIDs from a key that may not store
+ * owners. Permissions are always those of the key. */
+void dfs_set_caller (uint32_t uid);
+
+/* Makes the handle report no UID and GID for the files of users with a mapped UID. This
+ * suits a personal computer, on which those numbers mean nothing. */
+void dfs_hide_mapped_ids (dfs_t *dfs);
+
+/* Makes lookups and listings also fetch small extended attributes, for
+ * dfs_xattr_cached. The handle keeps up to 32 MiB of them. */
+void dfs_xattr_cache_enable (dfs_t *dfs);
+/* Works like dfs_xattr_get for INODE or, if NAME is NULL, like dfs_xattr_list. Without
+ * REFRESH, the result may come from the cache, and is then as recent as the last
+ * attributes of INODE that the handle has received. The attributes whose names begin
+ * with "content." are omitted. Below format level 4, so are file capabilities. */
+ssize_t dfs_xattr_cached (dfs_t *dfs, uint64_t inode, bool refresh, const char *name,
+                          void *value, size_t size, dfs_error_t *err);
+/* Returns the time at which INODE was created, in nanoseconds since 1970, or 0 if the
+ * brokers do not know it. The function needs dfs_xattr_cache_enable, and usually sends
+ * no request after a lookup or listing of INODE. */
+int64_t dfs_birth_time (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
+
+/* Works like dfs_at_stat for AT. The same request resolves OTHER, without following a
+ * final symlink. *OTHER_INODE receives its inode, or 0 if that lookup failed. A cache
+ * can use it to check that a directory has not been moved. */
+int dfs_at_stat_two (dfs_t *dfs, dfs_at_t at, dfs_attr_t *attr, dfs_at_t other,
+                     uint64_t *other_inode, dfs_error_t *err);
+
+/* Returns a number that differs between clusters, and changes when the metadata is
+ * restored from a backup. An inode number identifies a file only together with it. The
+ * function sends no request. */
+uint64_t dfs_inode_epoch (dfs_t *dfs);
+/* Works like dfs_at_stat for INODE, but returns DFS_ESTALE unless INODE has a name
+ * below the directory TOP. *PARENT receives its directory, or one of them if it has
+ * hard links. Returns DFS_EVERSION if the broker is older than dfs 0.4.0. */
+int dfs_inode_stat (dfs_t *dfs, uint64_t top, uint64_t inode, dfs_attr_t *attr,
+                    uint64_t *parent, dfs_error_t *err);
+
+/* Swaps the files or directories A and B atomically. Both must exist. Returns
+ * DFS_EVERSION below format level 4. */
+int dfs_at_exchange (dfs_t *dfs, dfs_at_t a, dfs_at_t b, dfs_error_t *err);
+
+/* Removes the file AT if it still has VERSION. Otherwise returns DFS_ECONFLICT. */
+int dfs_at_remove_version (dfs_t *dfs, dfs_at_t at, uint64_t version, dfs_error_t *err);
+
+typedef struct dfs_objects_options {
+    const char *prefix;    /* only keys that begin with this text */
+    const char *delimiter; /* groups the keys that contain it after the prefix */
+    const char *after;     /* only results after this key or common prefix */
+    const char *xattrs;    /* returns the extended attributes with this prefix */
+    uint64_t page;         /* results in one request; 0: 4096 */
+    uint64_t reserved[6];
+} dfs_objects_options_t;
+
+/* Lists the keys of the objects in the directory BUCKET in byte order, as S3 does. Each
+ * string in OPTIONS may be NULL. dfs_dir_read returns a key with its basic attributes
+ * and written_ns, or a common prefix with the inode 0. It fails with DFS_ENOENT if the
+ * directory that the prefix names is missing, and with DFS_EVERSION if the broker is
+ * older than dfs 0.4.0. */
+dfs_dir_t *dfs_objects_open (dfs_t *dfs, const char *bucket,
+                             const dfs_objects_options_t *options, dfs_error_t *err);
+
+/* --- open files: dfs_fs(3) --- */
+
+/* Opens INODE for reading and writing. If it was removed, opens its last version. */
+dfs_file_t *dfs_file_open_last (dfs_t *dfs, uint64_t inode, dfs_error_t *err);
+/* Opens AT for reading, and follows symlinks. The same request returns the N XATTRS as
+ * dfs_xattr_many does, and the caller frees their values. With PREFETCH, it also tries
+ * to fetch and verify the content of a file of up to 64 KiB, so that reads need no
+ * further request. */
+dfs_file_t *dfs_file_open_read (dfs_t *dfs, dfs_at_t at, bool prefetch,
+                                dfs_xattr_t *xattrs, size_t n, dfs_error_t *err);
+/* Picks up the appends and in-place writes of other clients. Unlike dfs_file_refresh,
+ * it stays with the old content of a file that was replaced or removed; nlink is 0
+ * then. */
+int dfs_file_revalidate (dfs_file_t *file, dfs_error_t *err);
+/* Returns true if the session has lost locks on FILE, which can no longer be written.
+ */
+bool dfs_file_lost_locks (const dfs_file_t *file);
+
+/* Returns the first offset from OFFSET on that is in a hole if HOLE is true, or else in
+ * data, as lseek(2) does. The end of the file counts as a hole, and buffered writes are
+ * taken into account. Returns DFS_ENOENT if OFFSET is at or beyond the end, or if no
+ * data follows it. */
+int64_t dfs_file_seek (dfs_file_t *file, uint64_t offset, bool hole, dfs_error_t *err);
+/* Extends FILE with a hole to at least SIZE bytes. Unlike dfs_file_truncate, it never
+ * cuts off bytes that another client has written meanwhile. */
+int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
+
+#ifdef __cplusplus
+}
+#endif
+#endif
