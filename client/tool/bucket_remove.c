@@ -25,46 +25,76 @@ static void free_text (const char *text)
 
 /* --- versions --- */
 
+typedef struct removals {
+    dfs_removal_t items[BATCH];
+    char *paths[BATCH];
+    bool locked[BATCH];
+    size_t n;
+} removals_t;
+
+/* The newest version of a key is deleted last, so that a failed request does not make
+ * an older one current. */
 typedef struct sweep {
     remover_t *remover;
-    dfs_removal_t removals[BATCH];
-    char *paths[BATCH];
-    size_t n;
+    removals_t older, newest;
     bool holds_marker; /* the last removal is queued only if no version follows it */
     bool saw_marker;
 } sweep_t;
 
-static void drop_removal (sweep_t *self, size_t i)
+/* Replaces removal I by the last one. */
+static void drop_removal (removals_t *batch, size_t i)
 {
-    free_text (self->removals[i].path);
-    free_text (self->removals[i].id);
-    free (self->paths[i]);
+    const size_t last = --batch->n;
+
+    free_text (batch->items[i].path);
+    free_text (batch->items[i].id);
+    free (batch->paths[i]);
+    batch->items[i] = batch->items[last];
+    batch->paths[i] = batch->paths[last];
+    batch->locked[i] = batch->locked[last];
 }
 
-static void flush_removals (sweep_t *self)
+static void keep_newest (sweep_t *self, const char *object)
 {
-    if (self->n > 0)
-        dfs_versions_remove (self->remover->dfs, self->removals, self->n, NULL);
-    for (size_t i = 0; i < self->n; i++) {
-        dfs_removal_t *removal = &self->removals[i];
-        self->remover->deleted += removal->err.code == 0;
-        if (removal->err.code < 0 && removal->err.code != DFS_ENOENT) {
-            wrap (&removal->err, "version %s", removal->id);
-            report (self->remover, self->paths[i], &removal->err);
-        }
-        drop_removal (self, i);
+    for (size_t i = self->newest.n; i-- > 0;)
+        if (strcmp (self->newest.items[i].path, object) == 0)
+            drop_removal (&self->newest, i);
+}
+
+static void flush_removals (sweep_t *self, removals_t *batch)
+{
+    if (batch->n > 0)
+        dfs_versions_remove (self->remover->dfs, batch->items, batch->n, NULL);
+    for (size_t i = 0; i < batch->n; i++) {
+        dfs_removal_t *removal = &batch->items[i];
+        const int code = removal->err.code;
+        self->remover->deleted += code == 0;
+        if (code == 0 || code == DFS_ENOENT)
+            continue;
+        if (batch == &self->older && !(code == DFS_EPERM && batch->locked[i]))
+            keep_newest (self, removal->path);
+        wrap (&removal->err, "version %s", removal->id);
+        report (self->remover, batch->paths[i], &removal->err);
     }
-    self->n = 0;
+    while (batch->n > 0)
+        drop_removal (batch, batch->n - 1);
 }
 
 static void queue_removal (sweep_t *self, const bucket_version_t *version)
 {
-    if (self->n == BATCH)
-        flush_removals (self);
-    self->paths[self->n] = memory_strdup (version->path);
-    self->removals[self->n++] = (dfs_removal_t){.path = memory_strdup (version->object),
-                                                .id = memory_strdup (version->info.id),
-                                                .bypass = self->remover->bypass};
+    const dfs_version_info_t *info = &version->info;
+    removals_t *batch = info->latest ? &self->newest : &self->older;
+
+    if (batch->n == BATCH) {
+        flush_removals (self, &self->older);
+        flush_removals (self, batch);
+    }
+    batch->paths[batch->n] = memory_strdup (version->path);
+    batch->locked[batch->n] =
+        info->lock.legal_hold || info->lock.mode != DFS_RETENTION_NONE;
+    batch->items[batch->n++] = (dfs_removal_t){.path = memory_strdup (version->object),
+                                               .id = memory_strdup (info->id),
+                                               .bypass = self->remover->bypass};
 }
 
 static int remove_version (const bucket_version_t *version, void *arg)
@@ -82,11 +112,22 @@ static int remove_lone_marker (const bucket_version_t *version, void *arg)
     sweep_t *self = arg;
 
     if (self->holds_marker && !version->info.latest)
-        drop_removal (self, --self->n);
+        drop_removal (&self->newest, self->newest.n - 1);
     self->holds_marker = version->info.marker && version->info.latest;
     if (self->holds_marker)
         queue_removal (self, version);
     return 0;
+}
+
+/* Ends a listing with the result RC. After a failure, a key may have unlisted versions.
+ */
+static int finish_listing (sweep_t *self, int rc)
+{
+    while (rc < 0 && self->newest.n > 0)
+        drop_removal (&self->newest, self->newest.n - 1);
+    flush_removals (self, &self->older);
+    flush_removals (self, &self->newest);
+    return rc;
 }
 
 void remover_versions (remover_t *self, const bucket_path_t *at, bool recursive)
@@ -95,14 +136,11 @@ void remover_versions (remover_t *self, const bucket_path_t *at, bool recursive)
     dfs_error_t err = {0};
 
     sweep->remover = self;
-    int rc = bucket_versions (self->dfs, at, recursive, remove_version, sweep, &err);
-    flush_removals (sweep);
+    int rc = finish_listing (
+        sweep, bucket_versions (self->dfs, at, recursive, remove_version, sweep, &err));
     if (rc == 0 && sweep->saw_marker)
-        rc =
-            bucket_versions (self->dfs, at, recursive, remove_lone_marker, sweep, &err);
-    if (rc < 0 && sweep->holds_marker)
-        drop_removal (sweep, --sweep->n);
-    flush_removals (sweep);
+        rc = finish_listing (sweep, bucket_versions (self->dfs, at, recursive,
+                                                     remove_lone_marker, sweep, &err));
     if (rc < 0)
         report (self, at->bucket, &err);
     free (sweep);
