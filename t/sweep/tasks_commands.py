@@ -29,6 +29,11 @@ def archive_upload(place):
     place.shell("ln src/a src/hard && ln -s a src/soft && chmod 700 src/hr")
 
 
+def split_links(place):
+    archive_upload(place)
+    place.shell("dfs-client sync -q src/ :$TOP/dst")
+
+
 def archive_download(place):
     archive_upload(place)
     place.store_local(OLD_COPY)
@@ -88,7 +93,8 @@ main([
     command("sync-up", upload, "sync -q --delete src/ :$TOP/dst"),
     command("sync-up-checksum", upload, "sync -q --checksum src/ :$TOP/dst"),
     command("sync-up-ignore-existing", upload, "sync -q --ignore-existing src/ :$TOP/dst"),
-    command("sync-up-archive", archive_upload, "sync -q -a --delete src/ :$TOP/dst", observe=hard_links),
+    command("sync-up-archive", archive_upload, "sync -q -aH --delete src/ :$TOP/dst", observe=hard_links),
+    command("sync-up-joined-links", split_links, "sync -q -H src/ :$TOP/dst", observe=hard_links),
     command("sync-down", download, "sync -q --delete :$TOP/src/ dst"),
     command("sync-down-checksum", download, "sync -q --checksum :$TOP/src/ dst"),
     command("sync-down-archive", archive_download, "sync -q -a --delete :$TOP/src/ dst"),

@@ -18,8 +18,8 @@
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
 #include "common/io.h"
+#include "common/map.h"
 #include "common/memory.h"
-#include "common/rng.h"
 
 #define UNREPORTED SYNC_ACTIONS
 
@@ -133,16 +133,19 @@ static archive_attributes_t attributes_of (const tree_entry_t *step)
                                   step->xattrs};
 }
 
-/* An existing name is replaced by a rename, so that it survives a failure. */
+/* An existing name is replaced by a rename, so that it survives a failure. The
+ * temporary name is the same in each run, so the next run removes a leftover. */
 static int link_in_cluster (dfs_t *dfs, const task_t *task, dfs_error_t *err)
 {
     const char *path = task->path;
     const bool exists = task->step.type != DFS_NONE;
     char *first = path_join (task->applier->sync->dest.top, task->step.target);
     char *temp = memory_printf ("%.*s.dfs-%016" PRIx64, (int)(path_last (path) - path),
-                                path, rng_secret_u64 ());
+                                path, map_hash_bytes (path, strlen (path)));
     int rc = archive_link (dfs, first, exists ? temp : path, err);
 
+    if (rc == DFS_EEXIST && exists && (rc = dfs_unlink (dfs, temp, false, err)) == 0)
+        rc = archive_link (dfs, first, temp, err);
     if (rc == 0 && exists && (rc = dfs_rename (dfs, temp, path, false, err)) < 0)
         dfs_unlink (dfs, temp, false, NULL);
     free (first);
