@@ -4,6 +4,7 @@ test_description="At every format level, a restore gives no user the content of 
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/keys.sh"
 . "$srcdir/t/lib/releases.sh"
+. "$srcdir/t/sweep/lib.sh"
 
 ben () {
     dfs-client --user ben "$@"
@@ -64,6 +65,13 @@ for level in $(seq 2 $new_level); do
             refused --at $at /swap/team/salaries && refused --at $at /swap/team && grep salaries: err &&
             test_must_fail ben restore --partial --at $at /swap/team &&
             ben ls /swap/team/salaries >out && test_must_be_empty out
+        '
+
+        test_expect_success "python3${needs:+,$needs}" "level $level: neither does one whose rename is still in flight" '
+            office /race && dfs-client rm -r /race/team/salaries &&
+            injected env PYTHONPATH="$srcdir/client/python:$srcdir/t/sweep" /usr/bin/python3 -B "$srcdir/t/lib/restore_race.py" \
+                "$(cluster_pid c$level b1)" /race/ben /race/team/salaries $at &&
+            ben ls /race/team/salaries >out && test_must_be_empty out
         '
 
         test_expect_success "$needs" "level $level: the rule holds in the later log entries of a large restore" '
