@@ -620,7 +620,7 @@
        "the directory now has an encryption key that its old content did not have: " \
        "restore to another path, and copy the files", FROZEN) \
     X (450, RESTORE_UNREADABLE, (), \
-       "permission denied: you cannot read this content, so ask one of its users or " \
+       "permission denied: you lack access to the source, so ask one of its users or " \
        "an administrator to restore it", NOT_FROZEN) \
     X (251, RESTORE2_PATH_EXISTS, (), \
        "the path exists; choose a point in time with --at " \

@@ -74,6 +74,23 @@ for level in $(seq 2 $new_level); do
             ben ls /race/team/salaries >out && test_must_be_empty out
         '
 
+        test_expect_success "$needs" "level $level: a reader cannot take over a deleted directory through a former link" '
+            dfs-client mkdir /link/team/plans && ben put -q -r links /link/ben && mark && dfs-client rmdir /link/team/plans &&
+            ben rm /link/ben/links/team && ben mkdir -p /link/ben/links/team/plans && refused --at $at /link/ben/links/team/plans
+        '
+
+        test_expect_success "$needs" "level $level: a move inside a deleted private directory is undone with it" '
+            office /inner && dfs-client mkdir /inner/team/salaries/a /inner/team/salaries/b && mark &&
+            dfs-client mv /inner/team/salaries/a /inner/team/salaries/b && dfs-client rm -r /inner/team &&
+            ben restore --at $at /inner/team && dfs-client ls /inner/team/salaries/a && test_expect_code 5 ben ls /inner/team/salaries/a
+        '
+
+        test "$level" -ge 5 || test_expect_success "$needs" "level $level: --partial skips no directory that could still be filled" '
+            office /skip && dfs-client mkdir /skip/team/sub /skip/ben/sub && mark &&
+            dfs-client share --write /skip/team/salaries ben && dfs-client mv /skip/team/sub /unreadable &&
+            refused --partial --at $at --to /skip/ben /skip/team && test_expect_code 3 ben stat /skip/ben/plan
+        '
+
         test_expect_success "$needs" "level $level: the rule holds in the later log entries of a large restore" '
             office /big && dfs-client put -q -r many /big/team && private /big/ben/salaries ben && mark &&
             ben restore --at $at --to /big/copy /big/team/many && ben stat /big/copy/4500 &&

@@ -33,7 +33,8 @@ typedef struct removals {
 } removals_t;
 
 /* The newest version of a key is deleted last, so that a failed request does not make
- * an older one current. */
+ * an older one current. A locked version is the exception: no repetition could delete
+ * it, and it must not keep the unlocked versions of its key. */
 typedef struct sweep {
     remover_t *remover;
     removals_t older, newest;

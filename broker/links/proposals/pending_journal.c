@@ -136,12 +136,11 @@ void pending_step_down (links_t *links)
     for (size_t i = 0; i < self->n_batch; i++)
         handle_rejected (links, batched (self, i), DFS_ENOTLEADER,
                          "this broker is not the leader");
-    self->n_batch = self->n_bytes = self->submitted = 0;
+    self->n_batch = self->n_bytes = 0;
     void **all = map_all (self->by_cookie, &n);
     for (size_t i = 0; i < n; i++) {
         pending_change_t *change = all[i];
 
-        change->submitted = false;
         if (change->op)
             change_refuse (links, change, DFS_ENOTLEADER,
                            "this broker is not the leader");

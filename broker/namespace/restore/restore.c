@@ -248,7 +248,7 @@ static int finish_entry (restore_t *r, int outcome, const dfs_error_t *why,
     if (op->view->broken)
         return fail_from (err, why->code, why);
     if (r->preview) /* the entry itself reports any other refusal, and ends the job */
-        return r->unreadable ? fail_from (err, why->code, why) : 0;
+        return r->denied ? fail_from (err, why->code, why) : 0;
     reply (r);
     if (outcome == 0)
         return suspend (r, err);

@@ -29,6 +29,35 @@ static int parent_allows (restore_t *r, int needed, dfs_error_t *err)
                : 1;
 }
 
+/* Replaces *DIR by the nearest private directory, itself or above, or by 0. */
+static int find_private (restore_t *r, uint64_t *dir, dfs_error_t *err)
+{
+    int rc = 0;
+
+    for (unsigned depth = 0; rc == 0 && *dir && *dir != ROOT_INODE && depth < DEPTH_MAX;
+         depth++) {
+        rc = dir_settings_resolve (r->op->view, dir, err);
+        if (rc == 0)
+            rc = dir_settings_is_private (r->op->view, r->arena, *dir, err);
+        if (rc == 0)
+            rc = inode_to_parent (r->op->view, r->arena, INODE_LATEST, dir, err);
+    }
+    *dir = rc > 0 ? *dir : 0;
+    return rc < 0 ? rc : 0;
+}
+
+/* Returns 1 if a directory that returns from the parent FROM to the parent TO stays in
+ * the same private directory, and stays unreadable for the user. */
+static int stays_private (restore_t *r, uint64_t from, uint64_t to, dfs_error_t *err)
+{
+    int rc = has_permission (r, to, DFS__RIGHT__RIGHT_READ, err);
+
+    if (rc != 0 || (rc = find_private (r, &from, err)) < 0 ||
+        (rc = find_private (r, &to, err)) < 0)
+        return rc < 0 ? rc : 0;
+    return from && from == to;
+}
+
 /* Returns 1 if the user may restore the source directory of PAIR. */
 static int may_restore_directory (restore_t *r, const pair_t *pair, dfs_error_t *err)
 {
@@ -46,21 +75,24 @@ static int may_restore_directory (restore_t *r, const pair_t *pair, dfs_error_t 
         return rc;
     if (!pair->top && !pair->private && (!parent || parent == old_parent))
         return 1; /* it inherits from a directory that has passed this check */
+    const bool returns = r->state->in_place && deleted_at;
+    /* At the restore point, a symbolic link may have led the path to another parent. */
+    if (pair->top && returns &&
+        (rc = parent_allows (r, DFS__RIGHT__RIGHT_ADD, err)) <= 0)
+        return rc;
     if ((rc = has_permission (r, dir, DFS__RIGHT__RIGHT_READ, err)) != 0)
         return rc;
     if (pair->decision == DECISION_KEEP)
         return pair->have.id == dir;
-    if (!pair->private || !r->state->in_place || !deleted_at)
-        return 0;
-    /* At the restore point, a symbolic link may have led the path to another parent. */
-    return pair->top ? parent_allows (r, DFS__RIGHT__RIGHT_ADD, err) : 1;
+    return !returns || pair->private ? returns
+                                     : stays_private (r, parent, old_parent, err);
 }
 
 static int require (restore_t *r, int allowed, dfs_error_t *err)
 {
     if (allowed != 0)
         return allowed < 0 ? allowed : 0;
-    r->unreadable = true;
+    r->denied = true;
     return fail_reason (err, DFS_EPERM, REASON_RESTORE_UNREADABLE);
 }
 
@@ -77,6 +109,16 @@ int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err)
         return require (r, may_restore_directory (r, pair, err), err);
     return pair->top ? require (r, parent_allows (r, DFS__RIGHT__RIGHT_READ, err), err)
                      : 0;
+}
+
+/* The check pass skips a directory that has failed. If the user removes the cause in
+ * time, the add pass enters that directory, and would fill the target's subdirectories
+ * without a preview. */
+bool restore_preview_refuses (restore_t *r, const pair_t *pair)
+{
+    r->denied |= side_is_directory (&pair->want) && side_is_directory (&pair->have) &&
+                 pair->want.id != pair->have.id && pair->why.code != DFS_EPRUNED;
+    return r->denied;
 }
 
 /* That restore copies each directory with its permissions, so only the top matters. */

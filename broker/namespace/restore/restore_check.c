@@ -241,7 +241,7 @@ static int visit (restore_t *r, pair_t *pair, dfs_error_t *err)
         return rc;
     const bool failed = pair->decision == DECISION_FAIL;
     if (failed || pair->decision == DECISION_EXEMPT) {
-        if (failed && (pair->top || (r->preview && r->unreadable)))
+        if (failed && (pair->top || (r->preview && restore_preview_refuses (r, pair))))
             return refuse_name (r, &pair->why, err);
         note_omission (r, pair, failed);
         return 0;

@@ -20,7 +20,7 @@ typedef struct restore {
     arena_t *arena;             /* reset for each name */
     bool reads_all;             /* the user may read every directory */
     bool preview;        /* the entry is not in the log yet, and must not write */
-    bool unreadable;     /* restore_check_access has refused a name */
+    bool denied;         /* the preview refuses the entry */
     uint64_t top_parent; /* the deepest existing ancestor of the target */
     unsigned top_flags;  /* enum dir_flags of the target's parent */
     unsigned protected;  /* directories that this entry has made private */
@@ -93,6 +93,8 @@ int restore_set_point (restore_t *r, uint64_t at, dfs_error_t *err);
 int restore_check_access (restore_t *r, const pair_t *pair, dfs_error_t *err);
 /* Does the same for the preview of a complete restore at format level 2. */
 int restore_check_level2_access (restore_t *r, dfs_error_t *err);
+/* In a preview: returns true if the failure of PAIR refuses even a partial restore. */
+bool restore_preview_refuses (restore_t *r, const pair_t *pair);
 
 /* --- restore_walk.c --- */
 
