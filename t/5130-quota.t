@@ -32,6 +32,89 @@ test_expect_success FUSE 'a mount shows the quota, and says EDQUOT' '
     test_must_fail env LC_ALL=C cp big m/big 2>err && cat err && grep -i "quota" err
 '
 
+# refused COMMAND…: the command fails because of a quota.
+refused () {
+    ! "$@" 2>err && cat err && grep -i "quota exceeded" err
+}
+# redirect OPERATOR FILE BYTES: writes as a shell does, which ignores the result of close.
+redirect () {
+    bash -c "printf %$3s x $1$2"
+}
+# lose FILE [COMMAND…]: appends to FILE below $top. The quota shrinks between the write and the
+# close, and COMMAND runs while the file is still open. Perl closes it only once.
+lose () {
+    rm -f go written && mkfifo go written || return
+    perl -e 'open F, ">>", shift; syswrite F, "lost"; open W, ">written"; close W; open G, "<go"; <G>' "$1" &
+    shift
+    cat written && dfs-client quota -q "$top" 1 && "${@:-true}"
+    lose_status=$?
+    echo >go && wait $! && return $lose_status
+}
+exchange () {
+    python3 -BS "$srcdir/t/mount/exchange.py" "$@"
+}
+doc_is () {
+    test "$(dfs-client cat "$top/doc")" = "$1"
+}
+losses_are () {
+    test "$(grep -c "not_committed.*$1" mount.log)" = "$2"
+}
+command -v python3 >/dev/null && test_set_prereq python3
+
+for close in wait behind; do
+    top=/$close
+    test_expect_success FUSE "close=$close: a write beyond a quota fails, until space is freed" '
+        dfs-client mkdir $top && dfs-client share $top paul --write && dfs-client quota $top 100KiB && mkdir -p s &&
+        { dfs-mount -f --user paul -o close=$close $top "$PWD/s" 2>mount.log & } && wait_until 60 mountpoint -q s &&
+        echo old >s/doc && redirect ">" s/filler 90000 && sync s &&
+        refused redirect ">" s/new 50000 && refused mv s/new s/doc && doc_is old &&
+        refused redirect ">>" s/filler 50000 && dfs-client rm $top/filler &&
+        redirect ">>" s/new 50000 && mv s/new s/resumed && rm s/resumed
+    '
+
+    test_expect_success FUSE "close=$close: an overwrite that does not fit keeps the old content" '
+        echo old >s/doc && redirect ">" s/filler 90000 && sync s/filler &&
+        refused dd if=big of=s/doc bs=4k && wait_until 60 losses_are doc 1 && doc_is old &&
+        refused cp s/filler s/doc && wait_until 60 losses_are doc 2 && doc_is old &&
+        dd if=big of=s/filler bs=1000 count=95 conv=fsync && rm s/filler && echo old >s/doc && sync s/doc s
+    '
+
+    test_expect_success FUSE,python3 "close=$close: a file whose commit has failed replaces no other file" '
+        mkdir s/d s/other && lose s/d/new refused mv s/d/new s/doc && wait_until 60 losses_are d/new 1 &&
+        dfs-client quota $top none && mount -i -o remount s && # the kernel forgets its inodes
+        refused mv s/d/new s/doc && refused ln s/d/new s/link && refused mv s/d/new s/free &&
+        refused exchange s/d/new s/doc && refused exchange s/doc s/d/new && refused exchange s/d s/other && doc_is old
+    '
+
+    test_expect_success FUSE,python3 "close=$close: the error stays with that file until it is written again" '
+        sync s/doc s/other && refused sync s/d/new && refused sync s/d/new &&
+        if test $close = behind; then refused sync s/d && refused sync s; fi &&
+        echo rest >>s/d/new && sync s/d/new s && refused mv s/d/new s/doc &&
+        echo new >s/d/new && mv s/d/new s/doc && doc_is new
+    '
+
+    test_expect_success FUSE "close=$close: a log that has lost a line can be rotated, and another client can repair it" '
+        echo line | dfs-client put - $top/log && lose s/log && wait_until 60 losses_are log 1 && dfs-client quota $top none &&
+        refused sync s/log && mv s/log s/log.1 && refused mv s/log.1 s/doc &&
+        echo repaired | dfs-client put - $top/log.1 && sync s && mv s/log.1 s/doc && doc_is repaired
+    '
+
+    test_expect_success FUSE "close=$close: a rename commits a file that is still open" '
+        { perl -e "open F, q(>s/new); syswrite F, q(open); rename q(s/new), q(s/doc) or die; \$| = 1; print qq(\n); sleep" >renamed & } &&
+        writer=$! && wait_until 60 test -s renamed && doc_is open && kill $writer && ! wait $writer && rm renamed && umount s
+    '
+done
+
+test_expect_success FUSE 'a write counts the version that it leaves behind, and the quota of the owner of its file' '
+    dfs-client admin user add olga --here --write /wait && dfs-client mkdir -p /wait/bucket/inner &&
+    dfs-client bucket set -q --versioning enabled /wait/bucket && dfs-mount --user olga /wait "$PWD/s" &&
+    dfs-client quota /wait/bucket 150000 && dfs-client quota /wait/bucket/inner 70000 &&
+    redirect ">" s/bucket/inner/f 60000 && redirect ">>" s/bucket/inner/f 1 && refused redirect ">>" s/bucket/inner/f 1 &&
+    dfs-client quota --owner olga 130000 && refused redirect ">" s/own 20000 &&
+    echo x | dfs-client put - /wait/other/f && redirect ">>" s/other/f 20000 && sync s/other/f &&
+    umount s && dfs-client quota --owner olga none && dfs-client quota /wait/bucket none
+'
+
 test_expect_success 'S3 and the page have their own words for it' '
     s3_key all && ! s3_curl -T big "$s3/photos/big" >out && cat out && grep QuotaExceeded out &&
     web=http://127.0.0.1:$(gateway_port c g1 web) && login && api GET "list?path=/" >list && cat list && grep "\"below\":300000" list

@@ -112,6 +112,16 @@ int64_t dfs_file_seek (dfs_file_t *file, uint64_t offset, bool hole, dfs_error_t
 /* Extends FILE with a hole to at least SIZE bytes. Unlike dfs_file_truncate, it never
  * cuts off bytes that another client has written meanwhile. */
 int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
+/* Asks the brokers for the quotas of FILE. *MAX_SIZE receives the largest size that
+ * they allow its next commit to store, and *LEFT the free bytes of the tightest quota.
+ * Both are UINT64_MAX without a quota. The quota of the file's owner counts only for
+ * that user and for keys that may store owners, and needs brokers of dfs 0.5.0. */
+int dfs_file_quota (dfs_file_t *file, uint64_t *max_size, uint64_t *left,
+                    dfs_error_t *err);
+/* Closes a file of dfs_file_open_at without a commit. It logs the loss of the buffered
+ * changes, with PATH (may be NULL) and the error REASON. */
+void dfs_file_abandon (dfs_file_t **file_p, const char *path,
+                       const dfs_error_t *reason);
 
 #ifdef __cplusplus
 }

@@ -3,6 +3,7 @@ if FUSE
 bin_PROGRAMS += client/dfs-mount
 client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/state/dir_attr_cache.c client/mount/state/dir_attr_cache.h \
+	client/mount/state/incomplete_files.c client/mount/state/incomplete_files.h \
 	client/mount/state/lock_owners.c client/mount/state/lock_owners.h \
 	client/mount/state/name_cache.c client/mount/state/name_cache.h \
 	client/mount/state/node_table.c client/mount/state/node_table.h \
@@ -24,6 +25,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/request/history_access.c client/mount/request/history_access.h \
 	client/mount/request/history_reader.c client/mount/request/history_reader.h \
 	client/mount/request/invalidate.c client/mount/request/invalidate.h \
+	client/mount/request/quota.c client/mount/request/quota.h \
 	client/mount/request/request.c client/mount/request/request.h \
 	client/mount/request/setid.c client/mount/request/setid.h \
 	client/mount/request/statx.c client/mount/request/statx.h \

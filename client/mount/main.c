@@ -196,7 +196,9 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->offset_names = options->dir32 ? NULL : offset_names_new ();
     mount->walk_retry = walk_retry_new ();
     mount->name_cache = name_cache_new (mount->cache_ns);
-    mount->open_files = open_files_new (mount->dfs, mount->nodes, mount->name_cache);
+    mount->incomplete = incomplete_files_new (mount->dfs, mount->nodes);
+    mount->open_files =
+        open_files_new (mount->dfs, mount->nodes, mount->name_cache, mount->incomplete);
     mount->statfs_cache = statfs_cache_new (mount->dfs);
     mount->tasks = async_tasks_new (mount->dfs);
     mount->dir_attr_cache = dir_attr_cache_new ();
@@ -220,6 +222,7 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     dir_attr_cache_destroy (&mount->dir_attr_cache);
     statfs_cache_destroy (&mount->statfs_cache);
     open_files_destroy (&mount->open_files);
+    incomplete_files_destroy (&mount->incomplete);
     async_tasks_destroy (&mount->tasks);
     name_cache_destroy (&mount->name_cache);
     walk_retry_destroy (&mount->walk_retry);

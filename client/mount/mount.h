@@ -37,6 +37,8 @@ typedef struct mount_counters {
     atomic_ullong changed_inodes;  /* that the change feed reported */
 } mount_counters_t;
 
+enum { MOUNT_AMPLE_SLOTS = 64 };
+
 typedef struct mount {
     dfs_t *dfs;
     const dfs_options_t *dfs_options; /* its callback writes the mount's log */
@@ -52,6 +54,8 @@ typedef struct mount {
     offset_names_t *offset_names; /* NULL if offsets must fit into 32 bits */
     walk_retry_t *walk_retry;
     open_files_t *open_files;
+    incomplete_files_t *incomplete;
+    atomic_ullong ample_space[MOUNT_AMPLE_SLOTS]; /* see request/quota.c */
     statfs_cache_t *statfs_cache;
     dir_attr_cache_t *dir_attr_cache;
     name_cache_t *name_cache;

@@ -22,6 +22,7 @@
 #include "broker/namespace/records/dir_settings.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/usage.h"
 #include "broker/namespace/restore/restore.h"
 
 static int ready (namespace_t *ns, dfs_error_t *err)
@@ -54,6 +55,25 @@ static int check (namespace_t *self, view_t *view, const where_t *where, unsigne
     return rc;
 }
 
+/* Adds the caller's quota to ATTR. A file that is addressed by its inode gets the quota
+ * that its growth counts for instead, if the caller is that owner or may act for it. */
+static int add_user_quota (namespace_t *self, const where_t *where, arena_t *arena,
+                           Dfs__Attr *attr, dfs_error_t *err)
+{
+    const uint32_t caller = principal_owner (&self->catalog, self->asker);
+    Dfs__RecInode *rec;
+
+    if (where->len > 0 || attr->type != DFS__FILE_TYPE__FILE_REGULAR)
+        return quota_list_user (&self->view, caller, arena, attr, err);
+    const int rc = inode_must (&self->view, self->scratch, attr->inode, &rec, err);
+    if (rc < 0)
+        return rc;
+    const uint32_t owner = usage_owner (rec);
+    return owner == caller || principal_may_chown (&self->catalog, self->asker)
+               ? quota_list_user (&self->view, owner, arena, attr, err)
+               : 0;
+}
+
 int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
                     arena_t *arena, Dfs__Attr **attr, dfs_error_t *err)
 {
@@ -70,9 +90,7 @@ int namespace_stat (namespace_t *self, const where_t *where, unsigned how,
         rc = permissions_describe (&self->view, self->scratch, self->asker, *attr, err);
     return rc < 0 || !(how & STAT_QUOTAS) || !(*attr)->quotas
                ? rc
-               : quota_list_user (&self->view,
-                                  principal_owner (&self->catalog, self->asker), arena,
-                                  *attr, err);
+               : add_user_quota (self, where, arena, *attr, err);
 }
 
 /* A user who can see a directory can see its ancestors, so the parent is no secret. */

@@ -285,6 +285,13 @@ static void report_loss (const dfs_file_t *self, const char *path,
     call_end (&call);
 }
 
+void dfs_file_abandon (dfs_file_t **self_p, const char *path, const dfs_error_t *reason)
+{
+    report_loss (*self_p, path, reason);
+    dfs_file_discard (*self_p);
+    file_unref (self_p);
+}
+
 void dfs_file_close (dfs_file_t **self_p)
 {
     dfs_file_close_named (self_p, NULL);
@@ -304,11 +311,10 @@ void dfs_file_close_named (dfs_file_t **self_p, const char *path)
         file_free (self_p);
         return;
     }
-    if (file_commit (self, false, &err) < 0) {
-        report_loss (self, path, &err);
-        dfs_file_discard (self);
-    }
-    file_unref (self_p);
+    if (file_commit (self, false, &err) < 0)
+        dfs_file_abandon (self_p, path, &err);
+    else
+        file_unref (self_p);
 }
 
 int dfs_file_check_key (dfs_file_t *self, const char *path, dfs_error_t *err)

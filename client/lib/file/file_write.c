@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/lib/file/file.h"
+#include "client/lib/namespace/quota.h"
 #include "client/lib/session/async.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -251,4 +252,12 @@ int dfs_file_punch (dfs_file_t *self, uint64_t offset, uint64_t length,
                        length < size - offset ? length : size - offset);
     unlock_after_write (self);
     return 0;
+}
+
+int dfs_file_quota (dfs_file_t *self, uint64_t *max_size, uint64_t *left,
+                    dfs_error_t *err)
+{
+    if (!self->writable)
+        return fail (err, DFS_EINVAL, "the file is not open for writing");
+    return quota_of_file (self->dfs, (dfs_at_t){self->inode, ""}, max_size, left, err);
 }

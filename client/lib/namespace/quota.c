@@ -6,9 +6,12 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
+#include "msgs/features.h"
+#include "msgs/version_id.h"
 
 enum { BATCH_PATHS = 512 /* per request */, DEPTH_MAX = 2048 };
 
@@ -219,6 +222,58 @@ int dfs_quotas (dfs_t *dfs, dfs_at_t at,
         free (path);
     }
     free (quotas.list);
+    return rc;
+}
+
+typedef struct file_limit {
+    bool has_owner; /* the user quota in the reply is that of the file's owner */
+    uint64_t max_size, left;
+    int code;
+} file_limit_t;
+
+/* Returns true if the next commit certainly keeps VERSION as a noncurrent version. */
+static bool is_kept (const Dfs__ObjectVersion *version)
+{
+    char id[VERSION_ID_MAX + 1];
+
+    return version && !version->draft &&
+           strcmp (version_id_format (version, id), VERSION_NULL) != 0;
+}
+
+static void use_limit (size_t i, int code, const Dfs__Attr *attr, void *arg)
+{
+    file_limit_t *limit = arg;
+
+    (void)i;
+    limit->code = code;
+    for (size_t k = 0; attr && k < attr->n_quotas; k++) {
+        const Dfs__Below *usage = attr->quotas[k]->below;
+        const bool of_user = attr->quotas[k]->inode == 0;
+        if (!usage->quota_bytes || (of_user && !limit->has_owner))
+            continue;
+        const uint64_t left =
+            usage->quota_bytes - MIN (usage->bytes, usage->quota_bytes);
+        /* Noncurrent versions do not count for the directories inside a bucket. */
+        const bool stays = is_kept (attr->object) && (of_user || usage->buckets);
+        limit->left = MIN (limit->left, left);
+        limit->max_size = MIN (limit->max_size, left + (stays ? 0 : attr->size));
+    }
+}
+
+int quota_of_file (dfs_t *dfs, dfs_at_t at, uint64_t *max_size, uint64_t *left,
+                   dfs_error_t *err)
+{
+    file_limit_t limit = {.max_size = UINT64_MAX, .left = UINT64_MAX};
+    int rc = client_check (dfs, err);
+
+    if (rc < 0)
+        return rc;
+    limit.has_owner = client_facts (dfs).level_max >= FEATURE_OWNER_QUOTA;
+    rc = query_one (dfs, at, use_limit, &limit, err);
+    if (rc == 0 && limit.code < 0)
+        rc = fail (err, limit.code, "%s", dfs_error_text (limit.code));
+    *max_size = limit.max_size;
+    *left = limit.left;
     return rc;
 }
 

@@ -5,7 +5,6 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define FILES_MAX 256
 
@@ -25,7 +24,6 @@ struct close_behind {
     pthread_mutex_t lock;
     pending_t *head, **tail; /* in the order of the closes */
     size_t n;
-    dfs_error_t err; /* the first unreported error; its code is 0 if there is none */
 };
 
 close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files)
@@ -45,30 +43,20 @@ void close_behind_destroy (close_behind_t **self_p)
     close_behind_t *self = *self_p;
     if (!self)
         return;
-    close_behind_sync (self, NULL);
+    close_behind_drain (self);
     pthread_mutex_destroy (&self->lock);
     pthread_mutex_destroy (&self->wait_lock);
     free (self);
     *self_p = NULL;
 }
 
-static void record_error (close_behind_t *self, const dfs_error_t *err)
-{
-    pthread_mutex_lock (&self->lock);
-    if (self->err.code == 0)
-        self->err = *err;
-    pthread_mutex_unlock (&self->lock);
-}
-
-/* If the commit fails, the final close of the file tries again and logs any lost
+/* If the commit fails, the final close of the file tries again and records any lost
  * data. */
 static int commit (dfs_t *dfs, void *arg, dfs_error_t *err)
 {
     const pending_t *pending = arg;
     (void)dfs;
     int rc = open_files_commit (pending->file, err);
-    if (rc < 0)
-        record_error (pending->close_behind, err);
     open_files_put (pending->close_behind->open_files, pending->file);
     return rc;
 }
@@ -126,18 +114,4 @@ void close_behind_drain (close_behind_t *self)
      * queue. */
     for (size_t i = 0; i <= n && wait_one (self); i++)
         continue;
-}
-
-int close_behind_sync (close_behind_t *self, dfs_error_t *err)
-{
-    dfs_error_t first;
-
-    close_behind_drain (self);
-    pthread_mutex_lock (&self->lock);
-    first = self->err;
-    memset (&self->err, 0, sizeof self->err);
-    pthread_mutex_unlock (&self->lock);
-    if (err && first.code < 0)
-        *err = first;
-    return first.code;
 }

@@ -17,8 +17,5 @@ void close_behind_destroy (close_behind_t **self_p);
 void close_behind_add (close_behind_t *self, open_file_t *file);
 /* Waits for all commits that were added before this call. */
 void close_behind_drain (close_behind_t *self);
-/* Like close_behind_drain, but returns the first commit error since the previous
- * call. */
-int close_behind_sync (close_behind_t *self, dfs_error_t *err);
 
 #endif

@@ -218,8 +218,8 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     if (rc < 0)
         return rc;
     open->written = true; /* the next commit includes the attributes */
-    if ((set & DFS_ATTR_SIZE) && to->size == 0)
-        open->rewriting = true;
+    if (set & DFS_ATTR_SIZE)
+        open_files_note_truncate (request->mount->open_files, open, to->size);
     rc = dfs_file_setattr (open->file, to, set, &request->err);
     open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
@@ -278,6 +278,8 @@ static void do_setattr (fuse_req_t req, fuse_ino_t id, struct stat *st, int to_s
                            &attr);
     else
         rc = dfs_at_setattr (request.mount->dfs, at, &to, set, &attr, &request.err);
+    if (rc == 0 && !open && (set & DFS_ATTR_SIZE) && to.size == 0)
+        incomplete_files_forget (request.mount->incomplete, at.inode);
     if (open)
         open_files_put (request.mount->open_files, open);
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, at.inode);

@@ -14,6 +14,7 @@
 
 #include "client/mount/handlers/handlers.h"
 #include "client/mount/handlers/locks.h"
+#include "client/mount/request/quota.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/setid.h"
 
@@ -51,6 +52,7 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64
     const mount_t *mount = fuse_req_userdata (req);
 
     node_table_note_write (mount->nodes, file_of (fi)->node, end);
+    file_of (fi)->changes++;
     open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
 
@@ -62,11 +64,16 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
     request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
     file_of (fi)->written = true;
-    int rc = setid_clear (&request, file_of (fi));
+    int rc = quota_check_write (&request, file_of (fi),
+                                fi->flags & O_APPEND ? QUOTA_APPEND : (uint64_t)offset,
+                                size);
+    if (rc == 0)
+        rc = setid_clear (&request, file_of (fi));
     if (rc == 0)
         rc = fi->flags & O_APPEND
                  ? dfs_file_append (file, buf, size, &request.err)
                  : dfs_file_write (file, buf, size, (uint64_t)offset, &request.err);
+    open_files_note_write (file_of (fi), (uint64_t)offset + size, rc);
     if (rc < 0) {
         request_reply (&request, rc);
         return;
@@ -84,6 +91,8 @@ int file_io_commit (request_t *request, handle_t *handle)
     bool wrote = atomic_exchange (&handle->wrote, false);
     int rc = open_files_commit (handle->file, &request->err);
 
+    if (rc < 0)
+        handle->file->error_reported = true;
     if (rc < 0 && wrote)
         handle->wrote = true;
     return rc;
@@ -151,10 +160,12 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
     (void)datasync;
     request_begin (&request, req, id);
     int rc = file_io_commit (&request, handle_of (fi->fh));
-    int background_rc = request.mount->close_behind
-                            ? close_behind_sync (request.mount->close_behind, NULL)
-                            : 0;
-    request_reply (&request, rc < 0 ? rc : background_rc);
+    if (request.mount->close_behind)
+        close_behind_drain (request.mount->close_behind);
+    if (rc == 0)
+        rc = incomplete_files_check (request.mount->incomplete, request.node->inode,
+                                     FILE_USE_SYNC, &request.err);
+    request_reply (&request, rc);
 }
 
 /* A directory entry is durable on a quorum of the brokers when the call that created it
@@ -162,12 +173,19 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
 static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
                          struct fuse_file_info *fi)
 {
-    (void)id;
+    request_t request;
+    int rc = 0;
+
     (void)datasync;
     (void)fi;
-    const mount_t *mount = fuse_req_userdata (req);
-    int rc = mount->close_behind ? close_behind_sync (mount->close_behind, NULL) : 0;
-    fuse_reply_err (req, dfs_error_errno (rc));
+    request_begin (&request, req, id);
+    if (request.mount->close_behind && !request.node->origin.time_id) {
+        close_behind_drain (request.mount->close_behind);
+        rc = incomplete_files_check_below (request.mount->incomplete,
+                                           request.node->inode, FILE_USE_SYNC,
+                                           &request.err);
+    }
+    request_reply (&request, rc);
 }
 
 /* Extends the file and punches holes. A cluster cannot reserve space for later writes,
@@ -256,6 +274,10 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
         n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
                            file_of (to_fi)->file, (uint64_t)to_offset, length,
                            &request.err);
+    if (n != 0)
+        open_files_note_write (file_of (to_fi),
+                               (uint64_t)to_offset + (n > 0 ? (uint64_t)n : 1),
+                               n < 0 ? (int)n : 0);
     note_change (req, to_fi, n > 0 ? (uint64_t)to_offset + (uint64_t)n : 0);
     if (n < 0) {
         request_reply (&request, (int)n);

@@ -89,7 +89,10 @@ static void do_link (fuse_req_t req, fuse_ino_t id, fuse_ino_t parent, const cha
     request_begin (&request, req, parent);
     dfs_at_t from = at_name (node_of (request.mount, id), ""),
              at = at_name (request.node, name);
-    int rc = dfs_at_link (request.mount->dfs, from, at, &attr, &request.err);
+    int rc = open_files_check_complete (request.mount->open_files, from.inode,
+                                        FILE_USE_NAME, &request.err);
+    if (rc == 0)
+        rc = dfs_at_link (request.mount->dfs, from, at, &attr, &request.err);
     name_cache_invalidate (request.mount->name_cache, from.inode);
     open_files_links_changed (request.mount->open_files);
     note_created (request.mount, at, rc, &attr);
@@ -125,6 +128,57 @@ static void do_rmdir (fuse_req_t req, fuse_ino_t parent, const char *name)
     remove_name (req, parent, name, true);
 }
 
+/* Commits the data of AT, which a rename must not overtake. Returns an error if AT is
+ * too incomplete for USE. */
+static int check_complete (request_t *request, dfs_at_t at, enum file_use use)
+{
+    mount_t *mount = request->mount;
+    dfs_attr_t attr;
+
+    if (!node_table_find_name (mount->nodes, at, &attr)) {
+        const int rc = dfs_at_stat (mount->dfs, at, false, &attr, &request->err);
+        if (rc < 0)
+            return rc;
+    }
+    if (!S_ISDIR (attr.mode))
+        return open_files_check_complete (mount->open_files, attr.inode, use,
+                                          &request->err);
+    if (mount->close_behind)
+        close_behind_drain (mount->close_behind);
+    else if (use == FILE_USE_NAME)
+        return 0;
+    return incomplete_files_check_below (mount->incomplete, attr.inode,
+                                         use == FILE_USE_NAME ? FILE_USE_SYNC : use,
+                                         &request->err);
+}
+
+static int exchange_complete (request_t *request, dfs_at_t a, dfs_at_t b)
+{
+    int rc = check_complete (request, a, FILE_USE_REPLACE);
+
+    if (rc == 0)
+        rc = check_complete (request, b, FILE_USE_REPLACE);
+    return rc < 0 ? rc : dfs_at_exchange (request->mount->dfs, a, b, &request->err);
+}
+
+/* Only the brokers know whether TO is free, so they decide for a file that may be moved
+ * but must replace nothing. */
+static int rename_complete (request_t *request, dfs_at_t from, dfs_at_t to,
+                            bool no_replace)
+{
+    int rc = check_complete (request, from, FILE_USE_NAME);
+
+    if (rc < 0)
+        return rc;
+    const int refusal =
+        no_replace ? 0 : check_complete (request, from, FILE_USE_REPLACE);
+    if (refusal == DFS_ECANCELED)
+        return refusal;
+    rc = dfs_at_rename (request->mount->dfs, from, to, no_replace || refusal,
+                        &request->err);
+    return rc == DFS_EEXIST && refusal ? refusal : rc;
+}
+
 static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
                        fuse_ino_t new_parent, const char *new_name, unsigned flags)
 {
@@ -138,9 +192,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     dfs_at_t from = at_name (request.node, name);
     node_t *to_dir = node_of (request.mount, new_parent);
     dfs_at_t to = at_name (to_dir, new_name);
-    int rc = exchange ? dfs_at_exchange (request.mount->dfs, from, to, &request.err)
-                      : dfs_at_rename (request.mount->dfs, from, to,
-                                       flags & RENAME_NOREPLACE, &request.err);
+    int rc = exchange ? exchange_complete (&request, from, to)
+                      : rename_complete (&request, from, to, flags & RENAME_NOREPLACE);
     open_files_links_changed (request.mount->open_files);
     /* the renamed file may be a directory too */
     dir_attr_cache_invalidate (request.mount->dir_attr_cache, 0);

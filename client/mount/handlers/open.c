@@ -130,7 +130,7 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
             return rc;
     }
     if (truncate) {
-        file->written = file->rewriting = true;
+        open_files_note_truncate (request->mount->open_files, file, 0);
         int rc = setid_clear (request, file);
         if (rc == 0)
             rc = dfs_file_truncate (file->file, 0, &request->err);

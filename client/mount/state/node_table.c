@@ -381,13 +381,34 @@ node_t *node_table_parent (node_table_t *self, node_t *node, char name[NAME_MAX 
     return parent ? &parent->node : NULL;
 }
 
-bool node_table_may_be_directory (node_table_t *self, dfs_at_t at)
+size_t node_table_ancestors (node_table_t *self, node_t *node, uint64_t *inodes,
+                             size_t max)
+{
+    const entry_t *entry = entry_of (node);
+    size_t n = 0;
+
+    pthread_mutex_lock (&self->lock);
+    while (n < max && entry != self->root && (entry = last_parent (self, entry)))
+        inodes[n++] = entry->node.inode;
+    pthread_mutex_unlock (&self->lock);
+    return entry == self->root ? n : 0;
+}
+
+bool node_table_find_name (node_table_t *self, dfs_at_t at, dfs_attr_t *attr)
 {
     pthread_mutex_lock (&self->lock);
     const entry_t *entry = map_find (self->named, hash_name (self, at), &at);
-    bool possible = !entry || S_ISDIR (entry->mode);
+    if (entry)
+        *attr = (dfs_attr_t){.inode = entry->node.inode, .mode = entry->mode};
     pthread_mutex_unlock (&self->lock);
-    return possible;
+    return entry != NULL;
+}
+
+bool node_table_may_be_directory (node_table_t *self, dfs_at_t at)
+{
+    dfs_attr_t attr;
+
+    return !node_table_find_name (self, at, &attr) || S_ISDIR (attr.mode);
 }
 
 uint64_t node_table_directory (node_table_t *self, node_t *node)

@@ -101,6 +101,13 @@ char *node_table_path (node_table_t *self, node_t *node, const char *top);
 /* Copies the last name of NODE to NAME. Returns a reference to the directory of that
  * name, or NULL if the directory is forgotten. */
 node_t *node_table_parent (node_table_t *self, node_t *node, char name[NAME_MAX + 1]);
+/* Fills INODES with the directories above NODE, and returns their number. Returns 0 if
+ * one of them is forgotten, or if there are more than MAX. */
+size_t node_table_ancestors (node_table_t *self, node_t *node, uint64_t *inodes,
+                             size_t max);
+/* Fills in the inode and the mode of the node that has the name AT. Returns false if
+ * there is none. */
+bool node_table_find_name (node_table_t *self, dfs_at_t at, dfs_attr_t *attr);
 /* Returns false if the name AT is known to belong to something other than a directory.
  */
 bool node_table_may_be_directory (node_table_t *self, dfs_at_t at);

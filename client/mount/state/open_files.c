@@ -6,8 +6,8 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#include "client/lib/dfs_admin.h"
 #include "common/clock.h"
+#include "common/error.h"
 #include "common/map.h"
 #include "common/memory.h"
 
@@ -15,29 +15,36 @@ struct open_files {
     dfs_t *dfs;
     node_table_t *nodes;
     name_cache_t *name_cache; /* receives no events for the commits of this mount */
+    incomplete_files_t *incomplete;
     atomic_ullong links_changed_at; /* monotonic time of the last link or unlink */
     pthread_mutex_t lock;
     map_t *files; /* by the address of their node */
 };
 
-open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache)
+open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache,
+                              incomplete_files_t *incomplete)
 {
     open_files_t *self = memory_zalloc (sizeof *self);
 
     self->dfs = dfs;
     self->nodes = nodes;
     self->name_cache = name_cache;
+    self->incomplete = incomplete;
     pthread_mutex_init (&self->lock, NULL);
     self->files = map_new (0);
     return self;
 }
 
-static void close_file (open_files_t *self, open_file_t *file)
+/* Closes FILE. If its last commit has failed, FAILURE is the error. */
+static void close_file (open_files_t *self, open_file_t *file,
+                        const dfs_error_t *failure)
 {
-    char *path =
-        file->dirty_since ? node_table_path (self->nodes, file->node, ".") : NULL;
+    char *path = failure ? node_table_path (self->nodes, file->node, ".") : NULL;
 
-    dfs_file_close_named (&file->file, path);
+    if (failure)
+        dfs_file_abandon (&file->file, path, failure);
+    else
+        dfs_file_close (&file->file);
     free (path);
 }
 
@@ -55,11 +62,12 @@ void open_files_destroy (open_files_t **self_p)
     open_files_t *self = *self_p;
     open_file_t *file;
     size_t cursor = 0;
+    dfs_error_t err;
 
     if (!self)
         return;
     while ((file = map_next (self->files, &cursor)))
-        close_file (self, file);
+        close_file (self, file, open_files_commit (file, &err) < 0 ? &err : NULL);
     map_destroy (&self->files, free_file);
     pthread_mutex_destroy (&self->lock);
     free (self);
@@ -89,6 +97,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
     if (!file) {
         file = memory_zalloc (sizeof *file);
         file->node = node;
+        file->is_new = attr.size == 0;
         file->file = opened;
         file->validated_at = validated_at;
         lock_owners_init (&file->owners);
@@ -119,9 +128,42 @@ static int unlock (open_files_t *self, const open_file_t *file,
     return dfs_lock (self->dfs, file->node->inode, &all, false, false, err);
 }
 
+/* Commits FILE if the caller has the last reference. The file stays in the table
+ * meanwhile, so that a rename finds either the open file or the record of its failure.
+ * The caller holds the lock, which is released during the commit. */
+static int commit_if_last (open_files_t *self, open_file_t *file, dfs_error_t *err)
+{
+    uint64_t covered = 0;
+    int rc = 0;
+
+    while (file->refs == 1 && file->changes != covered) {
+        covered = file->changes;
+        pthread_mutex_unlock (&self->lock);
+        rc = open_files_commit (file, err);
+        pthread_mutex_lock (&self->lock);
+    }
+    return rc;
+}
+
+/* CODE is the result of the last commit of FILE. */
+static void record_incomplete (open_files_t *self, const open_file_t *file, int code)
+{
+    dfs_attr_t attr;
+
+    dfs_file_stat (file->file, &attr, NULL);
+    const file_failure_t failure = {.code = code < 0 ? code : file->write_error,
+                                    .lost = code < 0,
+                                    .reported = file->error_reported,
+                                    .is_new = file->is_new,
+                                    .version = attr.version,
+                                    .generation = attr.generation};
+    incomplete_files_add (self->incomplete, file->node, failure);
+}
+
 void open_files_put (open_files_t *self, open_file_t *file)
 {
     node_t *node = file->node;
+    dfs_error_t err;
     size_t n;
 
     /* Invalidating the name cache here is early enough, because the open file supplies
@@ -129,7 +171,10 @@ void open_files_put (open_files_t *self, open_file_t *file)
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
     pthread_mutex_lock (&self->lock);
+    const int rc = commit_if_last (self, file, &err);
     bool last = --file->refs == 0;
+    if (last && (rc < 0 || file->write_error))
+        record_incomplete (self, file, rc);
     if (last) {
         node_table_set_open (self->nodes, node, false, 0);
         map_remove (self->files, (uintptr_t)node);
@@ -139,7 +184,7 @@ void open_files_put (open_files_t *self, open_file_t *file)
     pthread_mutex_unlock (&self->lock);
     if (!last)
         return;
-    close_file (self, file);
+    close_file (self, file, rc < 0 ? &err : NULL);
     if (file->written)
         name_cache_invalidate (self->name_cache, node->inode);
     lock_owner_t *abandoned = lock_owners_take_abandoned (&file->owners, &n);
@@ -198,11 +243,42 @@ void open_files_mark_dirty (open_file_t *file, handle_t *handle)
     atomic_compare_exchange_strong (&file->dirty_since, &none, clock_mono ());
 }
 
+void open_files_note_write (open_file_t *file, uint64_t end, int code)
+{
+    if (code == DFS_EINVAL || code == DFS_ETOOBIG) /* no file could hold such data */
+        return;
+    file->changes++;
+    file->error_reported = code < 0;
+    if (code < 0) {
+        file->failed_end = end;
+        file->write_error = code;
+    } else if (end >= file->failed_end)
+        file->write_error = 0;
+}
+
+void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t size)
+{
+    file->written = true;
+    if (size == 0) {
+        file->rewriting = true;
+        incomplete_files_forget (self->incomplete, file->node->inode);
+    }
+    open_files_note_write (file, UINT64_MAX, 0);
+}
+
 int open_files_commit (open_file_t *file, dfs_error_t *err)
 {
+    const int write_error = file->write_error;
+
+    if (write_error && file->rewriting)
+        return fail (err, write_error, "a write of the new content has failed: %s",
+                     dfs_error_text (write_error));
     file->dirty_since = 0; /* cleared first, so that a concurrent write sets it again */
     bool rewriting = atomic_exchange (&file->rewriting, false);
+    const bool was_new = rewriting && atomic_exchange (&file->is_new, true);
     int rc = dfs_file_sync (file->file, NULL, err);
+    if (rc < 0 && rewriting)
+        file->is_new = was_new;
     if (rc < 0 && rc != DFS_ESTALE) {
         if (rewriting)
             file->rewriting = true;
@@ -211,6 +287,28 @@ int open_files_commit (open_file_t *file, dfs_error_t *err)
         /* so that writeback eventually releases the locks */
         open_files_mark_dirty (file, NULL);
     return rc;
+}
+
+int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,
+                               dfs_error_t *err)
+{
+    node_t *node = node_table_find (self->nodes, inode);
+    open_file_t *file = node ? open_files_find (self, node) : NULL;
+    int rc = 0;
+
+    if (file && file->changes &&
+        (use == FILE_USE_REPLACE || file->is_new || file->rewriting)) {
+        rc = open_files_commit (file, err);
+        if (rc == 0)
+            rc = file->write_error;
+        else if (rc == DFS_ESTALE && !dfs_file_lost_locks (file->file))
+            rc = 0; /* the name leads to the content of another client */
+    }
+    if (file)
+        open_files_put (self, file);
+    if (node)
+        node_table_put (self->nodes, node, 1);
+    return rc < 0 ? rc : incomplete_files_check (self->incomplete, inode, use, err);
 }
 
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,

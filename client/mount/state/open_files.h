@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "client/lib/dfs.h"
+#include "client/mount/state/incomplete_files.h"
 #include "client/mount/state/lock_owners.h"
 #include "client/mount/state/name_cache.h"
 #include "client/mount/state/node_table.h"
@@ -26,6 +27,14 @@ typedef struct open_file {
     /* The file was truncated to be rewritten. Only its writer may publish the new
      * content. */
     atomic_bool rewriting;
+    atomic_ullong changes; /* counts the writes and truncations */
+    /* The error of a failed write, or 0. It lasts until a write reaches FAILED_END, or
+     * until a truncation. */
+    atomic_int write_error;
+    atomic_ullong failed_end;
+    atomic_bool is_new, error_reported; /* as in file_failure_t */
+    /* The size that the quotas allow, and its monotonic expiry; see request/quota.h. */
+    atomic_ullong size_limit, size_limit_until;
     lock_owners_t owners;
     pthread_mutex_t releasing; /* held while abandoned locks are released */
 } open_file_t;
@@ -49,8 +58,8 @@ static inline bool handle_commits (const handle_t *self)
     return self->wrote || (self->writable && !self->file->rewriting);
 }
 
-open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes,
-                              name_cache_t *name_cache);
+open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache,
+                              incomplete_files_t *incomplete);
 /* Commits and closes the files that programs still have open. No request may be
  * running. */
 void open_files_destroy (open_files_t **self_p);
@@ -63,6 +72,7 @@ open_file_t *open_files_find (open_files_t *self, const node_t *node);
 open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opened,
                              uint64_t validated_at);
 void open_files_ref (open_files_t *self, open_file_t *file);
+/* Drops a reference. The last one commits the file, or records it as incomplete. */
 void open_files_put (open_files_t *self, open_file_t *file);
 
 /* Picks up the commits of other clients, unless FILE was validated less than AGE ns
@@ -78,8 +88,17 @@ void open_files_links_changed (open_files_t *self);
 
 /* Records that FILE has just been changed, through HANDLE unless HANDLE is NULL. */
 void open_files_mark_dirty (open_file_t *file, handle_t *handle);
-/* Commits the changes of FILE. */
+/* Records that a write up to the offset END has had the result CODE. */
+void open_files_note_write (open_file_t *file, uint64_t end, int code);
+/* Records that FILE is about to be truncated to SIZE. */
+void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t size);
+/* Commits the changes of FILE. It refuses a rewrite in which a write has failed, so
+ * that the old content stays. */
 int open_files_commit (open_file_t *file, dfs_error_t *err);
+/* Prepares the file INODE for a new name: commits it if it is open, and returns an
+ * error if it is too incomplete for USE. */
+int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,
+                               dfs_error_t *err);
 /* Releases the abandoned locks of FILE. The caller holds file->releasing. The file is
  * committed first if COMMIT is true or one of the locks is a write lock. If the commit
  * fails, the locks stay abandoned, because their next holder would read outdated
