@@ -66,6 +66,30 @@ test_expect_success FUSE 'writes through a mount change no locked version, even 
     done && umount mnt && all_intact
 '
 
+command -v python3 >/dev/null && test_set_prereq python3
+# drafts_survive BUCKET [COMMAND…]: creates the bucket, and changes open files on a mount that COMMAND starts.
+drafts_survive () {
+    bucket=$1 && shift &&
+        dfs-client mkdir "$bucket" && dfs-client bucket set -q --object-lock --retention compliance --for 1d "$bucket" &&
+        "$@" mount_at mnt && python3 -B "$srcdir/t/mount/drafts.py" "mnt$bucket" "$bucket" && umount mnt
+}
+test_expect_success FUSE,python3 'the default retention protects the synced data of an open file' 'drafts_survive /logs'
+test_expect_success FUSE,python3,OLD 'it does so with the mount of release 4' 'drafts_survive /old-logs release 4'
+test_expect_success FUSE,python3,OLD 'it does so in a cluster of release 4' '
+    release 4 cluster_up c4 --workers 1 --replicas 1 &&
+    (DFS_CONFIG=$PWD/c4/cluster.cfg && mount_key && drafts_survive /logs) && release 4 cluster_down c4
+'
+
+is_retained () {
+    dfs-client version list --json "$1" >versions.json && grep -i compliance versions.json
+}
+test_expect_success FUSE 'the retention of a file that stays open starts, but other buckets keep one version' '
+    dfs-client mkdir /unlocked && dfs-client bucket set -q --versioning enabled /unlocked && mount_at mnt retain=0s && (
+        exec 7>mnt/unlocked/log 8>mnt/top/plain/log && echo 1 >&7 && echo 1 >&8 && wait_until 120 is_retained /top/plain/log &&
+        echo 2 >&7 && dfs-client version list --json /unlocked/log >versions.json && test $(grep -c version_id versions.json) = 1
+    ) && umount mnt
+'
+
 test_expect_success OLD 'the client of release 3 adds versions, and destroys none' '
     keep /top/plain/old data1 && old dfs-client put data2 /top/plain/old && old dfs-client cat /top/plain/old | cmp - data2 &&
     old dfs-client ls -l /top/plain && old dfs-client mv /top/plain/old /top/plain/older &&

@@ -152,7 +152,8 @@ void dfs_dir_version (const dfs_dir_t *dir, dfs_version_info_t *info);
 
 /* All commits of a file from dfs_file_open_at form one version, which becomes final and
  * gets its default retention when FILE is closed. This function ends that version
- * earlier. It does not commit buffered writes. */
+ * earlier. It does not commit buffered writes. Under a default retention, a commit that
+ * destroys committed data ends the version too. */
 int dfs_file_end_version (dfs_file_t *file, dfs_error_t *err);
 
 /* Gives the new version a lock. Without a mode, the default retention applies. Call it

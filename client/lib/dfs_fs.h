@@ -118,6 +118,9 @@ int dfs_file_extend (dfs_file_t *file, uint64_t size, dfs_error_t *err);
  * that user and for keys that may store owners, and needs brokers of dfs 0.5.0. */
 int dfs_file_quota (dfs_file_t *file, uint64_t *max_size, uint64_t *left,
                     dfs_error_t *err);
+/* Works like dfs_file_end_version, but only if the version has data and its bucket has
+ * a default retention. A program that keeps a file open can call it periodically. */
+int dfs_file_start_retention (dfs_file_t *file, dfs_error_t *err);
 /* Closes a file of dfs_file_open_at without a commit. It logs the loss of the buffered
  * changes, with PATH (may be NULL) and the error REASON. */
 void dfs_file_abandon (dfs_file_t **file_p, const char *path,

@@ -197,8 +197,8 @@ static int serve (mount_t *mount, const options_t *options, connector_t *connect
     mount->walk_retry = walk_retry_new ();
     mount->name_cache = name_cache_new (mount->cache_ns);
     mount->incomplete = incomplete_files_new (mount->dfs, mount->nodes);
-    mount->open_files =
-        open_files_new (mount->dfs, mount->nodes, mount->name_cache, mount->incomplete);
+    mount->open_files = open_files_new (mount->dfs, mount->nodes, mount->name_cache,
+                                        mount->incomplete, options->retain_ns);
     mount->statfs_cache = statfs_cache_new (mount->dfs);
     mount->tasks = async_tasks_new (mount->dfs);
     mount->dir_attr_cache = dir_attr_cache_new ();

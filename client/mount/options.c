@@ -54,6 +54,8 @@ static const char help[] =
     "  cache=TIME    cache directory entries and attributes for TIME (default: 1s)\n"
     "  merge=TIME    merge the small extents of a file that has not been written\n"
     "                for TIME (default: 10m); 0s disables merging\n"
+    "  retain=TIME   start the default retention of a file that stays open\n"
+    "                TIME after a write (default: 1h)\n"
     "  close=behind  return from close(2) before the data is committed, to unpack\n"
     "                archives faster; errors go to the log and the next fsync(2)\n";
 
@@ -266,6 +268,8 @@ static void parse_mount_option (options_t *self, char *option)
         parse_duration ("cache", value, &self->cache_ns);
     else if (match_option (option, "merge", &value))
         parse_duration ("merge", value, &self->merge_ns);
+    else if (match_option (option, "retain", &value))
+        parse_duration ("retain", value, &self->retain_ns);
     else if (match_option (option, "close", &value)) {
         self->close_behind = strcmp (value, "behind") == 0;
         if (!self->close_behind && strcmp (value, "wait") != 0)
@@ -333,9 +337,9 @@ static void parse_flag (options_t *self, int key)
 
 static void check_action (const options_t *self, int operands)
 {
-    static const char *const fixed[] = {"cache", "close",    "merge",
-                                        "wait",  "updatedb", "snapshots",
-                                        "dir32", "ganesha",  NULL};
+    static const char *const fixed[] = {"cache",    "close",     "merge", "wait",
+                                        "updatedb", "snapshots", "dir32", "ganesha",
+                                        "retain",   NULL};
     const bool installs =
         self->action == ACTION_INSTALL || self->action == ACTION_UNINSTALL;
 
@@ -392,7 +396,10 @@ void options_parse (options_t *self, int argc, char **argv)
     int key;
 
     argv[0] = (char[]){"dfs-mount"};
-    *self = (options_t){.wait_ms = 120 * 1000, .cache_ns = SEC, .merge_ns = 600 * SEC};
+    *self = (options_t){.wait_ms = 120 * 1000,
+                        .cache_ns = SEC,
+                        .merge_ns = 600 * SEC,
+                        .retain_ns = 3600 * SEC};
     while ((key = getopt_long (argc, argv, helper ? "o:fvnswrN:t:" : "c:u:o:fhV",
                                long_options, NULL)) != -1)
         if (!helper || !parse_helper_flag (self, key))

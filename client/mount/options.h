@@ -52,6 +52,7 @@ typedef struct options {
     uint64_t cache_ns;  /* how long the kernel may cache names and attributes */
     bool foreground;
     uint64_t merge_ns; /* idle time before extents are merged; 0: never */
+    uint64_t retain_ns; /* until the default retention of an open file starts */
     bool close_behind; /* close(2) returns before the data is committed */
     char list[8192];   /* all options of -o, each preceded by a comma */
     char fuse[8192];   /* options for libfuse, each preceded by a comma */

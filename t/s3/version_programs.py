@@ -29,7 +29,7 @@ MODES = ["GOVERNANCE", "GOVERNANCE", "COMPLIANCE"]
 DAY = 86400
 WEIGHTS = dict(put=14, multipart=1, copy=3, delete=7, delete_version=20, delete_many=2, get=8, tag=3, retain=6, hold=4,
                configure=3, list=2, write=7, append=3, truncate=2, unlink=3, rename=4, chmod=1, link=1, read=4, mark=2,
-               restore=3)
+               restore=3, cut_synced=3)
 
 
 def expect(found: object, wanted: object, what: str) -> None:
@@ -343,6 +343,17 @@ class Programs:
             size = self.random.randrange(len(current.data))
             os.truncate(self.path(key), size)
             self.bucket.write(key, Version(current.data[:size]))
+
+    def step_cut_synced(self) -> None:
+        key, data = self.pick_key(FILE_KEYS), self.pick_data() + b"."
+        size = self.random.randrange(len(data))
+        with self.opened(key, os.O_TRUNC) as fd:
+            expect(os.write(fd, data), len(data), "the length of a write")
+            os.fsync(fd)
+            os.ftruncate(fd, size)
+        if self.bucket.default_mode:
+            self.bucket.write(key, Version(data))
+        self.bucket.write(key, Version(data[:size]))
 
     def step_unlink(self) -> None:
         key = self.pick_key(FILE_KEYS)

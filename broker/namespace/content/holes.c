@@ -67,3 +67,20 @@ int holes_after_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
     *holes = added + (removed < rec->hole_bytes ? rec->hole_bytes - removed : 0);
     return rc;
 }
+
+int holes_cover_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
+                       size_t n, dfs_error_t *err)
+{
+    size_t budget = SCAN_MAX;
+
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t length = edits[i].to - edits[i].from;
+        uint64_t holes = 0;
+        if (length > rec->hole_bytes)
+            return 0;
+        const int rc = count_removed (op, rec->root, &edits[i], &budget, &holes, err);
+        if (rc < 0 || holes < length || budget < SCAN_BATCH)
+            return rc;
+    }
+    return 1;
+}

@@ -8,6 +8,7 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/versions/version_save.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
 
 /* A change in place would also alter the file's other names. The labeling job splits
@@ -134,6 +135,23 @@ static int place_import (op_t *op, version_change_t *change, version_t newest,
     return rc < 0 ? rc : 0;
 }
 
+bool version_draft_is_retained (const op_t *op, const tracked_t *bucket,
+                                const Dfs__RecInode *rec)
+{
+    return namespace_level (op->ns) >= FEATURE_LOCKED_DRAFTS && rec->draft &&
+           rec->size > rec->hole_bytes && bucket->rec->settings->retention;
+}
+
+/* Returns true if the new draft takes the place of the current version. */
+static bool continues_draft (const op_t *op, const version_change_t *change)
+{
+    const Dfs__RecInode *rec = change->current.rec;
+
+    return change->draft && rec->draft == op->session &&
+           (change->only_adds ||
+            !version_draft_is_retained (op, &change->key.bucket, rec));
+}
+
 static int plan_versions (op_t *op, version_change_t *change, dfs_error_t *err)
 {
     const version_t *current = &change->current;
@@ -161,8 +179,7 @@ static int plan_versions (op_t *op, version_change_t *change, dfs_error_t *err)
             change->number = MAX (change->number, version_number (newest.rec) + 1);
     }
     change->saves = current->inode && !change->older &&
-                    dropped.inode != current->inode &&
-                    !(change->draft && current->rec->draft == op->session);
+                    dropped.inode != current->inode && !continues_draft (op, change);
     return 0;
 }
 

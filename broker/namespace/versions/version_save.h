@@ -23,6 +23,7 @@ typedef struct version_change {
     Dfs__FileType
         type;      /* of the inode that gets or loses the name; 0: a regular file */
     bool in_place; /* the inode stays, and its content changes */
+    bool only_adds; /* the change keeps all data of the current file */
     bool restores; /* suspension does not apply, and any name is accepted */
     /* version_plan sets these fields. */
     version_key_t key;
@@ -37,6 +38,10 @@ typedef struct version_change {
 
 /* Returns true if the new version or marker of CHANGE is the version "null". */
 bool version_change_is_null (const version_change_t *change);
+/* Returns true if REC is a draft with data that the default retention of BUCKET already
+ * protects. */
+bool version_draft_is_retained (const op_t *op, const tracked_t *bucket,
+                                const Dfs__RecInode *rec);
 /* Plans a new version or marker for the name or inode AT. It refuses a new name that
  * maps to no key, and returns DFS_EAGAIN if it must wait for the labeling job. */
 int version_plan (op_t *op, const place_t *at, version_change_t *change,

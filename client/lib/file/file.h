@@ -174,6 +174,10 @@ void file_mark_kept (dfs_t *dfs, uint64_t inode);
 bool file_wants_draft (dfs_file_t *self);
 /* Records that a change has made a draft. */
 void file_note_draft (dfs_file_t *self);
+/* Starts the retention of a draft with ATTR if committing RUNS would destroy its data,
+ * and the format level is too low for the brokers to prevent that. */
+int file_protect_draft (dfs_file_t *self, const dfs_attr_t *attr, const overlay_t *runs,
+                        dfs_error_t *err);
 
 /* file_append_check.c: Returns 1 if the newest version contains the N extents WANTED in
  * sequence, anywhere after offset FROM. Otherwise it returns 0 or an error. */

@@ -138,6 +138,9 @@ static int commit_all (file_commit_t *self, dfs_error_t *err)
         (rc = file_find_placement (self->file, &self->start, false, &self->placement,
                                    err)) < 0)
         return rc;
+    if (!self->entry.in_flight && !self->if_version &&
+        (rc = file_protect_draft (self->file, &self->start, self->runs, err)) < 0)
+        return rc;
     do {
         rc = self->entry.in_flight ? 0 : file_store (self->file, &self->placement, err);
         if (rc == 0)

@@ -3,6 +3,7 @@
  * open file are drafts, each of which replaces the previous one, so that they form one
  * version. Any thread may call these functions. */
 #include <fcntl.h>
+#include <sys/param.h>
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
@@ -45,6 +46,51 @@ int dfs_file_end_version (dfs_file_t *self, dfs_error_t *err)
     else if (rc == 0)
         self->has_draft = self->wrote_draft;
     return rc;
+}
+
+static int use_retention (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
+{
+    (void)err;
+    *(bool *)arg = attr->size > attr->hole_bytes && attr->tracked &&
+                   attr->tracked->settings && attr->tracked->settings->retention;
+    return 0;
+}
+
+int dfs_file_start_retention (dfs_file_t *self, dfs_error_t *err)
+{
+    bool retained = false;
+
+    if (!self->has_draft)
+        return 0;
+    const int rc = at_lookup_with (self->dfs, (dfs_at_t){self->inode, ""},
+                                   (stat_options_t){.bucket = true}, use_retention,
+                                   &retained, err);
+    return rc == 0 && retained ? dfs_file_end_version (self, err) : rc;
+}
+
+/* Writes that could all lie in holes do not count. Otherwise, each commit to a
+ * preallocated file would leave a locked version. */
+static bool destroys_data (const dfs_attr_t *attr, const overlay_t *runs)
+{
+    uint64_t covered = 0;
+
+    for (size_t i = 0;
+         !runs->append && i < runs->n && runs->runs[i].offset < attr->size; i++) {
+        const run_t *run = &runs->runs[i];
+        if (run->kind == RUN_HOLE)
+            return true;
+        covered += MIN (run->length, attr->size - run->offset);
+    }
+    return covered > attr->hole_bytes || (runs->truncated && runs->size < attr->size);
+}
+
+int file_protect_draft (dfs_file_t *self, const dfs_attr_t *attr, const overlay_t *runs,
+                        dfs_error_t *err)
+{
+    return self->has_draft && client_facts (self->dfs).level < FEATURE_LOCKED_DRAFTS &&
+                   destroys_data (attr, runs)
+               ? dfs_file_start_retention (self, err)
+               : 0;
 }
 
 void dfs_file_version (dfs_file_t *self, dfs_version_info_t *info)

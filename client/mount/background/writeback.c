@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Each run of the task commits at most one file. */
+/* Each run of the task commits one expired file, or else ends the old drafts. */
 #include "client/mount/background/writeback.h"
 
 #include "common/units.h"
@@ -12,8 +12,10 @@ static uint64_t commit_next (void *arg)
     open_files_t *open_files = arg;
     open_file_t *file = open_files_find_dirty (open_files, DIRTY_EXPIRY);
 
-    if (!file)
+    if (!file) {
+        open_files_start_retention (open_files);
         return SCAN_INTERVAL;
+    }
     file->dirty_since = 0;
     pthread_mutex_lock (&file->releasing);
     /* If the commit fails, the next close reports the error. */

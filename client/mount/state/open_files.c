@@ -16,13 +16,14 @@ struct open_files {
     node_table_t *nodes;
     name_cache_t *name_cache; /* receives no events for the commits of this mount */
     incomplete_files_t *incomplete;
+    uint64_t retain_ns;
     atomic_ullong links_changed_at; /* monotonic time of the last link or unlink */
     pthread_mutex_t lock;
     map_t *files; /* by the address of their node */
 };
 
 open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache,
-                              incomplete_files_t *incomplete)
+                              incomplete_files_t *incomplete, uint64_t retain_ns)
 {
     open_files_t *self = memory_zalloc (sizeof *self);
 
@@ -30,6 +31,7 @@ open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *nam
     self->nodes = nodes;
     self->name_cache = name_cache;
     self->incomplete = incomplete;
+    self->retain_ns = retain_ns;
     pthread_mutex_init (&self->lock, NULL);
     self->files = map_new (0);
     return self;
@@ -241,6 +243,8 @@ void open_files_mark_dirty (open_file_t *file, handle_t *handle)
     if (handle)
         handle->wrote = true;
     atomic_compare_exchange_strong (&file->dirty_since, &none, clock_mono ());
+    if (!file->draft_since)
+        file->draft_since = clock_mono ();
 }
 
 void open_files_note_write (open_file_t *file, uint64_t end, int code)
@@ -353,6 +357,35 @@ unsigned open_files_flush (open_files_t *self)
     }
     free (all);
     return left;
+}
+
+void open_files_start_retention (open_files_t *self)
+{
+    const uint64_t now = clock_mono ();
+    size_t n, n_due = 0;
+
+    pthread_mutex_lock (&self->lock);
+    void **files = map_all (self->files, &n);
+    for (size_t i = 0; i < n; i++) {
+        open_file_t *file = files[i];
+        const uint64_t since = file->draft_since;
+        if (since && since <= now && now - since >= self->retain_ns) {
+            file->refs++;
+            files[n_due++] = file;
+        }
+    }
+    pthread_mutex_unlock (&self->lock);
+    for (size_t i = 0; i < n_due; i++) {
+        open_file_t *file = files[i];
+        const uint64_t since = atomic_exchange (&file->draft_since, 0);
+        const bool committed = !file->rewriting && open_files_commit (file, NULL) == 0;
+        if (dfs_file_start_retention (file->file, NULL) < 0)
+            file->draft_since = since;
+        else if (!committed)
+            file->draft_since = now;
+        open_files_put (self, file);
+    }
+    free (files);
 }
 
 open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age)

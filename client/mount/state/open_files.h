@@ -27,6 +27,8 @@ typedef struct open_file {
     /* The file was truncated to be rewritten. Only its writer may publish the new
      * content. */
     atomic_bool rewriting;
+    /* The monotonic time of the oldest change whose retention may not have started. */
+    atomic_ullong draft_since;
     atomic_ullong changes; /* counts the writes and truncations */
     /* The error of a failed write, or 0. It lasts until a write reaches FAILED_END, or
      * until a truncation. */
@@ -58,8 +60,9 @@ static inline bool handle_commits (const handle_t *self)
     return self->wrote || (self->writable && !self->file->rewriting);
 }
 
+/* RETAIN_NS is the age for open_files_start_retention. */
 open_files_t *open_files_new (dfs_t *dfs, node_table_t *nodes, name_cache_t *name_cache,
-                              incomplete_files_t *incomplete);
+                              incomplete_files_t *incomplete, uint64_t retain_ns);
 /* Commits and closes the files that programs still have open. No request may be
  * running. */
 void open_files_destroy (open_files_t **self_p);
@@ -108,6 +111,9 @@ int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit
 /* Commits all files, and waits for the commits in flight. Returns the number of files
  * that still have changes, because their commit failed or they are being rewritten. */
 unsigned open_files_flush (open_files_t *self);
+/* Starts the default retention of the files whose version has been open for too long.
+ */
+void open_files_start_retention (open_files_t *self);
 /* Returns, with a reference, a file whose changes or abandoned locks have been waiting
  * for more than AGE ns, or NULL. */
 open_file_t *open_files_find_dirty (open_files_t *self, uint64_t age);
