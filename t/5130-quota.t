@@ -74,7 +74,7 @@ for close in wait behind; do
 
     test_expect_success FUSE "close=$close: an overwrite that does not fit keeps the old content" '
         echo old >s/doc && redirect ">" s/filler 90000 && sync s/filler &&
-        refused dd if=big of=s/doc bs=4k && wait_until 60 losses_are doc 1 && doc_is old &&
+        refused cp big s/doc && wait_until 60 losses_are doc 1 && doc_is old &&
         refused cp s/filler s/doc && wait_until 60 losses_are doc 2 && doc_is old &&
         dd if=big of=s/filler bs=1000 count=95 conv=fsync && rm s/filler && echo old >s/doc && sync s/doc s
     '

@@ -57,7 +57,7 @@ static const char help[] =
     "  retain=TIME   start the default retention of a file that stays open\n"
     "                TIME after a write (default: 1h)\n"
     "  close=behind  return from close(2) before the data is committed, to unpack\n"
-    "                archives faster; errors go to the log and the next fsync(2)\n";
+    "                archives faster; errors go to the log and to fsync(2)\n";
 
 #define PREFIX "dfs:" /* optional in the source, as in other network file systems */
 

@@ -171,6 +171,7 @@ class Programs:
         mount, source, target = self.pick_mount(), self.pick_name(), self.pick_name()
         if source != target and source in self.names and self.is_removable(target):
             os.rename(f"{mount}{DIR}/{source}", f"{mount}{DIR}/{target}")
+            self.names[source].content.commit(mount, time.monotonic())
             self.remove(target)
             self.names[target] = self.names.pop(source)
 

@@ -93,6 +93,8 @@ int file_io_commit (request_t *request, handle_t *handle)
 
     if (rc < 0)
         handle->file->error_reported = true;
+    if (rc == DFS_EQUOTA)
+        quota_forget (request, handle->file);
     if (rc < 0 && wrote)
         handle->wrote = true;
     return rc;

@@ -123,11 +123,15 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
     const bool truncate = !created && fi->flags & O_TRUNC;
     dfs_attr_t attr, reported;
 
+    /* The pending commit of an earlier writer would publish the truncation. */
+    if (truncate && file->changes && request->mount->close_behind)
+        close_behind_drain (request->mount->close_behind);
     /* The kernel does not wait for a release, so the last writer's may come later. */
     if ((fi->flags & O_ACCMODE) != O_RDONLY && !created) {
         int rc = dfs_file_end_version (file->file, &request->err);
         if (rc < 0)
             return rc;
+        file->size_limit_until = 0; /* a new version needs space of its own */
     }
     if (truncate) {
         open_files_note_truncate (request->mount->open_files, file, 0);

@@ -73,3 +73,11 @@ int quota_check_write (request_t *request, open_file_t *file, uint64_t offset,
     fetch_limit (request, file);
     return size_after (file, offset, size) <= file->size_limit ? 0 : DFS_EQUOTA;
 }
+
+void quota_forget (const request_t *request, open_file_t *file)
+{
+    uint64_t tag;
+
+    file->size_limit_until = 0;
+    *ample_slot (request, file, &tag) = 0;
+}

@@ -2,7 +2,7 @@
 /* Refuses a write that exceeds a quota before it is buffered, because many programs
  * ignore the error of close. A write is accepted on the basis of a recent reply, but
  * refused only on the basis of a new one. The brokers decide again at the commit. The
- * function runs in the FUSE threads. */
+ * functions run in the FUSE threads. */
 #ifndef CLIENT_MOUNT_REQUEST_QUOTA_H
 #define CLIENT_MOUNT_REQUEST_QUOTA_H
 
@@ -14,5 +14,7 @@
  * OFFSET. Returns 0 if it could, or if the brokers do not reply. */
 int quota_check_write (request_t *request, open_file_t *file, uint64_t offset,
                        size_t size);
+/* Discards the cached replies for FILE, because a commit has proved them wrong. */
+void quota_forget (const request_t *request, open_file_t *file);
 
 #endif

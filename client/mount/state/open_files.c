@@ -300,13 +300,15 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
     open_file_t *file = node ? open_files_find (self, node) : NULL;
     int rc = 0;
 
-    if (file && file->changes &&
-        (use == FILE_USE_REPLACE || file->is_new || file->rewriting)) {
+    if (file && file->changes) {
         rc = open_files_commit (file, err);
         if (rc == 0)
             rc = file->write_error;
-        else if (rc == DFS_ESTALE && !dfs_file_lost_locks (file->file))
-            rc = 0; /* the name leads to the content of another client */
+        /* The name of a replaced file leads to the content of another client. */
+        const bool replaced = rc == DFS_ESTALE && !dfs_file_lost_locks (file->file);
+        const bool movable = use == FILE_USE_NAME && !file->is_new && !file->rewriting;
+        if (replaced || (movable && rc != DFS_ECANCELED))
+            rc = 0;
     }
     if (file)
         open_files_put (self, file);
