@@ -12,6 +12,8 @@
 
 #define VERSION_NULL       "null"
 #define VERSION_NUMBER_MAX ((uint64_t)1 << 62) /* of an imported version */
+/* A directory that is a key has no number, and precedes the versions of that key. */
+#define VERSION_FOLDER_NUMBER (UINT64_MAX - 1)
 enum { VERSION_ID_MAX = 128, VERSION_DIGITS = 16 };
 
 /* Writes the ID of VERSION, which is its alias or its number, and returns OUT. */

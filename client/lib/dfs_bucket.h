@@ -117,7 +117,8 @@ typedef struct dfs_version_info {
     dfs_object_lock_t lock;
     uint64_t expires_ns; /* when a lifecycle rule deletes a current version; 0: never */
     char expiry_rule[256]; /* the ID of that rule */
-    uint64_t reserved[8];
+    char position[24];     /* from dfs_dir_version, for dfs_versions_open */
+    uint64_t reserved[5];
 } dfs_version_info_t;
 
 /* Looks up the version ID of the object PATH, which may be a delete marker. Returns the
@@ -141,7 +142,9 @@ void dfs_file_version (dfs_file_t *file, dfs_version_info_t *info);
 
 /* Works like dfs_objects_open, but lists all versions and delete markers of each key,
  * newest first. If AFTER_ID is not NULL, the listing starts behind that version of the
- * key OPTIONS->after. */
+ * key OPTIONS->after. Pass the member `position` of the version, which stays valid if
+ * the version is deleted. Its ID works too, but after the deletion of a version with an
+ * imported ID or the ID "null", reading may fail with DFS_EINVAL. */
 dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
                               const dfs_objects_options_t *options,
                               const char *after_id, dfs_error_t *err);

@@ -152,6 +152,24 @@ def case_versions_are_listed_and_deleted_in_pages(s3: Any, bucket: str) -> None:
     assert not versions_of(s3, bucket)
 
 
+def case_a_listing_continues_behind_a_deleted_version(s3: Any, bucket: str) -> None:
+    versions = []
+    for key in "d/", "k":
+        for status in "Enabled", "Enabled", "Suspended", "Enabled":
+            set_versioning(s3, bucket, status)
+            put(s3, bucket, key)
+    expected = versions_of(s3, bucket)
+    for page in s3.get_paginator("list_object_versions").paginate(Bucket=bucket, PaginationConfig={"PageSize": 1}):
+        version, = page["Versions"]
+        versions.append((version["Key"], version["VersionId"]))
+        if not version["IsLatest"]:
+            s3.delete_object(Bucket=bucket, Key=version["Key"], VersionId=version["VersionId"])
+    assert versions == expected and versions_of(s3, bucket) == expected[::4]
+    for deleted in "null", "an-imported-id":
+        refused(400, "InvalidArgument", s3.list_object_versions, Bucket=bucket, KeyMarker="k", VersionIdMarker=deleted)
+        assert versions_of(s3, bucket, KeyMarker="gone", VersionIdMarker=deleted) == [expected[4]]
+
+
 def case_suspension_replaces_the_null_version(s3: Any, bucket: str) -> None:
     set_versioning(s3, bucket)
     kept = put(s3, bucket, "k")["VersionId"]

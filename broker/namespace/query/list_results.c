@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 #include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
@@ -19,8 +20,6 @@
 #include "broker/namespace/versions/version.h"
 
 #define NONE_DONE UINT64_MAX
-/* A directory that is a key has no number, and precedes the versions of that key. */
-#define FOLDER_NUMBER (UINT64_MAX - 1)
 
 /* --- the position --- */
 
@@ -120,8 +119,24 @@ static int find_hidden_top (merge_t *self, dfs_error_t *err)
     return MIN (rc, 0);
 }
 
-/* Sets BELOW from the version ID of the key AFTER. The version may have been deleted.
- * If it had an alias, its position is lost, and the key is listed from its start. */
+/* The position of a deleted alias among the remaining versions of KEY is unknown. A
+ * guess would omit versions, or repeat those that the caller has decided to keep. */
+static int check_no_versions (lister_t *l, const version_key_t *key, dfs_error_t *err)
+{
+    version_t newest;
+    int right,
+        rc = version_permission (l->view, l->scratch, l->asker, key, &right, err);
+
+    if (rc < 0 || right < DFS__RIGHT__RIGHT_READ)
+        return rc;
+    rc = version_find (l->view, l->scratch, key, NULL, 0, &newest, err);
+    return rc <= 0 ? rc
+                   : fail (err, DFS_EINVAL,
+                           "cannot continue the listing behind a version that does not "
+                           "exist");
+}
+
+/* Sets BELOW from ID, which is an alias or a number of a version of the key AFTER. */
 static int find_position (merge_t *self, const char *after,
                           const ProtobufCBinaryData *id, dfs_error_t *err)
 {
@@ -135,13 +150,17 @@ static int find_position (merge_t *self, const char *after,
     int rc = version_path_resolve (l->view, l->scratch, &where, &key, err);
 
     free (encoded);
-    if (rc > 0)
+    const bool has_key = rc > 0;
+    if (has_key)
         rc = version_find (l->view, l->scratch, &key, id->data, id->len, &found, err);
-    free (path);
     if (rc > 0)
         self->below = version_number (found.rec);
-    else if (!version_id_parse (id->data, id->len, &self->below))
-        self->below = FOLDER_NUMBER;
+    else if (rc == 0 && !version_id_parse (id->data, id->len, &self->below)) {
+        self->below = VERSION_FOLDER_NUMBER;
+        if (has_key && !(folder && version_id_is_null (id->data, id->len)))
+            rc = check_no_versions (l, &key, err);
+    }
+    free (path);
     return MIN (rc, 0);
 }
 
@@ -253,7 +272,7 @@ static int add_version (merge_t *self, uint64_t inode, bool latest)
     if (rc < 0)
         return rc;
     const bool folder = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
-    const uint64_t number = folder ? FOLDER_NUMBER : version_number (rec);
+    const uint64_t number = folder ? VERSION_FOLDER_NUMBER : version_number (rec);
     if (number >= self->below)
         return 0;
     if (l->n_listed == l->limit)

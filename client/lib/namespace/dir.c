@@ -4,6 +4,8 @@
  * dfs_dir_t has no lock, so only one thread may use it at a time. At most one request
  * is in flight. */
 #include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +18,7 @@
 #include "common/units.h"
 #include "msgs/key_path.h"
 #include "msgs/listing_entry.h"
+#include "msgs/version_id.h"
 
 #define PAGE_ENTRIES 4096
 
@@ -208,8 +211,15 @@ dfs_dir_t *dfs_versions_open (dfs_t *dfs, const char *bucket,
 void dfs_dir_version (const dfs_dir_t *self, dfs_version_info_t *info)
 {
     *info = (dfs_version_info_t){0};
-    if (self->next > 0 && !self->page->has_rows)
-        version_info_of_attr (self->page->entries[self->next - 1]->attr, info);
+    if (self->next == 0 || self->page->has_rows)
+        return;
+    const Dfs__Attr *attr = self->page->entries[self->next - 1]->attr;
+    version_info_of_attr (attr, info);
+    if (attr->object || attr->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        snprintf (info->position, sizeof info->position, "%016" PRIx64,
+                  attr->object ? attr->object->number : VERSION_FOLDER_NUMBER);
+    else
+        strcpy (info->position, VERSION_NULL);
 }
 
 void dfs_dir_close (dfs_dir_t **self_p)

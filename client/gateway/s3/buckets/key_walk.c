@@ -27,7 +27,7 @@ static void report (const key_walk_query_t *query, const dfs_dir_t *list,
     item.reduced = dfs_dir_xattr (list, CLASS_XATTR, &len) != NULL;
     if (query->versions && !item.common) {
         dfs_dir_version (list, &version);
-        item.version = *version.id ? &version : NULL;
+        item.version = &version;
     }
     query->each (&item, query->arg);
 }

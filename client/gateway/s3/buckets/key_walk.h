@@ -14,7 +14,7 @@ typedef struct key_walk_item {
     uint64_t size, written_ns;
     const char *etag;                  /* with quotes */
     bool reduced;                      /* its storage class is CLASS_REDUCED */
-    const dfs_version_info_t *version; /* NULL: the current version, without an ID */
+    const dfs_version_info_t *version; /* NULL if the cluster has no versions */
 } key_walk_item_t;
 
 typedef struct key_walk_query {

@@ -26,8 +26,8 @@ typedef struct list {
     bool owner;
     xml_t *xml;
     key_walk_query_t query;
-    char last[OBJECT_KEY_MAX + 1];        /* the last key or common prefix */
-    char last_id[DFS_VERSION_ID_MAX + 1]; /* of that key */
+    char last[OBJECT_KEY_MAX + 1];         /* the last key or common prefix */
+    char position[DFS_VERSION_ID_MAX + 1]; /* of its last version */
     char **commons;
     size_t n, n_commons;
 } list_t;
@@ -79,9 +79,10 @@ static void write_version (list_t *self, const key_walk_item_t *object)
     const dfs_version_info_t *version = object->version;
     const char *element = version && version->marker ? "DeleteMarker" : "Version";
 
-    strcpy (self->last_id, version ? version->id : VERSION_NULL);
+    strcpy (self->position, version ? version->position : VERSION_NULL);
     xml_open (self->xml, element, NULL);
-    xml_text (self->xml, "VersionId", self->last_id);
+    xml_text (self->xml, "VersionId",
+              version && *version->id ? version->id : VERSION_NULL);
     xml_text (self->xml, "IsLatest", !version || version->latest ? "true" : "false");
     write_fields (self, object);
     xml_close (self->xml, element);
@@ -98,7 +99,7 @@ static void add_item (const key_walk_item_t *object, void *arg)
         self->commons[self->n_commons] = strdup (object->key);
         assert (self->commons[self->n_commons]);
         self->n_commons++;
-        *self->last_id = 0;
+        *self->position = 0;
     } else if (self->query.versions)
         write_version (self, object);
     else {
@@ -154,6 +155,10 @@ static const failure_t *run (list_t *self, bool *more)
     self->query.arg = self;
     int rc = key_walk (self->s3, dfs, &self->query, more, &err);
     xml_text (self->xml, "IsTruncated", *more ? "true" : "false");
+    if (rc == DFS_EINVAL && self->query.after_id)
+        return s3_refuse (self->s3, &FAILURE_INVALID_ARGUMENT,
+                          "The version-id-marker names no version. Use the "
+                          "NextVersionIdMarker of the previous page.");
     return rc < 0 ? failure_from_error (&err, &FAILURE_NO_BUCKET) : NULL;
 }
 
@@ -247,8 +252,8 @@ const failure_t *s3_list_versions (s3_t *s3)
         failure = run (&list, &more);
         if (more)
             write_key (&list, "NextKeyMarker", list.last);
-        if (more && *list.last_id)
-            xml_text (list.xml, "NextVersionIdMarker", list.last_id);
+        if (more && *list.position)
+            xml_text (list.xml, "NextVersionIdMarker", list.position);
     }
     return end (&list, failure);
 }
