@@ -123,6 +123,19 @@ test_expect_success 'an upload continues while its previous connection hangs, an
     api_is 400 PUT "$upload&offset=3000000" -d x && api_is 200 DELETE "$upload" && api_is 410 PUT "$upload&offset=0"
 '
 
+test_expect_success 'an upload or a restore replaces only the version that the user has seen' '
+    api_is 204 PUT "file?path=/team/doc" -d old && api_is 200 GET "history?path=/team/doc" && seen=$(json 0.version out) &&
+    start_upload /team/doc "1&replace=yes&version=$seen" && echo newer | dfs-client put - /team/doc &&
+    api_is 412 PUT "$upload&offset=0" -d x && api_is 200 DELETE "$upload" &&
+    for name in doc deleted; do
+        api_is 412 PUT "file?path=/team/$name&version=$seen" -d x && api_is 412 POST "upload?path=/team/$name&size=1&version=$seen" || return 1
+    done &&
+    for wrong in 0 x -1; do api_is 400 PUT "file?path=/team/doc&version=$wrong" -d x || return 1; done &&
+    for current in 0 $seen; do api_is 412 POST "restore?path=/team/doc&version=$seen&current=$current" || return 1; done &&
+    api_is 403 GET "current?path=/other/a.png" && api_is 200 GET "current?path=/team/doc" &&
+    test "$(json size out) $(json written.user out)" = "6 admin" && api_is 204 PUT "file?path=/team/doc&version=$(json version out)" -d x
+'
+
 test_expect_success 'an upload obeys permissions, quotas and files that appear meanwhile' '
     api_is 409 POST "upload?path=/team/new/big&size=1" && api_is 403 POST "upload?path=/other/x&size=1" &&
     for path in x new/deep/x busy/a; do api_is 403 POST "upload?path=/library/$path&size=1&replace=yes" || return 1; done &&

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// Checks previews, hostile content, an interrupted upload and a large folder.
+// Checks previews, hostile content, an interrupted upload, conflicts and a large folder.
 import assert from "node:assert/strict";
 import {randomBytes} from "node:crypto";
 import {mkdirSync, writeFileSync} from "node:fs";
@@ -89,6 +89,39 @@ async function largeFolder({page, see, button, check}) {
         await check("large");
 }
 
+/** A colleague saves while the page waits for a decision. @param {Tab} tab */
+async function conflicts({page, dialog, see, button, check}) {
+    const save = (name, text) => run(`dfs-client put --user dora - "/media/${name}"`, text);
+    const finish = () => see("1 item uploaded").then(() => button("Cancel all and close").click());
+    run("dfs-client admin user add -q dora --here --write /media");
+    for (const [name, bytes] of [["small", 100], ["large", 9 * MIB]]) {
+        const file = `${name}.bin`, upload = () => page.locator("input[type=file]").first().setInputFiles(file);
+        writeFileSync(file, randomBytes(bytes));
+        save(file, "old");
+        save(`${name} (2).bin`, "taken");
+        await upload();
+        await see(/already exists. It has 3 bytes, and was saved by dora at .*\d:\d\d/);
+        save(file, "newer");
+        await button("Replace").click();
+        await see(/was not replaced.* 5 bytes/);
+        await check("conflict");
+        await button("Keep both").click();
+        await finish();
+        assert.equal(run(`dfs-client cat /media/${file} "/media/${name} (2).bin"`), "newertaken");
+        await upload();
+        await button("Replace").click();
+        await finish();
+        run(`dfs-client cat "/media/${name} (3).bin" | cmp - ${file} && dfs-client cat /media/${file} | cmp - ${file}`);
+    }
+    await page.getByRole("button", {name: /small\.bin/}).click();
+    await page.getByText("Version history").click();
+    await dialog.waitFor();
+    save("small.bin", "newest");
+    await button("Restore", dialog).first().click();
+    await see("Nothing was restored");
+    assert.equal(run("dfs-client cat /media/small.bin"), "newest");
+}
+
 /** @param {Tab} tab */
 export async function content(tab) {
     run("dfs-client mkdir /media && dfs-client admin user add -q carl --here --write /media");
@@ -106,5 +139,6 @@ export async function content(tab) {
     run("dfs-client cat /media/film.bin | cmp - film.bin");
     assert.ok(proxy.bytes < 30 * MIB, `the upload has started again: ${proxy.bytes} bytes were sent`);
     await tab.button("Cancel all and close").click();
+    await conflicts(tab);
     await largeFolder(tab);
 }

@@ -2,7 +2,7 @@
 // The actions on one or several entries: download, rename, copy, move and delete.
 // An action on a selection returns false if the user cancels it.
 
-import {alreadyExists, below, call, isWithin, parent, query, sentence, shownPath} from "./api.js";
+import {alreadyExists, below, call, isWithin, numbered, parent, query, sentence, shownPath} from "./api.js";
 import {ask, askAndRun, item, make, messageOf, showDialog, tell} from "./dom.js";
 import {UNDO_SECONDS, remove, renew} from "./past.js";
 import {pickFolder} from "./picker.js";
@@ -88,7 +88,7 @@ export async function moveAll(entries) {
 /** Runs the first step of a copy. If the name is taken, the copy becomes "name (2).txt". @param {Entry} entry @param {string} folder */
 async function startCopy(entry, folder) {
     for (let n = 1; ; n++) {
-        const to = placeIn(folder, entry).replace(entry.type === "file" ? /([^/])(\.[^./]*)?$/ : /(.)()$/, n > 1 ? `$1%20%28${n}%29$2` : "$&");
+        const to = numbered(placeIn(folder, entry), n, entry.type === "file");
         const request = `copy?path=${query(entry.ref)}&to=${query(to)}`;
         try {
             return {request, first: await call("POST", request)};

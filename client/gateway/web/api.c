@@ -97,6 +97,18 @@ int api_number (const char *text, const char *name, uint64_t *value, dfs_error_t
                        name);
 }
 
+int api_version (request_t *request, uint64_t *version, dfs_error_t *err)
+{
+    char *text = api_query (request, "version");
+    const bool valid =
+        (api_number (text, "version", version, NULL) == 0 && *version > 0) || !*text;
+
+    free (text);
+    return valid ? 0
+                 : fail (err, DFS_EINVAL,
+                         "the query parameter 'version' must be a positive integer");
+}
+
 json_t *api_ref (const char *path)
 {
     char *text = url_encode (path, true);

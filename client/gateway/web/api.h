@@ -19,6 +19,9 @@ char *api_path (request_t *request, const char *name);
 char *api_query (request_t *request, const char *name);
 /* Parses TEXT, the value of the query parameter NAME, as a decimal number. */
 int api_number (const char *text, const char *name, uint64_t *value, dfs_error_t *err);
+/* Reads the query parameter "version", which limits a change to the item that the user
+ * has seen. *VERSION is 0 without it. */
+int api_version (request_t *request, uint64_t *version, dfs_error_t *err);
 /* Returns PATH percent-encoded, because JSON cannot hold arbitrary bytes. */
 json_t *api_ref (const char *path);
 /* Replies with VALUE, and takes over the reference to it. */

@@ -77,6 +77,9 @@ export const encode = (name) => encodeURIComponent(name).replace(/[!'()*]/g, (c)
 /** The bytes of NAME, percent-encoded, below the directory REF. @param {string} ref @param {string} name */
 export const below = (ref, name) => `${ref === "/" ? "" : ref}/${encode(name)}`;
 
+/** Returns the Nth choice for a name that is taken, such as "name (2).txt". @param {string} ref @param {number} n @param {boolean} isFile */
+export const numbered = (ref, n, isFile) => n > 1 ? ref.replace(isFile ? /([^/])(\.[^./]*)?$/ : /(.)()$/, `$1%20%28${n}%29$2`) : ref;
+
 /** The last name of REF as text; bytes that are no UTF-8 stay encoded. @param {string} ref */
 export function lastName(ref) {
     const part = ref.slice(ref.lastIndexOf("/") + 1);

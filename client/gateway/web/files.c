@@ -15,8 +15,8 @@
 #include "client/tool/output.h"
 #include "msgs/reason.h"
 
-#define PIECE   (256 * 1024)
-#define OPAQUE  "application/octet-stream" /* browsers neither execute nor render it */
+#define PIECE  (256 * 1024)
+#define OPAQUE "application/octet-stream" /* browsers neither execute nor render it */
 
 static void describe_content (request_t *request, const char *path, const char *suffix,
                               const char *type, bool shown)
@@ -137,7 +137,8 @@ void files_download (const gateway_t *gateway, request_t *request, const char *p
 
 /* --- changing --- */
 
-/* An upload replaces the whole file, and its only condition is "If-None-Match: *". */
+/* An upload replaces the whole file. Its only conditions are "If-None-Match: *" and the
+ * query parameter "version". */
 static int check_upload (const head_t *head, dfs_error_t *err)
 {
     static const char *const refused[] = {"Content-Range", "If-Match",
@@ -163,6 +164,8 @@ void files_upload (const gateway_t *gateway, request_t *request, const char *pat
     uint64_t length = head_length (request_head (request));
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? check_upload (request_head (request), &err) : err.code;
+    if (rc == 0)
+        rc = api_version (request, &options.if_version, &err);
     if (rc == 0 && length != UINT64_MAX)
         rc = dfs_quota_fits (dfs, path, length, false, &err);
     dfs_upload_t *upload =
@@ -240,20 +243,13 @@ static int remove_by_name (dfs_t *dfs, const dfs_change_t *change, dfs_error_t *
  */
 void files_remove (const gateway_t *gateway, request_t *request, const char *path)
 {
-    char *version = api_query (request, "version"), *end;
-    dfs_change_t change = {.kind = DFS_CHANGE_UNLINK,
-                           .option = true,
-                           .path = path,
-                           .if_version = strtoull (version, &end, 10)};
+    dfs_change_t change = {.kind = DFS_CHANGE_UNLINK, .option = true, .path = path};
     dfs_error_t err = {0};
     dfs_t *dfs = NULL;
 
     if (strcmp (path, "/") == 0)
         fail (&err, DFS_EINVAL, "cannot delete the root directory");
-    else if (*end || (*version && !change.if_version))
-        fail (&err, DFS_EINVAL,
-              "the query parameter 'version' must be a positive integer");
-    else
+    else if (api_version (request, &change.if_version, &err) == 0)
         dfs = backend_dfs (gateway->backend, &err);
     int rc = dfs ? dfs_change_many (dfs, &change, 1, &err) : err.code;
     if (rc < 0 && remover_is_needed (&err))
@@ -263,5 +259,4 @@ void files_remove (const gateway_t *gateway, request_t *request, const char *pat
               "nothing was deleted, because the item was changed or replaced after it "
               "was listed");
     api_reply_result (request, rc, &err);
-    free (version);
 }

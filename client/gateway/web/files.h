@@ -32,10 +32,15 @@ void files_archive (const gateway_t *gateway, request_t *request, const char *pa
  * removed from a directory. */
 void files_history (const gateway_t *gateway, request_t *request, const char *path);
 void files_removed (const gateway_t *gateway, request_t *request, const char *path);
+/* Describes the entry "path". The key "written" has the event that has produced its
+ * content, if the history has that event. */
+api_action_f files_current;
 /* Replies with the time for which the tree at PATH could be restored after its
  * removal. */
 void files_retention (const gateway_t *gateway, request_t *request, const char *path);
-/* Restores a removed path, or the version of a file that the query names. */
+/* Restores a removed path, or the version of a file that the query names. The query
+ * parameter "current" is the version that the user expects to replace, or 0 for none.
+ */
 void files_restore (const gateway_t *gateway, request_t *request, const char *path);
 void files_download_version (const gateway_t *gateway, request_t *request,
                              const char *path, const char *number);

@@ -9,6 +9,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "common/units.h"
+#include "msgs/path.h"
 
 #define EVENTS_MAX 10000 /* events searched for a version */
 #define SCAN_MAX   10000 /* files examined to find the retention of a tree */
@@ -30,22 +31,57 @@ static int add_event (const dfs_event_t *event, void *arg)
     return 0;
 }
 
+/* *VERSION is 0 if PATH does not exist. */
+static int current_version (dfs_t *dfs, const char *path, uint64_t *version,
+                            dfs_error_t *err)
+{
+    dfs_stat_t st = {0};
+    const int rc = dfs_stat (dfs, path, false, &st, err);
+
+    *version = st.version;
+    dfs_stat_clear (&st);
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
+}
+
 void files_history (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
-    dfs_stat_t st = {0};
     history_t history = {.events = json_array ()};
     dfs_t *dfs = backend_dfs (gateway->backend, &err);
-    if (dfs && dfs_stat (dfs, path, false, &st, NULL) == 0)
-        history.version = st.version;
-    dfs_stat_clear (&st);
-    int rc =
-        dfs ? dfs_history (dfs, path, false, 0, add_event, &history, &err) : err.code;
+    int rc = dfs ? current_version (dfs, path, &history.version, &err) : err.code;
+    if (rc == 0)
+        rc = dfs_history (dfs, path, false, 0, add_event, &history, &err);
     if (rc < 0) {
         json_decref (history.events);
         api_reply_error (request, &err);
     } else
         api_reply_json (request, 200, history.events);
+}
+
+static int add_written (const dfs_event_t *event, void *entry)
+{
+    const uint64_t version =
+        (uint64_t)json_integer_value (json_object_get (entry, "version"));
+
+    if (event->version == version)
+        json_object_set_new (entry, "written", out_event_json (event));
+    return event->version <= version;
+}
+
+int files_current (api_call_t *call)
+{
+    char path[PATH_MAX_LEN + 1];
+    dfs_stat_t st = {0};
+
+    if (api_param_path (call, "path", path) < 0 ||
+        dfs_stat (call->dfs, path, false, &st, &call->err) < 0)
+        return call->err.code;
+    json_object_update_new (call->reply, out_stat_json (path, &st));
+    dfs_stat_clear (&st);
+    const int rc = dfs_history (call->dfs, path, false, EVENTS_MAX, add_written,
+                                call->reply, &call->err);
+    /* A user may be allowed to replace a file whose history is not available. */
+    return rc >= 0 || rc == DFS_EVERSION || rc == DFS_EPERM ? 0 : rc;
 }
 
 typedef struct removals {
@@ -291,6 +327,24 @@ void files_download_version (const gateway_t *gateway, request_t *request,
     version_clear (&version);
 }
 
+/* The brokers have no such condition for a restore, so a save that follows this check
+ * immediately is replaced, and remains in the history. */
+static int check_current (dfs_t *dfs, request_t *request, const char *path,
+                          dfs_error_t *err)
+{
+    char *text = api_query (request, "current");
+    uint64_t expected = 0, found = 0;
+    int rc = *text ? api_number (text, "current", &expected, err) : 0;
+
+    if (rc == 0 && *text)
+        rc = current_version (dfs, path, &found, err);
+    free (text);
+    return rc < 0 || found == expected ? rc
+                                       : fail (err, DFS_ECONFLICT,
+                                               "nothing was restored, because the file "
+                                               "was changed in the meantime");
+}
+
 void files_restore (const gateway_t *gateway, request_t *request, const char *path)
 {
     dfs_error_t err = {0};
@@ -301,6 +355,8 @@ void files_restore (const gateway_t *gateway, request_t *request, const char *pa
     int rc = dfs ? 0 : err.code;
     if (rc == 0 && *number)
         rc = version_find (gateway, path, number, &version, &err);
+    if (rc == 0)
+        rc = check_current (dfs, request, path, &err);
     options.at = version.at;
     /* The current version needs no restore. */
     if (rc == 0 && (!*number || version.at)) {

@@ -73,11 +73,12 @@ export function removedRow(entry, restores) {
 /** @param {Change} change */
 const written = (change) => change.time ? new Date(change.time).toLocaleString() : "Date unknown";
 
-/** The file gets the content of CHANGE again; NOW is what it has. @param {Entry} entry @param {Change} change @param {Change | undefined} now */
-async function goBack(entry, change, now) {
-    await call("POST", `restore?path=${query(entry.ref)}&version=${change.version}`);
-    renew(entry.ref);
-    tell(`Restored “${entry.name}” to ${change.time ? `the version from ${written(change)}` : "the selected version"}.`, now && (() => goBack(entry, now, undefined)));
+/** Restores the content of CHANGE if the file still has the version CURRENT. Undo restores NOW.
+ * @param {Entry} entry @param {Change} change @param {number} current @param {Change} [now] */
+async function goBack(entry, change, current, now) {
+    await call("POST", `restore?path=${query(entry.ref)}&version=${change.version}&current=${current}`).finally(() => renew(entry.ref));
+    const restored = now && await call("GET", `current?path=${query(entry.ref)}`).catch(() => undefined);
+    tell(`Restored “${entry.name}” to ${change.time ? `the version from ${written(change)}` : "the selected version"}.`, now && restored && (() => goBack(entry, now, restored.version)));
 }
 
 /** Versions of a file: when, how large, by whom; each can be opened, and come back. @param {Entry} entry @param {boolean} restores */
@@ -88,13 +89,14 @@ export async function showVersions(entry, restores) {
     const versions = changes.filter((change, i) => (change.what === "written" || change.what === "restored") &&
         changes.findIndex((other) => other.version === change.version && other.what === change.what) === i);
     const now = versions.find((change) => change.now);
+    const current = changes.find((change) => change.now)?.version ?? ("removed" in entry ? 0 : entry.version);
     const lines = versions.map((change) => {
         const facts = [change === now && "Current version", size(change.size ?? 0), change.user && `by ${change.user}`];
         return make("li", {}, make("div", {}, written(change), make("small", {}, facts.filter(Boolean).join(" · "))),
             make("a", {href: `api/1/file?path=${query(entry.ref)}&version=${change.version}`, download: true}, "Download"),
             change === now || !restores ? null : make("button", {type: "button", onclick: () => {
                 dialog.close();
-                goBack(entry, change, now).catch(complain);
+                goBack(entry, change, current, now).catch(complain);
             }}, "Restore"));
     });
     const dialog = showDialog(`Version history of “${entry.name}”`, make("ul", {}, ...lines));

@@ -127,19 +127,23 @@ static bool is_read_only (dfs_t *dfs, const char *path, bool is_file)
 
 /* Finds the refusals that would otherwise come only after the last byte. */
 static int check_target (api_call_t *call, const char *path, uint64_t size,
-                         bool replace)
+                         const backend_put_options_t *options)
 {
     dfs_stat_t st = {0};
     const int rc = dfs_stat (call->dfs, path, false, &st, &call->err);
     const bool is_folder = rc == 0 && st.type == DFS_DIRECTORY;
     const bool is_file = rc == 0 && st.type == DFS_FILE;
+    const bool changed = options->if_version && options->if_version != st.version;
 
     dfs_stat_clear (&st);
     if (rc < 0 && rc != DFS_ENOENT)
         return rc;
     if (is_folder)
         return fail (&call->err, DFS_EISDIR, "a folder with this name already exists");
-    if (rc == 0 && !replace)
+    if (changed)
+        return fail (&call->err, DFS_ECONFLICT,
+                     "the file was changed or deleted in the meantime");
+    if (rc == 0 && !(options->flags & DFS_PUT_REPLACE))
         return fail (&call->err, DFS_EEXIST, "already exists");
     if (is_read_only (call->dfs, path, is_file))
         return fail (&call->err, DFS_EPERM, "you do not have permission to write here");
@@ -150,16 +154,18 @@ static int check_target (api_call_t *call, const char *path, uint64_t size,
 
 int resumable_create (api_call_t *call)
 {
-    const bool replace = strcmp (api_param (call, "replace"), "yes") == 0;
-    const backend_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_PARENTS |
-                                                    (replace ? DFS_PUT_REPLACE : 0),
-                                           .mtime_ns = UINT64_MAX};
+    backend_put_options_t options = {.flags = DFS_PUT_CREATE | DFS_PUT_PARENTS,
+                                     .mtime_ns = UINT64_MAX};
     char path[PATH_MAX_LEN + 1];
     uint64_t size;
 
     if (api_param_path (call, "path", path) < 0 ||
         api_number (api_param (call, "size"), "size", &size, &call->err) < 0 ||
-        check_target (call, path, size, replace) < 0)
+        api_version (call->request, &options.if_version, &call->err) < 0)
+        return call->err.code;
+    if (options.if_version || strcmp (api_param (call, "replace"), "yes") == 0)
+        options.flags |= DFS_PUT_REPLACE;
+    if (check_target (call, path, size, &options) < 0)
         return call->err.code;
     resumable_t *self = memory_zalloc (sizeof *self);
     *self = (resumable_t){.pool = call->gateway->backend_pool,

@@ -9,7 +9,8 @@
 #include "client/gateway/web/api.h"
 
 /* Starts an upload of "size" bytes to "path", and replies with its "id". Only with
- * "replace=yes" may the file exist. Fails with DFS_EAGAIN if there are too many. */
+ * "replace=yes", or with its current "version", may the file exist.
+ * Fails with DFS_EAGAIN if there are too many. */
 api_action_f resumable_create;
 /* Adds the body, which starts at "offset", to the upload "id". Bytes that have already
  * arrived are skipped, so an empty body at offset 0 only requests the progress. */

@@ -69,6 +69,7 @@ static const route_t routes[] = {
     {"POST", "/api/1/remove", "remove", LOGIN, .with_path = files_remove},
     {"POST", "/api/1/restore", "restore", LOGIN, .with_path = files_restore},
     {"GET", "/api/1/history", "history", LOGIN, .with_path = files_history},
+    {"GET", "/api/1/current", "current", LOGIN, .action = files_current},
     {"GET", "/api/1/removed", "removed", LOGIN, .with_path = files_removed},
     {"GET", "/api/1/kept", "kept", LOGIN, .with_path = files_retention},
     {"GET", "/api/1/versions", "versions", LOGIN, .with_path = versions_list},

@@ -5,11 +5,18 @@ import {Unreachable, alreadyExists, call, hasCode, query, refusal} from "./api.j
 
 /**
  * `broke` means that an earlier attempt may have stored the file. `id` names the gateway's resumable upload.
- * @typedef {{ref: string, replace: boolean, broke: boolean, id: string | null, cancel: AbortController}} Transfer
+ * `replace` is the version of the file that the user has agreed to replace, or 0.
+ * @typedef {{ref: string, replace: number, broke: boolean, id: string | null, cancel: AbortController}} Transfer
  */
 
 const SLICE = 8 << 20;
 const STALLED_MS = 120000; /* a lost network often causes no error */
+
+/** Returns true if the destination is not in the state that the transfer requires. @param {unknown} error */
+export const isConflict = (error) => alreadyExists(error) || hasCode(error, "DFS_ECONFLICT");
+
+/** @param {Transfer} transfer */
+const target = ({ref, replace}) => `path=${query(ref)}${replace ? `&version=${replace}` : ""}`;
 
 /** @param {Transfer} transfer @param {string} path @param {Blob} body @param {(bytes: number) => void} progress @returns {Promise<any>} */
 function put({replace, cancel: {signal}}, path, body, progress) {
@@ -51,7 +58,7 @@ export async function release(transfer) {
 /** @param {Transfer} transfer @param {File} file @param {(bytes: number) => void} progress */
 async function sendSlices(transfer, file, progress) {
     try {
-        transfer.id ??= (await call("POST", `upload?path=${query(transfer.ref)}&size=${file.size}&replace=${transfer.replace ? "yes" : "no"}`)).id;
+        transfer.id ??= (await call("POST", `upload?${target(transfer)}&size=${file.size}`)).id;
         for (let state = await call("PUT", `upload?id=${transfer.id}&offset=0`); !state.done;) {
             const {offset} = state;
             state = await put(transfer, `upload?id=${transfer.id}&offset=${offset}`, file.slice(offset, offset + SLICE), (bytes) => progress(offset + bytes));
@@ -96,9 +103,9 @@ export async function send(transfer, file, progress) {
             throw new Error("The file was changed or removed during the upload. Select it again.");
         });
     try {
-        await (file.size <= SLICE ? put(transfer, `file?path=${query(transfer.ref)}`, file, progress) : sendSlices(transfer, file, progress));
+        await (file.size <= SLICE ? put(transfer, `file?${target(transfer)}`, file, progress) : sendSlices(transfer, file, progress));
     } catch (error) {
-        if (!transfer.broke || !alreadyExists(error) || !await isStored(transfer, file))
+        if (!transfer.broke || !isConflict(error) || !await isStored(transfer, file))
             throw error;
     }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MPL-2.0
 // Files on their way to the cluster: a few at a time, each with its progress.
 
-import {Unreachable, alreadyExists, below, call, lastName, parent, query} from "./api.js";
+import {Unreachable, alreadyExists, below, call, hasCode, lastName, numbered, parent, query} from "./api.js";
 import {make, need} from "./dom.js";
-import {release, send} from "./send.js";
-import {count, size} from "./words.js";
+import {isConflict, release, send} from "./send.js";
+import {count, moment, size} from "./words.js";
 
 const AT_ONCE = 3;
 const SHOWN = 50; /* lines; the others are counted */
@@ -13,8 +13,10 @@ const EXISTS = "An item with this name already exists.";
 
 /**
  * An upload without a `file` creates a directory. One that is `paused` continues by itself.
+ * `conflict` is the version of the existing file that `text` describes, or 0 if that item cannot be replaced.
+ * After Keep both, `choice` is the number that `ref` adds to the name `wanted`. It rises until the name is free.
  * @typedef {import("./send.js").Transfer & {file: File | null, state: "waiting" | "sending" | "paused" | "failed",
- *   sent: number, text: string, line: HTMLElement | null}} Upload
+ *   sent: number, text: string, line: HTMLElement | null, conflict: number | null, wanted: string, choice: number}} Upload
  */
 /** @type {Set<Upload>} */
 const uploads = new Set();
@@ -31,10 +33,58 @@ function drop(upload) {
     upload.line?.remove();
 }
 
-/** @param {Upload} upload @param {boolean} replace what is there */
-function tryAgain(upload, replace) {
-    Object.assign(upload, {state: "waiting", replace, text: ""});
+/** @param {Upload} upload @param {Partial<Upload>} [decision] */
+function tryAgain(upload, decision) {
+    Object.assign(upload, {state: "waiting", conflict: null, text: ""}, decision);
     goOn();
+}
+
+/** @param {Upload} upload */
+function nextName({wanted, choice}) {
+    return {ref: numbered(wanted, choice + 1, true), choice: choice + 1, replace: 0};
+}
+
+/** Returns the buttons of a failed upload. @param {Upload} upload */
+function choices(upload) {
+    const button = (/** @type {string} */ label, /** @type {Partial<Upload>} */ decision) => make("button", {type: "button", onclick: () => tryAgain(upload, decision)}, label);
+    return upload.conflict === null ? button("Retry", {})
+        : make("div", {class: "choices"}, button("Keep both", nextName(upload)), upload.conflict ? button("Replace", {replace: upload.conflict}) : null);
+}
+
+/** Describes the item that is in the way. @param {Upload} upload @returns {Promise<Partial<Upload>>} */
+async function describeConflict({ref, replace}) {
+    try {
+        const {type, version, size: bytes, mtime, written} = await call("GET", `current?path=${query(ref)}`);
+        const facts = `It has ${size(bytes)}, and was saved${written?.user ? ` by ${written.user}` : ""} at ${moment(new Date(written?.time ?? mtime))}.`;
+        return type === "directory" ? {conflict: 0, text: EXISTS}
+            : {conflict: version, text: `${replace ? "The file was not replaced, because it has changed in the meantime." : EXISTS} ${facts}`};
+    } catch (error) {
+        if (hasCode(error, "DFS_ENOENT"))
+            return {replace: 0, text: "The existing file was moved or deleted in the meantime."};
+        if (hasCode(error, "DFS_EPERM"))
+            return {conflict: 0, text: EXISTS};
+        throw error;
+    }
+}
+
+/** Returns false if the user must decide about an existing item. @param {Upload} upload @param {File} file */
+async function store(upload, file) {
+    for (;;)
+        try {
+            await send(upload, file, (bytes) => {
+                upload.sent = bytes;
+                upload.line?.querySelector("progress")?.setAttribute("value", String(bytes));
+            });
+            return true;
+        } catch (error) {
+            if (!isConflict(error) && !hasCode(error, "DFS_EISDIR"))
+                throw error;
+            if (upload.choice === 1) {
+                Object.assign(upload, await describeConflict(upload));
+                return false;
+            }
+            Object.assign(upload, nextName(upload));
+        }
 }
 
 /** @param {Upload} upload */
@@ -49,14 +99,11 @@ function drawLine(upload) {
     const total = upload.file?.size ?? 0;
     const bar = make("progress", {max: String(Math.max(total, 1)), "aria-label": `Progress of ${name}`});
     bar.value = upload.sent;
-    const again = (/** @type {boolean} */ replace) => () => tryAgain(upload, replace);
     upload.line.className = upload.state;
     upload.line.replaceChildren(make("span", {class: "name"}, name),
         upload.text ? make("span", {class: "why", role: "alert"}, upload.text) : bar,
         make("span", {class: "size"}, size(total)),
-        ...(upload.state !== "failed" ? []
-            : upload.text === EXISTS ? [make("button", {type: "button", onclick: again(true)}, "Replace")]
-                : [make("button", {type: "button", onclick: again(upload.replace)}, "Retry")]),
+        ...(upload.state === "failed" ? [choices(upload)] : []),
         make("button", {type: "button", class: "quiet", "aria-label": `${upload.state === "failed" ? "Dismiss" : "Cancel"} ${name}`, onclick: () => {
             drop(upload);
             goOn();
@@ -69,17 +116,15 @@ async function run(upload) {
     drawLine(upload);
     try {
         const {file} = upload;
-        if (file)
-            await send(upload, file, (bytes) => {
-                upload.sent = bytes;
-                upload.line?.querySelector("progress")?.setAttribute("value", String(bytes));
-            });
-        else
+        if (!file)
             await call("POST", `directory?path=${query(upload.ref)}`).catch((error) => {
                 if (!alreadyExists(error))
                     throw error;
             });
-        if (uploads.has(upload)) {
+        if (file && !await store(upload, file)) {
+            upload.state = "failed";
+            drawLine(upload);
+        } else if (uploads.has(upload)) {
             done++;
             drop(upload);
             document.dispatchEvent(new CustomEvent("stored", {detail: parent(upload.ref)}));
@@ -87,13 +132,13 @@ async function run(upload) {
     } catch (error) {
         upload.state = error instanceof Unreachable ? "paused" : "failed";
         const text = error instanceof Error ? error.message : String(error);
-        upload.text = alreadyExists(error) ? EXISTS : error instanceof Unreachable ? `${text} The upload will continue automatically.` : text;
+        upload.text = error instanceof Unreachable ? `${text} The upload will continue automatically.` : text;
         drawLine(upload);
         if (error instanceof Unreachable) {
             upload.broke = true;
             setTimeout(() => {
                 if (uploads.has(upload))
-                    tryAgain(upload, upload.replace);
+                    tryAgain(upload);
             }, AGAIN_MS);
         }
     }
@@ -126,7 +171,7 @@ function goOn() {
 
 /** @param {string} ref @param {File | null} file */
 function add(ref, file) {
-    uploads.add({ref, file, state: "waiting", replace: false, broke: false, sent: 0, id: null, cancel: new AbortController(), text: "", line: null});
+    uploads.add({ref, file, state: "waiting", replace: 0, conflict: null, wanted: ref, choice: 1, broke: false, sent: 0, id: null, cancel: new AbortController(), text: "", line: null});
 }
 
 /** Files that were chosen; those of a folder have its name in front. @param {string} ref @param {File[]} files */
