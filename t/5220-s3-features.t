@@ -26,7 +26,7 @@ test_expect_success BOTO3 'each operation and option of botocore is implemented,
 '
 
 test_expect_success BOTO3 'conditions, checksums, tags, CORS, forms, version 2 and public ACLs work' '
-    { "$python" -B "$srcdir/t/s3/features.py" "$s3" >cases || ! cat cases; } &&
+    { OTHER_GATEWAY=http://127.0.0.1:$(gateway_port c g2 s3) "$python" -B "$srcdir/t/s3/features.py" "$s3" >cases || ! cat cases; } &&
     test $(grep -c "^ok" cases) -ge 14
 '
 

@@ -8,8 +8,11 @@ import functools
 import hashlib
 import http.client
 import json
+import os
 import subprocess
+import threading
 import zlib
+from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
 import boto3
@@ -63,6 +66,29 @@ def case_unknown_words_change_nothing(s3, bucket):
     ]:
         assert signed(s3, method, f"{bucket}/k{query}", b"new" * (method == "PUT"), headers)[0] == 501, (method, query, headers)
     assert signed(s3, "GET", f"{bucket}/k?v=2&x-id=GetObject")[2] == b"old"
+
+
+def case_one_conditional_creation_of_a_folder_wins(s3, bucket):
+    gateways = s3.meta.endpoint_url, os.environ.get("OTHER_GATEWAY", s3.meta.endpoint_url)
+    signer, start = S3SigV4Auth(boto3.Session().get_credentials(), "s3", "us-east-1"), threading.Barrier(16)
+    copy = {"x-amz-copy-source": f"{bucket}/source/", "x-amz-metadata-directive": "REPLACE"}
+
+    def create(key, n):
+        headers = {"If-None-Match": "*", "x-amz-meta-n": str(n)} | (copy if key == "copied/" else {})
+        request = AWSRequest("PUT", f"{gateways[n % 2]}/{bucket}/{key}", headers, b"data" if key == "mixed/" and n > 7 else b"")
+        signer.add_auth(request)
+        start.wait()
+        return send("PUT", request.url, request.data, dict(request.headers))[0]
+
+    for key in "implicit/k", "source/":
+        s3.put_object(Bucket=bucket, Key=key)
+    for key in "dir/", "new/deep/", "implicit/", "mixed/", "copied/":
+        with ThreadPoolExecutor(16) as pool:
+            statuses = list(pool.map(create, [key] * 16, range(16)))
+        assert sorted(statuses) == [200] + [412] * 15, (key, statuses)
+        assert s3.head_object(Bucket=bucket, Key=key)["Metadata"] == {"n": str(statuses.index(200))}
+        assert keys_of(s3, bucket)[0] == sorted([key, "implicit/k", "source/"])
+        s3.delete_object(Bucket=bucket, Key=key)
 
 
 def case_a_signature_for_no_body_takes_none(s3, bucket):

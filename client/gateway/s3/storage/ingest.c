@@ -93,6 +93,9 @@ const failure_t *ingest_body (s3_t *s3, const char *path,
 
 bool ingest_is_folder (const object_t *target, const backend_put_options_t *options)
 {
+    /* Only the commit of a file can require that the key is still missing. */
+    if (!target->st.inode && !(options->flags & DFS_PUT_REPLACE))
+        return false;
     return target->folder && target->st.type != DFS_FILE && !target->tracked &&
            !versions_is_locked (&options->lock);
 }
