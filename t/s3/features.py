@@ -91,6 +91,17 @@ def case_one_conditional_creation_of_a_folder_wins(s3, bucket):
         s3.delete_object(Bucket=bucket, Key=key)
 
 
+def case_a_copy_reports_its_own_etag(s3, bucket):
+    """With the ETag of another writer, a client's next If-Match would overwrite data that it has never seen."""
+    etags = {key: s3.put_object(Bucket=bucket, Key=key, Body=key)["ETag"] for key in "abcdefgh"}
+
+    def copy(key):
+        return s3.copy_object(Bucket=bucket, Key="target", CopySource=f"{bucket}/{key}")["CopyObjectResult"]["ETag"]
+
+    with ThreadPoolExecutor(8) as pool:
+        assert list(pool.map(copy, list(etags) * 8)) == list(etags.values()) * 8
+
+
 def case_a_signature_for_no_body_takes_none(s3, bucket):
     request = AWSRequest("PUT", f"{s3.meta.endpoint_url}/{bucket}/k")
     SigV4Auth(boto3.Session().get_credentials(), "s3", "us-east-1").add_auth(request)

@@ -16,6 +16,7 @@
 #include "client/gateway/s3/storage/ingest.h"
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/versions.h"
+#include "common/clock.h"
 #include "msgs/key_path.h"
 
 /* Parses x-amz-copy-source, which is "/bucket/key" in percent-encoding. */
@@ -129,7 +130,7 @@ typedef struct object_copy {
     bool new_headers, new_tags;
     enum checksum_kind kind; /* the checksum that the request asks for */
     dfs_object_lock_t lock;
-    dfs_version_info_t created;
+    object_t created; /* the facts for the reply */
 } object_copy_t;
 
 static const failure_t *read_directive (const s3_t *s3, const char *name, bool *replace)
@@ -224,6 +225,19 @@ int copy_rewrite_part (s3_t *s3, const object_t *from, const char *path,
     return assemble (s3->gateway->backend, &assembly, err);
 }
 
+/* A lookup could return the ETag of a later upload. */
+static void describe_created (const assembly_t *assembly, object_t *created)
+{
+    char *text = assembly->content ? content_format (assembly->content) : NULL;
+
+    content_parse (text ? text : "", assembly->result.size, assembly->result.version,
+                   &created->content);
+    created->st.version = assembly->result.version;
+    created->version = assembly->version;
+    created->encrypted = assembly->key_id != 0;
+    free (text);
+}
+
 static int store_copy (object_copy_t *self, backend_put_options_t options,
                        dfs_error_t *err)
 {
@@ -236,14 +250,17 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
         metadata.text[METADATA_HEADERS] = from->metadata.text[METADATA_HEADERS];
     if (!self->new_tags)
         metadata.text[METADATA_TAGS] = from->metadata.text[METADATA_TAGS];
-    if (!has_bytes && ingest_is_folder (&self->to, &options))
+    if (!has_bytes && ingest_is_folder (&self->to, &options)) {
+        content_parse ("", 0, 0, &self->created.content);
         return ingest_folder (self->s3->dfs, self->to.path, &metadata, err);
+    }
     headers_read_mtime (self->s3->head, &options);
     if (!self->new_headers || options.mtime_ns == UINT64_MAX)
         options.mtime_ns = from->st.mtime_ns;
     options.mode = has_bytes ? from->st.mode & 0777 : 0;
     if (from->st.inode == self->to.st.inode) /* must not undo a newer upload */
         options.if_version = from->st.version;
+    self->from.content.known |= !has_bytes; /* a directory has the ETag of no data */
     int rc = make_checksum (self, err);
     assembly_t assembly = {.path = self->to.data_path,
                            .options = options,
@@ -255,7 +272,8 @@ static int store_copy (object_copy_t *self, backend_put_options_t options,
                            .arg = self};
     if (rc == 0)
         rc = assemble (self->s3->gateway->backend, &assembly, err);
-    self->created = assembly.version;
+    if (rc == 0)
+        describe_created (&assembly, &self->created);
     return rc;
 }
 
@@ -283,19 +301,18 @@ static const failure_t *copy_once (object_copy_t *self)
                : versions_lock_failure (s3, &self->lock, &err, &FAILURE_NO_BUCKET);
 }
 
-/* Loads the version that the copy has created, even if another one has followed. */
-static const failure_t *load_copy (object_copy_t *self)
+/* The copy has succeeded even if it can no longer be found, so the gateway's clock then
+ * supplies its time. */
+static uint64_t time_of_copy (const object_copy_t *self)
 {
-    s3_t *s3 = self->s3;
-    dfs_error_t err = {0};
+    object_t found = {0};
+    const bool same = !object_read (self->s3, self->s3->dfs, &found, NULL) &&
+                      (found.st.type == DFS_DIRECTORY ||
+                       found.st.version == self->created.st.version);
+    const uint64_t written_ns = same ? found.written_ns : clock_wall ();
 
-    if (!*self->created.id)
-        return object_read (s3, s3->dfs, &self->to, NULL);
-    object_init (s3, s3->bucket, s3->key, &self->to);
-    self->to.id = self->created.id;
-    return object_resolve (s3->dfs, &self->to, &err) < 0
-               ? failure_from_error (&err, &FAILURE_NO_VERSION)
-               : object_load (s3->dfs, &self->to, NULL);
+    object_clear (&found);
+    return written_ns;
 }
 
 const failure_t *s3_copy (s3_t *s3)
@@ -309,11 +326,12 @@ const failure_t *s3_copy (s3_t *s3)
         object_clear (&copy.from);
         object_clear (&copy.to);
     }
-    if (!failure && !(failure = load_copy (&copy))) {
-        versions_add_created (s3, &copy.created);
-        copy_reply (s3, "CopyObjectResult", &copy.to);
+    if (!failure) {
+        copy.created.written_ns = time_of_copy (&copy);
+        versions_add_created (s3, &copy.created.version);
+        copy_reply (s3, "CopyObjectResult", &copy.created);
     }
-    object_clear (&copy.to);
+    object_clear (&copy.created);
     metadata_clear (&copy.given);
     return failure;
 }

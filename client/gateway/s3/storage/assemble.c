@@ -73,8 +73,8 @@ static int assemble_once (backend_t *backend, assembly_t *self, dfs_error_t *err
     if (rc == 0 && self->before_commit)
         rc = self->before_commit (self->arg, err);
     if (rc == 0)
-        rc = dfs_upload_commit_version (&upload, NULL, &self->key_id, &self->version,
-                                        err);
+        rc = dfs_upload_commit_version (&upload, &self->result, &self->key_id,
+                                        &self->version, err);
     dfs_upload_discard (&upload);
     return rc;
 }

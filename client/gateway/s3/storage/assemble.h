@@ -26,6 +26,7 @@ typedef struct assembly {
     bool rewrite;
     uint64_t key_id;            /* receives the key of the object, or 0 */
     dfs_version_info_t version; /* receives the new version */
+    dfs_put_item_t result;      /* receives the size and the version of the file */
 } assembly_t;
 
 int assemble (backend_t *backend, assembly_t *self, dfs_error_t *err);
