@@ -354,8 +354,10 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     if (asprintf (&temporary, "%s.%016" PRIx64, path, rng_secret_u64 ()) < 0)
         abort ();
     *rc = copy_range (dfs, source, offset, length, temporary, err);
-    if (dfs_at_stat (dfs, source, false, &attr, NULL) < 0 ||
-        attr.version != from->st.version)
+    dfs_error_t stat_err = {0};
+    if (dfs_at_stat (dfs, source, false, &attr, &stat_err) < 0)
+        *rc = fail_from (err, stat_err.code, &stat_err);
+    else if (attr.version != from->st.version)
         *rc = fail (err, DFS_ESTALE, "the source object was replaced during the copy");
     if (*rc == 0)
         *rc = dfs_rename (dfs, temporary, path, false, err);

@@ -367,42 +367,58 @@ static void reply_result (s3_t *s3, const content_t *content)
     free (location);
 }
 
-/* Handles a retry after a lost reply. The upload no longer exists, but the object
- * records the ID of the upload that created it. */
-static const failure_t *reply_to_retry (s3_t *s3, dfs_t *dfs)
+/* Loads the OBJECT that an earlier attempt has created, which records the ID of its
+ * upload. Returns FAILURE_NO_UPLOAD if there is none. */
+static const failure_t *find_completed (const s3_t *s3, object_t *object)
 {
-    object_t object = {0};
-    const failure_t *failure = object_read (s3, dfs, &object, NULL);
-    bool same = !failure && *object.content.upload &&
-                strcmp (object.content.upload, s3_query (s3, "uploadId")) == 0;
-    encryption_add_header (s3, same && object.encrypted);
-    if (same) {
-        versions_add_created (s3, &object.version);
-        reply_result (s3, &object.content);
-    }
-    object_clear (&object);
-    return same ? NULL : failure == &FAILURE_NO_BUCKET ? failure : &FAILURE_NO_UPLOAD;
+    const failure_t *failure = object_read (s3, s3->dfs, object, NULL);
+
+    if (failure)
+        return failure == &FAILURE_NO_KEY ? &FAILURE_NO_UPLOAD : failure;
+    return *object->content.upload &&
+                   strcmp (object->content.upload, s3_query (s3, "uploadId")) == 0
+               ? NULL
+               : &FAILURE_NO_UPLOAD;
+}
+
+/* Remaining parts would count toward the quota, so the client must repeat a request
+ * that could not remove them. */
+static const failure_t *finish (const completion_t *self, const content_t *content)
+{
+    dfs_error_t err = {0};
+    const int rc = self->dir ? dfs_unlink (self->s3->dfs, self->dir, true, &err) : 0;
+
+    if (rc < 0 && rc != DFS_ENOENT)
+        return failure_from_error (&err, &FAILURE_INTERNAL);
+    reply_result (self->s3, content);
+    return NULL;
 }
 
 static const failure_t *complete (completion_t *self)
 {
+    s3_t *s3 = self->s3;
+    object_t object = {0};
     const failure_t *failure = read_request (self);
-    dfs_t *dfs = self->s3->dfs;
+
     if (failure)
         return failure;
-    self->dir = multipart_find (self->s3, dfs, &self->target, &failure);
-    if (failure == &FAILURE_NO_UPLOAD)
-        return reply_to_retry (self->s3, dfs);
-    if (self->dir)
-        failure = check_parts (self, dfs);
-    if (failure)
+    self->dir = multipart_find (s3, s3->dfs, &self->target, &failure);
+    if (failure && failure != &FAILURE_NO_UPLOAD)
         return failure;
-    failure = create_object (self, dfs);
+    failure = find_completed (s3, &object);
     if (!failure) {
-        /* on error, the sweep removes it later */
-        dfs_unlink (dfs, self->dir, true, NULL);
-        reply_result (self->s3, &self->content);
+        encryption_add_header (s3, object.encrypted);
+        versions_add_created (s3, &object.version);
+        failure = finish (self, &object.content);
+    } else if (self->dir &&
+               failure->status < 500) { /* a writer may be unable to read */
+        failure = check_parts (self, s3->dfs);
+        if (!failure)
+            failure = create_object (self, s3->dfs);
+        if (!failure)
+            failure = finish (self, &self->content);
     }
+    object_clear (&object);
     return failure;
 }
 

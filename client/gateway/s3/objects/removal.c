@@ -71,7 +71,7 @@ static uint64_t check_conditions (batch_t *self, removal_t *item)
     if (rc == 0)
         item->failure = object_load (s3->dfs, &object, NULL);
     else if (rc == DFS_ENOENT && !item->id && is_tracked (self))
-        object_find_marker (s3->dfs, &object);
+        item->failure = object_find_marker (s3->dfs, &object);
     if (rc < 0 && !(item->id && object.version.marker))
         set_result (item, &err);
     if (!item->failure && (rc == 0 || object.version.marker) &&
@@ -126,9 +126,10 @@ static void remove_empty_folder (const s3_t *s3, const char *key, dfs_error_t *r
     object_t object = {0};
     dfs_error_t err = {0};
 
-    if (object_find (s3, s3->dfs, s3->bucket, key, &object, &err) == 0 &&
-        object.st.type == DFS_DIRECTORY &&
-        dfs_object_folder (s3->dfs, object.path, result) == 0)
+    if (object_find (s3, s3->dfs, s3->bucket, key, &object, &err) < 0)
+        *result = err;
+    else if (object.st.type == DFS_DIRECTORY &&
+             dfs_object_folder (s3->dfs, object.path, result) == 0)
         result->code = dfs_object_remove (s3->dfs, object.path, result);
     object_clear (&object);
 }
@@ -178,7 +179,8 @@ static bool prepare (batch_t *self, removal_t *item, dfs_removal_t *removal)
         id = NULL;
     if (item->etag || item->has_size || item->has_time)
         version = check_conditions (self, item);
-    if (item->failure || item->missing ||
+    /* Without the kind of the bucket, the decisions above may be wrong. */
+    if (self->bucket_failure || item->failure || item->missing ||
         (!id && is_folder (item) && !prepare_folder (self, item, version)))
         return false;
     char *path = s3_object_path (s3, s3->bucket, item->key);

@@ -170,17 +170,20 @@ const failure_t *object_check_bucket (const s3_t *self, dfs_t *dfs)
     return object_find_bucket (self, dfs, &tracked);
 }
 
-void object_find_marker (dfs_t *dfs, object_t *object)
+const failure_t *object_find_marker (dfs_t *dfs, object_t *object)
 {
     dfs_attr_t attr;
     dfs_version_info_t newest;
+    dfs_error_t err = {0};
+    const int rc =
+        dfs_version_stat (dfs, object->data_path, NULL, NULL, 0, &attr, &newest, &err);
 
-    if (dfs_version_stat (dfs, object->data_path, NULL, NULL, 0, &attr, &newest,
-                          NULL) == 0 &&
-        newest.marker) {
+    if (rc == 0 && newest.marker) {
         object->version = newest;
         object->written_ns = attr.written_ns;
     }
+    return rc == 0 || rc == DFS_ENOENT ? NULL
+                                       : failure_from_error (&err, &FAILURE_NO_KEY);
 }
 
 /* Returns the failure for the request's OBJECT, which a lookup has not found. */
@@ -196,8 +199,8 @@ static const failure_t *explain_missing (const s3_t *self, dfs_t *dfs, object_t 
     if (object->id && (tracked || !versions_is_null (object->id)))
         return &FAILURE_NO_VERSION;
     if (tracked)
-        object_find_marker (dfs, object);
-    return &FAILURE_NO_KEY;
+        failure = object_find_marker (dfs, object);
+    return failure && failure->status >= 500 ? failure : &FAILURE_NO_KEY;
 }
 
 /* Public access covers only the current version. s3_get compares its ID. */

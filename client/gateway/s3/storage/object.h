@@ -37,7 +37,7 @@ void object_init (const s3_t *self, const char *bucket, const char *key,
 int object_resolve (dfs_t *dfs, object_t *object, dfs_error_t *err);
 /* Describes the delete marker that hides an OBJECT without a current version, if any.
  */
-void object_find_marker (dfs_t *dfs, object_t *object);
+const failure_t *object_find_marker (dfs_t *dfs, object_t *object);
 void object_clear (object_t *object);
 /* Loads the content description and the metadata of an object that was found, and opens
  * it unless FILE is NULL. All results belong to one version, which may be newer than
