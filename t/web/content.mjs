@@ -113,8 +113,9 @@ async function conflicts({page, dialog, see, button, check}) {
         await finish();
         run(`dfs-client cat "/media/${name} (3).bin" | cmp - ${file} && dfs-client cat /media/${file} | cmp - ${file}`);
     }
-    await page.getByRole("button", {name: /small\.bin/}).click();
-    await page.getByText("Version history").click();
+    const menu = page.locator("tbody tr", {hasText: "small.bin"}).locator("details");
+    await menu.locator("summary").click();
+    await menu.getByText("Version history").click();
     await dialog.waitFor();
     save("small.bin", "newest");
     await button("Restore", dialog).first().click();

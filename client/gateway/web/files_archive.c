@@ -32,6 +32,7 @@ typedef struct member {
     uint32_t mode;
     uint64_t mtime_ns;
     char *target;
+    bool denied; /* the listing of this folder was refused */
     char name[];
 } member_t;
 
@@ -72,7 +73,7 @@ static int add_path (names_t *names, const char *name, const dfs_stat_t *st)
     }
     member_t *member = malloc (sizeof *member + len);
     assert (member);
-    *member = (member_t){st->type, st->mode, st->mtime_ns, NULL};
+    *member = (member_t){st->type, st->mode, st->mtime_ns, NULL, false};
     if (st->target) {
         member->target = strdup (st->target);
         assert (member->target);
@@ -114,11 +115,14 @@ static int omit_unreadable (dfs_t *dfs, const char *top, names_t *names,
         char *path = NULL;
 
         if (names->all[i]->type != DFS_DIRECTORY ||
-            (strncmp (next, name, len) == 0 && next[len] == '/'))
+            (!names->all[i]->denied && strncmp (next, name, len) == 0 &&
+             next[len] == '/'))
             continue;
         if (asprintf (&path, "%s/%s", top[1] ? top : "", name) < 0)
             abort ();
-        const int rc = dfs_list (dfs, path, NULL, ignore_name, NULL, &why);
+        const int rc = names->all[i]->denied
+                           ? DFS_EPERM
+                           : dfs_list (dfs, path, NULL, ignore_name, NULL, &why);
         free (path);
         if (rc == DFS_EPERM)
             omit (names, name, "you do not have permission to read this folder");
@@ -402,8 +406,12 @@ static int add_selected (dfs_t *dfs, const char *name, names_t *names, dfs_error
     if (rc == DFS_EPERM || rc == DFS_ENOENT || rc == DFS_ENOKEY) {
         omit (names, name, err->text);
         rc = 0;
-    } else if (rc == 0 && st.type == DFS_DIRECTORY)
+    } else if (rc == 0 && st.type == DFS_DIRECTORY) {
+        member_t *folder = names->all[names->n - 1];
+
         rc = add_tree (dfs, path, prefix, names, err);
+        folder->denied = rc == DFS_EPERM;
+    }
     dfs_stat_clear (&st);
     free (given);
     free (prefix);

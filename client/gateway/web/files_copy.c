@@ -100,13 +100,18 @@ static int copy_data (const api_call_t *call, const char *from, const char *to,
 
 /* Makes the modes of the copy TO restrict all users, as they do at its source. That
  * needs an administrator and a folder, so otherwise the reply has a warning. */
-static void enforce_modes (api_call_t *call, const char *to)
+static int enforce_modes (api_call_t *call, const char *to, bool folder,
+                          dfs_error_t *err)
 {
     dfs_rights_t rights = {0};
+    int rc = dfs_rights (call->dfs, to, NULL, &rights, NULL, NULL, err);
 
-    dfs_rights (call->dfs, to, NULL, &rights, NULL, NULL, NULL);
-    if (!rights.modes_apply && dfs_enforce_modes (call->dfs, to, true, NULL) < 0)
-        json_object_set_new (call->reply, "modes_lost", json_true ());
+    if (rc < 0 || rights.modes_apply)
+        return rc;
+    if (folder && (rc = dfs_enforce_modes (call->dfs, to, true, err)) != DFS_EPERM)
+        return rc;
+    json_object_set_new (call->reply, "modes_lost", json_true ());
+    return 0;
 }
 
 static int copy_folder (api_call_t *call, const char *from, const char *to,
@@ -130,7 +135,7 @@ static int copy_folder (api_call_t *call, const char *from, const char *to,
     if (rc == 0)
         rc = copy_acls (call->dfs, from, to, NULL, err);
     if (rc == 0 && rights.enforces_modes)
-        enforce_modes (call, to);
+        rc = enforce_modes (call, to, true, err);
     if (rc < 0 || !rights.is_private ||
         dfs_share_private (call->dfs, to, true, err) == 0)
         return rc;
@@ -230,8 +235,10 @@ static int copy_top (copy_t *self, const char *from)
     dfs_entry_t top = {.target = target};
 
     /* dfs_mkdir_encrypted would accept an existing folder that is empty. */
-    if (dfs_at_stat (call->dfs, (dfs_at_t){0, self->to}, false, &top.attr, NULL) == 0)
-        return fail (&call->err, DFS_EEXIST, "already exists");
+    int rc =
+        dfs_at_stat (call->dfs, (dfs_at_t){0, self->to}, false, &top.attr, &call->err);
+    if (rc != DFS_ENOENT)
+        return rc < 0 ? rc : fail (&call->err, DFS_EEXIST, "already exists");
     if (path_is_within (self->to, from))
         return fail (&call->err, DFS_EINVAL, "a folder cannot be copied into itself");
     if (dfs_at_stat (call->dfs, (dfs_at_t){0, from}, false, &top.attr, &call->err) <
@@ -241,12 +248,13 @@ static int copy_top (copy_t *self, const char *from)
                           &call->err) < 0))
         return call->err.code;
     self->copied++;
-    dfs_rights_t rights;
-    if (dfs_rights (call->dfs, from, NULL, &rights, NULL, NULL, NULL) < 0)
-        rights.modes_apply = false; /* as for a dangling symlink */
-    const int rc = copy_entry (call, from, self->to, &top, &call->err);
-    if (rc == 0 && rights.modes_apply && !S_ISLNK (top.attr.mode))
-        enforce_modes (call, self->to);
+    dfs_rights_t rights = {0};
+    if (!S_ISLNK (top.attr.mode) &&
+        dfs_rights (call->dfs, from, NULL, &rights, NULL, NULL, &call->err) < 0)
+        return call->err.code;
+    rc = copy_entry (call, from, self->to, &top, &call->err);
+    if (rc == 0 && rights.modes_apply)
+        rc = enforce_modes (call, self->to, S_ISDIR (top.attr.mode), &call->err);
     return rc;
 }
 
