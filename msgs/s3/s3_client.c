@@ -104,6 +104,26 @@ static bool succeeded (const request_t *request)
            (status == 206 && is_head (request)); /* the reply for a part */
 }
 
+static const char *reply_header (const request_t *request, const char *name)
+{
+    struct curl_header *header;
+
+    return libcurl.easy_header (request->curl, name, 0, CURLH_HEADER, -1, &header) ==
+                   CURLHE_OK
+               ? header->value
+               : "";
+}
+
+/* Recognizes a proxy's page with status 200. An object of that type has an ETag. Some
+ * servers give their documents that type too, so their content is checked instead. */
+static bool is_web_page (const request_t *request)
+{
+    return strcmp (request->method, "LIST") != 0 &&
+           !(request->sink && request->sink->is_valid) &&
+           strncasecmp (reply_header (request, "content-type"), "text/html", 9) == 0 &&
+           !*reply_header (request, "etag");
+}
+
 static bool is_canceled (const request_t *request)
 {
     return request->client->canceled ||
@@ -116,7 +136,7 @@ static size_t on_data (char *data, size_t size, size_t n, void *arg)
     const s3_sink_t *sink = request->sink;
     size_t len = size * n, at = request->reply_len;
 
-    if (sink && succeeded (request))
+    if (sink && succeeded (request) && !is_web_page (request))
         return sink->write (sink->arg, (uint8_t *)data, len, &request->failure) < 0
                    ? CURL_WRITEFUNC_ERROR
                    : len;
@@ -227,18 +247,13 @@ static bool configure (request_t *request, struct curl_slist *headers, char *mes
     return ok;
 }
 
-static const char *reply_header (const request_t *request, const char *name)
+static const char *hint_for (const request_t *request, const char *code)
 {
-    struct curl_header *header;
+    const long status = request->status;
 
-    return libcurl.easy_header (request->curl, name, 0, CURLH_HEADER, -1, &header) ==
-                   CURLHE_OK
-               ? header->value
-               : "";
-}
-
-static const char *hint_for (long status, const char *code)
-{
+    if (request->outcome == S3_OUTAGE && !*code)
+        return ": the reply is not a complete S3 document, so check the port and any "
+               "proxy";
     if (strcmp (code, "ExpiredToken") == 0)
         return ": renew the session token in the credentials file";
     if (strcmp (code, "InvalidObjectState") == 0)
@@ -264,33 +279,69 @@ static int explain (const request_t *request, s3_error_t *error, dfs_error_t *er
     if (request->details)
         strcpy (request->details->code, error->code);
     return fail (err,
-                 status == 404 && strcmp (error->code, "NoSuchKey") == 0 ? DFS_ENOENT
-                 : status == 416 && *request->range                      ? DFS_EDAMAGED
-                                                                         : DFS_EUNAVAIL,
+                 request->outcome == S3_NO_OBJECT   ? DFS_ENOENT
+                 : status == 416 && *request->range ? DFS_EDAMAGED
+                                                    : DFS_EUNAVAIL,
                  "%s failed with HTTP status %ld%s%s%s%s%s%s", request->method, status,
                  *error->code ? " " : "", error->code,
-                 !elsewhere         ? hint_for (status, error->code)
+                 !elsewhere         ? hint_for (request, error->code)
                  : request->details ? ": set the host and --region for "
                                     : ": set the host and 'bucket-region' for ",
                  elsewhere ? error->region : "",
                  *error->message ? "; the server says: " : "", error->message);
 }
 
-/* Turns the end of an attempt into a code. *AGAIN says whether to repeat it. */
-static int conclude (request_t *request, CURLcode result, const char *message,
-                     bool *again, dfs_error_t *err)
+static enum s3_outcome classify_error (long status, const char *code)
 {
-    long status = request->status = status_of (request);
+    if (status / 100 == 2 || strcmp (code, "RequestTimeout") == 0)
+        return S3_OUTAGE;
+    if (status == 404 &&
+        (strcmp (code, "NoSuchKey") == 0 || strcmp (code, "NoSuchVersion") == 0))
+        return S3_NO_OBJECT;
+    /* Servers have many codes for a setting that does not exist. */
+    if ((status == 404 && strcmp (code, "NoSuchBucket") != 0) || status == 501 ||
+        strcmp (code, "NoSuchObjectLockConfiguration") == 0)
+        return S3_NOT_SET;
+    return S3_REFUSED;
+}
 
+/* Decides the meaning of every reply. CODE is that of its error document, or empty. */
+static enum s3_outcome classify (const request_t *request, const char *code)
+{
+    const s3_sink_t *sink = request->sink;
+    const long status = request->status;
+
+    if ((status >= 500 && status != 501) || status == 429 || status == 408)
+        return S3_OUTAGE;
+    if (*code)
+        return classify_error (status, code);
+    if (status == 200 && request->reply_len > 0 && is_web_page (request))
+        return S3_OUTAGE;
+    if (succeeded (request))
+        return !sink || !sink->is_valid || sink->is_valid (sink->arg) ? S3_DONE
+                                                                      : S3_OUTAGE;
+    /* These refusals need no document, and the reply to HEAD never has one. */
+    if (status < 400 || status == 416 || (is_head (request) && status != 404))
+        return S3_REFUSED;
+    return S3_OUTAGE;
+}
+
+/* Turns the end of an attempt into an outcome and a code. */
+static int conclude (request_t *request, CURLcode result, const char *message,
+                     dfs_error_t *err)
+{
+    request->status = status_of (request);
     if (is_canceled (request))
         return fail (err, DFS_ECANCELED, "the request was canceled");
     if (request->failure.code < 0)
         return fail (err, request->failure.code, "%s", request->failure.text);
-    if (result == CURLE_OPERATION_TIMEDOUT)
+    if (result == CURLE_OPERATION_TIMEDOUT) {
+        request->outcome = S3_TIMEOUT;
         return fail (err, DFS_EUNAVAIL, "%s timed out: the server does not respond",
                      request->method);
+    }
     if (result != CURLE_OK && request->reply_len <= IGNORED_MAX) {
-        *again = true;
+        request->outcome = S3_OUTAGE;
         return fail (err, DFS_EUNAVAIL, "%s failed: %s", request->method,
                      *message ? message : libcurl.easy_strerror (result));
     }
@@ -299,11 +350,8 @@ static int conclude (request_t *request, CURLcode result, const char *message,
         s3_xml_error (request->reply, request->reply_len < sizeof request->reply
                                           ? request->reply_len
                                           : sizeof request->reply);
-    if (!succeeded (request) || *error.code) {
-        *again = (status >= 500 && status != 501) || status == 429 || status == 408 ||
-                 succeeded (request) || strcmp (error.code, "RequestTimeout") == 0;
+    if ((request->outcome = classify (request, error.code)) != S3_DONE)
         return explain (request, &error, err);
-    }
     const char *version = reply_header (request, "x-amz-version-id");
     if (*version)
         request->client->versioned = true;
@@ -312,13 +360,13 @@ static int conclude (request_t *request, CURLcode result, const char *message,
     return DFS_OK;
 }
 
-static int attempt (request_t *request, bool *again, dfs_error_t *err)
+static int attempt (request_t *request, dfs_error_t *err)
 {
     char message[CURL_ERROR_SIZE] = "";
     s3_credentials_t credentials;
     dfs_error_t why;
 
-    *again = false;
+    request->outcome = S3_FAILED;
     if (is_canceled (request))
         return fail (err, DFS_ECANCELED, "the request was canceled");
     if (request->client->key)
@@ -333,10 +381,10 @@ static int attempt (request_t *request, bool *again, dfs_error_t *err)
     if (request->sink)
         request->sink->start (request->sink->arg);
     struct curl_slist *headers = s3_sign (request, &credentials);
-    int rc = configure (request, headers, message)
-                 ? conclude (request, libcurl.easy_perform (request->curl), message,
-                             again, err)
-                 : fail (err, DFS_EUNAVAIL, "libcurl lacks a required feature");
+    int rc =
+        configure (request, headers, message)
+            ? conclude (request, libcurl.easy_perform (request->curl), message, err)
+            : fail (err, DFS_EUNAVAIL, "libcurl lacks a required feature");
     libcurl.easy_reset (request->curl);
     libcurl.slist_free_all (headers);
     explicit_bzero (&credentials, sizeof credentials);
@@ -360,7 +408,8 @@ int s3_perform (s3_client_t *self, request_t *request, dfs_error_t *err)
     for (long i = 0; again && i < ATTEMPTS; i++) {
         if (i > 0)
             nanosleep (&(struct timespec){.tv_nsec = i * i * 100 * (long)MS}, NULL);
-        rc = attempt (request, &again, err);
+        rc = attempt (request, err);
+        again = request->outcome == S3_OUTAGE && !request->once;
     }
     pthread_mutex_lock (&self->lock);
     bool kept = self->n_idle < IDLE_MAX;

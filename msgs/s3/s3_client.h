@@ -34,6 +34,8 @@ typedef struct s3_sink {
     void *arg;
     const atomic_bool *cancel; /* may be NULL; true causes DFS_ECANCELED */
     char *version; /* may be NULL; receives the version ID, in S3_VERSION_MAX bytes */
+    /* May be NULL. Checks the entire body, and false makes the reply an outage. */
+    bool (*is_valid) (void *arg);
 } s3_sink_t;
 
 /* The client works on the objects in FOLDER below the prefix of CONFIG, which it
@@ -87,7 +89,20 @@ typedef struct s3_read {
     bool checksums;  /* requests the x-amz-checksum-* headers */
 } s3_read_t;
 
+/* The meaning of a reply. A proxy sends its own pages while the server is down, so only
+ * an S3 error document shows that something is absent. */
+enum s3_outcome {
+    S3_FAILED, /* for a local reason, such as an error of the sink */
+    S3_DONE,
+    S3_OUTAGE,    /* no reply, a partial or foreign one, or a temporary error */
+    S3_TIMEOUT,   /* an outage that has already lasted for the timeout */
+    S3_NO_OBJECT, /* the key or the version does not exist */
+    S3_NOT_SET,   /* the setting does not exist, or the server does not implement it */
+    S3_REFUSED,   /* any other error, which a repetition would not change */
+};
+
 typedef struct s3_reply {
+    enum s3_outcome outcome;
     long status;   /* 0 if the server did not reply */
     char code[48]; /* of an error, such as NoSuchKey */
     struct {
@@ -98,7 +113,7 @@ typedef struct s3_reply {
 } s3_reply_t;
 
 /* Sends a GET request, or a HEAD request if SINK is NULL. The headers in REPLY are
- * complete before the sink receives data. */
+ * complete before the sink receives data. The caller repeats it after an outage. */
 int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *sink,
                     s3_reply_t *reply, dfs_error_t *err);
 /* Returns the value of the header NAME, or "". */

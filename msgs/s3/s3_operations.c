@@ -125,12 +125,13 @@ static int delete_versions (s3_client_t *self, const char *name, dfs_error_t *er
         if ((rc = s3_perform (self, &request, &why)) == DFS_OK) {
             /* An object from before versioning was enabled has the version "null". */
             request = version_deletion (self, name, *version ? version : "null");
-            if ((rc = s3_perform (self, &request, &why)) < 0 && request.status == 404)
+            if ((rc = s3_perform (self, &request, &why)) < 0 &&
+                (request.outcome == S3_NO_OBJECT ||
+                 (request.outcome == S3_NOT_SET && request.status == 404)))
                 rc = DFS_OK; /* the next GET shows whether the version is gone */
         }
-        bool refused = (request.status / 100 == 4 && request.status != 408 &&
-                        request.status != 429) ||
-                       request.status == 501;
+        bool refused = request.status >= 400 &&
+                       (request.outcome == S3_REFUSED || request.outcome == S3_NOT_SET);
         if (rc == DFS_ENOENT || (rc < 0 && !refused))
             return fail (err, rc, "%s", why.text);
     }

@@ -36,12 +36,14 @@ typedef struct request {
     uint64_t len;
     char md5[25]; /* of the body, in Base64; may be empty */
     bool checksums;
+    bool once;           /* the caller repeats it */
     s3_reply_t *details; /* may be NULL */
 
     /* The state of one attempt. */
     CURL *curl;
     uint64_t sent;
     long status;
+    enum s3_outcome outcome;
     dfs_error_t failure; /* of the sink or of FD */
     char reply[2048];    /* the start of a body that the sink does not take */
     size_t reply_len;    /* of the entire body */

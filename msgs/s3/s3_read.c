@@ -50,6 +50,7 @@ int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *s
                          .url = url_of (self, read),
                          .sink = sink,
                          .checksums = read->checksums,
+                         .once = true,
                          .details = reply};
 
     if (read->first_byte)
@@ -57,6 +58,7 @@ int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *s
     *reply->code = 0;
     int rc = s3_perform (self, &request, err);
     reply->status = request.status;
+    reply->outcome = request.outcome;
     return rc;
 }
 

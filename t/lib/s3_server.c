@@ -84,6 +84,12 @@ static bool has_versions (const request_t *request)
     return in_mode (request, "versions") || in_mode (request, "locked");
 }
 
+static bool sends_page (const request_t *request)
+{
+    return (in_mode (request, "page") || in_mode (request, "page404")) &&
+           strstr (request->name, ".v1");
+}
+
 static enum MHD_Result queue (request_t *request, unsigned status,
                               struct MHD_Response *response)
 {
@@ -91,6 +97,8 @@ static enum MHD_Result queue (request_t *request, unsigned status,
         MHD_add_response_header (response, "x-amz-version-id", VERSION_ID);
     if (in_mode (request, "region"))
         MHD_add_response_header (response, "x-amz-bucket-region", "eu-west-1");
+    if (sends_page (request))
+        MHD_add_response_header (response, "Content-Type", "text/html");
     if (status == 307)
         MHD_add_response_header (response, "Location", "/redirected");
     enum MHD_Result result = MHD_queue_response (request->connection, status, response);
@@ -140,6 +148,8 @@ static enum MHD_Result get_object (request_t *request)
     size_t size, from = 0, last = SIZE_MAX;
     void *data;
 
+    if (is_chunk && in_mode (request, "throttle"))
+        return refuse (request, 503, "SlowDown");
     if (is_chunk && in_mode (request, "archived"))
         return refuse (request, 403, "InvalidObjectState");
     if (io_slurp (request->path, 128 << 20, &data, &size, NULL) < 0)
@@ -285,6 +295,9 @@ static enum MHD_Result serve (request_t *request, const char *method)
             return MHD_NO;
         usleep (20000);
     }
+    if (sends_page (request))
+        return reply (request, in_mode (request, "page") ? 200 : 404,
+                      (char[]){"<html/>"}, 7);
     if (in_mode (request, "fail"))
         return refuse (request, 503, "SlowDown");
     if (in_mode (request, "region"))

@@ -22,6 +22,9 @@
  *   norange   Ignores ranges.
  *   readonly  Replies 403 to PUT and DELETE.
  *   mute      Executes PUT and DELETE, but replies 500.
+ *   throttle  Replies 503 to the GET of a chunk.
+ *   page      Replies 200 with a proxy's page to each request for a chunk.
+ *   page404   Does the same with status 404.
  *   unlisted  Sends empty listings.
  *   distant   Delays a chunk's object by 150 ms, and logs OVERLAP if another is
  * waiting. stall     Does not answer the PUT of a chunk until the mode changes. noplus

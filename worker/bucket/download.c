@@ -68,7 +68,10 @@ static int transfer (download_t *self, dfs_error_t *err)
 
     object_checker_destroy (&self->checker);
     self->checker = object_checker_new (&self->object, self->from, self->to, self->fd);
-    s3_sink_t sink = {restart_all, feed_checker, self->checker, &self->canceled, NULL};
+    s3_sink_t sink = {.start = restart_all,
+                      .write = feed_checker,
+                      .arg = self->checker,
+                      .cancel = &self->canceled};
     object_name (&self->object, name);
     if (self->from == 0) {
         bool whole = self->to == self->object.stored_len;

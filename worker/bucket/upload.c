@@ -3,8 +3,8 @@
  *
  * The caller's thread writes an arriving chunk into a spool file. A thread of the
  * upload pool then verifies that file, sends it, reads the object back, verifies it
- * again, and only then records and reports it. An upload that fails or is interrupted
- * may leave an object behind, which the next listing finds. */
+ * again, and only then records and reports it. The object of a failed upload is
+ * retired. A crash may leave an object behind, which the next listing finds. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -194,11 +194,29 @@ static int complete_spool (append_t *self, uint8_t sum[DIGEST_LEN], dfs_error_t 
     return rc;
 }
 
+static int send_object (append_t *self, const uint8_t sum[DIGEST_LEN], dfs_error_t *err)
+{
+    bucket_t *bucket = self->bucket;
+    char name[S3_NAME_MAX];
+    int rc = s3_client_put (bucket->s3, object_name (&self->object, name), self->fd,
+                            object_size (&self->object), sum, err);
+
+    if (rc == DFS_OK &&
+        (rc = bucket_read_back (bucket, &self->object, err)) == DFS_EDAMAGED)
+        wrap (err, "the server returns wrong bytes for a new object");
+    /* After a takeover during the upload, the object belongs to the new owner. */
+    if (rc == DFS_OK)
+        rc = bucket_check_owner (bucket, false, err);
+    /* The leader repeats the move, and even a failed PUT may have left an object. */
+    if (rc < 0 && rc != DFS_EROFS)
+        bucket_record_rejected (bucket, &self->object);
+    return rc;
+}
+
 static int send_and_record (append_t *self, dfs_error_t *err)
 {
     bucket_t *bucket = self->bucket;
     uint8_t sum[DIGEST_LEN];
-    char name[S3_NAME_MAX];
     int rc = bucket_usable (bucket, ACCESS_WRITE, err);
 
     if (rc < 0 || (rc = complete_spool (self, sum, err)) == DFS_EDAMAGED)
@@ -208,17 +226,7 @@ static int send_and_record (append_t *self, dfs_error_t *err)
                  ? bucket_check_owner (bucket, true, err)
                  : bucket_write_label (bucket, err);
     if (rc == DFS_OK)
-        rc = s3_client_put (bucket->s3, object_name (&self->object, name), self->fd,
-                            object_size (&self->object), sum, err);
-    if (rc == DFS_OK &&
-        (rc = bucket_read_back (bucket, &self->object, err)) == DFS_EDAMAGED) {
-        /* The leader repeats the move, and each attempt would leave an object. */
-        bucket_record_rejected (bucket, &self->object);
-        wrap (err, "the server returns wrong bytes for a new object");
-    }
-    /* After a takeover during the upload, the new owner would delete the object. */
-    if (rc == DFS_OK)
-        rc = bucket_check_owner (bucket, false, err);
+        rc = send_object (self, sum, err);
     if (rc == DFS_OK)
         rc = bucket_record_upload (bucket, &self->object, self->upload, err);
     if (rc == DFS_OK || rc == DFS_EEXIST)

@@ -234,14 +234,34 @@ static void an_upload_counts_only_after_it_was_read_back (void **state)
     assert_int_equal (storetest_put_wait (&f->t, 4, LARGE, 1), DFS_EUNAVAIL);
     fixture_mode (f, "ok");
     expect_recovery (f);
+    fixture_mode (f, "throttle");
+    assert_int_equal (storetest_put_wait (&f->t, 5, LARGE, 1), DFS_EUNAVAIL);
+    fixture_mode (f, "ok");
+    expect_recovery (f);
 
-    /* The object with a lost reply is adopted after it passes. Only the object that was
-     * read back with wrong bytes is deleted. */
-    fixture_scrub (f);
+    /* No failed upload leaves an object. */
     assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_OK);
-    assert_int_equal (storetest_check (&f->t, 2, LARGE), DFS_ENOENT);
-    assert_int_equal (storetest_check (&f->t, 4, LARGE), DFS_OK);
-    assert_int_equal (fixture_requests (f->server_dir, "DELETE"), 1);
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        const copykey_t key = fixture_key (seed, LARGE);
+
+        assert_int_equal (fixture_objects (f, &key, NULL), seed == 1);
+    }
+}
+
+static void a_page_of_a_proxy_is_neither_damage_nor_a_deletion (void **state)
+{
+    fixture_t *f = *state;
+    copykey_t key = fixture_put (f, 1, LARGE), dropped = fixture_put (f, 2, SMALL);
+
+    storetest_drop (&f->t, 2, SMALL);
+    for (int i = 0; i < 2; i++) {
+        fixture_mode (f, i ? "page404" : "page");
+        assert_int_equal (store_verify (f->t.store, &key, NULL, NULL), DFS_EUNAVAIL);
+        assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_EUNAVAIL);
+    }
+    fixture_mode (f, "ok");
+    WAIT_UNTIL (fixture_objects (f, &dropped, NULL) == 0);
+    assert_int_equal (storetest_count (&f->t, DAMAGED), 0);
 }
 
 static void wrong_bytes_are_damage (void **state)
@@ -411,6 +431,7 @@ int main (void)
         FIXTURE_TEST (a_hanging_bucket_times_out),
         FIXTURE_TEST (a_wrong_prefix_marks_nothing),
         FIXTURE_TEST (an_upload_counts_only_after_it_was_read_back),
+        FIXTURE_TEST (a_page_of_a_proxy_is_neither_damage_nor_a_deletion),
         FIXTURE_TEST (wrong_bytes_are_damage),
         FIXTURE_TEST (a_standby_object_of_an_older_index_recovers),
         FIXTURE_TEST (a_deletion_with_a_lost_reply_is_final),
