@@ -3,6 +3,7 @@
 test_description="dfs-client import copies buckets from MinIO, and names what it cannot copy"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/releases.sh"
 
 PATH=$PATH:$srcdir/build-tools/minio/bin
 test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
@@ -34,6 +35,23 @@ counts () {
 import json, sys
 summary = json.load(open("out"))["summary"]
 assert all(str(summary[pair.split("=")[0]]) == pair.split("=")[1] for pair in sys.argv[1:]), summary' "$@"
+}
+# at_source RESOURCE VALUE…: sets settings of the mock, as import_source.py describes.
+at_source () {
+    while test $# -gt 0; do
+        curl -fsS -X PUT --data-binary "$2" "$mock/$1" && shift 2 || return
+    done
+}
+# in_cluster RESOURCE VALUE: sets such a setting through the gateway.
+in_cluster () {
+    at_source "scratch?${1#*\?}" "$2" && curl -fsS "$mock/scratch?${1#*\?}" >document && s3_curl -T document "$s3/$1="
+}
+# has RESOURCE TEXT, lacks RESOURCE: check a setting in the cluster.
+has () {
+    s3_curl "$s3/$1=" | grep "$2"
+}
+lacks () {
+    test "$(s3_status "$s3/$1=")" = 404
 }
 # needs_little_memory ARGUMENT…: succeeds if the import does, in less than 256 MiB.
 needs_little_memory () {
@@ -91,18 +109,97 @@ test_expect_success 'a later run removes the rules before it changes an object' 
 test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
 
 test_expect_success 'each loss is named, and no damaged data is stored' '
-    imports 1 "$mock/faulty" && counts complete=False copied=5 unverified=3 failed=15 &&
+    imports 1 "$mock/faulty" && counts complete=False copied=4 unverified=2 failed=15 &&
     for text in "bad-checksum.*has the checksum" "bad-data.*has the ETag" "bad-id.*its ID" "bad-parts.*has the ETag" \
         "big-metadata.*exceeds" "denied-tags.*the tags.*AccessDenied" "encrypted.*stored unencrypted" "long.*more than" \
         "nul.*NUL byte" "other-etag.*the ETag" "short.*2 of 4" "lifecycle.*Transition" "policy.*Effect" \
         notifications MfaDelete; do
         grep "$text" err || return 1
     done &&
-    test "$(dfs-client ls /faulty | xargs)" = "denied-tags encrypted good other-etag unknown-parts"
+    test "$(dfs-client ls /faulty | xargs)" = "denied-tags good other-etag unknown-parts"
+'
+
+test_expect_success 'encrypted objects and buckets are stored as plaintext only on request' '
+    imports 1 "$mock/faulty" && grep "encrypted.*--allow-plaintext" err &&
+    imports 1 --allow-plaintext "$mock/faulty" && counts copied=1 && dfs-client stat /faulty/encrypted &&
+    at_source "secret?encryption" AES256 && imports 1 "$mock/secret" && test_must_fail dfs-client stat /secret &&
+    imports 0 --allow-plaintext "$mock/secret"
+'
+
+test_expect_success 'a directory with files of another origin needs --adopt, also with --delete' '
+    echo mine >mine && dfs-client --user writer mkdir /logs && dfs-client --user writer put -q mine /logs/k &&
+    at_source "logs?lifecycle" 1 "logs?policy" "*" && imports 1 "$mock/logs" && grep "another origin" err &&
+    imports 1 -n "$mock/logs" && imports 1 --delete "$mock/logs" && lacks "logs?lifecycle" && lacks "logs?policy" &&
+    dfs-client mv /logs/k /logs/mine && imports 0 --adopt "$mock/logs" && grep "logs: .*makes the bucket public" err &&
+    has "logs?lifecycle" Days && imports 0 "$mock/logs" && counts settings=0 extra=1
+'
+
+test_expect_success 'later rules and grants do not reach the files that a colleague has added' '
+    at_source "shared?lifecycle" 30 && imports 0 "$mock/shared" && dfs-client --user writer put -q mine /shared/ &&
+    at_source "shared?lifecycle" 1 "shared?policy" "*" && imports 1 "$mock/shared" && counts failed=2 &&
+    lacks "shared?lifecycle" && lacks "shared?policy" &&
+    imports 0 --delete "$mock/shared" && has "shared?lifecycle" "Days>1<" && has "shared?policy" Allow
+'
+
+test_expect_success 'locks, tags and settings that were set in the cluster stay, also with --delete' '
+    at_source "own?object-lock" 1 && imports 0 "$mock/own" &&
+    in_cluster "own/k?legal-hold" ON && in_cluster "own/k?retention" "GOVERNANCE 2200" && in_cluster "own/k?tagging" mine &&
+    in_cluster "own?tagging" mine && in_cluster "own?cors" mine && in_cluster "own?lifecycle" 7 && in_cluster "own?object-lock" 9 &&
+    imports 0 "$mock/own" && counts updated=0 settings=0 kept=5 && imports 0 --delete --adopt "$mock/own" &&
+    has "own/k?legal-hold" ON && has "own/k?retention" 2200 && has "own/k?tagging" mine &&
+    has "own?tagging" mine && has "own?cors" mine && has "own?lifecycle" "Days>7" && has "own?object-lock" "Days>9"
+'
+
+test_expect_success 'if both sides have changed a setting, the source wins only with --adopt' '
+    at_source "own?cors" theirs "own/k?tagging" theirs && imports 1 "$mock/own" && counts failed=2 && has "own?cors" mine &&
+    imports 0 --adopt "$mock/own" && has "own?cors" theirs && has "own/k?tagging" theirs &&
+    at_source "own?cors" "" && imports 0 "$mock/own" && lacks "own?cors"
+'
+
+test_expect_success 'a version is never copied without its lock' '
+    at_source "forever?object-lock" 1 "forever/k?retention" "UNKNOWN 2200" && imports 1 "$mock/forever" && counts copied=0 &&
+    at_source "forever/k?retention" "COMPLIANCE 9999" && imports 1 "$mock/forever" && counts copied=0 && grep max-compliance-lock err &&
+    at_source "forever/k?retention" "GOVERNANCE 9999" && imports 0 "$mock/forever" && has "forever/k?retention" 2262-04-11
+'
+
+test_expect_success 'the import waits while a proxy sends its own page' '
+    at_source "forever/k?retention" "404 page not found" &&
+    { dfs-client --user s3-user import --timeout 1h --delete "$mock/forever" >waited 2>&1 & } && importer=$! &&
+    wait_until 60 grep "waiting for the source" waited && at_source "forever/k?retention" "GOVERNANCE 9999" &&
+    wait "$importer" && grep "1 unchanged" waited
+'
+
+test_expect_success 'a source cannot lose its versioning' '
+    at_source "shared?versioning" "<VersioningConfiguration/>" && imports 1 --delete "$mock/shared" && grep "had versioning" err
+'
+
+test_expect_success 'a blocked policy grants nothing' '
+    at_source "blocked?policy" "*" "blocked?publicAccessBlock" true && imports 0 "$mock/blocked" && lacks "blocked?policy" &&
+    grep "blocks public access" err && at_source "blocked?publicAccessBlock" false && imports 0 "$mock/blocked" &&
+    has "blocked?policy" Allow && s3_curl -X DELETE "$s3/blocked?policy=" && imports 0 "$mock/blocked" && lacks "blocked?policy"
+'
+
+test_expect_success 'a policy and rules that dfs refuses end the earlier ones' '
+    at_source "narrow?policy" "*" "narrow?lifecycle" 1 && imports 0 "$mock/narrow" &&
+    at_source "narrow?policy" "$(curl -fsS "$mock/faulty?policy")" "narrow?lifecycle" "$(curl -fsS "$mock/faulty?lifecycle")" &&
+    imports 1 "$mock/narrow" && lacks "narrow?policy" && lacks "narrow?lifecycle"
+'
+
+test_expect_success OLD 'an import of release 4 is continued, and its blocked policy is withdrawn' '
+    at_source "former?policy" "*" "former?publicAccessBlock" true "former?lifecycle" 1 "former/k?tagging" a &&
+    release 4 imports 0 "$mock/former" && has "former?policy" Allow && imports 0 "$mock/former" && lacks "former?policy" &&
+    at_source "former?lifecycle" 2 "former/k?tagging" b && imports 0 "$mock/former" && counts updated=1 settings=1
+'
+
+test_expect_success OLD 'a policy of unknown origin that the source lacks is a failure' '
+    at_source "stale?policy" "*" && release 4 imports 0 "$mock/stale" && at_source "stale?policy" "" &&
+    imports 1 "$mock/stale" && imports 1 "$mock/stale" && grep "may still be public" err &&
+    imports 0 --adopt "$mock/stale" && lacks "stale?policy"
 '
 
 test_expect_success 'an invalid listing or bucket name is reported' '
-    imports 1 "$mock/junk" && grep "invalid listing" err && imports 1 "$mock/endless" && grep "repeats a page" err &&
+    imports 1 --timeout 5 "$mock/junk" && grep "cannot import.*not a complete S3 document" err &&
+    imports 1 "$mock/hollow" && grep "invalid listing" err && imports 1 "$mock/endless" && grep "repeats a page" err &&
     imports 1 "$mock" /below && grep "escape.*its name" err && test_must_fail dfs-client stat /escape
 '
 
@@ -144,8 +241,9 @@ test_expect_success MINIO,BOTO3 'the next run completes it, and both sides are e
     imports 0 "$old" && counts unverified=0 && ! grep "\"bucket\": *\"plain\"" out && steps compare change
 '
 
-test_expect_success MINIO,BOTO3 'a later run copies only the new versions, tags, locks and settings' '
-    imports 0 "$old" && counts copied=4 updated=4 settings=1 extra=0 && steps compare delete
+test_expect_success MINIO,BOTO3 'a later run copies only the changes, and weakens locks only with --delete' '
+    imports 0 "$old" && counts copied=4 updated=2 kept=2 settings=1 extra=0 && has "locked/held?legal-hold" ON &&
+    imports 0 --delete "$old" && counts copied=0 updated=2 kept=0 && steps compare delete
 '
 
 test_expect_success MINIO,BOTO3 'only --delete removes or replaces what the source lacks' '

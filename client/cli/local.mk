@@ -91,10 +91,15 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/sync/sync.h \
 	client/cli/import/command.c client/cli/import/command.h \
 	client/cli/import/copy.c \
+	client/cli/import/destination.c \
 	client/cli/import/extras.c \
 	client/cli/import/keys.c \
+	client/cli/import/marks.c \
+	client/cli/import/policy.c \
+	client/cli/import/record.c \
 	client/cli/import/replies.c client/cli/import/replies.h \
 	client/cli/import/report.c \
+	client/cli/import/rules.c \
 	client/cli/import/run.c \
 	client/cli/import/settings.c \
 	client/cli/import/source.c \

@@ -3,6 +3,9 @@
 
 import_source.py mock              an S3 server with keys and faults that MinIO cannot have
 import_source.py relay URL BYTES   forwards to URL, stalls after BYTES, and then prints "stalled"
+
+The mock's buckets with other names than those in BUCKETS have the version 1 of the key k.
+A PUT request sets a setting to document() of its body. An empty body removes the setting.
 """
 
 import hashlib
@@ -10,6 +13,7 @@ import select
 import socket
 import sys
 import threading
+from collections import defaultdict
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from socketserver import BaseRequestHandler, ThreadingTCPServer
@@ -58,7 +62,8 @@ def odd_versions() -> list[Version]:
     return versions
 
 
-BUCKETS = {
+BUCKETS = defaultdict(lambda: [Version("k", "1")])
+BUCKETS |= {
     "odd": odd_versions(),
     "faulty": [
         Version("bad-checksum", "1", headers={"x-amz-checksum-crc32": "AAAAAA=="}),
@@ -82,7 +87,7 @@ BUCKETS = {
         Version("k", "1", b"1", latest=False),
     ],
 }
-SETTINGS = {
+SETTINGS: dict[tuple[str, ...], str] = {
     ("faulty", "lifecycle"): "<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter/><Transition><Days>1"
     "</Days><StorageClass>GLACIER</StorageClass></Transition></Rule></LifecycleConfiguration>",
     ("faulty", "notification"): "<NotificationConfiguration><QueueConfiguration><Queue>q</Queue>"
@@ -93,6 +98,29 @@ SETTINGS = {
     ("retry", "lifecycle"): "<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Filter><Prefix>tmp/"
     "</Prefix></Filter><Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>",
 }
+TEMPLATES = {
+    "cors": "<CORSConfiguration><CORSRule><AllowedMethod>GET</AllowedMethod>"
+    "<AllowedOrigin>https://{}.example.org</AllowedOrigin></CORSRule></CORSConfiguration>",
+    "encryption": "<ServerSideEncryptionConfiguration><Rule>{}</Rule></ServerSideEncryptionConfiguration>",
+    "legal-hold": "<LegalHold><Status>{}</Status></LegalHold>",
+    "lifecycle": "<LifecycleConfiguration><Rule><ID>r</ID><Status>Enabled</Status><Filter><Prefix>tmp/</Prefix>"
+    "</Filter><Expiration><Days>{}</Days></Expiration></Rule></LifecycleConfiguration>",
+    "object-lock": "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>"
+    "<Mode>GOVERNANCE</Mode><Days>{}</Days></DefaultRetention></Rule></ObjectLockConfiguration>",
+    "policy": '{{"Statement":[{{"Effect":"Allow","Principal":"*","Action":"s3:GetObject",'
+    '"Resource":"arn:aws:s3:::{bucket}/{}"}}]}}',
+    "publicAccessBlock": "<PublicAccessBlockConfiguration><RestrictPublicBuckets>{}</RestrictPublicBuckets>"
+    "</PublicAccessBlockConfiguration>",
+    "retention": "<Retention><Mode>{}</Mode><RetainUntilDate>{}-01-01T00:00:00Z</RetainUntilDate></Retention>",
+    "tagging": "<Tagging><TagSet><Tag><Key>t</Key><Value>{}</Value></Tag></TagSet></Tagging>",
+    "versioning": "<VersioningConfiguration><Status>{}</Status></VersioningConfiguration>",
+}
+PAGE = "404 page not found"
+
+
+def document(bucket: str, name: str, value: str) -> str:
+    """Returns the setting NAME with the words of VALUE. A document, and a proxy's PAGE, stand for themselves."""
+    return value if value == PAGE or value[:1] in "<{" else TEMPLATES[name].format(*value.split(), bucket=bucket)
 
 
 def page_of(bucket: str, start: int) -> tuple[list[Version], bool]:
@@ -128,6 +156,8 @@ class Mock(BaseHTTPRequestHandler):
         """Serves a listing or a setting."""
         if "versions" in query and bucket == "junk":
             self.reply(200, '<!DOCTYPE a [<!ENTITY b "c">]><ListVersionsResult>&b;</ListVersionsResult>')
+        elif "versions" in query and bucket == "hollow":
+            self.reply(200, "<ListVersionsResult/>")
         elif "versions" in query:
             start = int(query.get("version-id-marker", 0))
             rows, more = page_of(bucket, start)
@@ -140,15 +170,18 @@ class Mock(BaseHTTPRequestHandler):
         elif "versioning" in query:
             option = "<MfaDelete>Enabled</MfaDelete>" if bucket == "faulty" else ""
             self.reply(200, f"<VersioningConfiguration>{option}<Status>Enabled</Status></VersioningConfiguration>")
-        elif text := SETTINGS.get((bucket, next(iter(query)))):
-            self.reply(200, text)
         else:
             self.reply(501, "<Error><Code>NotImplemented</Code></Error>")
 
     def serve_object(self, bucket: str, key: str, query: dict[str, str]) -> None:
         """Serves a version, one of its parts, or its tags."""
-        version = next(v for v in BUCKETS[bucket] if (v.key, v.id) == (key, query["versionId"]))
-        if "tagging" in query and key == "denied-tags":
+        wanted = query.get("versionId")
+        version = next((v for v in BUCKETS[bucket] if v.key == key and wanted in (v.id, None)), None)
+        if not version:
+            self.reply(404, "<Error><Code>NoSuchVersion</Code></Error>")
+        elif "retention" in query or "legal-hold" in query:
+            self.reply(404, "<Error><Code>NoSuchObjectLockConfiguration</Code></Error>")
+        elif "tagging" in query and key == "denied-tags":
             self.reply(403, "<Error><Code>AccessDenied</Code></Error>")
         elif "tagging" in query:
             self.reply(200, "<Tagging><TagSet/></Tagging>")
@@ -161,19 +194,33 @@ class Mock(BaseHTTPRequestHandler):
                 version.sent = None if version.sent else b"x"
             self.reply(200, body, {"ETag": version.tag(), **version.headers})
 
+    def target(self) -> tuple[str, str, dict[str, str], tuple[str, ...]]:
+        """Returns the bucket, the key, the query, and the index in SETTINGS."""
+        path, _, text = self.path.partition("?")
+        bucket, _, key = unquote(path[1:]).partition("/")
+        query = dict(parse_qsl(text, keep_blank_values=True))
+        version = (key, query.get("versionId", "1")) if key else ()
+        return bucket, key, query, (bucket, *version, next(iter(query), ""))
+
+    def do_PUT(self) -> None:
+        """Changes a setting."""
+        bucket, _, _, setting = self.target()
+        SETTINGS[setting] = document(bucket, setting[-1], self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.reply(200, "")
+
     def do_GET(self) -> None:
         """Routes a request."""
-        path, _, text = self.path.partition("?")
-        bucket, slash, key = path[1:].partition("/")
-        query = dict(parse_qsl(text, keep_blank_values=True))
-        if not bucket:
+        bucket, key, query, setting = self.target()
+        if text := SETTINGS.get(setting):
+            self.reply(404 if text == PAGE else 200, text)
+        elif not bucket:
             self.reply(
                 200,
                 "<ListAllMyBucketsResult><Buckets><Bucket><Name>../escape</Name></Bucket></Buckets>"
                 "</ListAllMyBucketsResult>",
             )
-        elif slash:
-            self.serve_object(bucket, unquote(key), query)
+        elif key:
+            self.serve_object(bucket, key, query)
         else:
             self.serve_bucket(bucket, query)
 

@@ -15,7 +15,15 @@
 #include "msgs/config/cluster_bucket.h"
 
 enum { JOBS_DEFAULT = 8, JOBS_MAX = 64, TIMEOUT_SECONDS = 120 };
-enum { KEY_CREDENTIALS = 256, KEY_REGION, KEY_CA, KEY_DELETE, KEY_SIZE_ONLY };
+enum {
+    KEY_CREDENTIALS = 256,
+    KEY_REGION,
+    KEY_CA,
+    KEY_DELETE,
+    KEY_SIZE_ONLY,
+    KEY_ADOPT,
+    KEY_PLAINTEXT
+};
 
 const tool_option_t import_options[] = {
     {KEY_CREDENTIALS, "credentials", "FILE",
@@ -26,7 +34,13 @@ const tool_option_t import_options[] = {
      "copy N objects in parallel (default 8); a large one needs about 16 MiB of "
      "memory"},
     {KEY_DELETE, "delete", NULL,
-     "delete or replace the objects and versions that the source does not have"},
+     "delete or replace the objects and versions that the source does not have, and "
+     "release the imported locks that it has released"},
+    {KEY_ADOPT, "adopt", NULL,
+     "import into a directory that has other files or settings; the source's lifecycle "
+     "rules and policy may then delete or publish those files"},
+    {KEY_PLAINTEXT, "allow-plaintext", NULL,
+     "copy encrypted objects into a directory that is not encrypted"},
     {KEY_SIZE_ONLY, "size-only", NULL,
      "verify only the size, for a source whose ETags are not MD5 digests"},
     {'n', "dry-run", NULL, "list the changes without making them"},
@@ -62,6 +76,12 @@ static void set_option (import_args_t *args, int key, const char *value)
         break;
     case KEY_SIZE_ONLY:
         args->size_only = true;
+        break;
+    case KEY_ADOPT:
+        args->adopt = true;
+        break;
+    case KEY_PLAINTEXT:
+        args->allow_plaintext = true;
         break;
     default:
         args->dry_run = true;

@@ -10,7 +10,7 @@ typedef struct import_args {
     const char *bucket;      /* NULL: all buckets */
     const char *root;        /* the directory that receives the buckets */
     unsigned jobs;
-    bool dry_run, delete_extra, size_only;
+    bool dry_run, delete_extra, size_only, adopt, allow_plaintext;
 } import_args_t;
 
 /* Runs the import on the main thread, and returns the exit status. */

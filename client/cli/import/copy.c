@@ -94,9 +94,7 @@ static int find_parts (copy_t *self, dfs_error_t *err)
         self->n_parts = n;
     } else
         free (parts);
-    const bool temporary = rc == DFS_EUNAVAIL || rc == DFS_ECANCELED ||
-                           (rc == DFS_EPROTO && self->reply.status >= 500);
-    return temporary ? rc : 0;
+    return rc == DFS_EPROTO ? 0 : rc; /* the source may not implement the request */
 }
 
 static void reset (void *arg)
@@ -149,6 +147,11 @@ static int store_headers (copy_t *self, dfs_error_t *err)
     return rc < 0 ? rc : set_text (self, ACL_XATTR, "", err);
 }
 
+static bool is_encrypted (const copy_t *self)
+{
+    return *s3_reply_header (&self->reply, "x-amz-server-side-encryption");
+}
+
 /* Starts the upload when the headers of the reply have arrived. */
 static int begin (copy_t *self, dfs_error_t *err)
 {
@@ -162,6 +165,10 @@ static int begin (copy_t *self, dfs_error_t *err)
         return fail (err, DFS_ECHANGED,
                      "it has changed at the source since the listing; run the import "
                      "again");
+    if (is_encrypted (self) && !self->key->bucket->encrypted &&
+        !self->key->bucket->import->args->allow_plaintext)
+        return fail (err, DFS_EINVAL,
+                     "it would be stored unencrypted; " IMPORT_PLAINTEXT_HINT);
     content->kind =
         find_checksum (&self->reply, content->checksum, sizeof content->checksum);
     content->composite =
@@ -237,11 +244,6 @@ static int on_data (void *arg, const uint8_t *data, size_t len, dfs_error_t *err
     return rc < 0 ? fail_from (err, rc, &self->failure) : 0;
 }
 
-static bool is_encrypted (const copy_t *self)
-{
-    return *s3_reply_header (&self->reply, "x-amz-server-side-encryption");
-}
-
 /* Returns 1 if a digest matches, and 0 if there is none to compare with. */
 static int verify (copy_t *self, dfs_error_t *err)
 {
@@ -311,7 +313,11 @@ static int download (copy_t *self, const import_marks_t *marks, dfs_error_t *err
         rc = store (self, (const uint8_t *)"", 0, err);
     if (rc < 0 || (rc = verify (self, err)) < 0)
         return rc;
-    if (store_content (self, err) < 0 ||
+    const import_record_t record = import_marks_record (marks);
+    char text[IMPORT_RECORD_TEXT];
+
+    import_record_format (&record, text);
+    if (store_content (self, err) < 0 || set_text (self, IMPORT_XATTR, text, err) < 0 ||
         set_text (self, TAGS_XATTR, marks->tags ? marks->tags : "", err) < 0)
         return err->code;
     return rc;
@@ -323,11 +329,6 @@ static void report_losses (const copy_t *self)
     const char *key = self->key->key, *id = self->version->id;
     dfs_error_t err;
 
-    if (is_encrypted (self) && !bucket->encrypted) {
-        fail (&err, DFS_EINVAL,
-              "the copy is stored unencrypted, because its directory has no key");
-        import_report_failure (bucket, key, id, "the encryption", &err);
-    }
     if (*s3_reply_header (&self->reply, "x-amz-website-redirect-location")) {
         fail (&err, DFS_EINVAL, "dfs does not host websites");
         import_report_failure (bucket, key, id, "the website redirect", &err);
@@ -351,7 +352,7 @@ int import_copy (import_key_t *key, const listed_t *version,
     const bool unverified = rc == 0 && !version->marker;
 
     if (rc >= 0)
-        rc = import_settings_pause (key->bucket, err);
+        rc = import_rules_pause (key->bucket, err);
     if (rc == 0) {
         if (key->bucket->dest.versioning != DFS_VERSIONING_OFF)
             strcpy (info.id, version->id);

@@ -62,23 +62,23 @@ static int ignore_data (void *arg, const uint8_t *data, size_t len, dfs_error_t 
 static int is_missing (import_key_t *key, const char *id, dfs_error_t *err)
 {
     const import_bucket_t *bucket = key->bucket;
-    const s3_read_t read = {.bucket = bucket->name,
-                            .key = key->key,
-                            .query = {{"versionId", import_source_id (bucket, id)}},
-                            .first_byte = true};
+    const bool is_null = strcmp (id, NULL_ID) == 0;
+    const s3_read_t read = {
+        .bucket = bucket->name,
+        .key = key->key,
+        .query = {{"versionId", is_null ? import_source_id (bucket, id) : id}},
+        .first_byte = true};
     const s3_sink_t sink = {.start = ignore_start, .write = ignore_data};
     s3_reply_t reply;
 
-    if (!read.query[0].value && strcmp (id, NULL_ID) != 0)
-        return 1;
     int rc = import_source_read (bucket->import, &read, &sink, &reply, err);
+    if (rc < 0 && reply.outcome != S3_REFUSED)
+        return reply.outcome == S3_NO_OBJECT ? 1 : rc;
     /* These are the replies for an object, an empty object and a delete marker. */
     if (rc == 0 || reply.status == 200 || reply.status == 416 || reply.status == 405)
         return 0;
     /* An ID that dfs has generated is invalid for other servers. */
-    if (strcmp (reply.code, "InvalidArgument") == 0 && strcmp (id, NULL_ID) != 0)
-        return 1;
-    return rc == DFS_ENOENT && strcmp (reply.code, "NoSuchBucket") != 0 ? 1 : rc;
+    return strcmp (reply.code, "InvalidArgument") == 0 && !is_null ? 1 : rc;
 }
 
 static int delete_version (import_key_t *key, const char *id, dfs_error_t *err)
@@ -95,7 +95,7 @@ static int delete_version (import_key_t *key, const char *id, dfs_error_t *err)
             removal.path = folder = memory_printf (
                 "%.*s", (int)(strrchr (key->path, '/') + 1 - key->path), key->path);
     }
-    int rc = import_settings_pause (bucket, err);
+    int rc = import_rules_pause (bucket, err);
     if (rc == 0)
         rc = dfs_versions_remove (bucket->import->dfs, &removal, 1, err);
     free (folder);
@@ -124,11 +124,14 @@ static void examine (import_key_t *key)
     dfs_error_t err = {0};
 
     if (import->args->delete_extra) {
-        import_extras_remove (key, id);
+        if (!import_extras_remove (key, id))
+            key->bucket->has_others = true;
         return;
     }
     int rc = is_missing (key, id, &err);
     import->extra += rc > 0;
+    if (rc != 0)
+        key->bucket->has_others = true;
     if (rc < 0)
         import_report_failure (key->bucket, key->key, id, "the version", &err);
 }
@@ -167,11 +170,14 @@ void import_extras_find (import_bucket_t *bucket)
             continue;
         if (import->args->delete_extra || bucket->n_seen == SEEN_MAX)
             submit (bucket, entry->path, info.id);
-        else
+        else {
             import->extra++;
+            bucket->has_others = true;
+        }
     }
     dfs_dir_close (&dir);
     import_wait (import, 0);
-    if (rc < 0 && !(rc == DFS_ENOENT && import->args->dry_run))
-        import_report_failure (bucket, NULL, NULL, "the deletions", &err);
+    if (!import_succeeded (bucket, import_unless_missing (bucket, rc), "the deletions",
+                           &err))
+        bucket->has_others = true;
 }

@@ -3,8 +3,9 @@
  *
  * The main thread imports one bucket at a time. It lists the source, and hands each key
  * to a pool thread, which imports the versions of that key from the oldest to the
- * newest. The import keeps no state between runs: it compares each version with the
- * cluster, and each version is committed atomically with its metadata and lock. */
+ * newest. The import keeps no journal: it compares each version with the cluster, and
+ * each version is committed atomically with its metadata and lock. A record on each
+ * bucket and version tells imported settings from those made in the cluster. */
 #ifndef CLIENT_CLI_IMPORT_IMPORT_H
 #define CLIENT_CLI_IMPORT_IMPORT_H
 
@@ -13,18 +14,47 @@
 
 #include "client/cli/import/command.h"
 #include "client/cli/import/replies.h"
+#include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "common/thread/thread_pool.h"
 #include "msgs/s3/s3_client.h"
+
+#define IMPORT_XATTR "setting.import"
+#define IMPORT_PLAINTEXT_HINT                                                          \
+    "first create the bucket with 'dfs-client mkdir --encrypt managed', or use "       \
+    "--allow-plaintext"
 
 enum import_action {
     IMPORT_COPIED,
     IMPORT_UPDATED, /* the tags or the lock of a version */
     IMPORT_DELETED,
     IMPORT_SETTING,
+    IMPORT_KEPT, /* a setting, tags or a lock that differ from the source */
     IMPORT_FAILED,
     IMPORT_ACTIONS
 };
+
+enum import_field {
+    FIELD_SOURCE,
+    FIELD_PAUSED, /* has a bit for each field that an import has removed temporarily */
+    FIELD_VERSIONING,
+    FIELD_OBJECT_LOCK,
+    FIELD_RULES,
+    FIELD_POLICY,
+    FIELD_CORS,
+    FIELD_TAGS,
+    FIELD_RETENTION,
+    FIELD_HOLD,
+    IMPORT_FIELDS
+};
+
+/* A fingerprint of each value that was last imported, or 0 if there was none. */
+typedef struct import_record {
+    uint64_t of[IMPORT_FIELDS];
+} import_record_t;
+
+#define IMPORT_UNKNOWN UINT64_MAX /* release 0.4.0 may have imported a value */
+enum { IMPORT_RECORD_TEXT = 32 * IMPORT_FIELDS };
 
 typedef struct import {
     const import_args_t *args;
@@ -32,6 +62,8 @@ typedef struct import {
     s3_client_t *source;
     thread_pool_t *pool;
     atomic_bool stopped;
+    atomic_bool reached;              /* the source has sent an HTTP reply */
+    atomic_uint_least64_t down_since; /* monotonic clock; 0 while the source works */
     atomic_uint outages; /* consecutive failures that would affect any object */
     atomic_uint_least64_t done[IMPORT_ACTIONS], bytes, received;
     atomic_uint_least64_t unchanged, unverified, extra;
@@ -52,9 +84,13 @@ typedef struct import_bucket {
     bool has_acls;             /* the source supports ACLs */
     bool encrypted;            /* the destination has a directory key */
     atomic_bool incomplete;    /* a version or a lock could not be copied */
-    pthread_mutex_t lock;      /* guards RULES_PAUSED while tasks run */
-    bool rules_paused;
-    uint64_t *seen; /* see extras.c; only the main thread uses it */
+    atomic_bool has_others;    /* it may have versions that the source lacks */
+    dfs_public_t policy;       /* the source's grants */
+    bool policy_pending;       /* they are to be set after the objects */
+    pthread_mutex_t lock;      /* guards the next two members while tasks run */
+    import_record_t record;
+    bool rules_checked; /* import_rules_pause has nothing left to do */
+    uint64_t *seen;     /* see extras.c; only the main thread uses it */
     size_t n_seen;
 } import_bucket_t;
 
@@ -76,19 +112,23 @@ typedef struct import_key {
 typedef struct import_marks {
     char *tags; /* in the stored form; NULL if they are unknown */
     dfs_object_lock_t lock;
-    int lock_fields; /* the known fields of LOCK */
 } import_marks_t;
 
 /* --- report.c; any thread --- */
 
 void import_report_begin (import_t *self);
-/* KEY and ID may be NULL. For IMPORT_SETTING, KEY is the name of the setting. */
+/* KEY and ID may be NULL. Without an ID, KEY is the name of a setting. */
 void import_report (import_bucket_t *bucket, enum import_action action, const char *key,
                     const char *id, uint64_t bytes);
 /* Reports that WHAT was not carried over because of ERR. KEY and ID may be NULL. Stops
  * the import if one side seems to be unusable. */
 void import_report_failure (import_bucket_t *bucket, const char *key, const char *id,
                             const char *what, const dfs_error_t *err);
+/* Reports ERR as the failure of WHAT in the bucket if RC is negative. */
+bool import_succeeded (import_bucket_t *bucket, int rc, const char *what,
+                       const dfs_error_t *err);
+/* Prints a warning about NAME, which may be NULL. */
+void import_report_note (import_t *self, const char *name, const char *text);
 /* Draws the progress bar, and notices signals. The caller holds the lock. */
 void import_report_progress (import_t *self);
 /* Prints the summary, and returns the exit status. */
@@ -101,14 +141,14 @@ typedef struct import_document {
     size_t len;
 } import_document_t;
 
-/* Works like s3_client_read. The result is DFS_EUNAVAIL if the server did not reply,
- * DFS_ENOENT if it lacks the resource, DFS_ENOATTR if it does not implement the
- * request, and DFS_EPROTO for any other error. */
+/* Works like s3_client_read, but waits for the end of an outage until the timeout. The
+ * result is then DFS_EUNAVAIL. It is DFS_ENOENT for S3_NO_OBJECT, DFS_ENOATTR for
+ * S3_NOT_SET, DFS_EPERM for a denial, and DFS_EPROTO for any other error. */
 int import_source_read (import_t *self, const s3_read_t *read, const s3_sink_t *sink,
                         s3_reply_t *reply, dfs_error_t *err);
-/* Reads a document of at most MAX bytes. */
-int import_source_document (import_t *self, const s3_read_t *read, size_t max,
-                            import_document_t *out, dfs_error_t *err);
+/* Replaces PAGE by the page that follows it. BUCKET is NULL for the list of buckets. */
+int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t *page,
+                        dfs_error_t *err);
 /* Reads the subresource NAME of the version ID of KEY, or of the bucket if both are
  * NULL. Succeeds without a text if the source has no such setting. */
 int import_source_setting (import_bucket_t *bucket, const char *key, const char *id,
@@ -135,19 +175,76 @@ void import_key_submit (import_key_t **self_p);
 void import_wait (import_t *self, size_t max);
 thread_task_f import_key_task;
 
-/* --- settings.c --- */
+/* --- record.c; the thread that owns the record --- */
+
+enum import_verdict { VERDICT_EQUAL, VERDICT_REPLACE, VERDICT_KEEP };
+
+/* Returns the fingerprint of a formatted text, which is 0 if the text is empty. */
+uint64_t import_fingerprint (const char *format, ...)
+    __attribute__ ((format (printf, 1, 2)));
+/* TEXT is the value of IMPORT_XATTR, or NULL. */
+import_record_t import_record_parse (const char *text);
+void import_record_format (const import_record_t *self, char text[IMPORT_RECORD_TEXT]);
+/* Compares the fingerprints of FIELD on both sides. Returns an import_verdict, or
+ * DFS_ECONFLICT if both sides have changed. */
+int import_record_judge (const import_t *import, const import_record_t *self,
+                         enum import_field field, uint64_t source, uint64_t dest,
+                         dfs_error_t *err);
+/* Stores RECORD on the bucket, unless it is unchanged. */
+int import_record_save (import_bucket_t *bucket, import_record_t record,
+                        dfs_error_t *err);
+/* Must precede the temporary removal of a setting. */
+int import_record_pause (import_bucket_t *bucket, enum import_field field,
+                         dfs_error_t *err);
+/* Reports and records that VERDICT was carried out for a setting of the bucket. */
+int import_record_settle (import_bucket_t *bucket, enum import_field field, int verdict,
+                          uint64_t source, dfs_error_t *err);
+
+/* --- destination.c; the main thread --- */
+
+/* Checks that the import may use the directory, and reads its settings and record. */
+int import_dest_open (import_bucket_t *bucket, dfs_error_t *err);
+/* Creates the directory, and records its source. */
+int import_dest_claim (import_bucket_t *bucket, dfs_error_t *err);
+/* A dry run does not create the bucket, so this function turns its DFS_ENOENT into 0.
+ */
+int import_unless_missing (const import_bucket_t *bucket, int rc);
+
+/* --- rules.c and policy.c; the main thread, except for import_rules_pause --- */
+
+void import_rules_begin (import_bucket_t *bucket);
+/* Must precede each change of an object. Removes the imported lifecycle rules, which
+ * would otherwise act on a key whose newer versions or locks are still missing. */
+int import_rules_pause (import_bucket_t *bucket, dfs_error_t *err);
+void import_rules_end (import_bucket_t *bucket);
+/* Withdraws the grants that the source no longer has. Returns false, after a report, if
+ * new objects could become public although they are private at the source. */
+bool import_policy_begin (import_bucket_t *bucket);
+void import_policy_end (import_bucket_t *bucket);
+
+/* --- settings.c; the main thread --- */
 
 /* Creates the bucket with the settings that its versions need. Returns false after it
  * has reported a failure. */
 bool import_settings_begin (import_bucket_t *bucket);
-/* Must precede each change of an object, on any thread. Removes the lifecycle rules,
- * which would otherwise act on a key whose newer versions are still missing. */
-int import_settings_pause (import_bucket_t *bucket, dfs_error_t *err);
 /* Copies the other settings. */
 void import_settings_end (import_bucket_t *bucket);
 
-/* --- copy.c and versions.c; a pool thread --- */
+/* --- marks.c, copy.c and versions.c; the thread that owns the key --- */
 
+/* Reads the marks of the version ID at the source. The caller frees the tags. */
+int import_marks_read (import_key_t *key, const char *id, import_marks_t *marks,
+                       dfs_error_t *err);
+import_record_t import_marks_record (const import_marks_t *marks);
+/* Updates a version that has the marks DEST and the record OLD, and reports the result.
+ */
+void import_marks_update (import_key_t *key, const char *id,
+                          const import_marks_t *source, const import_marks_t *dest,
+                          const import_record_t *old);
+/* Returns 1 if the cluster has VERSION with its original time, 0 if not, or an error.
+ */
+int import_has_copy (const import_key_t *key, const listed_t *version,
+                     dfs_error_t *err);
 /* Downloads, verifies and commits VERSION. */
 int import_copy (import_key_t *key, const listed_t *version,
                  const import_marks_t *marks, dfs_error_t *err);

@@ -14,10 +14,10 @@
 
 enum { OUTAGES_MAX = 16 };
 
-static const char *const action_names[IMPORT_ACTIONS] = {"copy", "update", "delete",
-                                                         "setting", "fail"};
-static const char *const count_names[IMPORT_ACTIONS] = {"copied", "updated", "deleted",
-                                                        "settings", "failed"};
+static const char *const action_names[IMPORT_ACTIONS] = {"copy",    "update", "delete",
+                                                         "setting", "keep",   "fail"};
+static const char *const count_names[IMPORT_ACTIONS] = {
+    "copied", "updated", "deleted", "settings", "kept", "failed"};
 
 void import_report_begin (import_t *self)
 {
@@ -31,7 +31,7 @@ static json_t *describe (const import_bucket_t *bucket, enum import_action actio
 {
     return json_pack (
         "{s:s, s:o, s:o*, s:o*}", "action", action_names[action], "bucket",
-        out_text (bucket->name), action == IMPORT_SETTING ? "setting" : "key",
+        out_text (bucket->name), action != IMPORT_FAILED && !id ? "setting" : "key",
         key ? out_text (key) : NULL, "version_id", id ? out_text (id) : NULL);
 }
 
@@ -57,8 +57,7 @@ void import_report (import_bucket_t *bucket, enum import_action action, const ch
         json_object_set_new (change, "bytes", out_number (bytes));
         out_array_add (&self->changes, change);
     } else if (self->args->dry_run || tool_common.verbose) {
-        char *text = action == IMPORT_SETTING
-                         ? memory_printf ("%s: %s", bucket->name, key)
+        char *text = !id ? memory_printf ("%s: %s", bucket->name, key)
                          : subject (bucket, key, id);
 
         preview_line (action_names[action], text);
@@ -109,6 +108,22 @@ void import_report_failure (import_bucket_t *bucket, const char *key, const char
     free (text);
 }
 
+bool import_succeeded (import_bucket_t *bucket, int rc, const char *what,
+                       const dfs_error_t *err)
+{
+    if (rc < 0)
+        import_report_failure (bucket, NULL, NULL, what, err);
+    return rc >= 0;
+}
+
+void import_report_note (import_t *self, const char *name, const char *text)
+{
+    pthread_mutex_lock (&self->lock);
+    progress_clear ();
+    tool_error (name, "%s", text);
+    pthread_mutex_unlock (&self->lock);
+}
+
 void import_report_progress (import_t *self)
 {
     snprintf (self->label, sizeof self->label,
@@ -155,6 +170,8 @@ static void print_summary (import_t *self, bool complete)
     print_count (self->done[IMPORT_DELETED], "deleted");
     print_count (self->extra, "not at the source (see --delete)");
     print_count (settings, settings == 1 ? "setting changed" : "settings changed");
+    print_count (self->done[IMPORT_KEPT],
+                 "with the cluster's settings or locks (see --verbose)");
     print_count (self->done[IMPORT_FAILED], "failed");
     tool_say ("%s\n", complete ? "" : "; the import is incomplete");
 }

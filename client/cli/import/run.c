@@ -12,46 +12,6 @@
 #include "common/thread/thread.h"
 #include "msgs/key_path.h"
 
-enum { PAGE_BYTES_MAX = 8 * 1024 * 1024 };
-
-static bool same_marker (const char *a, const char *b)
-{
-    return strcmp (a ? a : "", b ? b : "") == 0;
-}
-
-/* Replaces PAGE by the page that follows it. BUCKET is NULL for the list of buckets. */
-static int next_page (import_t *self, const import_bucket_t *bucket, listing_t *page,
-                      dfs_error_t *err)
-{
-    const bool versions = bucket && bucket->source.versioning != DFS_VERSIONING_OFF;
-    s3_read_t read = {.query = {{"continuation-token", versions ? NULL : page->next}}};
-    import_document_t doc;
-    listing_t next = {0};
-
-    if (bucket) {
-        read.bucket = bucket->name;
-        read.query[1] = (s3_pair_t){"encoding-type", "url"};
-        read.query[2] = (s3_pair_t){"list-type", "2"};
-    }
-    if (versions) {
-        read.query[2] = (s3_pair_t){"key-marker", page->next};
-        read.query[3] = (s3_pair_t){"version-id-marker", page->next_id};
-        read.query[4] = (s3_pair_t){"versions", ""};
-    }
-    int rc = import_source_document (self, &read, PAGE_BYTES_MAX, &doc, err);
-    const char *text = doc.text ? doc.text : "";
-    if (rc == 0)
-        rc = bucket ? listing_parse (text, doc.len, versions, &next, err)
-                    : listing_parse_buckets (text, doc.len, &next, err);
-    if (rc == 0 && next.truncated && same_marker (next.next, page->next) &&
-        same_marker (next.next_id, page->next_id))
-        rc = fail (err, DFS_EPROTO, "the source repeats a page of its listing");
-    free (doc.text);
-    listing_clear (page);
-    *page = next;
-    return rc;
-}
-
 /* Adds ROW to *KEY, or submits that key if ROW begins another one. */
 static int take_row (import_bucket_t *bucket, const listing_row_t *row,
                      import_key_t **key, dfs_error_t *err)
@@ -80,7 +40,7 @@ static bool import_objects (import_bucket_t *bucket)
     int rc = 0;
 
     while (rc == 0 && page.truncated && !self->stopped) {
-        rc = next_page (self, bucket, &page, &err);
+        rc = import_source_page (self, bucket, &page, &err);
         for (size_t i = 0; rc == 0 && i < page.n; i++)
             rc = take_row (bucket, &page.rows[i], &key, &err);
         import_wait (self, SIZE_MAX);
@@ -118,6 +78,7 @@ static void import_bucket (import_t *self, const char *name)
     }
     dfs_bucket_clear (&bucket.source);
     dfs_bucket_clear (&bucket.dest);
+    dfs_public_clear (&bucket.policy);
     pthread_mutex_destroy (&bucket.lock);
     free (bucket.seen);
     free (bucket.path);
@@ -127,7 +88,7 @@ static int import_buckets (import_t *self)
 {
     listing_t page = {0};
     dfs_error_t err = {0};
-    int rc = self->args->bucket ? 0 : next_page (self, NULL, &page, &err);
+    int rc = self->args->bucket ? 0 : import_source_page (self, NULL, &page, &err);
 
     if (rc < 0) {
         listing_clear (&page);
@@ -140,7 +101,7 @@ static int import_buckets (import_t *self)
         for (size_t i = 0; i < page.n && !self->stopped; i++)
             import_bucket (self, page.rows[i].key);
     while (page.truncated && !self->stopped &&
-           (rc = next_page (self, NULL, &page, &err)) == 0);
+           (rc = import_source_page (self, NULL, &page, &err)) == 0);
     listing_clear (&page);
     if (rc < 0) {
         tool_fail (self->args->server.url, &err);

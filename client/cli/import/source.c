@@ -1,46 +1,106 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reads documents from the source server, on any thread. */
+/* Reads documents from the source server, and waits for the end of its outages, on any
+ * thread. */
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "client/cli/import/import.h"
+#include "client/gateway/s3/protocol/xml.h"
+#include "common/clock.h"
 #include "common/memory.h"
+#include "common/units.h"
 
-enum { SETTING_MAX = 256 * 1024 };
+#define PAUSE_MIN (100 * MS)
+#define PAUSE_MAX (10 * SEC)
+
+enum { SETTING_MAX = 256 * 1024, PAGE_BYTES_MAX = 8 * 1024 * 1024, ATTEMPTS_MIN = 3 };
 
 typedef struct collector {
     import_document_t *out;
     size_t cap, max;
+    bool json; /* the document may be JSON */
 } collector_t;
 
-/* Servers have many codes for a setting that does not exist. These codes mean instead
- * that its subject is gone. */
-static bool names_subject (const char *code)
+/* The outage that one request has met. */
+typedef struct outage {
+    unsigned attempts;
+    uint64_t deadline, pause;
+} outage_t;
+
+static int code_of (const s3_reply_t *reply)
 {
-    return strcmp (code, "NoSuchBucket") == 0 || strcmp (code, "NoSuchKey") == 0 ||
-           strcmp (code, "NoSuchVersion") == 0;
+    switch (reply->outcome) {
+    case S3_OUTAGE:
+    case S3_TIMEOUT:
+        return DFS_EUNAVAIL;
+    case S3_NO_OBJECT:
+        return DFS_ENOENT;
+    case S3_NOT_SET:
+        return DFS_ENOATTR;
+    default:
+        return reply->status == 0     ? DFS_EUNAVAIL
+               : reply->status == 403 ? DFS_EPERM
+                                      : DFS_EPROTO;
+    }
 }
 
-static int classify (const s3_reply_t *reply)
+/* The requests that meet one outage share its deadline. A source that has never replied
+ * gets no time, because its address is probably wrong. */
+static uint64_t deadline_of (import_t *self, uint64_t now)
 {
-    if (reply->status == 0)
-        return DFS_EUNAVAIL;
-    if (reply->status == 404 && names_subject (reply->code))
-        return DFS_ENOENT;
-    return reply->status == 404 || reply->status == 501 ||
-                   strcmp (reply->code, "NoSuchObjectLockConfiguration") == 0
-               ? DFS_ENOATTR
-               : DFS_EPROTO;
+    uint_least64_t since = 0;
+
+    if (atomic_compare_exchange_strong (&self->down_since, &since, now))
+        since = now;
+    return self->reached ? since + self->args->server.timeout_ns : now;
+}
+
+/* Waits before the next attempt. Returns false if there is to be none. */
+static bool back_off (import_t *self, outage_t *outage, const s3_reply_t *reply,
+                      const dfs_error_t *err)
+{
+    const uint64_t now = clock_mono ();
+    uint64_t pause = outage->pause, seconds;
+
+    if (outage->attempts++ == 0)
+        outage->deadline = deadline_of (self, now);
+    const uint64_t left = outage->deadline > now ? outage->deadline - now : 0;
+    if (left == 0 && outage->attempts >= ATTEMPTS_MIN)
+        return false;
+    if (outage->attempts == ATTEMPTS_MIN) {
+        char *text = memory_printf ("waiting for the source: %s", err->text);
+
+        import_report_note (self, NULL, text);
+        free (text);
+    }
+    outage->pause = 2 * pause < PAUSE_MAX ? 2 * pause : PAUSE_MAX;
+    if (reply_number (s3_reply_header (reply, "retry-after"), &seconds) &&
+        seconds > pause / SEC)
+        pause = seconds > left / SEC ? left : seconds * SEC;
+    do {
+        nanosleep (&(struct timespec){.tv_nsec = PAUSE_MIN}, NULL);
+        import_wait (self, SIZE_MAX); /* notices signals */
+    } while (!self->stopped && clock_mono () - now < (pause < left ? pause : left));
+    return true;
 }
 
 int import_source_read (import_t *self, const s3_read_t *read, const s3_sink_t *sink,
                         s3_reply_t *reply, dfs_error_t *err)
 {
-    int rc = s3_client_read (self->source, read, sink, reply, err);
+    outage_t outage = {.pause = PAUSE_MIN};
+    int rc;
 
+    do {
+        rc = s3_client_read (self->source, read, sink, reply, err);
+        if (reply->status != 0)
+            self->reached = true;
+    } while (reply->outcome == S3_OUTAGE && back_off (self, &outage, reply, err));
+    if (code_of (reply) != DFS_EUNAVAIL)
+        self->down_since = 0;
     if (rc == 0 || rc == DFS_ECANCELED)
         return rc;
-    err->code = classify (reply);
+    err->code = code_of (reply);
     return wrap (err, "source");
 }
 
@@ -63,11 +123,39 @@ static int collect (void *arg, const uint8_t *data, size_t len, dfs_error_t *err
     return 0;
 }
 
-int import_source_document (import_t *self, const s3_read_t *read, size_t max,
-                            import_document_t *out, dfs_error_t *err)
+static int refuse_page (const char *path, const char *text, void *arg)
 {
-    collector_t collector = {.out = out, .max = max};
-    const s3_sink_t sink = {.start = restart, .write = collect, .arg = &collector};
+    (void)text;
+    (void)arg;
+    return strcasecmp (path, "html") == 0 || strcmp (path, "Error") == 0;
+}
+
+/* HTTP does not reveal every cut body, because a reply need not state its length. */
+static bool is_document (void *arg)
+{
+    const collector_t *self = arg;
+    const import_document_t *doc = self->out;
+
+    if (doc->len == 0)
+        return false;
+    const size_t bom =
+        doc->len > 3 && memcmp (doc->text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
+    json_t *json =
+        self->json ? json_loadb (doc->text + bom, doc->len - bom, 0, NULL) : NULL;
+    const bool valid = json || xml_read (doc->text, doc->len, refuse_page, NULL) == 0;
+
+    json_decref (json);
+    return valid;
+}
+
+/* Reads a document of at most MAX bytes. */
+static int read_document (import_t *self, const s3_read_t *read, size_t max,
+                          import_document_t *out, dfs_error_t *err)
+{
+    collector_t collector = {
+        .out = out, .max = max, .json = strcmp (read->query[0].name, "policy") == 0};
+    const s3_sink_t sink = {
+        .start = restart, .write = collect, .arg = &collector, .is_valid = is_document};
     s3_reply_t reply;
 
     *out = (import_document_t){0};
@@ -78,6 +166,43 @@ int import_source_document (import_t *self, const s3_read_t *read, size_t max,
         free (out->text);
         *out = (import_document_t){0};
     }
+    return rc;
+}
+
+static bool same_marker (const char *a, const char *b)
+{
+    return strcmp (a ? a : "", b ? b : "") == 0;
+}
+
+int import_source_page (import_t *self, const import_bucket_t *bucket, listing_t *page,
+                        dfs_error_t *err)
+{
+    const bool versions = bucket && bucket->source.versioning != DFS_VERSIONING_OFF;
+    s3_read_t read = {.query = {{"continuation-token", versions ? NULL : page->next}}};
+    import_document_t doc;
+    listing_t next = {0};
+
+    if (bucket) {
+        read.bucket = bucket->name;
+        read.query[1] = (s3_pair_t){"encoding-type", "url"};
+        read.query[2] = (s3_pair_t){"list-type", "2"};
+    }
+    if (versions) {
+        read.query[2] = (s3_pair_t){"key-marker", page->next};
+        read.query[3] = (s3_pair_t){"version-id-marker", page->next_id};
+        read.query[4] = (s3_pair_t){"versions", ""};
+    }
+    int rc = read_document (self, &read, PAGE_BYTES_MAX, &doc, err);
+    const char *text = doc.text ? doc.text : "";
+    if (rc == 0)
+        rc = bucket ? listing_parse (text, doc.len, versions, &next, err)
+                    : listing_parse_buckets (text, doc.len, &next, err);
+    if (rc == 0 && next.truncated && same_marker (next.next, page->next) &&
+        same_marker (next.next_id, page->next_id))
+        rc = fail (err, DFS_EPROTO, "the source repeats a page of its listing");
+    free (doc.text);
+    listing_clear (page);
+    *page = next;
     return rc;
 }
 
@@ -93,7 +218,7 @@ int import_source_setting (import_bucket_t *bucket, const char *key, const char 
         .bucket = bucket->name,
         .key = key,
         .query = {{name, ""}, {"versionId", import_source_id (bucket, id)}}};
-    int rc = import_source_document (bucket->import, &read, SETTING_MAX, out, err);
+    int rc = read_document (bucket->import, &read, SETTING_MAX, out, err);
 
     return rc == DFS_ENOATTR ? 0 : rc;
 }

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Compares the versions of one key with the cluster, and copies or updates those that
- * differ. The functions run on a pool thread. */
+ * differ. The functions run on the thread that owns the key. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/import/import.h"
-#include "client/gateway/s3/protocol/bucket_documents.h"
 #include "client/gateway/s3/protocol/tags.h"
-#include "common/memory.h"
 
 /* A version in the cluster. */
 typedef struct stored {
@@ -15,140 +13,52 @@ typedef struct stored {
     dfs_version_info_t info;
     char etag[ETAG_SIZE];
     char *tags;
+    import_record_t record;
 } stored_t;
 
 /* Returns 1 if the version exists, and 0 if not. The caller frees OUT->tags. */
 static int look_up (const import_key_t *key, const char *id, stored_t *out,
                     dfs_error_t *err)
 {
-    dfs_xattr_t xattrs[] = {{.name = CONTENT_XATTR}, {.name = TAGS_XATTR}};
-    int rc = dfs_version_stat (key->bucket->import->dfs, key->path, id, xattrs, 2,
+    dfs_xattr_t xattrs[] = {
+        {.name = CONTENT_XATTR}, {.name = TAGS_XATTR}, {.name = IMPORT_XATTR}};
+    int rc = dfs_version_stat (key->bucket->import->dfs, key->path, id, xattrs, 3,
                                &out->attr, &out->info, err);
 
     out->tags = xattrs[1].value;
     if (rc == 0)
         content_etag (xattrs[0].value, xattrs[0].size, out->attr.size,
                       out->attr.version, out->etag);
+    out->record = import_record_parse (xattrs[2].value);
     free (xattrs[0].value);
+    free (xattrs[2].value);
     return rc == 0 ? 1 : rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
 }
 
-static int read_tags (import_key_t *key, const char *id, char **tags, dfs_error_t *err)
+static bool has_same_data (const listed_t *version, const stored_t *stored)
 {
-    const failure_t *failure;
-    import_document_t doc;
-
-    if (import_source_setting (key->bucket, key->key, id, "tagging", &doc, err) < 0)
-        return err->code;
-    *tags = doc.text ? tags_from_document (doc.text, doc.len, "Tagging/TagSet/Tag",
-                                           TAGS_MAX_OBJECT, &failure)
-                     : memory_strdup ("");
-    free (doc.text);
-    return *tags ? 0 : fail (err, DFS_EINVAL, "%s", failure->text);
+    return version->marker == stored->info.marker &&
+           version->size == stored->attr.size &&
+           (version->marker || !*version->etag ||
+            strcmp (version->etag, stored->etag) == 0);
 }
 
-static int read_lock (import_key_t *key, const char *id, int field,
-                      dfs_object_lock_t *lock, dfs_error_t *err)
+int import_has_copy (const import_key_t *key, const listed_t *version, dfs_error_t *err)
 {
-    const bool hold = field == DFS_OBJECT_LEGAL_HOLD;
-    dfs_object_lock_t found = {0};
-    import_document_t doc;
-    int rc = import_source_setting (key->bucket, key->key, id,
-                                    hold ? "legal-hold" : "retention", &doc, err);
+    stored_t stored = {0};
+    const int rc = look_up (key, version->id, &stored, err);
 
-    if (doc.text && (hold ? documents_read_legal_hold (doc.text, doc.len, &found, err)
-                          : documents_read_retention (doc.text, doc.len, &found, err)))
-        rc = DFS_EINVAL;
-    free (doc.text);
-    if (rc == 0 && hold)
-        lock->legal_hold = found.legal_hold;
-    else if (rc == 0) {
-        lock->mode = found.mode;
-        lock->until_ns = found.until_ns;
-    }
-    return rc;
-}
-
-/* The headers of a GET would save these requests, but a server silently omits those
- * that the access key may not read. Returns an error only if the version is
- * unavailable, and reports any other. */
-static int read_marks (import_key_t *key, const char *id, import_marks_t *marks,
-                       dfs_error_t *err)
-{
-    static const char *const names[] = {"the tags", "the retention", "the legal hold"};
-    static const int fields[] = {0, DFS_OBJECT_RETENTION, DFS_OBJECT_LEGAL_HOLD};
-
-    for (int i = 0; i < (key->bucket->source.object_lock ? 3 : 1); i++) {
-        int rc = i == 0 ? read_tags (key, id, &marks->tags, err)
-                        : read_lock (key, id, fields[i], &marks->lock, err);
-
-        if (rc == DFS_EUNAVAIL || rc == DFS_ENOENT || rc == DFS_ECANCELED)
-            return rc;
-        if (rc < 0 && fields[i])
-            key->bucket->incomplete = true;
-        if (rc < 0)
-            import_report_failure (key->bucket, key->key, id, names[i], err);
-        else
-            marks->lock_fields |= fields[i];
-    }
-    return 0;
-}
-
-static int changed_lock_fields (const import_marks_t *marks,
-                                const dfs_object_lock_t *old)
-{
-    const dfs_object_lock_t *new = &marks->lock;
-    const bool retention =
-        new->mode != old->mode || (new->mode &&new->until_ns != old->until_ns);
-
-    return marks->lock_fields &
-           ((retention ? DFS_OBJECT_RETENTION : 0) |
-            (new->legal_hold != old->legal_hold ? DFS_OBJECT_LEGAL_HOLD : 0));
-}
-
-static void update (import_key_t *key, const char *id, const import_marks_t *marks,
-                    const stored_t *stored)
-{
-    import_bucket_t *bucket = key->bucket;
-    import_t *import = bucket->import;
-    const char *tags = marks->tags;
-    const bool new_tags = tags && strcmp (tags, stored->tags ? stored->tags : "") != 0;
-    const int fields = changed_lock_fields (marks, &stored->info.lock);
-    bool changed = import->args->dry_run;
-    dfs_error_t err = {0};
-
-    if (!new_tags && !fields) {
-        import->unchanged++;
-        import->outages = 0;
-        return;
-    }
-    if (new_tags && !import->args->dry_run) {
-        if (dfs_version_set_xattr (import->dfs, key->path, id, TAGS_XATTR,
-                                   *tags ? tags : NULL, strlen (tags), NULL, &err) < 0)
-            import_report_failure (bucket, key->key, id, "the tags", &err);
-        else
-            changed = true;
-    }
-    if (fields && !import->args->dry_run) {
-        if (dfs_version_set_lock (import->dfs, key->path, id, &marks->lock,
-                                  fields | DFS_OBJECT_BYPASS, &err) < 0) {
-            bucket->incomplete = true;
-            import_report_failure (bucket, key->key, id, "the lock", &err);
-        } else
-            changed = true;
-    }
-    if (changed)
-        import_report (bucket, IMPORT_UPDATED, key->key, id, 0);
+    free (stored.tags);
+    return rc <= 0 ? rc
+                   : has_same_data (version, &stored) &&
+                         version->time_ns == stored.attr.written_ns;
 }
 
 /* Returns 1 if STORED is a copy of VERSION, 0 if VERSION replaces it, or an error. */
 static int compare (const import_key_t *key, const listed_t *version,
                     const stored_t *stored, dfs_error_t *err)
 {
-    const bool same_data = version->marker == stored->info.marker &&
-                           version->size == stored->attr.size &&
-                           (version->marker || !*version->etag ||
-                            strcmp (version->etag, stored->etag) == 0);
+    const bool same_data = has_same_data (version, stored);
 
     /* Only a null version is ever overwritten. */
     if (strcmp (version->id, NULL_ID) != 0)
@@ -180,9 +90,11 @@ static int import_version (import_key_t *key, const listed_t *version, dfs_error
         present = compare (key, version, &stored, err);
     int rc = present < 0       ? present
              : version->marker ? 0
-                               : read_marks (key, version->id, &marks, err);
+                               : import_marks_read (key, version->id, &marks, err);
     if (rc == 0 && present)
-        update (key, version->id, &marks, &stored);
+        import_marks_update (key, version->id, &marks,
+                             &(import_marks_t){stored.tags, stored.info.lock},
+                             &stored.record);
     else if (rc == 0 && (bucket->import->args->dry_run ||
                          (rc = import_copy (key, version, &marks, err)) == 0))
         import_report (bucket, IMPORT_COPIED, key->key, version->id, version->size);
