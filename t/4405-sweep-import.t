@@ -21,8 +21,9 @@ test_expect_success python3,OLD 'the sweep finds that a 404 page makes release 4
     cat found && grep "after a success: .*lock" found
 '
 
-test_expect_success python3 'that page no longer has this effect' '
-    (export SWEEP_CASE="page-404:1 page-404:9+" && sweep import delete-source)
+test_expect_success python3 'such pages delete nothing, and do not prevent the verification of parts' '
+    (export SWEEP_CASE="page-404:1 page-404:9+" && sweep import delete-source) &&
+    (export SWEEP_CASE=page-200:16 && sweep import first-source)
 '
 
 test_expect_success 'the cluster stops cleanly' 'cluster_down c'

@@ -315,7 +315,8 @@ static enum s3_outcome classify (const request_t *request, const char *code)
         return S3_OUTAGE;
     if (*code)
         return classify_error (status, code);
-    if (status == 200 && request->reply_len > 0 && is_web_page (request))
+    if (status == 200 && (request->reply_len > 0 || is_head (request)) &&
+        is_web_page (request))
         return S3_OUTAGE;
     if (succeeded (request))
         return !sink || !sink->is_valid || sink->is_valid (sink->arg) ? S3_DONE
