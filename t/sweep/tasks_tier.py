@@ -46,6 +46,8 @@ def objects(place):
 class TierFaults(HttpFaults):
     """Puts the proxy in front of the worker, and lets the worker claim its folder."""
 
+    digest = ""  # of the chunk of the current run
+
     def __init__(self, mode="ok", without=()):
         super().__init__(int(Path("s3/port").read_text()))
         self.failures = [name for name in self.failures if name not in without]
@@ -59,13 +61,13 @@ class TierFaults(HttpFaults):
     def belongs_to_task(self, request):
         """The periodic probes would make the count depend on the speed of the machine."""
         if ".v1" in request.path:
-            return request.headers["Range"] != PROBE
+            return self.digest in request.path and request.headers["Range"] != PROBE
         return "dfs-owner" in request.path and self.requests > 0
 
 
 def on_disks(place):
     place.data = random.Random(place.name).randbytes(SIZE)
-    place.digest = hashlib.sha256(place.data).hexdigest()
+    place.digest = TierFaults.digest = hashlib.sha256(place.data).hexdigest()
     place.store({"file": place.data})
     wait_for(lambda: replicas_on_disks() == 2)
 
