@@ -823,6 +823,40 @@
        "a group, key, gateway or remote user cannot have a password", NOT_FROZEN) \
     X (364, ACCOUNT_MALFORMED, (), \
        "the password, invitation or session in the request is malformed", NOT_FROZEN) \
+    /* Renames that a plain copy must not replace. These are never stored. */ \
+    X (370, MOVE_LOSES, (NUMBER, TEXT), \
+       "this move needs a copy, which would lose the {1:private flag and " \
+       "permissions|enforced modes|owner|group|shares|public grants|quota|" \
+       "encryption key|history lock|bucket settings|program and access keys|" \
+       "link to another cluster|" \
+       "settings below the overlong path} of {2?'{2}'|an entry}: " \
+       "{1:create the destination with these settings, and move the files into it|" \
+       "choose a destination that enforces modes, or copy and delete the files|" \
+       "let the owner move it, or copy and delete it to become the owner|" \
+       "set up the destination in the same way, and move the files into it}", \
+       NOT_FROZEN) \
+    X (371, MOVE_HAS_KEY_ROOT, (TEXT), \
+       "this move needs a copy, which would lose the encryption key of " \
+       "{1?'{1}'|an entry}: use 'dfs-client mv' of dfs 0.5 or later, which keeps it", \
+       NOT_FROZEN) \
+    X (372, MOVE_NEEDS_CLIENT, (NUMBER, TEXT), \
+       "this move needs a copy, which would lose the {1:private flag|enforced modes|" \
+       "owner|group} of {2?'{2}'|an entry}: use 'dfs-client mv' of dfs 0.5 or later, " \
+       "which keeps this setting", NOT_FROZEN) \
+    X (373, MOVE_DROPS_POLICY, (TEXT), \
+       "this move needs a copy, which would lose the policy of {1?'{1}'|an entry}: " \
+       "to accept that, use 'dfs-client mv --inherit-policy' of dfs 0.5 or later", \
+       NOT_FROZEN) \
+    X (374, MOVE_DROPS_KEY, (), \
+       "this move needs a copy, which would lose the directory's encryption key: " \
+       "to accept that, use 'dfs-client mv --allow-plaintext' of dfs 0.5 or later", \
+       NOT_FROZEN) \
+    X (375, MOVE_DROPS_KEY_AND_POLICY, (TEXT), \
+       "this move needs a copy, which would lose the encryption key of the directory " \
+       "and the policy of {1?'{1}'|an entry}: to accept that, use 'dfs-client mv " \
+       "--allow-plaintext --inherit-policy' of dfs 0.5 or later", NOT_FROZEN) \
+    X (376, MOVE_CHECK_CONTINUES, (), \
+       "the settings of the tree are still being checked", NOT_FROZEN) \
     X (380, BUCKET_EXCHANGE, (), \
        "only regular files without hard links can be exchanged in a bucket with " \
        "versioning or lifecycle rules", NOT_FROZEN)

@@ -44,14 +44,16 @@ test_expect_success FUSE,python3,curl 'the ETag of an object survives every kind
     home () { dfs-client --config home/cluster.cfg "$@"; } && etag=$(md5sum <data | cut -c1-32) &&
     has_etag () { s3_curl -I "$s3$1" >head && grep -i "^etag: .$etag" head; } &&
     dfs-client mkdir /etag && dfs-client mkdir --encrypt managed /etag/m && dfs-client mkdir --encrypt end-to-end /etag/v >/dev/null &&
-    s3_curl -T data "$s3/etag/f" && has_etag /etag/f && dfs-client mv /etag/f /etag/m/ && has_etag /etag/m/f && dfs-client cp /etag/m/f /etag/v/ &&
+    s3_curl -T data "$s3/etag/f" && has_etag /etag/f && dfs-client chown admin /etag/f &&
+    dfs-client mv /etag/f /etag/m/ && has_etag /etag/m/f && dfs-client cp /etag/m/f /etag/v/ &&
     home cp -r away:/etag /etag && home cp -r /etag away:/returned && has_etag /returned/m/f &&
     dfs-client cp /returned/v/f /returned/f && has_etag /returned/f && files_lack $etag home
 '
 
 test_expect_success FUSE,python3,curl 'a user can move special files, hard links and files with numeric owners' '
     mkdir mnt/odd && mkfifo mnt/odd/pipe && cp data mnt/odd/one && ln mnt/odd/one mnt/odd/two && ln -s one mnt/odd/link &&
-    { ! is_root || chown -hR 1234:1234 mnt/odd; } && dfs-client --user anna mv /odd /etag/m/odd && test ! -e mnt/odd &&
+    { ! is_root || chown -hR 1234:1234 mnt/odd; } && dfs-client chown -R anna /odd &&
+    dfs-client --user anna mv /odd /etag/m/odd && test ! -e mnt/odd &&
     test -p mnt/etag/m/odd/pipe && is_encrypted /etag/m/odd/two && cmp data mnt/etag/m/odd/link && test "$(stat -c %h mnt/etag/m/odd/one)" = 1
 '
 

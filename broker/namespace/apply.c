@@ -23,6 +23,7 @@
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/job_step.h"
 #include "broker/namespace/lifecycle/expiry.h"
+#include "broker/namespace/ops/move_check.h"
 #include "broker/namespace/ops/ops.h"
 #include "broker/namespace/ops/requests.h"
 #include "broker/namespace/ops/upload.h"
@@ -74,18 +75,24 @@ static const Dfs__Op *readable (op_t *op, const Dfs__Op *what)
     return lacks ? NULL : out;
 }
 
+/* Sets the user of OP, and checks that this user may perform WHAT (or NULL). */
+static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
+                      dfs_error_t *err)
+{
+    int rc = what ? program_keys_impersonate (op, entry->program, err)
+                  : fail_reason (err, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
+    if (entry->has_caller_uid)
+        op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
+    return rc < 0 ? rc : permissions_check_op (op, what, err);
+}
+
 /* Runs the operation; what it refuses becomes the result. */
 static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
 {
     dfs_error_t refusal = {0};
     const Dfs__Op *what = readable (op, entry->op);
-    int rc = what ? program_keys_impersonate (op, entry->program, &refusal)
-                  : fail_reason (&refusal, DFS_EVERSION, REASON_LEVEL_TOO_LOW);
-    if (entry->has_caller_uid)
-        op->caller = principal_of_uid (&op->ns->catalog, op->user, entry->caller_uid);
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
-    if (rc == 0)
-        rc = permissions_check_op (op, what, &refusal);
+    int rc = authorize (op, entry, what, &refusal);
     if (rc == 0 && entry->old_gateway)
         rc = permissions_check_old_gateway (op, what, &refusal);
     if (rc == 0)
@@ -127,6 +134,28 @@ static int apply_entry (op_t *op, const Dfs__Entry *entry, Dfs__OpResult **resul
         rc = request_end (op, entry, &session, err);
     *result = op->result;
     return rc;
+}
+
+/* Replaces the DFS_EXDEV of a rename in REPLY if a copy would lose a setting. REPLY may
+ * be the stored result of a repeated request, whose user has not been checked yet. */
+static int review_move (op_t *op, const Dfs__Entry *entry, Dfs__OpResult *reply,
+                        dfs_error_t *err)
+{
+    if (reply->code != DFS_EXDEV || entry->op->op_case != DFS__OP__OP_RENAME ||
+        entry->op->rename->exchange)
+        return 0;
+    dfs_error_t why = {0};
+    int rc = authorize (op, entry, entry->op, &why);
+    if (rc == 0)
+        rc = move_check (op, entry, &why);
+    if (op->view->broken)
+        return fail_from (err, rc < 0 ? rc : DFS_EINTERNAL, &why);
+    if (rc < 0) {
+        reply->code = rc;
+        reply->text = arena_dup (op->scratch, why.text, strlen (why.text));
+        reply->reason = reason_of_error (&why, arena_allocator (op->scratch));
+    }
+    return 0;
 }
 
 /* Returns a deep copy of MESSAGE, or NULL. */
@@ -243,6 +272,8 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
         rc = apply_entry (&op, entry, result, err);
         if (rc == 0)
             rc = time_index_add (&op, before, err);
+        if (rc == 0)
+            rc = review_move (&op, entry, *result, err);
         format_level_clear_counters (ns);
         view_follow (&ns->view, namespace_level (ns), ns->counters, C_COUNT);
     }

@@ -109,6 +109,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/records/expiry_table.c broker/namespace/records/expiry_table.h \
 	broker/namespace/fsck/fsck_expiry.c \
 	broker/namespace/ops/make.c \
+	broker/namespace/ops/move_check.c \
+	broker/namespace/ops/move_check.h \
 	broker/namespace/ops/names.c \
 	broker/namespace/ops/object.c \
 	broker/namespace/ops/ops.h \
@@ -123,6 +125,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/restore/restore_keys.c \
 	broker/namespace/restore/restore_modes.c \
 	broker/namespace/ops/requests.c broker/namespace/ops/requests.h \
+	broker/namespace/ops/tree_walk.c \
+	broker/namespace/ops/tree_walk.h \
 	broker/namespace/ops/upload.c broker/namespace/ops/upload.h \
 	broker/namespace/ops/write.c \
 	broker/namespace/admin/audit.c broker/namespace/admin/audit.h \

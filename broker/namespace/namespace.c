@@ -84,6 +84,7 @@ void namespace_abandon (namespace_t **self_p)
     uncommitted_clear (&self->uncommitted);
     recent_changes_destroy (&self->changed);
     recent_changes_destroy (&self->changed_versions);
+    free (self->moves);
     arena_destroy (&self->scratch);
     arena_destroy (&self->item);
     arena_destroy (&self->leaf);

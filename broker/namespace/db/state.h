@@ -250,6 +250,7 @@ struct namespace
     namespace_touched_t touched; /* by the last entry */
     struct changed *changed;     /* names that entries changed lately */
     struct changed *changed_versions;
+    struct move_progress *moves; /* of move_check.c; not part of the state */
     uint64_t reclaimed; /* chunks, since it was opened: not part of the state */
     uint64_t reclaimed_bytes;
     pthread_mutex_t lock; /* over readers */

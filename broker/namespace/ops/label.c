@@ -9,6 +9,7 @@
 
 #include "broker/namespace/access/permissions.h"
 #include "broker/namespace/content/page.h"
+#include "broker/namespace/ops/tree_walk.h"
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/inode.h"
@@ -25,86 +26,6 @@ enum {
     SHOWN_MAX = 3,
     SHOWN_LEN = 80,
 };
-
-/* --- the walk --- */
-
-typedef struct tree_walk {
-    op_t *op;
-    size_t depth; /* of DIRS; the innermost directory contains the last name */
-    uint64_t dirs[JOB_DEPTH + 1];
-    size_t len; /* of PATH, which ends in a slash before a directory's first name */
-    char path[PATH_MAX_LEN + NAME_MAX_LEN + 1];
-} tree_walk_t;
-
-static size_t name_offset (const tree_walk_t *self)
-{
-    const char *slash = memrchr (self->path, '/', self->len);
-
-    return slash ? (size_t)(slash - self->path) + 1 : 0;
-}
-
-/* Continues behind the path AFTER in TOP, as far as its directories still exist. */
-static int walk_resume (tree_walk_t *self, op_t *op, uint64_t top,
-                        const ProtobufCBinaryData *after, dfs_error_t *err)
-{
-    *self = (tree_walk_t){.op = op, .depth = 1, .dirs = {top}};
-    if (after->len >= sizeof self->path)
-        return broken (op->view, err, DFS_EDAMAGED, "a job record is malformed", top);
-    for (size_t start = 0; self->len < after->len; self->len++) {
-        Dfs__RecDentry *dentry;
-        if ((self->path[self->len] = (char)after->data[self->len]) != '/')
-            continue;
-        arena_reset (op->ns->item);
-        const int rc =
-            dentry_read (op->view, op->ns->item, self->dirs[self->depth - 1],
-                         self->path + start, self->len - start, &dentry, err);
-        if (rc <= 0 || dentry->type != DFS__FILE_TYPE__FILE_DIRECTORY)
-            return rc < 0 ? rc : 0;
-        self->dirs[self->depth++] = dentry->inode;
-        start = self->len + 1;
-    }
-    return 0;
-}
-
-/* Finds the next name, which borrows from SELF, and reads its inode into ARENA. Names
- * beyond the longest path are skipped. Returns 1, 0 at the end, or a negative code. */
-static int walk_next (tree_walk_t *self, arena_t *arena, place_t *at,
-                      Dfs__RecInode **rec, dfs_error_t *err)
-{
-    view_t *view = self->op->view;
-
-    for (;; self->depth--) {
-        const size_t offset = name_offset (self);
-        const uint64_t dir = self->dirs[self->depth - 1];
-        uint8_t key[KEY_MAX];
-        const size_t n = key_dentry (key, dir, self->path + offset, self->len - offset);
-        MDB_val k, v;
-
-        key[n] = 0;
-        int rc = table_seek (view, T_DENTRY, key, n + 1, &k, &v, err);
-        if (rc > 0 && get_be64 (k.mv_data) == dir) {
-            const Dfs__RecDentry *dentry =
-                dfs__rec_dentry__unpack (arena_allocator (arena), v.mv_size, v.mv_data);
-            if (!dentry || k.mv_size > 8 + NAME_MAX_LEN)
-                return broken (view, err, DFS_EDAMAGED,
-                               "a directory entry is malformed", dir);
-            *at = (place_t){dir, self->path + offset, k.mv_size - 8, dentry->inode,
-                            .type = dentry->type};
-            memcpy (self->path + offset, (const char *)k.mv_data + 8, at->name_len);
-            self->len = offset + at->name_len;
-            if (at->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
-                self->len < PATH_MAX_LEN) {
-                self->path[self->len++] = '/';
-                self->dirs[self->depth++] = at->inode;
-            }
-            rc = inode_must (view, arena, at->inode, rec, err);
-            return rc < 0 ? rc : 1;
-        }
-        if (rc < 0 || self->depth == 1)
-            return rc < 0 ? rc : 0;
-        self->len = offset - 1;
-    }
-}
 
 /* --- finding hard links --- */
 
@@ -136,13 +57,13 @@ static int note_link (const tree_walk_t *walk, uint64_t dir, found_links_t *foun
 static int search_names (op_t *op, uint64_t dir, found_links_t *found, dfs_error_t *err)
 {
     tree_walk_t walk;
-    int rc = walk_resume (&walk, op, dir, &(ProtobufCBinaryData){0}, err);
+    int rc = tree_walk_resume (&walk, op, dir, &(ProtobufCBinaryData){0}, err);
 
     for (int i = 0; rc == 0 && i < CHECKED_MAX && found->n < SHOWN_MAX; i++) {
         Dfs__RecInode *rec;
         place_t at;
         arena_reset (op->ns->item);
-        if ((rc = walk_next (&walk, op->ns->item, &at, &rec, err)) <= 0)
+        if ((rc = tree_walk_next (&walk, op->ns->item, &at, &rec, err)) <= 0)
             return rc < 0 ? rc : 1;
         rc = rec->nlink > 1 ? note_link (&walk, at.parent, found, err) : 0;
     }
@@ -234,7 +155,7 @@ static int label_names (tree_walk_t *walk, const tracked_t *bucket, Dfs__RecJob 
         Dfs__RecInode *rec;
         place_t at;
         arena_reset (arena);
-        if ((rc = walk_next (walk, arena, &at, &rec, err)) <= 0)
+        if ((rc = tree_walk_next (walk, arena, &at, &rec, err)) <= 0)
             return rc < 0 ? rc : 1;
         const bool shared = rec->nlink > 1;
         message_tell (job, split, job->split + shared);
@@ -253,7 +174,7 @@ int label_step (op_t *op, uint64_t id, Dfs__RecJob *job, dfs_error_t *err)
 
     if (rc <= 0 || bucket.rec->label_job != id) /* the bucket has lost its settings */
         return rc < 0 ? rc : 1;
-    if ((rc = walk_resume (&walk, op, bucket.dir, &job->after, err)) < 0)
+    if ((rc = tree_walk_resume (&walk, op, bucket.dir, &job->after, err)) < 0)
         return rc;
     op->scratch = arena_new (ARENA_BUDGET); /* holds the records of one name */
     rc = label_names (&walk, &bucket, job, op->scratch, err);

@@ -336,6 +336,10 @@ int namespace_remembered (namespace_t *self, uint64_t session, uint64_t request,
     *result = dfs__op_result__unpack (arena_allocator (arena), len, value);
     if (!*result)
         return fail (err, DFS_EDAMAGED, "cannot decode the stored result of a request");
+    if ((*result)->code == DFS_EXDEV) { /* only move_check may invite a copy */
+        *result = NULL;
+        return 0;
+    }
     stored_reason_show_result (arena, *result);
     return 1;
 }

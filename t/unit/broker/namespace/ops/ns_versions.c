@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/ops/move_check.h"
 #include "broker/namespace/versions/version_key.h"
 #include "msgs/check.h"
 #include "msgs/crypto/keywrap.h"
@@ -271,7 +272,7 @@ static void operations_that_would_bypass_versions_are_refused (void **state)
     assert_ok (ns_mv (fx, "/out/b", "/b"));
     assert_ok (ns_mkdir (fx, "/c"));
     assert_ok (set_versioning (fx, "/c", ENABLED));
-    assert_code (ns_mv (fx, "/c", "/b/c"), DFS_EXDEV);
+    assert_code (ns_mv (fx, "/c", "/b/c"), DFS_EPERM);
     assert_ok (ns_put (fx, "r", "/b/d/k", "b"));
     assert_int_equal (read_versions (fx, "/b/d/k", versions), 2);
     assert_true (ns_code (extend_file (fx, versions[1].inode, false)) < 0);
@@ -282,6 +283,42 @@ static void operations_that_would_bypass_versions_are_refused (void **state)
     assert_versions ("/b/d/k", "- b a");
     assert_done (ns_rm_tree (fx, "/c"));
     assert_int_equal (table_size (&fx->ns->view, T_BUCKET), 1);
+}
+
+/* Sends the same request each time. */
+static int repeat_move (ns_fixture_t *fx, uint64_t session)
+{
+    fx->session = session;
+    fx->request = 1;
+    fx->time -= SECOND; /* no check seems abandoned */
+    const int rc = ns_mv (fx, "/big", "/b/big");
+    fx->session = 0;
+    return rc;
+}
+
+static void a_large_move_is_checked_in_steps (void **state)
+{
+    ns_fixture_t *fx = with_bucket (state);
+    const uint64_t last = MOVE_CHECKS_MAX + 1;
+    char path[32];
+
+    assert_ok (ns_put (fx, "cp", "/big/z/hr/pay", "a"));
+    for (int i = 0; i < MOVE_CHECK_STEP; i++) {
+        snprintf (path, sizeof path, "/big/%d", i);
+        assert_ok (ns_symlink (fx, "target", path));
+        arena_reset (fx->arena);
+    }
+    for (uint64_t session = 1; session <= last; session++)
+        assert_code (repeat_move (fx, session), DFS_EAGAIN);
+    assert_code (repeat_move (fx, 1), DFS_EXDEV);
+    assert_code (repeat_move (fx, last), DFS_EAGAIN); /* it had to wait for a slot */
+    assert_code (repeat_move (fx, last), DFS_EXDEV);
+
+    assert_ok (make_private (fx, "/big/z/hr", true));
+    assert_code (repeat_move (fx, 2), DFS_EPERM);
+    ns_reopen (fx, false);
+    assert_code (repeat_move (fx, 3), DFS_EAGAIN);
+    assert_code (repeat_move (fx, 3), DFS_EPERM);
 }
 
 static void new_names_must_map_to_keys (void **state)
@@ -681,6 +718,7 @@ int main (void)
         TEST (folders_and_lifted_files_keep_their_keys),
         TEST (a_symlink_hides_no_version),
         TEST (operations_that_would_bypass_versions_are_refused),
+        TEST (a_large_move_is_checked_in_steps),
         TEST (new_names_must_map_to_keys),
         TEST (versions_keep_their_private_directory_and_their_key),
         TEST (versions_count_for_quotas),

@@ -1,0 +1,471 @@
+/* SPDX-License-Identifier: MPL-2.0 */
+/* Compares each inode of the source with its future copy, which belongs to the user and
+ * inherits all settings from the destination. doc/reference/semantics.md has the rules.
+ *
+ * A loss that no program can avoid ends the check. The other losses are collected as
+ * needs, and the reason of the refusal tells a client which of them it has to meet. */
+#include "broker/namespace/ops/move_check.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "broker/namespace/access/modes.h"
+#include "broker/namespace/access/walk.h"
+#include "broker/namespace/db/catalog.h"
+#include "broker/namespace/db/principal.h"
+#include "broker/namespace/db/tables.h"
+#include "broker/namespace/history/lock.h"
+#include "broker/namespace/ops/tree_walk.h"
+#include "broker/namespace/records/dir_settings.h"
+#include "broker/namespace/records/dirkey.h"
+#include "broker/namespace/records/inode.h"
+#include "broker/namespace/records/usage.h"
+#include "broker/namespace/records/xattrs.h"
+#include "broker/namespace/versions/bucket.h"
+#include "common/map.h"
+#include "common/memory.h"
+#include "common/units.h"
+
+#define ABANDONED_NS (10 * SEC) /* clients repeat a request every second */
+
+enum { SHOWN_SIZE = 120, DEFAULT_POLICY_ID = 1, RENAMED = 1 };
+
+/* The order is that of the alternatives in REASON_MOVE_LOSES. */
+enum loss {
+    LOSS_PRIVATE,
+    LOSS_MODES,
+    LOSS_OWNER,
+    LOSS_GROUP,
+    LOSS_SHARES,
+    LOSS_PUBLIC,
+    LOSS_QUOTA,
+    LOSS_KEY,
+    LOSS_LOCK,
+    LOSS_BUCKET,
+    LOSS_PROGRAM_KEY,
+    LOSS_REMOTE,
+    LOSS_UNKNOWN,
+};
+
+/* A client that meets one need also meets those before it. */
+enum need { NEED_NOTHING, NEED_RENAMES, NEED_CLIENT, NEED_POLICY };
+
+/* The highest need so far, and the first inode that has it. */
+typedef struct finding {
+    enum need need;
+    enum loss loss;
+    char name[SHOWN_SIZE];
+} finding_t;
+
+/* An unfinished check. Its slot is free if TOP is 0. */
+typedef struct move_progress {
+    uint64_t session, request, top, time;
+    finding_t found;
+    size_t len;
+    uint8_t after[TREE_WALK_PATH_SIZE];
+} move_progress_t;
+
+typedef struct check {
+    op_t *op;
+    const Dfs__Entry *entry;
+    arena_t *arena; /* is reset for each inode */
+    place_t from, to;
+    Dfs__RecInode *top, *source_dir, *dest_dir;
+    tracked_t source_bucket, dest_bucket;
+    bool admin, manages_dest, into_vault, in_modes, leaves_modes;
+    bool drops_key;  /* the top is a key root */
+    map_t *key_dirs; /* the directories to which program keys are restricted */
+    tree_walk_t walk;
+    place_t at; /* the current name */
+    finding_t found;
+} check_t;
+
+/* --- findings --- */
+
+/* Writes the current path, from the name of the source on. OUT is empty if the user may
+ * not see that path. */
+static void show_name (const check_t *self, char out[SHOWN_SIZE])
+{
+    const tree_walk_t *walk = &self->walk;
+    int right = DFS__RIGHT__RIGHT_READ;
+
+    *out = 0;
+    if (walk->len > 0 && permissions_at (self->op->view, self->arena, self->op->user,
+                                         self->at.parent, &right, NULL) < 0)
+        return;
+    if (right >= DFS__RIGHT__RIGHT_READ &&
+        snprintf (out, SHOWN_SIZE, "%.*s%s%.*s", (int)self->from.name_len,
+                  self->from.name, walk->len ? "/" : "",
+                  (int)(walk->len - tree_walk_enters (walk)), walk->path) >= SHOWN_SIZE)
+        memcpy (out + SHOWN_SIZE - sizeof "...", "...", sizeof "...");
+}
+
+static int refuse_loss (const check_t *self, enum loss loss, dfs_error_t *err)
+{
+    char name[SHOWN_SIZE];
+
+    show_name (self, name);
+    return fail_reason (err, DFS_EPERM, REASON_MOVE_LOSES, (unsigned)loss,
+                        *name ? name : NULL);
+}
+
+static int note_need (check_t *self, enum need need, enum loss loss)
+{
+    if (need > self->found.need) {
+        self->found = (finding_t){.need = need, .loss = loss};
+        show_name (self, self->found.name);
+    }
+    return 0;
+}
+
+/* CARRIED says whether 'dfs-client mv' would give the setting to the copy. */
+static int note_loss (check_t *self, enum loss loss, bool carried, dfs_error_t *err)
+{
+    return carried ? note_need (self, NEED_CLIENT, loss)
+                   : refuse_loss (self, loss, err);
+}
+
+static int conclude (const check_t *self, dfs_error_t *err)
+{
+    const finding_t *found = &self->found;
+    const char *name = *found->name ? found->name : NULL;
+
+    if (self->drops_key && found->need == NEED_POLICY)
+        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_KEY_AND_POLICY, name);
+    if (self->drops_key)
+        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_KEY);
+    switch (found->need) {
+    case NEED_POLICY:
+        return fail_reason (err, DFS_EPERM, REASON_MOVE_DROPS_POLICY, name);
+    case NEED_CLIENT:
+        return fail_reason (err, DFS_EPERM, REASON_MOVE_NEEDS_CLIENT,
+                            (unsigned)found->loss, name);
+    case NEED_RENAMES:
+        return fail_reason (err, DFS_EPERM, REASON_MOVE_HAS_KEY_ROOT, name);
+    default:
+        return 0;
+    }
+}
+
+/* --- one inode --- */
+
+static uint32_t parity_of (const Dfs__Policy *policy)
+{
+    return policy->storage ? policy->storage->parity_shards : 0;
+}
+
+static bool has_fewer_snapshots (const Dfs__PolicyKeep *old, const Dfs__PolicyKeep *new)
+{
+    return old && (!new || new->hourly < old->hourly || new->daily < old->daily ||
+                   new->weekly < old->weekly || new->monthly < old->monthly ||
+                   new->yearly < old->yearly);
+}
+
+/* Returns true if the policy TO may keep less redundancy or history than FROM. */
+static bool is_weaker (const catalog_t *catalog, uint32_t from, uint32_t to)
+{
+    const Dfs__Policy *old = catalog_policy (catalog, from),
+                      *new = catalog_policy (catalog, to);
+
+    if (!old || !new || new->replicas < old->replicas)
+        return true;
+    const uint32_t spare = old->replicas - 1, new_spare = new->replicas - 1;
+    old = catalog_policy (catalog, catalog_base (catalog, from));
+    new = catalog_policy (catalog, catalog_base (catalog, to));
+    return old != new && (new->history_ns < old->history_ns ||
+                          has_fewer_snapshots (old->keep, new->keep) ||
+                          (parity_of (new) ? parity_of (new) : new_spare) <
+                              (parity_of (old) ? parity_of (old) : spare));
+}
+
+static int check_policy (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const uint32_t from = rec->policy, to = self->dest_dir->policy;
+    const bool assigned = from != self->source_dir->policy && from != DEFAULT_POLICY_ID;
+
+    if (from == to || rec->type == DFS__FILE_TYPE__FILE_SYMLINK)
+        return 0;
+    if (lock_check_reassign (self->op, from, to, NULL) < 0)
+        return refuse_loss (self, LOSS_LOCK, err);
+    return assigned || is_weaker (self->op->view->catalog, from, to)
+               ? note_need (self, NEED_POLICY, LOSS_UNKNOWN)
+               : 0;
+}
+
+/* An owner matters for that user's quota, and for enforced modes. A privileged program
+ * keeps an owner who has a UID, because it copies the UID. */
+static int check_owner (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const catalog_t *catalog = self->op->view->catalog;
+    const Dfs__User *owner =
+        catalog_user (catalog, self->in_modes ? inode_owner (rec) : usage_owner (rec));
+
+    if (!owner || owner->removed || owner->id == principal_creator (self->op))
+        return 0;
+    const bool carried = owner->uid && inode_ids (catalog, rec).uid == owner->uid &&
+                         principal_may_chown (catalog, self->op->user) &&
+                         self->entry->caller_uid == 0;
+    return carried && !self->admin ? 0 : note_loss (self, LOSS_OWNER, carried, err);
+}
+
+/* Under enforced modes, the group's permissions must not pass to another group. */
+static int check_group (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const catalog_t *catalog = self->op->view->catalog;
+
+    if (!self->in_modes || self->leaves_modes ||
+        (rec->mode >> 3 & 7) == (rec->mode & 7))
+        return 0;
+    const Dfs__RecInode fresh = {.has_user = true,
+                                 .user = principal_creator (self->op)};
+    const Dfs__RecInode *giver =
+        self->dest_dir->mode & S_ISGID ? self->dest_dir : &fresh;
+    if (inode_ids (catalog, rec).gid == inode_ids (catalog, giver).gid ||
+        (!self->admin && principal_may_chown (catalog, self->op->user)))
+        return 0;
+    return note_loss (self, LOSS_GROUP, self->admin, err);
+}
+
+/* Outside enforced modes, every reader of the destination can read the copy. */
+static int check_mode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    const uint32_t open = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY ? 0055 : 0044;
+
+    if (!self->leaves_modes ||
+        ((rec->mode & open) == open &&
+         xattrs_acl (self->op->view, rec, XATTR_ACL_ACCESS).len == 0))
+        return 0;
+    return note_loss (self, LOSS_MODES,
+                      self->admin && self->from.type == DFS__FILE_TYPE__FILE_DIRECTORY,
+                      err);
+}
+
+/* Returns true if making the copy private gives it exactly the permissions in ACL. In a
+ * versioned bucket, the source would have to stay, because it guards its versions. */
+static bool can_repeat_private (const check_t *self, const Dfs__RecAcl *acl)
+{
+    if (bucket_is_versioned (&self->source_bucket))
+        return false;
+    if (self->admin)
+        return acl->n_shares == 0;
+    return self->manages_dest && acl->n_shares == 1 &&
+           acl->shares[0]->who == self->op->user &&
+           acl->shares[0]->right == DFS__RIGHT__RIGHT_MANAGE;
+}
+
+static int check_permissions (check_t *self, dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    Dfs__RecAcl *acl;
+    int rc = table_read (self->op->view, T_ACL, key, key_id (key, self->at.inode),
+                         &dfs__rec_acl__descriptor, self->arena, &acl, err);
+
+    if (rc <= 0)
+        return rc;
+    if (acl->closed)
+        rc = note_loss (self, LOSS_PRIVATE, can_repeat_private (self, acl), err);
+    else if (acl->n_shares > 0)
+        rc = refuse_loss (self, LOSS_SHARES, err);
+    if (rc < 0)
+        return rc;
+    if (acl->anonymous || acl->home)
+        return refuse_loss (self, acl->home ? LOSS_REMOTE : LOSS_PUBLIC, err);
+    return acl->enforce_modes ? note_loss (self, LOSS_MODES, self->admin, err) : 0;
+}
+
+/* Returns RENAMED for a key root that a client can rename into the copy. A vault
+ * protects the content of any key root at least as well as its own key does. */
+static int check_directory (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    dirstat_t row;
+    tracked_t bucket;
+    int rc = dirstat_read (self->op->view, self->at.inode, &row, err);
+
+    if (rc < 0)
+        return rc;
+    if (rec->key_id != self->top->key_id && !self->into_vault) {
+        if (self->source_bucket.dir || self->dest_bucket.dir ||
+            row.n[D_LOCKED_BUCKETS] || (self->leaves_modes && !self->admin))
+            return refuse_loss (self, LOSS_KEY, err);
+        note_need (self, self->leaves_modes ? NEED_CLIENT : NEED_RENAMES, LOSS_MODES);
+        return RENAMED;
+    }
+    if ((rc = check_permissions (self, err)) < 0)
+        return rc;
+    if (row.n[D_QUOTA_BYTES] || row.n[D_QUOTA_FILES])
+        return refuse_loss (self, LOSS_QUOTA, err);
+    if (map_get (self->key_dirs, self->at.inode))
+        return refuse_loss (self, LOSS_PROGRAM_KEY, err);
+    rc = bucket_read (self->op->view, self->op->scratch, self->at.inode, &bucket, err);
+    return rc > 0 ? refuse_loss (self, LOSS_BUCKET, err) : rc;
+}
+
+/* Returns 0, RENAMED or a negative code. */
+static int check_inode (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
+{
+    int rc = rec->elsewhere ? refuse_loss (self, LOSS_REMOTE, err) : 0;
+
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY)
+        rc = check_directory (self, rec, err);
+    if (rc == 0)
+        rc = check_policy (self, rec, err);
+    if (rc == 0)
+        rc = check_mode (self, rec, err);
+    if (rc == 0)
+        rc = check_owner (self, rec, err);
+    return rc == 0 ? check_group (self, rec, err) : rc;
+}
+
+/* --- the tree --- */
+
+/* Returns the progress of this request, an empty slot, or NULL if all are in use. */
+static move_progress_t *find_progress (const check_t *self)
+{
+    namespace_t *ns = self->op->ns;
+    move_progress_t *unused = NULL;
+
+    if (!ns->moves)
+        ns->moves = memory_zalloc (MOVE_CHECKS_MAX * sizeof *ns->moves);
+    for (move_progress_t *slot = ns->moves; slot < ns->moves + MOVE_CHECKS_MAX;
+         slot++) {
+        if (slot->top == self->from.inode && slot->session == self->entry->session &&
+            slot->request == self->entry->request)
+            return slot;
+        if (!slot->top || (!unused && self->op->time - slot->time > ABANDONED_NS))
+            unused = slot;
+    }
+    if (unused)
+        *unused = (move_progress_t){.found = self->found};
+    return unused;
+}
+
+/* Returns 1 if names remain, else 0 or a negative code. */
+static int check_names (check_t *self, dfs_error_t *err)
+{
+    for (int i = 0; i < MOVE_CHECK_STEP; i++) {
+        Dfs__RecInode *rec;
+
+        arena_reset (self->arena);
+        int rc = tree_walk_next (&self->walk, self->arena, &self->at, &rec, err);
+        if (rc <= 0)
+            return rc;
+        if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
+            !tree_walk_enters (&self->walk))
+            return refuse_loss (self, LOSS_UNKNOWN, err);
+        if ((rc = check_inode (self, rec, err)) < 0)
+            return rc;
+        if (rc == RENAMED)
+            tree_walk_skip (&self->walk);
+    }
+    return 1;
+}
+
+static int check_content (check_t *self, dfs_error_t *err)
+{
+    move_progress_t *slot = find_progress (self);
+    ProtobufCBinaryData after = {0};
+
+    if (slot) {
+        after = (ProtobufCBinaryData){slot->len, slot->after};
+        self->found = slot->found;
+        slot->top = 0;
+    }
+    int rc = tree_walk_resume (&self->walk, self->op, self->from.inode, &after, err);
+    if (rc < 0 || (rc = check_names (self, err)) <= 0)
+        return rc;
+    if (slot) {
+        *slot = (move_progress_t){.session = self->entry->session,
+                                  .request = self->entry->request,
+                                  .top = self->from.inode,
+                                  .time = self->op->time,
+                                  .found = self->found,
+                                  .len = self->walk.len};
+        memcpy (slot->after, self->walk.path, slot->len);
+    }
+    return fail_reason (err, DFS_EAGAIN, REASON_MOVE_CHECK_CONTINUES);
+}
+
+static int find_key_dirs (check_t *self, dfs_error_t *err)
+{
+    const catalog_t *catalog = self->op->view->catalog;
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < catalog->n_users; i++) {
+        Dfs__User *key = catalog->users[i];
+        uint64_t dir = key->dir;
+
+        if (dir && !key->removed && !key->anonymous &&
+            (rc = dir_settings_resolve (self->op->view, &dir, err)) == 0 &&
+            !map_get (self->key_dirs, dir))
+            map_put (self->key_dirs, dir, key);
+    }
+    return rc;
+}
+
+/* --- the request --- */
+
+static int find_places (check_t *self, const Dfs__OpRename *rename, dfs_error_t *err)
+{
+    view_t *view = self->op->view;
+    arena_t *arena = self->op->scratch;
+    int rc = walk_existing (view, arena, WHERE_FROM (rename), 0, &self->from, err);
+
+    if (rc < 0 || (rc = walk (view, arena, WHERE_TO (rename), 0, &self->to, err)) < 0)
+        return rc;
+    if (self->from.name_len == 0 || self->to.name_len == 0)
+        return fail_reason (err, DFS_EINVAL, REASON_ROOT_MOVE);
+    self->at = self->from;
+    rc = inode_must (view, arena, self->from.inode, &self->top, err);
+    if (rc == 0)
+        rc = inode_must (view, arena, self->from.parent, &self->source_dir, err);
+    return rc < 0 ? rc
+                  : inode_must (view, arena, self->to.parent, &self->dest_dir, err);
+}
+
+static int find_boundaries (check_t *self, dfs_error_t *err)
+{
+    view_t *view = self->op->view;
+    arena_t *arena = self->op->scratch;
+    const uint64_t from = self->from.parent, to = self->to.parent;
+    Dfs__DirKey *key;
+    int rc, right;
+
+    if ((rc = bucket_find (view, arena, from, &self->source_bucket, err)) < 0 ||
+        (rc = bucket_find (view, arena, to, &self->dest_bucket, err)) < 0 ||
+        (rc = permissions_shared_at (view, arena, self->op->user, to, &right, err)) <
+            0 ||
+        (rc = dirkey_read (view, arena, self->dest_dir->key_id, &key, err)) < 0)
+        return rc;
+    self->admin = principal_is_admin (view->catalog, self->op->user);
+    self->manages_dest = right == DFS__RIGHT__RIGHT_MANAGE;
+    self->into_vault = rc > 0 && key->kind == DFS__DIR_KEY_KIND__DIR_KEY_END_TO_END;
+    self->drops_key = self->top->key_id != self->source_dir->key_id &&
+                      self->top->key_id != self->dest_dir->key_id && !self->into_vault;
+    if ((rc = modes_enforced (view, arena, from, err)) <= 0 ||
+        (rc = modes_enforced (view, arena, to, err)) < 0)
+        return rc;
+    self->in_modes = true;
+    self->leaves_modes = rc == 0;
+    return 0;
+}
+
+int move_check (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
+{
+    check_t self = {.op = op, .entry = entry, .arena = op->ns->item};
+    int rc = find_places (&self, entry->op->rename, err);
+
+    if (rc < 0 || (rc = find_boundaries (&self, err)) < 0)
+        return rc;
+    arena_reset (self.arena);
+    if (self.from.type == DFS__FILE_TYPE__FILE_DIRECTORY) {
+        self.key_dirs = map_new (0);
+        rc = find_key_dirs (&self, err);
+    }
+    if (rc == 0)
+        rc = check_inode (&self, self.top, err);
+    if (rc == 0 && self.key_dirs)
+        rc = check_content (&self, err);
+    map_destroy (&self.key_dirs, NULL);
+    return rc < 0 ? rc : conclude (&self, err);
+}
