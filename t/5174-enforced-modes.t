@@ -4,6 +4,7 @@ test_description="In a tree that enforces modes, every interface gives the same 
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/keys.sh"
 . "$srcdir/t/lib/office.sh"
 . "$srcdir/t/lib/two_clusters.sh"
 fuse_prereq
@@ -82,11 +83,25 @@ test_expect_success FUSE,ACL 'root on a personal machine has only the access of 
 '
 
 test_expect_success FUSE,ACL 'files cannot be moved or linked out of the tree' '
-    denied ben mv /office/diary /open && test -f m/diary && mkdir top && dfs-mount -u ben "$PWD/top" &&
+    fails_with 5 "enforced modes" ben mv /office/diary /open && test -f m/diary && mkdir top && dfs-mount -u ben "$PWD/top" &&
     ! ln top/office/plan top/open 2>err && grep cross-device err && denied ln top/office/diary top/office/mine &&
-    as_ben mkdir -m 775 m/outer && as_anna cp -p m/diary m/outer && denied ben mv /office/outer /open &&
+    as_ben mkdir -m 775 m/outer && as_anna cp -p m/diary m/outer && fails_with 5 "enforced modes" ben mv /office/outer /open &&
     rm m/outer/diary && test ! -e top/open/outer/diary &&
     ben mv /office /moved && denied ben cat /moved/diary && ben mv /moved /office
+'
+
+test_expect_success FUSE,ACL 'a move out of the tree exposes no file, and keeps the owners' '
+    dfs-client mkdir /outside && dfs-client share /outside anna --write && dfs-client share /outside ben &&
+    as_anna sh -c "mkdir -m 755 m/leaving && umask 077 && echo x >m/leaving/f" && fails_with 5 "enforced modes of .leaving/f" anna mv /office/leaving /outside &&
+    dfs-client mv /office/leaving /outside && denied ben cat /outside/leaving/f && anna stat --json /outside/leaving/f >out && test "$(json owner out)" = anna &&
+    as_ben mkdir -m 733 m/inbox && anna mv /outside/leaving/f /office/inbox && rm -r m/inbox && dfs-client rm -r /outside
+'
+
+test_expect_success FUSE,ACL 'a move that copies gives no file to another group' '
+    as_anna mkdir -p m/bucket/d && as_anna touch m/bucket/d/f && chmod 640 m/bucket/d/f &&
+    dfs-client bucket rule add --expire-after 9 /office/bucket old && anna mv /office/bucket/d /office/bucket/e &&
+    chgrp 4711 m/bucket/e/f && fails_with 5 "group of .e/f" anna mv /office/bucket/e /office/bucket/d &&
+    dfs-client mv /office/bucket/e /office/bucket/d && test "$(stat -c %g m/bucket/d/f)" = 4711 && rm -r m/bucket
 '
 
 test_expect_success FUSE,ACL 'rm -r needs the write permission on every directory' '

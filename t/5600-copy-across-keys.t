@@ -49,7 +49,7 @@ test_expect_success 'cp replaces a file, obeys -n, follows a symlink and reads t
 '
 
 test_expect_success 'without the key, cp and mv fail and change nothing' '
-    dfs-client ls -R / >before &&
+    dfs-client chown boss /vault/f /tree/large && dfs-client ls -R / >before &&
     for command in "cp /vault/f /stolen" "cp /tree/large /vault/new" "mv --allow-plaintext /vault/f /stolen" "mv /tree/large /vault/new" "cp -r /vault /stolen"; do
         test_must_fail on boss dfs-client $command 2>err && grep "vault import" err || return 1
     done && dfs-client ls -R / >after && test_cmp before after
@@ -93,6 +93,25 @@ test_expect_success 'a private directory stays private, and one that cannot be r
     dfs-client mv /closed /acme/closed && test_expect_code 5 dfs-client --user anna cat /acme/closed/sub/small
 '
 
+test_expect_success 'cp -r omits a private directory whose copy cannot be private' '
+    dfs-client share /acme/closed/sub anna && fails_with 5 "files are not copied" dfs-client --user anna cp -r /acme/closed /opened &&
+    reads_as /opened/large tree/large && ! exists /opened/sub/small
+'
+
+test_expect_success 'cp -r needs no permission on the parent of its source' '
+    dfs-client admin user add carl --here && dfs-client share /acme/t/sub carl && dfs-client share /opened carl --write &&
+    dfs-client --user carl cp -r /acme/t/sub /opened/carl && reads_as /opened/carl/small tree/sub/small
+'
+
+test_expect_success 'a move into a bucket drops a key and a policy only with both options' '
+    anna () { dfs-client --user anna "$@"; } && dfs-client mkdir /bucket && dfs-client bucket set --versioning enabled /bucket &&
+    anna mkdir --encrypt managed /own && dfs-client admin policy create long --replicas 1 --history 99d &&
+    dfs-client admin policy assign long /own && anna put tree/sub/small /own/f &&
+    for option in -q --allow-plaintext --inherit-policy; do
+        fails_with 5 "allow-plaintext --inherit-policy" anna mv $option /own /bucket && ! exists /bucket/own || return 1
+    done && anna mv --allow-plaintext --inherit-policy /own /bucket && reads_as /bucket/own/f tree/sub/small && ! exists /own
+'
+
 test_expect_success 'mv needs no history' '
     dfs-client admin policy create short --replicas 1 --history 0s && dfs-client mkdir /short && dfs-client admin policy assign short /short &&
     dfs-client put -r tree /short/t && dfs-client mv /short/t /vault/short && is_tree /vault/short && ! exists /short/t
@@ -100,21 +119,29 @@ test_expect_success 'mv needs no history' '
 
 # A rate limit holds the move in one of its steps.
 test_expect_success 'mv that is killed while it copies leaves the source, and can be repeated' '
-    dfs-client cp -r /tree /a && dfs-client admin limit anna --read 64KiB &&
+    dfs-client --user anna cp -r /tree /a && dfs-client admin limit anna --read 64KiB &&
     { dfs-client --user anna mv /a /acme/a & } && wait_until 30 has_temporary /acme && kill -KILL $! && test_expect_code 137 wait $! &&
-    is_tree /a && ! exists /acme/a && dfs-client mv /a /acme/a && is_tree /acme/a && ! exists /a && ! has_temporary /acme
+    is_tree /a && ! exists /acme/a && dfs-client admin limit anna --read 10GiB &&
+    dfs-client --user anna mv /a /acme/a && is_tree /acme/a && ! exists /a && ! has_temporary /acme
 '
 
 test_expect_success 'mv keeps the files that change while it copies' '
-    dfs-client cp -r /tree /b && { dfs-client --user anna mv /b /acme/b 2>err & } && wait_until 30 has_temporary /acme &&
+    dfs-client --user anna cp -r /tree /b && dfs-client admin limit anna --read 64KiB &&
+    { dfs-client --user anna mv /b /acme/b 2>err & } && wait_until 30 has_temporary /acme &&
     echo changed >changed && dfs-client put changed /b/sub/small && dfs-client put changed /b/added &&
     dfs-client admin limit anna --read 10GiB && test_expect_code 4 wait $! && grep "/b/sub/small: was not deleted" err &&
     is_tree /acme/b && reads_as /b/sub/small changed && reads_as /b/added changed && ! exists /b/large
 '
 
+test_expect_success 'the repeated command makes no nested copy, and finishes once those files have moved' '
+    test_expect_code 4 dfs-client --user anna mv /b /acme/b && ! exists /acme/b/b &&
+    dfs-client --user anna mv /b/sub/small /acme/b/sub && dfs-client mv /b/added /acme/b &&
+    dfs-client --user anna mv /b /acme/b && ! exists /b && ! exists /acme/b/b && reads_as /acme/b/sub/small changed
+'
+
 test_expect_success 'mv that is killed while it deletes is finished by the same command' '
     mkdir -p many && for i in $(seq 12); do mkdir many/$i && echo $i >many/$i/f || return 1; done &&
-    dfs-client put -r many /many && dfs-client admin limit anna --ops 8 &&
+    dfs-client --user anna put -r many /many && dfs-client admin limit anna --ops 8 &&
     { dfs-client --user anna mv /many /acme/many & } && wait_until 60 exists /acme/many && kill -KILL $! && test_expect_code 137 wait $! &&
     exists /many && dfs-client mv /many /acme/many && ! exists /many && rm -rf back && dfs-client get -r /acme/many back && diff -r many back
 '

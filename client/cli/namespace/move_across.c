@@ -23,6 +23,7 @@
 #include "client/tool/tool.h"
 #include "common/error.h"
 #include "common/memory.h"
+#include "msgs/reason.h"
 
 enum { BATCH = 128 };
 
@@ -39,9 +40,9 @@ typedef struct move {
     uint64_t key_id;  /* of FROM */
     bool keeps_roots; /* the destination can contain key roots */
     bool decrypt;
+    char *temporary; /* a name next to TO */
     bool in_place; /* the copy has no temporary name */
     int status;
-    bool unfinished;   /* a repetition could delete more of the source */
     char *root;        /* the last key root in the listing, relative to FROM */
     link_paths_t dirs; /* the directories to delete, parents first */
     copied_t batch[BATCH];
@@ -53,7 +54,6 @@ static void report (const char *path, const dfs_error_t *err, void *arg)
     move_t *self = arg;
 
     tool_worst (&self->status, tool_fail (path, err));
-    self->unfinished |= err->code != DFS_ECONFLICT;
 }
 
 static void report_changed (move_t *self, const char *path)
@@ -62,7 +62,7 @@ static void report_changed (move_t *self, const char *path)
 
     fail (&err, DFS_ECONFLICT,
           "was not deleted, because it or its copy changed during the move: compare it "
-          "with the destination, and move it again");
+          "with the destination, and move the remaining files by name");
     report (path, &err, self);
 }
 
@@ -272,12 +272,15 @@ static void delete_source (move_t *self, const dfs_stat_t *st,
     delete_batch (self);
     for (size_t i = self->dirs.n; i-- > 0;) {
         const int rc = dfs_rmdir (self->now, self->dirs.paths[i], &err);
-        if (rc == DFS_ENOTEMPTY && self->status == 0)
+        const bool has_entries =
+            rc == DFS_ENOTEMPTY &&
+            error_reason (&err) != REASON_DIRECTORY_GUARDS_VERSIONS;
+        if (has_entries && self->status == 0)
             report_changed (self, self->dirs.paths[i]);
-        else if (rc < 0 && rc != DFS_ENOTEMPTY && rc != DFS_ENOENT)
+        else if (rc < 0 && !has_entries && rc != DFS_ENOENT)
             report (self->dirs.paths[i], &err, self);
     }
-    if (is_tree && !self->unfinished &&
+    if (is_tree && self->status == 0 &&
         dfs_xattr_set (self->now, (dfs_at_t){0, self->to}, MOVE_MARKER, NULL, 0, 0,
                        &err) < 0)
         report (self->to, &err, self);
@@ -287,24 +290,31 @@ static void delete_source (move_t *self, const dfs_stat_t *st,
 
 /* --- a move --- */
 
-/* Applies the rules of a rename to the destination, and creates it for a tree. */
-static int claim (const move_t *self, const dfs_stat_t *st, bool no_replace,
-                  dfs_error_t *err)
+/* Applies the rules of a rename to the destination, and creates it for a tree. That
+ * directory gets its marker before its name, so a repetition always recognizes it. */
+static int claim (const move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
+                  bool no_replace, dfs_error_t *err)
 {
     dfs_attr_t attr;
-    int rc = dfs_at_stat (self->now, (dfs_at_t){0, self->to}, false, &attr, err);
+    int rc;
 
-    if (rc == 0 && no_replace)
-        return fail (err, DFS_EEXIST, "already exists");
-    if (rc == 0 && st->type == DFS_DIRECTORY)
-        rc = dfs_rmdir (self->now, self->to, err);
-    if (rc < 0 && rc != DFS_ENOENT)
-        return rc;
-    if (st->type != DFS_DIRECTORY)
-        return 0;
-    rc = dfs_mkdir (self->now, self->to, st->mode, false, err);
-    return rc < 0 ? rc
-                  : move_marker_set (self->now, self->to, st->inode, MOVE_COPYING, err);
+    if (st->type != DFS_DIRECTORY) {
+        rc = dfs_at_stat (self->now, (dfs_at_t){0, self->to}, false, &attr, err);
+        if (rc == 0 && no_replace)
+            return fail (err, DFS_EEXIST, "already exists");
+        return rc == DFS_ENOENT ? 0 : rc;
+    }
+    rc = dfs_mkdir (self->now, self->temporary, st->mode, true, err);
+    if (rc == 0 && extra->xattrs)
+        rc = remote_copy_xattrs (self->then, self->from, self->now, self->temporary,
+                                 NULL, NULL, err);
+    if (rc == 0)
+        rc = move_marker_set (self->now, self->temporary, st->inode, MOVE_COPYING, err);
+    if (rc == 0)
+        rc = dfs_rename (self->now, self->temporary, self->to, no_replace, err);
+    if (rc < 0)
+        dfs_rmdir (self->now, self->temporary, NULL);
+    return rc;
 }
 
 /* Copies the source to its final name. Returns false after a failure. */
@@ -313,13 +323,10 @@ static bool publish_in_place (move_t *self, const dfs_stat_t *st,
                               bool no_replace, bool resumes)
 {
     dfs_error_t err = {0};
-    int rc = resumes ? 0 : claim (self, st, no_replace, &err);
+    int rc = resumes ? 0 : claim (self, st, extra, no_replace, &err);
 
     if (rc == 0 && !copy (self, st, extra, self->to))
         return false;
-    if (rc == 0 && st->type == DFS_DIRECTORY && extra->xattrs)
-        rc = remote_copy_xattrs (self->then, self->from, self->now, self->to, NULL,
-                                 NULL, &err);
     if (rc == 0 && st->type == DFS_DIRECTORY)
         rc = move_marker_set (self->now, self->to, st->inode, version, &err);
     if (rc < 0)
@@ -331,11 +338,8 @@ static bool publish_in_place (move_t *self, const dfs_stat_t *st,
 static bool publish (move_t *self, const dfs_stat_t *st, const list_extra_t *extra,
                      uint64_t version, bool no_replace)
 {
-    char name[48], *parent = path_above (self->to);
+    const char *temporary = self->temporary;
     dfs_error_t err = {0};
-
-    snprintf (name, sizeof name, ".dfs-mv-%" PRIu64, st->inode);
-    char *temporary = path_join (parent, name);
     const bool is_tree = st->type == DFS_DIRECTORY;
     bool done = copy (self, st, extra, temporary);
     if (done && ((is_tree && move_marker_set (self->now, temporary, st->inode, version,
@@ -347,8 +351,6 @@ static bool publish (move_t *self, const dfs_stat_t *st, const list_extra_t *ext
     /* A partial tree is kept for the next attempt, unless that would fail too. */
     if (!done && (!is_tree || self->status == dfs_error_status (DFS_EPERM)))
         dfs_unlink (self->now, temporary, true, NULL);
-    free (temporary);
-    free (parent);
     return done;
 }
 
@@ -418,6 +420,8 @@ static int run (const move_across_t *handles, const char *from, const char *to,
     self->then = handles->then;
     self->from = from;
     self->to = to;
+    self->temporary =
+        memory_printf ("%s/.dfs-mv-%" PRIu64, parent[1] ? parent : "", st.inode);
     self->key_id = extra.key_id;
     self->keeps_roots = key.kind != DFS_KEY_END_TO_END;
     if (rc == 0)
@@ -433,6 +437,7 @@ static int run (const move_across_t *handles, const char *from, const char *to,
     dfs_stat_clear (&st);
     free (parent);
     const int status = self->status;
+    free (self->temporary);
     free (self);
     return status;
 }
@@ -446,27 +451,41 @@ static dfs_t *open_handle (void)
     return dfs;
 }
 
+/* Returns true if a copy keeps the settings that REFUSAL names, or may lose them. */
+static bool may_copy (const move_across_t *self, const dfs_error_t *refusal)
+{
+    const uint32_t reason = error_reason (refusal);
+
+    return refusal->code == DFS_EXDEV || reason == REASON_MOVE_HAS_KEY_ROOT ||
+           reason == REASON_MOVE_NEEDS_CLIENT ||
+           (reason == REASON_MOVE_DROPS_POLICY && self->inherit) ||
+           (reason == REASON_MOVE_DROPS_KEY && self->decrypt) ||
+           (reason == REASON_MOVE_DROPS_KEY_AND_POLICY && self->inherit &&
+            self->decrypt);
+}
+
 bool move_across (move_across_t *self, dfs_t *dfs, const dfs_change_t *rename,
                   int *status)
 {
     const int code = rename->err.code;
+    const bool copies = code < 0 && may_copy (self, &rename->err);
+    dfs_error_t err = {0};
+    uint64_t version;
 
-    if (code != DFS_EXDEV && code != DFS_ENOTEMPTY && code != DFS_EEXIST &&
-        code != DFS_ENOTDIR)
+    if (!copies && code != DFS_ENOTEMPTY && code != DFS_EEXIST)
         return false;
-    /* If the copy has its name, the same command now means a move into the copy. */
-    char *parent = path_above (rename->other);
-    const uint64_t in_parent = move_marker_find (dfs, rename->path, parent);
-    const uint64_t version =
-        in_parent ? in_parent : move_marker_find (dfs, rename->path, rename->other);
-    const bool moves = version || code == DFS_EXDEV;
-    if (moves && !self->now)
-        *self = (move_across_t){open_handle (), open_handle (), self->decrypt};
-    if (moves)
-        *status = run (self, rename->path, in_parent ? parent : rename->other, version,
-                       rename->option);
-    free (parent);
-    return moves;
+    if (move_marker_find (dfs, rename->path, rename->other, &version, &err) < 0) {
+        *status = tool_fail (rename->other, &err);
+        return true;
+    }
+    if (!copies && !version)
+        return false;
+    if (!self->now) {
+        self->now = open_handle ();
+        self->then = open_handle ();
+    }
+    *status = run (self, rename->path, rename->other, version, rename->option);
+    return true;
 }
 
 void move_across_clear (move_across_t *self)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Moves files and trees where a rename is refused with DFS_EXDEV, on the main thread.
+/* Moves files and trees that the brokers cannot rename, on the main thread.
  *
  * The source is copied as it was at one point in time, to a temporary name next to the
  * destination. The complete copy is renamed, and only then are the unchanged entries of
@@ -14,6 +14,7 @@ typedef struct move_across {
     dfs_t *now;
     dfs_t *then; /* reads the source at the point in time of the copy */
     bool decrypt; /* the destination may have weaker encryption than the source */
+    bool inherit; /* the copy may lose the policies of the source */
 } move_across_t;
 
 /* Takes a RENAME that the cluster of DFS has refused. Returns false if the refusal is

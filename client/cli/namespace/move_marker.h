@@ -12,7 +12,8 @@
 /* Marks the directory COPY as a copy of INODE at VERSION. */
 int move_marker_set (dfs_t *dfs, const char *copy, uint64_t inode, uint64_t version,
                      dfs_error_t *err);
-/* Returns the version at which FROM was copied to COPY by an unfinished move, or 0. */
-uint64_t move_marker_find (dfs_t *dfs, const char *from, const char *copy);
+/* Finds the *VERSION at which an unfinished move has copied FROM to COPY, or 0. */
+int move_marker_find (dfs_t *dfs, const char *from, const char *copy, uint64_t *version,
+                      dfs_error_t *err);
 
 #endif

@@ -13,6 +13,7 @@
 #include "client/cli/history/retention.h"
 #include "client/cli/namespace/inherit_policy.h"
 #include "client/cli/namespace/move_across.h"
+#include "client/cli/namespace/move_marker.h"
 #include "client/cli/util/change_batch.h"
 #include "client/cli/util/claims.h"
 #include "client/cli/util/error_path.h"
@@ -298,6 +299,20 @@ static void move_one (run_t *move, change_batch_t *batch, const char *operand,
                                                  .option = no_replace});
 }
 
+/* If TARGET is the copy of an unfinished move of OPERAND, the repeated command
+ * continues that move, and does not move OPERAND into the copy. */
+static int detect_repetition (dfs_t *dfs, const char *operand, target_t *target,
+                              dfs_error_t *err)
+{
+    char *from = path_remote (operand);
+    uint64_t version;
+    const int rc = move_marker_find (dfs, from, target->path, &version, err);
+
+    target->into = version == 0;
+    free (from);
+    return rc;
+}
+
 int verb_mv (int argc, char **argv)
 {
     bool no_replace = false, decrypt = false, dry_run = false, inherit = false;
@@ -316,7 +331,7 @@ int verb_mv (int argc, char **argv)
     tool_operands (argc, 2, INT32_MAX);
     int n = argc - optind - 1;
     run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = dry_run};
-    move.across.decrypt = decrypt;
+    move.across = (move_across_t){.decrypt = decrypt, .inherit = inherit};
     move.inherit =
         (inherit_policy_t){.dfs = move.dfs, .assign = inherit, .status = &move.status};
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
@@ -332,6 +347,8 @@ int verb_mv (int argc, char **argv)
         dfs_stat_clear (&st);
         free (from);
     }
+    if (rc == 0 && n == 1 && target.into)
+        rc = detect_repetition (move.dfs, argv[optind], &target, &err);
     if (rc < 0)
         move.status = tool_fail (dest, &err);
     for (int i = 0; i < n && rc == 0; i++) {

@@ -19,7 +19,6 @@
 #include "client/cli/util/preview.h"
 #include "client/cli/util/stat_batch.h"
 #include "client/cli/verbs.h"
-#include "client/link/planner/list_stream.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
@@ -63,6 +62,7 @@ typedef struct copy {
     dfs_t *source; /* the same, or, with --at, as it was then */
     bool recursive, no_replace, dry_run;
     const char *from, *to; /* tops of the tree under way */
+    bool from_key_root;    /* FROM has its own key */
     descend_t way;         /* of the tree under way */
     bool told;             /* why it ended early */
     claims_t claims;
@@ -212,7 +212,7 @@ static bool enter_key_scope (copy_t *copy, const char *rel, uint64_t id)
         return false;
     ARRAY_GROW (copy->scopes, copy->scopes_cap, copy->n_scopes);
     copy->scopes[copy->n_scopes++] = (key_scope_t){memory_strdup (rel), id};
-    return id && (*rel || id != list_stream_parent_key (copy->source, copy->from));
+    return id && (*rel || copy->from_key_root);
 }
 
 /* Like a clone, the new directory TO gets the ACLs of its source REL, and otherwise
@@ -266,41 +266,13 @@ static int copy_directory (copy_t *copy, const char *rel, const char *to, bool n
     }
     if (rc < 0)
         tool_worst (&copy->status, error_path_report (copy->dfs, NULL, to, &err));
-    else
+    else if (!extra->denied &&
+             !copy_across_protect (&copy->across, to, extra->is_private,
+                                   *rel ? extra->enforces_modes : extra->modes_apply)) {
+        descend_refuse (&copy->way, rel);
+        rc = DFS_EPERM;
+    } else
         keep_time (copy, to, st);
-    return rc;
-}
-
-/* The user can read the source anyway, so a copy that cannot be private only gets a
- * warning. */
-static void make_private (const copy_t *copy, const char *to)
-{
-    dfs_error_t err = {0};
-
-    if (dfs_share_private (copy->dfs, to, true, &err) < 0)
-        tool_error (to,
-                    "warning: the source is a private directory, but the copy could "
-                    "not be made private: %s",
-                    err.text);
-}
-
-static void enforce_modes (const copy_t *copy, const char *to)
-{
-    dfs_rights_t rights = {0};
-    dfs_error_t err = {0};
-
-    dfs_rights (copy->dfs, to, NULL, &rights, NULL, NULL, NULL);
-    if (!rights.modes_apply && dfs_enforce_modes (copy->dfs, to, true, &err) < 0)
-        tool_error (to, "warning: modes are enforced only at the source: %s", err.text);
-}
-
-static int extra_of (dfs_t *dfs, const char *path, list_extra_t *extra,
-                     dfs_error_t *err)
-{
-    dfs_stat_t st = {0};
-    int code, rc = stat_with_extra (dfs, &path, 1, true, &st, extra, &code, err);
-
-    dfs_stat_clear (&st);
     return rc;
 }
 
@@ -316,10 +288,6 @@ static int each (const char *rel, const dfs_stat_t *st, const list_extra_t *extr
         dfs_stat_t marked = *st;
         marked.mode = list_copy_mode (st, extra);
         rc = copy_directory (copy, rel, to, false, &marked, extra);
-        if (rc == 0 && extra->enforces_modes && !extra->denied)
-            enforce_modes (copy, to);
-        if (rc == 0 && extra->is_private && !extra->denied)
-            make_private (copy, to);
         if (descend_skips (&copy->way, rel))
             rc = 0; /* the rest of the tree has its place */
     } else if (!claims_taken (&copy->claims, from, to, &copy->status)) {
@@ -349,18 +317,18 @@ static void copy_tree (copy_t *copy, const char *from, const char *to, bool name
         return;
     }
     list_extra_t extra = {0};
-    if (extra_of (copy->source, from, &extra, &err) < 0) {
+    int rc = copy_across_extra (copy->source, from, &extra, &err);
+    if (rc == 0)
+        rc = copy_across_is_key_root (copy->source, from, extra.key_id, &err);
+    if (rc < 0) {
         tool_worst (&copy->status, tool_fail (from, &err));
         return;
     }
+    copy->from_key_root = rc > 0;
     copy->from = from;
     copy->to = to;
     if (copy_directory (copy, "", to, named, st, &extra) == 0) {
         copy->told = false;
-        if (extra.modes_apply)
-            enforce_modes (copy, to);
-        if (extra.is_private)
-            make_private (copy, to);
         if (omitted_list (copy->source, from, each, copy, &copy->status, &err) < 0 &&
             !copy->told)
             tool_worst (&copy->status, tool_fail (from, &err));
