@@ -203,6 +203,8 @@ static void do_rename (fuse_req_t req, fuse_ino_t parent, const char *name,
     name_cache_invalidate_name (request.mount->name_cache, to);
     if (rc == DFS_EVERSION && exchange) /* programs then fall back to two renames */
         rc = DFS_EINVAL;
+    if (rc == DFS_EPERM)
+        vaults_log_refused_move (&request, name);
     if (rc == DFS_EXDEV && !exchange)
         rc = vaults_refuse_rename (&request, from, to.inode);
     if (rc == 0 &&

@@ -15,6 +15,7 @@
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/path.h"
+#include "msgs/reason.h"
 
 #define REPEAT_INTERVAL (60 * SEC) /* for the same error in the log */
 
@@ -150,7 +151,7 @@ static int find_key (dfs_t *dfs, dfs_at_t top, map_t *ids, dfs_error_t *err)
 
 /* Returns 1 if the tree FROM contains a vault that this machine can read, 0 or a
  * negative code. It compares key IDs, because another machine may have renamed the
- * vault. */
+ * vault. Only the brokers of dfs 0.4 and earlier leave this check to the mount. */
 static int contains_vault (request_t *request, dfs_at_t from)
 {
     dfs_t *dfs = request->mount->dfs;
@@ -190,6 +191,17 @@ int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to)
     log_failure (request->mount, "move_would_decrypt", path, &request->err);
     free (path);
     return rc;
+}
+
+void vaults_log_refused_move (const request_t *request, const char *name)
+{
+    const uint32_t reason = error_reason (&request->err);
+
+    if (reason < REASON_MOVE_LOSES || reason > REASON_MOVE_DROPS_KEY_AND_POLICY)
+        return;
+    char *path = path_of (request->mount, request->node, name);
+    log_failure (request->mount, "move_refused", path, &request->err);
+    free (path);
 }
 
 void vaults_log_key_error (const request_t *request)

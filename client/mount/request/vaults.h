@@ -17,6 +17,8 @@ void vaults_follow_rename (request_t *request, const char *name, node_t *new_par
 /* Returns the error for a rename of FROM across keys, into the directory TO. mv(1)
  * copies the data after DFS_EXDEV, so a move to weaker encryption gets DFS_EPERM. */
 int vaults_refuse_rename (request_t *request, dfs_at_t from, uint64_t to);
+/* Logs the reason if the brokers have refused a copying move of NAME. */
+void vaults_log_refused_move (const request_t *request, const char *name);
 /* Logs the request's DFS_ENOKEY, because an errno cannot carry the remedy. */
 void vaults_log_key_error (const request_t *request);
 
