@@ -365,7 +365,8 @@ class Client:
         """Rename `source` to `path`. An existing file at `path` is replaced.
 
         Raise OSError with errno.EXDEV if the two paths have different encryption keys, and for a
-        non-empty directory that moves within, into or out of a bucket with settings.
+        non-empty directory that moves within, into or out of a bucket with settings. Raise
+        PermissionError instead if a copy would lose a setting, such as a private flag or a quota.
         """
         self._call("dfs_rename", source, _encode(path), False)
         if library.has_encryption():

@@ -307,8 +307,18 @@ def version() -> str:
     return str(load().dfs_version().decode())
 
 
+class KeyRootInTree(PermissionError):
+    """A tree can move only entry by entry, because a copy would lose the key of a directory in it."""
+
+
+# The end of Error.text for REASON_MOVE_HAS_KEY_ROOT, as common/error.c stores it.
+_KEY_ROOT_TRAILER = bytes(ctypes.c_uint16(371)) + b"\1"
+
+
 def failure(error: Error, path: object = None) -> OSError:
     """Return the OSError, or a subclass such as FileNotFoundError, for a libdfs error."""
     code = _ERRNO.get(error.code, errno.EIO)
     text = error.text.decode("utf-8", "replace")
+    if bytes(error).endswith(_KEY_ROOT_TRAILER):
+        return KeyRootInTree(code, text, path)
     return OSError(code, text) if path is None else OSError(code, text, path)

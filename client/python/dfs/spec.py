@@ -20,6 +20,7 @@ from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 from dfs.client import Client, Entry
 from dfs.connection import PointInTime
 from dfs.file import BUFFER, Compressed, text_of
+from dfs.library import KeyRootInTree
 
 # fsspec and the libraries that use it pass these options to any file system.
 _FSSPEC_OPTIONS = {
@@ -288,7 +289,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             self.client.rename(source, target)
             return
         except OSError as error:
-            if error.errno != errno.EXDEV:
+            if error.errno != errno.EXDEV and not isinstance(error, KeyRootInTree):
                 raise
             entry = self.client.stat(source, follow_symlinks=False)
             if entry.type == "special":
