@@ -9,6 +9,7 @@ fuse_prereq
 for program in python3 curl; do
     command -v $program >/dev/null && test_set_prereq $program
 done
+/usr/bin/python3 -c 'import fsspec' 2>/dev/null && test_set_prereq fsspec
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0 PYTHONPATH=$srcdir/client/python
 ASAN_LIBRARY=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 STRIPES=$(realpath "$srcdir/t/lib/stripes.sh")
@@ -16,6 +17,9 @@ export DFS_LIBRARY PYTHONPATH ASAN_LIBRARY STRIPES
 
 table () {
     python3 -B "$srcdir/t/settings/table.py" "$1"
+}
+moves () {
+    /usr/bin/python3 -B "$srcdir/t/settings/moves.py" "$1"
 }
 # The tests tell policies apart by their replica counts. Only the policy "packed" compresses.
 policies () {
@@ -37,8 +41,18 @@ for operation in ${operations-}; do
     test_expect_success "the settings after: $operation" "table $operation"
 done
 
+test_expect_success FUSE,python3,curl,fsspec 'an ordinary user has a mount and a web session too' '
+    dfs-client admin user add mover --here --write / && dfs-client admin policy create held --replicas 1 --history 1d --lock 1d &&
+    mkdir mnt-mover && mount_at mnt-mover user=mover,cache=0s && ln -s mnt mnt-admin &&
+    mv cookies cookies-admin && (login mover) && mv cookies cookies-mover && boundaries=$(moves --list)
+'
+
+for boundary in ${boundaries-}; do
+    test_expect_success "the settings after a move: $boundary" "moves $boundary"
+done
+
 test_expect_success FUSE,python3,curl 'both clusters stop cleanly, and the metadata is consistent' '
-    kill $link && wait $link && umount mnt locks mnt-home && cluster_down home && cluster_down away &&
+    kill $link && wait $link && umount mnt locks mnt-home ${boundaries:+mnt-mover} && cluster_down home && cluster_down away &&
     dfs-broker --config away/cluster.cfg --node b1 --fsck
 '
 

@@ -45,7 +45,7 @@ class Cell:
     The files of a `large` cell are big enough for an erasure code, even when they are compressed. In a `keyed` cell,
     `dir` has its own managed key."""
 
-    def __init__(self, operation, interface, variant):
+    def __init__(self, operation, interface, variant, creator="admin", owner="owner"):
         self.large = variant == "large"
         self.name = f"{operation}-{interface}" + f"-{variant}" * (variant != "small")
         self.top = "/" + self.name  # also an S3 bucket
@@ -54,8 +54,8 @@ class Cell:
         self.file = self.dir + "/f"
         self.result = self.tree  # the operation says where its result is, and in which cluster
         self.cluster = ()
-        client("mkdir", "-p", *["--encrypt", "managed"] * (variant == "keyed"), self.dir)
-        client("--user", "owner", "put", "-", self.file, data=b"old")
+        client("--user", creator, "mkdir", "-p", *["--encrypt", "managed"] * (variant == "keyed"), self.dir)
+        client("--user", owner, "put", "-", self.file, data=b"old")
 
     def content(self, word):
         """Returns the bytes for the version WORD of a file. No two large cells share a chunk."""

@@ -12,8 +12,8 @@ def s3(method, path, data=b"", *options):
         "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", *options, "--data-binary", "@-", os.environ["S3"] + path, data=data)
 
 
-def web(method, request, data=b""):
-    run("curl", "-sS", "--fail-with-body", "-b", "cookies", "-H", "X-Dfs: 1", "-X", method, "--data-binary", "@-",
+def web(method, request, data=b"", cookies="cookies"):
+    run("curl", "-sS", "--fail-with-body", "-b", cookies, "-H", "X-Dfs: 1", "-X", method, "--data-binary", "@-",
         os.environ["WEB"] + "/api/1/" + request, data=data)
 
 
