@@ -52,16 +52,16 @@ enum loss {
 enum need { NEED_NOTHING, NEED_RENAMES, NEED_CLIENT, NEED_POLICY };
 
 /* The highest need so far, and the first inode that has it. */
-typedef struct finding {
+typedef struct unmet {
     enum need need;
     enum loss loss;
     char name[SHOWN_SIZE];
-} finding_t;
+} unmet_t;
 
 /* An unfinished check. Its slot is free if TOP is 0. */
 typedef struct move_progress {
     uint64_t session, request, top, time;
-    finding_t found;
+    unmet_t found;
     size_t len;
     uint8_t after[TREE_WALK_PATH_SIZE];
 } move_progress_t;
@@ -78,7 +78,7 @@ typedef struct check {
     map_t *key_dirs; /* the directories to which program keys are restricted */
     tree_walk_t walk;
     place_t at; /* the current name */
-    finding_t found;
+    unmet_t found;
 } check_t;
 
 /* --- findings --- */
@@ -113,7 +113,7 @@ static int refuse_loss (const check_t *self, enum loss loss, dfs_error_t *err)
 static int note_need (check_t *self, enum need need, enum loss loss)
 {
     if (need > self->found.need) {
-        self->found = (finding_t){.need = need, .loss = loss};
+        self->found = (unmet_t){.need = need, .loss = loss};
         show_name (self, self->found.name);
     }
     return 0;
@@ -128,7 +128,7 @@ static int note_loss (check_t *self, enum loss loss, bool carried, dfs_error_t *
 
 static int conclude (const check_t *self, dfs_error_t *err)
 {
-    const finding_t *found = &self->found;
+    const unmet_t *found = &self->found;
     const char *name = *found->name ? found->name : NULL;
 
     if (self->drops_key && found->need == NEED_POLICY)
