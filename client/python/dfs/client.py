@@ -5,6 +5,7 @@ import errno
 import functools
 import io
 import os
+from contextlib import suppress
 from ctypes import byref, c_void_p, create_string_buffer
 from dataclasses import dataclass
 from typing import IO, Any, Literal, Optional, Union
@@ -314,7 +315,10 @@ class Client:
         return bool(rights.is_private)
 
     def scandir(self, path: Path = "/", recursive: bool = False) -> list[Entry]:
-        """Return the entries of a directory, sorted by name, from a single point in time."""
+        """Return the entries of a directory, sorted by name, from a single point in time.
+
+        With `recursive`, raise PermissionError if the user may not read one of the subdirectories.
+        """
         entries: list[Entry] = []
         top = _decode(_encode(path)).rstrip("/") + "/"
 
@@ -323,8 +327,19 @@ class Client:
             return 0
 
         options = library.ListOptions(recursive=recursive)
-        self._call("dfs_list", path, byref(options), library.EACH_ENTRY(each), None)
+        # In the main thread, ctypes would discard a KeyboardInterrupt in `each`, together with the entry.
+        self._connections.get().transfer("dfs_list", _encode(path), byref(options), library.EACH_ENTRY(each), None, path=path)
+        if recursive:
+            self._check_readable(entries)
         return entries
+
+    def _check_readable(self, entries: list[Entry]) -> None:
+        """A recursive listing shows an unreadable directory as empty, so list each empty one again."""
+        parents = {os.path.dirname(entry.path) for entry in entries}
+        for entry in entries:
+            if entry.type == "directory" and entry.path not in parents:
+                with suppress(FileNotFoundError, NotADirectoryError):
+                    self.scandir(entry.path)
 
     def listdir(self, path: Path = "/") -> list[str]:
         """Return the names of the entries in a directory."""
@@ -372,10 +387,10 @@ class Client:
         if library.has_encryption():
             self._call("dfs_vault_move", source, _encode(path))
 
-    def symlink(self, target: Path, path: Path) -> None:
-        """Create a symbolic link at `path` that points to `target`."""
+    def symlink(self, target: Path, path: Path, replace: bool = False) -> None:
+        """Create a symbolic link at `path` that points to `target`. With `replace`, it may replace a file."""
         names = _encode(target), _encode(path)
-        self._connections.get().call("dfs_symlink", *names, False, path=path)
+        self._connections.get().call("dfs_symlink", *names, replace, path=path)
 
     def chmod(self, path: Path, mode: int) -> None:
         """Set the permission bits of `path`."""

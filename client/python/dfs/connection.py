@@ -4,6 +4,7 @@
 import ctypes
 import errno
 import os
+import sys
 import threading
 import weakref
 from ctypes import byref
@@ -64,6 +65,9 @@ class Connection:
 
     def transfer(self, name: str, *arguments: Any, path: object) -> None:
         """Make a long-running call. A signal handler that raises, as for Ctrl-C, cancels it."""
+        if sys.is_finalizing():  # a new thread would never run
+            self.call(name, *arguments, path=path)
+            return
         failures: list[BaseException] = []
         ended = threading.Event()  # Thread.is_alive() is wrong once a signal has ended a join()
 

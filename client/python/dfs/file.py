@@ -105,7 +105,7 @@ class Writer(io.FileIO):
         mode = 0o666 & ~masked | masked << library.MODE_MASKED_SHIFT | library.MODE_IF_NEW
         self._item = library.PutItem(dest=name, mode=mode, mtime_ns=library.UNCHANGED_64, fd=self.fileno())
         self._options = library.PutOptions(flags=flags)
-        self._given_up = False
+        self._given_up = True
         self._base = 0  # what is there before the first byte of the temporary file
         self._before: Optional[int] = None  # a position there
 
@@ -161,6 +161,10 @@ class Writer(io.FileIO):
         """Discard the written data. Return False if it was already discarded."""
         before, self._given_up = self._given_up, True
         return not before
+
+    def accept(self) -> None:
+        """Let `close` store the file. Until then, it must not, because a failed `open` also closes it."""
+        self._given_up = False
 
     def close(self) -> None:
         if self.closed:
@@ -300,4 +304,6 @@ def text_of(
 
 def buffered(writer: Writer, update: bool) -> IO[bytes]:
     """Return a buffered file for `writer`. With `update`, the file is also readable."""
-    return _Random(writer, BUFFER) if update else _Buffered(writer, BUFFER)
+    file: IO[bytes] = _Random(writer, BUFFER) if update else _Buffered(writer, BUFFER)
+    writer.accept()
+    return file

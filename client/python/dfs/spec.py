@@ -2,19 +2,26 @@
 """The fsspec file system for dfs:// URLs, which pandas, Dask and other libraries can use.
 
     pandas.read_csv("dfs:///a.csv", storage_options={"config": "/srv/dfs/cluster.cfg"})
+
+Only a missing path counts as absent. Several methods of fsspec take any error for absence, so this
+module overrides them.
 """
 
 import errno
+import os
 import posixpath
 import shutil
+import tempfile
+from collections.abc import Iterator
 from contextlib import suppress
 from datetime import datetime, timezone
+from fnmatch import fnmatchcase
 from glob import has_magic
-from os import SEEK_END
 from typing import IO, Any, Optional
 
 from fsspec.compression import compr
 from fsspec.core import get_compression
+from fsspec.mapping import FSMap
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 
 from dfs.client import Client, Entry
@@ -27,6 +34,8 @@ _FSSPEC_OPTIONS = {
     "asynchronous", "batch_size", "listings_expiry_time", "loop", "max_paths", "skip_instance_cache",
     "use_listings_cache",
 }
+_MISSING = (FileNotFoundError, NotADirectoryError)
+_NO_FILE = (*_MISSING, IsADirectoryError)
 
 
 def _info(entry: Entry) -> dict[str, Any]:
@@ -65,12 +74,42 @@ def _check_targets(sources: list[str], targets: list[str]) -> None:
         needed.add(target)
 
 
+def _may_contain(directory: str, pattern: str) -> bool:
+    """Return False if no path below `directory` can match `pattern`."""
+    for name, part in zip(directory.rstrip("/").split("/"), pattern.split("/")):
+        if "**" in part:
+            break
+        if not fnmatchcase(name, part):
+            return False
+    return True
+
+
+class _Mapper(FSMap):  # type: ignore[misc]
+    """A mapper that reports a failed removal."""
+
+    def clear(self) -> None:
+        """Remove all keys. The directory stays, with its permissions and its encryption key."""
+        self.fs.makedirs(self.root, exist_ok=True)
+        for name in self.fs.ls(self.root, detail=False):
+            with suppress(FileNotFoundError):
+                self.fs.client.rmtree(name)
+
+    def __delitem__(self, key: str) -> None:
+        try:
+            self.fs.rm(self._key_to_str(key))
+        except self.missing_exceptions as error:
+            raise KeyError(key) from error
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _Mapper, super().__reduce__()[1]
+
+
 class _CachedFile(AbstractBufferedFile):  # type: ignore[misc]
     """One version of a file, read through one of fsspec's caches."""
 
     def __init__(self, fs: Any, path: str, file: IO[bytes], **options: Any) -> None:
         self._file = file
-        self._details = {"name": path, "size": file.seek(0, SEEK_END), "type": "file"}
+        self._details = {"name": path, "size": file.seek(0, os.SEEK_END), "type": "file"}
         super().__init__(fs, path, "rb", **options)
 
     def _fetch_range(self, start: int, end: int) -> bytes:
@@ -145,6 +184,102 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
     def exists(self, path: str, **_: Any) -> bool:
         return self.client.exists(self._strip_protocol(path))
 
+    def _type(self, path: str, follow_symlinks: bool = True) -> Optional[str]:
+        try:
+            return self.client.stat(self._strip_protocol(path), follow_symlinks).type
+        except _MISSING:
+            return None
+
+    def lexists(self, path: str, **_: Any) -> bool:
+        return self._type(path, follow_symlinks=False) is not None
+
+    def isdir(self, path: str) -> bool:
+        return self._type(path) == "directory"
+
+    def isfile(self, path: str) -> bool:
+        return self._type(path) == "file"
+
+    def _list_for_walk(self, path: str, on_error: Any) -> Optional[list[Any]]:
+        try:
+            return self.ls(path)
+        except OSError as error:
+            skipped = (*_MISSING, PermissionError) if on_error == "omit" else _MISSING
+            if callable(on_error):
+                on_error(error)
+            elif on_error == "raise" or not isinstance(error, skipped):
+                raise
+            return None
+
+    def walk(
+        self, path: str, maxdepth: Optional[int] = None, topdown: bool = True, on_error: Any = None, **options: Any
+    ) -> Iterator[tuple[str, Any, Any]]:
+        """Walk a tree like os.walk, but skip only the directories that do not exist.
+
+        With `on_error="omit"`, also skip those that the user may not read, and with "raise", skip none.
+        If `on_error` is a function, it receives every error. find, glob and du accept the same option.
+        """
+        path = self._strip_protocol(path)
+        wanted = _may_contain(path, options.get("_pattern", "**"))
+        listing = self._list_for_walk(path, on_error) if wanted else None
+        if listing is None:
+            return
+        directories: Any = {}
+        files: Any = {}
+        for info in listing:
+            name = "" if info["name"] == path else posixpath.basename(info["name"])
+            (directories if info["type"] == "directory" else files)[name] = info
+        if not options.get("detail"):
+            directories, files = list(directories), list(files)
+        if topdown:
+            yield path, directories, files
+        if maxdepth is None or maxdepth > 1:
+            for name in directories:
+                yield from self.walk(posixpath.join(path, name), maxdepth and maxdepth - 1, topdown, on_error, **options)
+        if not topdown:
+            yield path, directories, files
+
+    def glob(self, path: str, *arguments: Any, **options: Any) -> Any:
+        """Find the paths that match a pattern. Only directories that can contain a match must be readable."""
+        return super().glob(path, *arguments, _pattern=self._strip_protocol(path), **options)
+
+    def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
+        """Read files. `on_error` applies only to missing files, because a mapper drops returned errors."""
+        names = self.expand_path(path, recursive=recursive)
+        if not isinstance(path, list) and names == [self._strip_protocol(path)]:
+            return self.cat_file(names[0], **options)
+        contents = {}
+        for name in names:
+            try:
+                contents[name] = self.cat_file(name, **options)
+            except _NO_FILE as error:
+                if on_error == "raise":
+                    raise
+                if on_error == "return":
+                    contents[name] = error
+        return contents
+
+    def get_file(self, rpath: str, lpath: Any = None, *arguments: Any, **options: Any) -> None:
+        """Download a file. A failed read leaves no partial file, and does not change an existing one."""
+        is_path = isinstance(lpath, (str, os.PathLike)) and options.get("outfile") is None
+        if is_path and os.path.isfile(lpath):
+            # A rename would not reach a caller that has the file open, such as a NamedTemporaryFile.
+            with tempfile.TemporaryFile() as download:
+                super().get_file(rpath, download, *arguments, **options)
+                download.seek(0)
+                with open(lpath, "wb") as target:
+                    shutil.copyfileobj(download, target, BUFFER)
+            return
+        is_new = is_path and not os.path.lexists(lpath)
+        try:
+            super().get_file(rpath, lpath, *arguments, **options)
+        except BaseException:
+            if is_new and os.path.isfile(lpath):
+                os.remove(lpath)
+            raise
+
+    def get_mapper(self, root: str = "", *arguments: Any, **options: Any) -> Any:
+        return _Mapper(root, self, *arguments, **options)
+
     def open(
         self,
         path: str,
@@ -182,7 +317,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             cache = {key: options.get(key) for key in ("block_size", "cache_type", "cache_options")}
             file = _CachedFile(self, name, file, **cache)
         else:  # fsspec asks its files for their size
-            file.size = file.seek(0, SEEK_END)
+            file.size = file.seek(0, os.SEEK_END)
             file.seek(0)
         return file  # type: ignore[no-any-return]
 
@@ -215,12 +350,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
 
     def _is_pattern(self, name: str) -> bool:
         """The name of an existing entry, such as "a[1]", is never a pattern."""
-        if not has_magic(name):
-            return False
-        with suppress(FileNotFoundError, NotADirectoryError, PermissionError):
-            self.client.stat(name, follow_symlinks=False)
-            return False
-        return True
+        return has_magic(name) and not self.lexists(name)
 
     def _select(self, path: Any, maxdepth: Optional[int]) -> list[str]:
         """Return the names that a path, a pattern or a list of them stands for."""
@@ -304,9 +434,7 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
         if entry.target is None:
             self.client.copy(source, target)
         else:
-            with suppress(FileNotFoundError):
-                self.client.remove(target)
-            self.client.symlink(entry.target, target)
+            self.client.symlink(entry.target, target, replace=True)
         self.client.remove(source, entry.version)
 
     def _check_protection(self, source: str, target: str) -> None:

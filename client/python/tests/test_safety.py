@@ -3,6 +3,7 @@
 
 import errno
 import os
+import pickle
 import subprocess
 from pathlib import Path
 
@@ -120,3 +121,38 @@ def test_appending_and_creating_replace_nothing(fs: DfsFileSystem, tmp_path: Pat
     with pytest.raises(OSError, match="stored data"), fs.client.open("/t/a", "ab") as file:
         file.truncate(0)
     assert fs.cat("/t/a") == b"theirs"
+
+
+def test_an_unreadable_directory_is_not_empty(fs: DfsFileSystem, config: str) -> None:
+    fs.pipe({"/t/a1/file": b"", "/t/a[1]/file": b""})
+    subprocess.run(["dfs-client", "--config", config, "--user", "admin", "share", "/t/a[1]", "--private"], check=True)
+    for method, path in (fs.find, "/t"), (fs.du, "/t"), (fs.glob, "/t/*/file"), (fs.isfile, "/t/a[1]/file"), (fs.rm, "/t/a[1]/file"):
+        with pytest.raises(PermissionError):
+            method(path)
+    with pytest.raises(PermissionError):
+        fs.client.scandir("/t", recursive=True)
+    assert fs.find("/t", on_error="omit") == fs.glob("/t/*/file", on_error="omit") == fs.glob("/t/*1/file") == ["/t/a1/file"]
+
+
+def test_a_missing_path_is_absent(fs: DfsFileSystem) -> None:
+    fs.pipe("/t/a", b"a")
+    for path in "/t/missing", "/t/a/below":
+        assert not (fs.isdir(path) or fs.isfile(path) or fs.lexists(path) or fs.find(path) or fs.glob(path + "/*"))
+        assert fs.cat(["/t/a", path], on_error="omit") == {"/t/a": b"a"}
+    with pytest.raises(KeyError):
+        del fs.get_mapper("/t")["missing"]
+
+
+def test_a_cleared_mapper_stays_encrypted(fs: DfsFileSystem) -> None:
+    fs.client.mkdir_encrypted("/t/hr")
+    mapper = pickle.loads(pickle.dumps(fs.get_mapper("/t/hr")))
+    mapper.update({"a": b"a", "d/b": b"b"})
+    mapper.clear()
+    assert fs.ls("/t/hr") == [] and fs.client.encryption("/t/hr") == "managed"
+
+
+def test_a_download_reaches_an_open_file(fs: DfsFileSystem, tmp_path: Path) -> None:
+    fs.pipe("/t/a", b"a")
+    with open(tmp_path / "a", "w+b") as file:
+        fs.get_file("/t/a", file.name)
+        assert file.read() == b"a"
