@@ -105,7 +105,6 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/ops/expire.c \
 	broker/namespace/lifecycle/expiry.c broker/namespace/lifecycle/expiry.h \
 	broker/namespace/lifecycle/expiry_scan.c broker/namespace/lifecycle/expiry_upload.c \
-	broker/namespace/lifecycle/rules.c broker/namespace/lifecycle/rules.h \
 	broker/namespace/records/expiry_table.c broker/namespace/records/expiry_table.h \
 	broker/namespace/fsck/fsck_expiry.c \
 	broker/namespace/ops/make.c \

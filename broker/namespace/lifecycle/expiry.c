@@ -11,6 +11,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/records/inode.h"
+#include "msgs/path.h"
 
 /* The facts that all versions of a key share. */
 typedef struct key_facts {
@@ -18,6 +19,24 @@ typedef struct key_facts {
     const char *text;
     bool has_current;
 } key_facts_t;
+
+rule_subject_t expiry_subject (enum rule_target target, const char *key,
+                               const Dfs__RecInode *rec)
+{
+    rule_subject_t subject = {.target = target,
+                              .key = key,
+                              .marker = rec->marker,
+                              .size = rec->size,
+                              .since = inode_written (rec)};
+
+    for (size_t i = 0; i < rec->n_xattrs; i++) {
+        const ProtobufCBinaryData *name = &rec->xattrs[i]->name;
+        if (name->len == strlen (TAGS_XATTR) &&
+            memcmp (name->data, TAGS_XATTR, name->len) == 0)
+            subject.tags = rec->xattrs[i]->value;
+    }
+    return subject;
+}
 
 /* Returns 1 if REC lies in a bucket with rules, else 0 or a negative code. */
 static int has_rules (view_t *view, arena_t *arena, const Dfs__RecInode *rec,
@@ -62,7 +81,7 @@ static int plan_hidden (view_t *view, arena_t *arena, const key_facts_t *facts,
 {
     const Dfs__RecInode *rec = plan->version.rec;
     const uint64_t written = inode_written (rec);
-    rule_subject_t subject = {TARGET_NONCURRENT, facts->text, rec, written, 0};
+    rule_subject_t subject = expiry_subject (TARGET_NONCURRENT, facts->text, rec);
     version_t older;
 
     plan->due = EXPIRY_NEVER;
@@ -104,7 +123,7 @@ static int count_newer (view_t *view, const Dfs__RecInode *rec, uint32_t most,
 static uint64_t current_due (const Dfs__Lifecycle *lifecycle, const char *key,
                              const Dfs__RecInode *rec, const Dfs__LifecycleRule **rule)
 {
-    const rule_subject_t subject = {TARGET_CURRENT, key, rec, inode_written (rec), 0};
+    const rule_subject_t subject = expiry_subject (TARGET_CURRENT, key, rec);
 
     return rules_due (lifecycle, &subject, rule);
 }

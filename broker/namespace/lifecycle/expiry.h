@@ -4,7 +4,7 @@
 #ifndef BROKER_NAMESPACE_LIFECYCLE_EXPIRY_H
 #define BROKER_NAMESPACE_LIFECYCLE_EXPIRY_H
 
-#include "broker/namespace/lifecycle/rules.h"
+#include "broker/namespace/records/expiry_table.h"
 #include "broker/namespace/versions/version.h"
 
 /* The delay after which a rule is tried again that could not be evaluated or applied.
@@ -23,6 +23,9 @@ typedef struct expiry_plan {
     where_t upload;    /* the directory of an upload */
 } expiry_plan_t;
 
+/* Describes REC for the rules. Its age counts from its write time. */
+rule_subject_t expiry_subject (enum rule_target target, const char *key,
+                               const Dfs__RecInode *rec);
 /* Plans the expiry of INODE, which may be of any type or missing. Rules do not apply in
  * a mirror. Returns 0, or a negative code such as DFS_EAGAIN. */
 int expiry_plan (view_t *view, arena_t *arena, uint64_t inode, expiry_plan_t *out,

@@ -88,8 +88,8 @@ int expiry_plan_upload (view_t *view, arena_t *arena, expiry_plan_t *plan,
     rc = mirror_contains (view, arena, bucket->dir, err);
     if (rc != 0)
         return rc < 0 ? rc : 0;
-    const rule_subject_t subject = {TARGET_UPLOAD, field (arena, link, "key"), link,
-                                    inode_written (link), 0};
+    const rule_subject_t subject =
+        expiry_subject (TARGET_UPLOAD, field (arena, link, "key"), link);
 
     plan->target = TARGET_UPLOAD;
     plan->due = rules_due (bucket->rec->settings->lifecycle, &subject, NULL);

@@ -10,8 +10,7 @@
 #define BROKER_NAMESPACE_RECORDS_EXPIRY_TABLE_H
 
 #include "broker/namespace/db/state.h"
-
-#define EXPIRY_NEVER UINT64_MAX
+#include "msgs/lifecycle.h"
 
 /* A queued inode has two rows, whose keys are three numbers of 8 bytes each:
  * (EXPIRY_BY_TIME, due time, inode) and (EXPIRY_BY_INODE, inode, due time). */
