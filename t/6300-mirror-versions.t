@@ -39,6 +39,9 @@ has_version () {
 mirror_says () {
     dfs-client mirror list >out && grep "$1" out
 }
+is_stuck () {
+    dfs-client status --json >status.json && grep MIRROR_STUCK status.json
+}
 link_of_old () {
     dfs-link --config "$PWD/old/cluster.cfg" --node l1 2>>old/logs/l1.log &
     link=$!
@@ -118,6 +121,7 @@ test_expect_success 'dfs-link resumes after kill -9, and many deletions of versi
     kill -KILL $link && test_expect_code 137 wait $link && ! same /data/many >/dev/null &&
     dfs-client mirror create --bandwidth 0 away:/data /data && link_up && follows /data/many && stop_link &&
     away dfs-client version remove -q --all /data/many && link_up && wait_until 60 mirror_says "1042 of 1042 entries" &&
+    wait_until 120 is_stuck && mirror_says "1042 of 1042 entries" &&
     dfs-client stat /data/many/1 && dfs-client mirror confirm-deletes /data && follows /data/many
 '
 
@@ -174,9 +178,34 @@ test_expect_success 'a compliance lock binds dfs-link, which reports it, copies 
     dfs-client --user link version lock -q --retention compliance --for 5s /data/fresh/brief &&
     away dfs-client version remove -q --all /data/fresh/brief && away dfs-client version remove -q --all /data/fresh/long &&
     link_up && wait_until 120 mirror_says "object lock keeps 1 version .*fresh/long" && test_must_fail dfs-client stat /data/fresh/brief &&
-    stuck () { dfs-client status --json >status.json && grep MIRROR_STUCK status.json; } && wait_until 60 stuck &&
+    wait_until 60 is_stuck &&
     away write /data/safe/later 1 && follows /data/safe && dfs-client stat /data/fresh/long &&
     test_must_fail dfs-client mirror check /data >out && grep "differs: /data/fresh/long, version" out && stop_link
+'
+
+# In the next two cases, "home" is the primary, because the days of its rules are short.
+test_expect_success 'files and directories that a rule has expired need no confirmation' '
+    mkdir days && (cd days && seq 1001 | xargs mkdir && seq -f %g/log 1001 | xargs touch) && dfs-client mkdir -p /aging/logs &&
+    dfs-client put -q -r days/. /aging/logs && away dfs-client mirror create home:/aging /aging && back_up &&
+    wait_until 120 same_names /aging >/dev/null && kill $back && wait $back && dfs-client bucket rule add -q --expire-after 1d /aging/logs all &&
+    expired () { names /aging/logs >left && ! grep -q "^file" left; } && wait_until 120 expired &&
+    dfs-client rm -rf $(seq -f /aging/logs/%g 1001) && back_up && wait_until 120 same /aging/logs >/dev/null &&
+    kill $back && wait $back && away dfs-client mirror remove /aging
+'
+
+test_expect_success 'only the versions that no rule explains count as a mass deletion' '
+    dfs-client mkdir -p /ruled/manual && dfs-client bucket set -q --versioning enabled /ruled &&
+    mkdir manual && (cd manual && seq 1001 | xargs touch) && dfs-client put -q -r manual/. /ruled/manual &&
+    for file in kept kept kept tagged brief brief; do write /ruled/$file 1 || return 1; done && dfs-client rm /ruled/brief &&
+    s3_curl -X PUT -d "<Tagging><TagSet><Tag><Key>k</Key><Value>v</Value></Tag></TagSet></Tagging>" "$s3/ruled/tagged?tagging=" &&
+    away dfs-client mirror create home:/ruled /ruled && back_up && wait_until 120 same /ruled >/dev/null && kill $back && wait $back &&
+    dfs-client bucket rule add -q --noncurrent-after 1d --keep-noncurrent 1 --expire-markers /ruled all &&
+    dfs-client bucket rule add -q --prefix brief --noncurrent-after 1d /ruled prefix &&
+    dfs-client bucket rule add -q --tag k=v --expire-after 1d --noncurrent-after 1d /ruled tag &&
+    dfs-client version remove -q --all /ruled/manual &&
+    expired () { dfs-client version list --json /ruled >left && test "$(json "" left key | grep -vc /)" = 2; } && wait_until 120 expired &&
+    dfs-client version remove /ruled/kept "$(id_of /ruled/kept 2)" && back_up && wait_until 60 away mirror_says " 1002 of 1003 entries" &&
+    away dfs-client mirror confirm-deletes /ruled && wait_until 120 same /ruled >/dev/null && kill $back && wait $back
 '
 
 test_expect_success OLD 'the dfs-link of release 3 copies the current files, and its successor adds the versions' '

@@ -222,9 +222,11 @@ static const tool_verb_t mirror_commands[] = {
      .args = "PATH",
      .help = "allow a mirror to apply a mass deletion",
      .options = dry_run_options,
-     .description = "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
-                    "for this confirmation when more than 1000 entries, and more than "
-                    "a third of all entries, were deleted on the primary.",
+     .description =
+         "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
+         "for this confirmation when more than 1000 entries, and more than "
+         "a third of all entries, were deleted on the primary. Versions "
+         "that a lifecycle rule of a mirrored bucket has expired do not count.",
      .details = "The confirmation covers only the number of entries that 'mirror list' "
                 "reports. --dry-run lists the files and trees that would be deleted.",
      .examples = "dfs-client mirror confirm-deletes /docs\n"},

@@ -196,6 +196,7 @@ typedef struct remote_bucket {
     uint64_t inode;
     bool tracked, versioned, object_lock;
     Dfs__BucketSettings *settings;
+    uint64_t day_ns;    /* the length of a day of the lifecycle rules */
     uint8_t digest[32]; /* of the settings; equal in every cluster */
     uint64_t versions;  /* including the current ones and the markers */
     bool complete;      /* CHANGES has every version that has changed */
@@ -218,6 +219,7 @@ int remote_bucket_make_directory (dfs_t *dfs, const char *path, dfs_error_t *err
 /* A version or a delete marker. */
 typedef struct remote_object {
     char *key;
+    char *tags; /* NULL unless the listing asks for them; owned by the page */
     uint64_t number;
     char alias[DFS_VERSION_ID_MAX + 1];
     bool marker, latest, has_digest;
@@ -231,6 +233,7 @@ typedef struct remote_object {
 typedef struct remote_listing {
     const char *bucket, *prefix;
     bool exact;     /* only the key PREFIX */
+    bool tags;      /* also return the tags */
     uint64_t below; /* with EXACT: only lower numbers; 0: all */
     uint32_t limit;
 } remote_listing_t;

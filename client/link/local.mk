@@ -9,6 +9,7 @@ client_link_liblink_a_SOURCES = \
 	client/link/buckets/bucket_removal.c \
 	client/link/buckets/buckets.c client/link/buckets/buckets.h \
 	client/link/buckets/version_diff.c client/link/buckets/version_diff.h \
+	client/link/buckets/version_expiry.c client/link/buckets/version_expiry.h \
 	client/link/buckets/version_queue.c client/link/buckets/version_queue.h \
 	client/link/buckets/version_sync.c client/link/buckets/version_sync.h \
 	client/link/change_tracker.c client/link/change_tracker.h \
@@ -47,3 +48,6 @@ client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/li
 	client/link/broker_refresh.c client/link/broker_refresh.h
 client_dfs_link_LDADD = client/link/liblink.a client/tool/libdfstool.a \
 	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm
+check_PROGRAMS += t/sweep/mirror_steps
+t_sweep_mirror_steps_SOURCES = t/sweep/mirror_steps.c client/link/mirror_sync.c client/link/mirror_sync_round.c
+t_sweep_mirror_steps_LDADD = $(client_dfs_link_LDADD)

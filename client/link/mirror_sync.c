@@ -181,8 +181,7 @@ static uint64_t sync_users (mirror_sync_t *self)
     return REPORT_INTERVAL + n * PAUSE_PER_USER;
 }
 
-/* Runs one step of the thread. Returns the delay until the next step. */
-static uint64_t step (mirror_sync_t *self)
+uint64_t mirror_sync_step (mirror_sync_t *self)
 {
     dfs_error_t err = {0};
     mirror_record_t record = {0};
@@ -238,7 +237,7 @@ static void *run (void *arg)
     mirror_sync_t *self = arg;
 
     while (!atomic_load (&self->stop) && !self->obsolete)
-        sleep_unless_stopped (self, step (self));
+        sleep_unless_stopped (self, mirror_sync_step (self));
     link_settings_destroy (&self->settings);
     close_remote (self);
     dfs_close (&self->local);

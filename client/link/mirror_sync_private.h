@@ -66,6 +66,8 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err);
 /* Takes or renews the lock of the mirror. Returns DFS_EINUSE if another dfs-link has
  * it. */
 int mirror_sync_lock (mirror_sync_t *self, dfs_error_t *err);
+/* Runs one step of the thread. Returns the delay until the next step. */
+uint64_t mirror_sync_step (mirror_sync_t *self);
 /* Copies one version of the primary. Returns 1 if the primary had changed. */
 int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err);
 /* Adds the number of entries below the local directory PATH to *NAMES. */

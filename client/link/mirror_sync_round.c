@@ -14,9 +14,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 
-/* A round may remove this many names, or a third of all names if that is more. */
-#define REMOVE_MAX 1000
-#define PLAN_MAX   100000 /* changes that are held in memory */
+#define PLAN_MAX 100000 /* changes that are held in memory */
 /* A periodic full comparison finds any difference that the change feed has missed. */
 #define FULL_COMPARE_INTERVAL (7 * 24 * 3600 * SEC)
 
@@ -46,6 +44,8 @@ static int apply_report (mirror_record_t *record, void *arg, dfs_error_t *err)
         record->time_ns = report->self->as_of;
     if (report->self->local_version)
         record->local_version = report->self->local_version;
+    if (done) /* only the end of a round shows whether an error is resolved */
+        return 0;
     record->locked = report->error ? 0 : report->self->locked;
     mirror_record_set_text (&record->error, record->locked ? report->self->refusal.text
                                                            : report->error);
@@ -71,7 +71,8 @@ void mirror_sync_report_error (mirror_sync_t *self, const dfs_error_t *err)
     bool repeated =
         strncmp (self->last_error, err->text, sizeof self->last_error - 11) == 0;
 
-    if (repeated && clock_mono () - self->reported_at < REPORT_INTERVAL)
+    if (repeated && self->record.error && !self->record.locked &&
+        clock_mono () - self->reported_at < REPORT_INTERVAL)
         return;
     if (!repeated)
         log_warn ("trouble", "path=%s err=\"%s\"", self->quoted_path, err->text);
@@ -129,7 +130,7 @@ static int check_removal (uint64_t n, uint64_t total, void *arg, dfs_error_t *er
     mirror_sync_t *self = arg;
 
     if (n <= self->record.remove_max ||
-        (total > 0 && (n <= REMOVE_MAX || n <= total / 3)))
+        (total > 0 && !link_is_mass_deletion (n, total)))
         return 0;
     self->deletions = n > self->deletions ? n : self->deletions;
     /* The dfs-client of release 3 reads the number from the start of this text. */
@@ -153,9 +154,9 @@ int mirror_sync_count (const mirror_sync_t *self, const char *path, uint64_t *na
 }
 
 /* An incremental or partial plan does not count the contents of a removed tree, and no
- * plan counts versions. The files of a directory in a bucket become noncurrent
- * versions, and do not count. This function replaces the plan's counts with the real
- * numbers. */
+ * plan counts versions. A directory in a bucket does not count, because the versions of
+ * its files are counted separately. This function replaces the plan's counts with the
+ * real numbers. */
 static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_t *err)
 {
     plan->dest_names = 0;
@@ -164,7 +165,9 @@ static int count_names (const mirror_sync_t *self, link_plan_t *plan, dfs_error_
     for (size_t i = 0; rc == 0 && i < plan->n_removals; i++) {
         char *path = link_path_join (self->path, plan->removals[i].path);
         if (plan->removals[i].directory &&
-            !link_bucket_set_find (&self->buckets, plan->removals[i].path))
+            link_bucket_set_find (&self->buckets, plan->removals[i].path))
+            plan->removed--;
+        else if (plan->removals[i].directory)
             rc = mirror_sync_count (self, path, &plan->removed, err);
         free (path);
     }

@@ -65,6 +65,14 @@ mirror () {
 mirror_is () {
     dfs-client trees --json | grep "\"here\": *\"$1\""
 }
+# The mirror is a bucket with so many files that their deletion needs a confirmation.
+mirrored_bucket () {
+    mirror && away dfs-client bucket set -q --versioning enabled /secret && mkdir many && (cd many && seq 1001 | xargs touch) &&
+        away dfs-client put -q -r many/. /secret && wait_until 60 same_names /secret >/dev/null
+}
+empty_primary () {
+    dfs-cluster stop c l1 && away dfs-client version remove -q --all /secret && dfs-cluster start c l1
+}
 # The administrator sees the path, but a user without permissions and the metrics do not.
 path_is_restricted () {
     test "$(json trees_stuck seen/status.json path)" = /secret && test "$(json health seen/status.json)" = degraded &&

@@ -112,9 +112,10 @@ static int catch_up (dfs_t *dfs, dfs_t *remote, const mirror_record_t *tree,
         rc = mirror_record_load (dfs, tree->path, &now, err);
         bool done = rc == 0 && now.version >= last.version;
         /* A large file can take long, and dfs-link reports when it is stuck, so each
-         * report without an error extends the deadline. */
+         * report without an error extends the deadline. An earlier error stays until
+         * the round ends, so arriving data also counts. */
         if (rc == 0 && now.seen_ns != seen && now.files_left > 0 &&
-            (!now.error || now.locked))
+            (!now.error || now.locked || now.rate > 0))
             until = clock_mono () + STALL_TIMEOUT;
         seen = now.seen_ns;
         if (rc == 0 && show_remaining (&bar, &now) && !done)

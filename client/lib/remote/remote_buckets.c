@@ -62,6 +62,7 @@ static void take_settings (remote_bucket_t *self, const Dfs__BucketSettings *set
     if (settings->lifecycle) {
         rules.rules = settings->lifecycle->rules;
         rules.n_rules = settings->lifecycle->n_rules;
+        self->day_ns = settings->lifecycle->day_ns;
     }
     uint8_t *packed = memory_zalloc (dfs__bucket_settings__get_packed_size (&plain));
     const size_t len = dfs__bucket_settings__pack (&plain, packed);
@@ -195,6 +196,9 @@ static remote_object_t object_of (const Dfs__ListEntry *entry)
 
     if (out.has_digest)
         memcpy (out.digest, attr->sha256_tree.data, sizeof out.digest);
+    for (size_t i = 0; i < attr->n_xattrs && !out.tags; i++)
+        if (xattr_has_name (attr->xattrs[i], TAGS_XATTR))
+            out.tags = text_of (attr->xattrs[i]->value);
     out.number = version ? version->number : out.written_ns;
     if (!version)
         strcpy (out.alias, "null");
@@ -213,8 +217,10 @@ static remote_object_t object_of (const Dfs__ListEntry *entry)
 
 void remote_page_clear (remote_page_t *self)
 {
-    for (size_t i = 0; i < self->n; i++)
+    for (size_t i = 0; i < self->n; i++) {
         free (self->objects[i].key);
+        free (self->objects[i].tags);
+    }
     free (self->objects);
     free (self->cursor.data);
     *self = (remote_page_t){0};
@@ -258,6 +264,8 @@ int remote_page_next (dfs_t *dfs, const remote_listing_t *listing, remote_page_t
     body.limit = listing->limit;
     body.has_cursor = page->cursor.data != NULL;
     body.cursor = page->cursor;
+    body.has_xattr = listing->tags;
+    body.xattr = bytes_of (TAGS_XATTR);
     body.objects = &query;
     env.body_case = DFS__ENVELOPE__BODY_LIST;
     env.list = &body;

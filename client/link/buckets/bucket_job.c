@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/link/buckets/version_expiry.h"
 #include "client/link/planner/list_stream.h"
+#include "common/clock.h"
 #include "common/error.h"
 #include "common/memory.h"
 #include "msgs/key_path.h"
@@ -37,15 +39,24 @@ static bool is_excluded (const char *key, void *arg)
     return blocked || omitted;
 }
 
+/* Expired versions do not count. Finding them takes a listing of the bucket, so that is
+ * done only if a large part of it has changed. */
 static int may_delete (uint64_t n, void *arg, dfs_error_t *err)
 {
     bucket_job_t *self = arg;
     const link_buckets_t *round = self->round;
+    unexpired_t counts = {.versions = self->dest.versions, .deleted = n};
+    int rc = 0;
 
     self->incomplete |= !self->may_remove;
     if (!self->may_remove)
         return 0;
-    const int rc = round->may_delete (n, self->dest.versions, round->arg, err);
+    if (link_is_mass_deletion (n, counts.versions) && self->source &&
+        self->source->settings->lifecycle->n_rules > 0)
+        rc = version_count_unexpired (&self->sync, self->source, clock_wall (), &counts,
+                                      err);
+    if (rc == 0)
+        rc = round->may_delete (counts.deleted, counts.versions, round->arg, err);
     return rc < 0 ? rc : 1;
 }
 

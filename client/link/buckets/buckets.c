@@ -117,8 +117,10 @@ static int unite_bucket (bucket_job_t *self, dfs_error_t *err)
                         ? base
                         : NULL;
     if (rc == 0 && dest->code < 0) {
-        const bucket_pair_t own = {buckets->from,   NULL, buckets->base,
-                                   buckets->source, NULL, true};
+        const bucket_pair_t own = {.from = buckets->from,
+                                   .base = buckets->base,
+                                   .source = buckets->source,
+                                   .versioned = true};
         rc = version_diff_prefix (&own, "", false, stop_at_new_version, NULL, err);
         if (rc != DFS_EEXIST)
             return rc;

@@ -31,6 +31,12 @@ typedef struct link_buckets {
     dfs_error_t refusal; /* describes the first of them */
 } link_buckets_t;
 
+/* Returns true if the deletion of N of TOTAL entries needs a confirmation. */
+static inline bool link_is_mass_deletion (uint64_t n, uint64_t total)
+{
+    return n > 1000 && n > total / 3;
+}
+
 /* Updates all buckets, except for the keys within the BLOCKED directories. Versions are
  * deleted only if MAY_REMOVE is true. A failed bucket does not stop the others. */
 int link_buckets_copy (link_buckets_t *self, const link_paths_t *blocked,

@@ -90,6 +90,7 @@ static void open_cursors (const bucket_pair_t *buckets, const char *prefix, bool
             .listing = {.bucket = i == DEST ? buckets->dest : buckets->source,
                         .prefix = prefix,
                         .exact = exact,
+                        .tags = i == DEST && buckets->dest_tags,
                         .limit = PAGE_MAX}};
 }
 

@@ -14,6 +14,7 @@ typedef struct bucket_pair {
     const char *source, *dest;
     /* Without versioning, a key has one version, which is paired by its key alone. */
     bool versioned;
+    bool dest_tags; /* list the versions of the destination with their tags */
 } bucket_pair_t;
 
 /* A side that lacks the version is NULL. */

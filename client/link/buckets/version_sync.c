@@ -21,18 +21,23 @@ typedef struct visit {
     version_counts_t counts;
 } visit_t;
 
+int version_sync_selects (const version_sync_t *self, const version_pair_t *pair,
+                          dfs_error_t *err)
+{
+    const remote_object_t *any = pair->source ? pair->source : pair->dest;
+
+    if (self->queue.progress && self->queue.progress (self->queue.arg))
+        return fail (err, DFS_ECANCELED, "canceled");
+    return any && !(self->is_excluded && self->is_excluded (any->key, self->queue.arg));
+}
+
 static int visit_unless_excluded (const version_pair_t *pair, void *arg,
                                   dfs_error_t *err)
 {
     const visit_t *self = arg;
-    const version_sync_t *sync = self->sync;
-    const remote_object_t *any = pair->source ? pair->source : pair->dest;
+    const int rc = version_sync_selects (self->sync, pair, err);
 
-    if (sync->queue.progress && sync->queue.progress (sync->queue.arg))
-        return fail (err, DFS_ECANCELED, "canceled");
-    if (!any || (sync->is_excluded && sync->is_excluded (any->key, sync->queue.arg)))
-        return 0;
-    return self->each (pair, arg, err);
+    return rc <= 0 ? rc : self->each (pair, arg, err);
 }
 
 static int visit_all (visit_t *self, dfs_error_t *err)

@@ -23,6 +23,10 @@ typedef struct version_sync {
     int (*may_delete) (uint64_t n, void *arg, dfs_error_t *err);
 } version_sync_t;
 
+/* Reports progress. Returns 1, 0 if PAIR is excluded, or DFS_ECANCELED. */
+int version_sync_selects (const version_sync_t *self, const version_pair_t *pair,
+                          dfs_error_t *err);
+
 /* Makes the destination equal to the source. Deletions come last, and only if
  * everything else has succeeded. Returns 0, a negative code, or 1 if deletions remain
  * for another call. */
