@@ -227,12 +227,17 @@ static void defer_removal (apply_t *self, const link_removal_t *removal)
 static void op_done (void *arg, int code, const dfs_error_t *err)
 {
     meta_op_t *self = arg;
+    const link_change_t *change = self->change;
 
     self->apply->running--;
     if (code < 0 && self->removal && remover_is_needed (err))
         defer_removal (self->apply, self->removal);
     else if (code < 0)
         apply_record_failure (self->apply, self->path, err);
+    /* A file below the directory could create it without its protection. */
+    if (code < 0 && change && change->action == LINK_MAKE &&
+        change->type == DFS_DIRECTORY)
+        link_paths_add (&self->apply->skipped, change->path);
     free (self->path);
     free (self);
 }

@@ -32,9 +32,10 @@ static int op_run (dfs_t *dfs, void *arg, dfs_error_t *err)
 
     /* If both sides of a merge have created the directory, its attributes are merged.
      */
-    if (planned && has_xattrs (planned, self->dest, err) >= 0)
-        return 0;
-    const int rc = self->change->has_xattrs ? 1 : has_xattrs (dfs, self->dest, err);
+    int rc = planned ? has_xattrs (planned, self->dest, err) : DFS_ENOENT;
+    if (rc != DFS_ENOENT && rc != DFS_ENOTDIR)
+        return rc < 0 ? rc : 0;
+    rc = self->change->has_xattrs ? 1 : has_xattrs (dfs, self->dest, err);
     return rc <= 0 ? rc
                    : remote_copy_acls (self->apply->from->dfs, self->source, dfs,
                                        self->dest, err);

@@ -54,12 +54,10 @@ int link_count_extra_versions (const link_tree_t *from, const link_tree_t *to,
     version_counts_t counts = {0};
     link_plan_t plan = {0};
     dfs_usage_t usage = {0};
-    int rc =
-        dfs_usage (to->dfs, (dfs_at_t){0, to->path}, &usage, NULL) == 0 &&
-                usage.versions > 0
-            ? compare (from, to, &(checker_t){.result = &result}, &plan, &counts, err)
-            : 0;
+    int rc = dfs_usage (to->dfs, (dfs_at_t){0, to->path}, &usage, err);
 
+    if (rc == 0 && usage.versions > 0)
+        rc = compare (from, to, &(checker_t){.result = &result}, &plan, &counts, err);
     *count = counts.extra;
     link_plan_clear (&plan);
     return rc;

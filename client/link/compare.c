@@ -37,6 +37,7 @@ typedef struct comparison {
     size_t changes_cap, removals_cap;
     size_t certain; /* changes that the next comparison will not find again */
     bool at_root;   /* one tree is a cluster's root, which contains /.dfs */
+    dfs_error_t failure; /* of the callback for settings */
 } comparison_t;
 
 static char *copy (const char *text)
@@ -271,7 +272,9 @@ static int visit (comparison_t *self, const char *path, const dfs_stat_t *st,
                  ? scope->settings (path, extra, scope->arg)
                  : 0;
     if (rc < 0)
-        return rc;
+        return fail (&self->failure, rc,
+                     "cannot read the permissions of the source directory '%.300s': %s",
+                     *path ? path : ".", dfs_error_text (rc));
     if (scope->max_inode && st->inode > *scope->max_inode)
         *scope->max_inode = st->inode;
     planner_visit (&self->planner, &entry);
@@ -318,9 +321,7 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
                          : stat_directory (to->dfs, dest, &existing, &dest_extra, err);
 
     self->top = top;
-    self->outer = (key_pair_t){
-        source_extra.key_id ? list_stream_parent_key (from->dfs, source) : 0,
-        dest_extra.key_id ? list_stream_parent_key (to->dfs, dest) : 0};
+    self->outer = (key_pair_t){0};
     if (found == 0)
         self->dest =
             list_stream_open (to->dfs, dest, top, &query, &existing, &dest_extra);
@@ -329,6 +330,10 @@ static int compare_one (comparison_t *self, const link_tree_t *from,
         query = (list_stream_query_t){.recursive = true};
     } else
         rc = found;
+    if (rc == 0 && source_extra.key_id)
+        rc = link_parent_key (from->dfs, source, !*top, &self->outer.source, err);
+    if (rc == 0 && dest_extra.key_id)
+        rc = link_parent_key (to->dfs, dest, !*top, &self->outer.dest, err);
     if (rc == 0)
         rc = visit (self, top, &st, &source_extra);
     if (rc == 0)
@@ -389,6 +394,8 @@ int link_compare_in (const link_tree_t *from, const link_tree_t *to,
     for (size_t i = 0; i < self.n_deferred; i++)
         free (self.deferred[i].path);
     free (self.deferred);
+    if (rc < 0 && rc == self.failure.code)
+        fail_from (err, rc, &self.failure);
     plan->partial = rc == FULL;
     if (plan->partial)
         link_plan_keep_replaced (plan);

@@ -21,16 +21,19 @@ static int note_entry (const char *path, const dfs_stat_t *st, void *arg)
     return 1;
 }
 
-static int examine (dfs_t *dfs, const char *path, destination_t *out, dfs_error_t *err)
+static int examine (dfs_t *dfs, const char *path, bool is_top, destination_t *out,
+                    dfs_error_t *err)
 {
     const dfs_list_options_t options = {.brief = true};
+    uint64_t outer = 0;
     int rc = dfs_key_info (dfs, (dfs_at_t){0, path}, &out->key, err);
 
     out->is_empty = true;
     if (rc == 0)
         rc = dfs_list (dfs, path, &options, note_entry, out, err);
-    out->is_root =
-        rc >= 0 && out->key.id && out->key.id != list_stream_parent_key (dfs, path);
+    if (rc >= 0 && out->key.id)
+        rc = link_parent_key (dfs, path, is_top, &outer, err);
+    out->is_root = rc >= 0 && out->key.id != outer;
     return rc >= 0 || rc == DFS_ENOENT ? 0 : rc;
 }
 
@@ -79,7 +82,7 @@ int link_key_dir_prepare (const link_tree_t *from, const link_key_dir_t *dir, df
     int rc = dir->key_id ? remote_key_describe (from->dfs, source, &wanted, err) : 0;
 
     if (rc == 0)
-        rc = examine (to, dest, &have, err);
+        rc = examine (to, dest, !*dir->path, &have, err);
     const bool is_vault = wanted.kind == DFS_KEY_END_TO_END;
     const bool has_vault_key = is_vault && have.key.id == wanted.id;
     const bool in_other_vault = have.key.kind == DFS_KEY_END_TO_END && !has_vault_key;

@@ -394,12 +394,14 @@ int mirror_sync_round (mirror_sync_t *self, dfs_error_t *err)
             return 1;
         }
     }
+    const bool is_due = changed || clock_mono () - self->reported_at >= REPORT_INTERVAL;
+    if (is_due && (rc = dfs_moment (self->local, "0s", &local, err)) < 0)
+        return rc;
     self->as_of = now;
     self->last_error[0] = 0;
-    if (!changed && clock_mono () - self->reported_at < REPORT_INTERVAL)
+    if (!is_due)
         return 0;
-    if (dfs_moment (self->local, "0s", &local, err) == 0)
-        self->local_version = local.version;
+    self->local_version = local.version;
     mirror_sync_report (self,
                         &(sync_report_t){.self = self, .version = moment.version});
     return changed;

@@ -98,10 +98,11 @@ static int check_destination (dfs_t *dfs, const char *name, const char *source,
     dfs_stat_clear (&st);
     *inode = MIRROR_NO_INODE;
     if (rc == 0 && !is_empty (dfs, path)) { /* an empty PATH needs no slow comparison */
-        if (dfs_stat (dfs, path, false, &st, NULL) == 0)
+        if ((rc = dfs_stat (dfs, path, false, &st, err)) == 0)
             *inode = st.inode;
         dfs_stat_clear (&st);
-        rc = link_compare (&from, &to, &plan, err);
+        if (rc == 0 || rc == DFS_ENOENT)
+            rc = link_compare (&from, &to, &plan, err);
     }
     if (rc == 0)
         rc = link_compare_content (&from, &to, &plan, err);

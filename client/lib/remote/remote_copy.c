@@ -340,21 +340,20 @@ static put_source_t build_source (transfer_t *self)
 
 /* A commit ignores the owner if the user may not set it. The set-ID bits would then
  * apply to the owner of the replaced file. */
-static uint32_t copied_mode (const transfer_t *self)
+static int adapt_mode (dfs_t *to, uint32_t *mode, dfs_error_t *err)
 {
-    const uint32_t mode = self->source.mode;
     dfs_rights_t rights = {0};
+    const int rc =
+        *mode & MODE_SET_ID ? dfs_rights (to, "/", NULL, &rights, NULL, NULL, err) : 0;
 
-    if (mode & MODE_SET_ID &&
-        dfs_rights (self->to, "/", NULL, &rights, NULL, NULL, NULL) == 0 &&
-        rights.admin)
-        return mode;
-    return mode & ~MODE_SET_ID;
+    if (!rights.admin)
+        *mode &= ~MODE_SET_ID;
+    return rc == DFS_EPERM || rc == DFS_EVERSION ? 0 : rc;
 }
 
 /* Makes the commits remove an inherited ACL, and set only attributes that TO accepts.
  */
-static void adapt_xattrs (dfs_t *to, transfer_t *files, size_t n)
+static void adapt_attributes (dfs_t *to, transfer_t *files, size_t n)
 {
     const bool has_acls = client_has_level (to, FEATURE_POSIX_ACLS);
     archive_support_t support = {0};
@@ -367,6 +366,8 @@ static void adapt_xattrs (dfs_t *to, transfer_t *files, size_t n)
             xattr_set_ensure (&files[i].source.xattrs, XATTR_ACL_ACCESS, NULL, 0);
         item->code =
             remote_xattrs_adapt (to, &support, &files[i].source.xattrs, &item->error);
+        if (item->code == 0)
+            item->code = adapt_mode (to, &files[i].source.mode, &item->error);
     }
 }
 
@@ -376,7 +377,7 @@ static put_request_t build_request (transfer_t *self, dfs_put_item_t *item)
     version_t *source = &self->source;
 
     *item = (dfs_put_item_t){.dest = self->item->dest,
-                             .mode = copied_mode (self),
+                             .mode = source->mode,
                              .mtime_ns = source->mtime_ns,
                              .if_version = self->item->if_version};
     if (self->key.generation)
@@ -470,7 +471,7 @@ int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t
     if (rc == 0)
         rc = compare_with_dest (to, options->base, files, n, err);
     if (rc == 0 && !options->compare_only) {
-        adapt_xattrs (to, files, n);
+        adapt_attributes (to, files, n);
         store_files (to, files, n, false, options);
         store_files (to, files, n, true, options);
     }

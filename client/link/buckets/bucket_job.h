@@ -36,7 +36,8 @@ int bucket_job_each (link_buckets_t *round, const bucket_job_t *like,
 int bucket_job_purge (bucket_job_t *self, dfs_error_t *err);
 /* Removes PATH name by name. */
 int bucket_remove_tree (dfs_t *dfs, const char *path, dfs_error_t *err);
-/* Returns DFS_NONE if PATH cannot be examined. */
-enum dfs_type bucket_type_at (dfs_t *dfs, const char *path);
+/* Sets *TYPE to the type of PATH, or to DFS_NONE if PATH does not exist. */
+int bucket_type_at (dfs_t *dfs, const char *path, enum dfs_type *type,
+                    dfs_error_t *err);
 
 #endif

@@ -103,14 +103,14 @@ static int vacate (link_buckets_t *round, link_bucket_t *bucket, const char *pat
     return rc;
 }
 
-enum dfs_type bucket_type_at (dfs_t *dfs, const char *path)
+int bucket_type_at (dfs_t *dfs, const char *path, enum dfs_type *type, dfs_error_t *err)
 {
     dfs_stat_t st = {0};
-    const enum dfs_type type =
-        dfs_stat (dfs, path, false, &st, NULL) == 0 ? st.type : DFS_NONE;
+    const int rc = dfs_stat (dfs, path, false, &st, err);
 
+    *type = rc == 0 ? st.type : DFS_NONE;
     dfs_stat_clear (&st);
-    return type;
+    return rc == DFS_ENOENT || rc == DFS_ENOTDIR ? 0 : rc;
 }
 
 /* The brokers move the file of the key `a` between `a` and `a/%=` as other keys come
@@ -122,14 +122,18 @@ static int remove_in_bucket (link_buckets_t *round, link_bucket_t *bucket,
 {
     dfs_t *dfs = round->to->dfs;
     char *lifted = link_path_join (dest, OBJECT_PLAIN);
+    enum dfs_type type = DFS_NONE, lifted_type = DFS_NONE;
     int rc = 0;
 
     if (removal->replaced && removal->directory)
         rc = dfs_setattr (dfs, dest, 0755 | MODE_IMPLICIT, UINT64_MAX, err);
     if (rc == 0 && removal->replaced)
         rc = vacate (round, bucket, removal->path, err);
-    if (rc == 0 && bucket_type_at (dfs, dest) == DFS_DIRECTORY &&
-        (!removal->replaced || bucket_type_at (dfs, lifted) != DFS_FILE))
+    if (rc == 0)
+        rc = bucket_type_at (dfs, dest, &type, err);
+    if (type == DFS_DIRECTORY && removal->replaced)
+        rc = bucket_type_at (dfs, lifted, &lifted_type, err);
+    if (rc == 0 && type == DFS_DIRECTORY && lifted_type != DFS_FILE)
         rc = bucket_remove_tree (dfs, dest, err);
     free (lifted);
     return rc;

@@ -108,14 +108,14 @@ static int unite_bucket (bucket_job_t *self, dfs_error_t *err)
     const remote_bucket_t *source = self->source, *dest = &self->dest;
     bucket_pair_t *buckets = &self->sync.buckets;
     dfs_t *base = self->round->base;
+    enum dfs_type at_base = DFS_NONE;
     int rc = link_paths_contain (self->blocked, self->path)
                  ? 1
                  : bucket_job_query_dest (self, err);
 
-    buckets->base = !self->round->send_all &&
-                            bucket_type_at (base, buckets->source) == DFS_DIRECTORY
-                        ? base
-                        : NULL;
+    if (rc == 0 && !self->round->send_all)
+        rc = bucket_type_at (base, buckets->source, &at_base, err);
+    buckets->base = at_base == DFS_DIRECTORY ? base : NULL;
     if (rc == 0 && dest->code < 0) {
         const bucket_pair_t own = {.from = buckets->from,
                                    .base = buckets->base,

@@ -38,6 +38,7 @@ struct version_queue {
     task_t tasks[TASKS_MAX];
     size_t n;
     size_t running, batches; /* all jobs, and those that copy files */
+    char *failed_key;        /* the last key whose newest version was not imported */
     int code;                /* the first failure */
     dfs_error_t error;
 };
@@ -74,6 +75,8 @@ static char *id_of (const job_t *job, const task_t *task, char id[VERSION_DIGITS
     return id;
 }
 
+/* A hold is set first and released last, so that a failure leaves the version locked.
+ */
 static int set_lock (dfs_t *dfs, const job_t *job, const task_t *task, dfs_error_t *err)
 {
     const dfs_object_lock_t *want = &task->source.lock, *have = &task->dest.lock;
@@ -81,12 +84,15 @@ static int set_lock (dfs_t *dfs, const job_t *job, const task_t *task, dfs_error
     int rc = 0;
 
     id_of (job, task, id);
-    if (want->legal_hold != have->legal_hold)
+    if (want->legal_hold && !have->legal_hold)
         rc = dfs_version_set_lock (dfs, task->dest_path, id, want,
                                    DFS_OBJECT_LEGAL_HOLD, err);
     if (rc == 0 && (want->mode != have->mode || want->until_ns != have->until_ns))
         rc = dfs_version_set_lock (dfs, task->dest_path, id, want,
                                    DFS_OBJECT_RETENTION | DFS_OBJECT_BYPASS, err);
+    if (rc == 0 && !want->legal_hold && have->legal_hold)
+        rc = dfs_version_set_lock (dfs, task->dest_path, id, want,
+                                   DFS_OBJECT_LEGAL_HOLD, err);
     return rc;
 }
 
@@ -287,10 +293,27 @@ static void clear_tasks (version_queue_t *self)
     self->n = 0;
 }
 
+/* Drops the older versions of each key whose newest one has failed. The tasks of a key
+ * are adjacent, but may continue in the next run. */
+static void drop_after_failure (version_queue_t *self)
+{
+    for (size_t i = 0; i < self->n; i++) {
+        task_t *task = &self->tasks[i];
+        if (task->source.latest && task->code < 0 && !is_locked (task)) {
+            free (self->failed_key);
+            self->failed_key = memory_strdup (task->source.key);
+        } else if (task->phase == IMPORT_OLDER && self->failed_key &&
+                   strcmp (task->source.key, self->failed_key) == 0)
+            set_phase (self, task, DONE);
+    }
+}
+
 static int run (version_queue_t *self, dfs_error_t *err)
 {
-    for (enum phase phase = COMPARE; phase < DONE; phase++)
+    for (enum phase phase = COMPARE; phase < IMPORT_OLDER; phase++)
         run_phase (self, phase);
+    drop_after_failure (self);
+    run_phase (self, IMPORT_OLDER);
     clear_tasks (self);
     return self->canceled ? fail (err, DFS_ECANCELED, "canceled") : 0;
 }
@@ -321,6 +344,7 @@ void version_queue_destroy (version_queue_t **self_p)
         return;
     clear_tasks (self);
     read_window_destroy (&self->window);
+    free (self->failed_key);
     free (self);
     *self_p = NULL;
 }

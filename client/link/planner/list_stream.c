@@ -83,22 +83,33 @@ int list_stream_each (dfs_t *dfs, const char *path, const list_stream_query_t *q
     return rc;
 }
 
-uint64_t list_stream_parent_key (dfs_t *dfs, const char *path)
+int link_parent_key (dfs_t *dfs, const char *path, bool is_top, uint64_t *key,
+                     dfs_error_t *err)
 {
     const char *slash = strrchr (path, '/');
     dfs_stat_t st = {0};
     list_extra_t extra = {0};
-    dfs_error_t err;
     int code;
 
+    *key = 0;
     if (!slash || !slash[1])
         return 0;
     char *parent = strndup (path, slash == path ? 1 : (size_t)(slash - path));
     assert (parent);
-    stat_with_extra (dfs, &(const char *){parent}, 1, true, &st, &extra, &code, &err);
+    const int rc = stat_with_extra (dfs, &(const char *){parent}, 1, true, &st, &extra,
+                                    &code, err);
     dfs_stat_clear (&st);
     free (parent);
-    return extra.key_id;
+    *key = extra.key_id;
+    return rc == DFS_EPERM && is_top ? 0 : rc;
+}
+
+uint64_t list_stream_parent_key (dfs_t *dfs, const char *path)
+{
+    uint64_t key;
+
+    link_parent_key (dfs, path, true, &key, &(dfs_error_t){0});
+    return key;
 }
 
 /* --- the listing thread --- */

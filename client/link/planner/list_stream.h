@@ -37,8 +37,12 @@ void list_stream_next (list_stream_t *self);
  * *SELF_P may be NULL. */
 int list_stream_close (list_stream_t **self_p, dfs_error_t *err);
 
-/* Returns the directory key of the parent of the absolute PATH. The result is 0 if
- * there is none, or if the parent cannot be examined. */
+/* Sets *KEY to the directory key of the parent of the absolute PATH, or to 0 if there
+ * is none. If PATH is the top of a tree, the user need not have a permission on its
+ * parent. */
+int link_parent_key (dfs_t *dfs, const char *path, bool is_top, uint64_t *key,
+                     dfs_error_t *err);
+/* Returns that key, or 0 after a failure. */
 uint64_t list_stream_parent_key (dfs_t *dfs, const char *path);
 
 /* Joins DIR and NAME with a slash. Either may be "", and DIR may be "/". The caller
