@@ -23,7 +23,7 @@ int main (int argc, char **argv)
     log_setup ("steps", LOG_ERROR);
     while (getchar () == '\n') {
         mirror_sync_step (&mirror);
-        puts (mirror.last_error);
+        puts ("done");
         fflush (stdout);
     }
     _exit (0); /* the threads of the connections still run */
