@@ -55,7 +55,6 @@ enum {
     FEATURE_RELAY = 4,          /* of a program: it accepts relayed clients */
 
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
-    FEATURE_LOSSLESS_MOVES = 5,  /* DFS_EXDEV only where a copy loses no setting */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */
 };

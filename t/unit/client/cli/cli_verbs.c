@@ -556,7 +556,7 @@ static void an_upgrade_names_who_keeps_it (void **state)
     assert_non_null (strstr (out, "w2    worker  0.1.0                   1\n"));
     assert_non_null (strstr (out, "Raising the format level cannot be undone"));
     assert_int_equal (client ("admin upgrade"), 1);
-    assert_traced ("upgrade 4");
+    assert_traced ("upgrade 5");
     assert_says ("dfs-client: admin: level 2 needs dfs 0.2.0 or later: w2 runs 0.1.0");
     assert_int_equal (client ("status"), 0);
     assert_non_null (
