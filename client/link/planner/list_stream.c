@@ -104,14 +104,6 @@ int link_parent_key (dfs_t *dfs, const char *path, bool is_top, uint64_t *key,
     return rc == DFS_EPERM && is_top ? 0 : rc;
 }
 
-uint64_t list_stream_parent_key (dfs_t *dfs, const char *path)
-{
-    uint64_t key;
-
-    link_parent_key (dfs, path, true, &key, &(dfs_error_t){0});
-    return key;
-}
-
 /* --- the listing thread --- */
 
 static int add_entry (const char *path, const dfs_stat_t *st, const list_extra_t *extra,

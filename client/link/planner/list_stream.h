@@ -42,8 +42,6 @@ int list_stream_close (list_stream_t **self_p, dfs_error_t *err);
  * parent. */
 int link_parent_key (dfs_t *dfs, const char *path, bool is_top, uint64_t *key,
                      dfs_error_t *err);
-/* Returns that key, or 0 after a failure. */
-uint64_t list_stream_parent_key (dfs_t *dfs, const char *path);
 
 /* Joins DIR and NAME with a slash. Either may be "", and DIR may be "/". The caller
  * frees the result. */
