@@ -78,7 +78,9 @@ const written = (change) => change.time ? new Date(change.time).toLocaleString()
 async function goBack(entry, change, current, now) {
     await call("POST", `restore?path=${query(entry.ref)}&version=${change.version}&current=${current}`).finally(() => renew(entry.ref));
     const restored = now && await call("GET", `current?path=${query(entry.ref)}`).catch(() => undefined);
-    tell(`Restored “${entry.name}” to ${change.time ? `the version from ${written(change)}` : "the selected version"}.`, now && restored && (() => goBack(entry, now, restored.version)));
+    /* A save that has followed the restore must not be undone. */
+    const undo = now && restored?.written?.what === "restored" ? () => goBack(entry, now, restored.version) : undefined;
+    tell(`Restored “${entry.name}” to ${change.time ? `the version from ${written(change)}` : "the selected version"}.`, undo);
 }
 
 /** Versions of a file: when, how large, by whom; each can be opened, and come back. @param {Entry} entry @param {boolean} restores */
