@@ -166,7 +166,8 @@ def case_a_listing_continues_behind_a_deleted_version(s3: Any, bucket: str) -> N
             s3.delete_object(Bucket=bucket, Key=version["Key"], VersionId=version["VersionId"])
     assert versions == expected and versions_of(s3, bucket) == expected[::4]
     for deleted in "null", "an-imported-id":
-        refused(400, "InvalidArgument", s3.list_object_versions, Bucket=bucket, KeyMarker="k", VersionIdMarker=deleted)
+        for key in "d/", "k":
+            refused(400, "InvalidArgument", s3.list_object_versions, Bucket=bucket, KeyMarker=key, VersionIdMarker=deleted)
         assert versions_of(s3, bucket, KeyMarker="gone", VersionIdMarker=deleted) == [expected[4]]
 
 

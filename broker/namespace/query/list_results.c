@@ -11,6 +11,7 @@
 #include "broker/namespace/access/modes.h"
 #include "broker/namespace/access/version_access.h"
 #include "broker/namespace/access/version_path.h"
+#include "broker/namespace/access/walk.h"
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/query/attributes.h"
@@ -136,6 +137,20 @@ static int check_no_versions (lister_t *l, const version_key_t *key, dfs_error_t
                            "exist");
 }
 
+/* Returns true if PATH is a directory that is listed as the version "null" of its key.
+ */
+static bool is_folder_key (merge_t *self, const char *path)
+{
+    lister_t *l = self->l;
+    const where_t where = {self->top, path, strlen (path)};
+    Dfs__RecInode *rec;
+    place_t at;
+
+    return walk_existing (l->view, l->scratch, &where, 0, &at, NULL) == 0 &&
+           inode_read (l->view, l->scratch, at.inode, &rec, NULL) > 0 &&
+           rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && !inode_is_implicit (rec);
+}
+
 /* Sets BELOW from ID, which is an alias or a number of a version of the key AFTER. */
 static int find_position (merge_t *self, const char *after,
                           const ProtobufCBinaryData *id, dfs_error_t *err)
@@ -149,6 +164,8 @@ static int find_position (merge_t *self, const char *after,
     version_t found;
     int rc = version_path_resolve (l->view, l->scratch, &where, &key, err);
 
+    const bool after_directory = folder && version_id_is_null (id->data, id->len) &&
+                                 is_folder_key (self, encoded);
     free (encoded);
     const bool has_key = rc > 0;
     if (has_key)
@@ -157,7 +174,7 @@ static int find_position (merge_t *self, const char *after,
         self->below = version_number (found.rec);
     else if (rc == 0 && !version_id_parse (id->data, id->len, &self->below)) {
         self->below = VERSION_FOLDER_NUMBER;
-        if (has_key && !(folder && version_id_is_null (id->data, id->len)))
+        if (has_key && !after_directory)
             rc = check_no_versions (l, &key, err);
     }
     free (path);
