@@ -7,7 +7,9 @@ test_description="In a tree that enforces modes, every interface gives the same 
 . "$srcdir/t/lib/keys.sh"
 . "$srcdir/t/lib/office.sh"
 . "$srcdir/t/lib/two_clusters.sh"
+. "$srcdir/t/sweep/lib.sh"
 fuse_prereq
+/usr/bin/python3 -c "import fsspec" 2>/dev/null && test_set_prereq FSSPEC
 : >probe && setfacl -m u:1:r probe 2>/dev/null && test_set_prereq ACL
 umask 022
 
@@ -101,7 +103,21 @@ test_expect_success FUSE,ACL 'a move that copies gives no file to another group'
     as_anna mkdir -p m/bucket/d && as_anna touch m/bucket/d/f && chmod 640 m/bucket/d/f &&
     dfs-client bucket rule add --expire-after 9 /office/bucket old && anna mv /office/bucket/d /office/bucket/e &&
     chgrp 4711 m/bucket/e/f && fails_with 5 "group of .e/f" anna mv /office/bucket/e /office/bucket/d &&
-    dfs-client mv /office/bucket/e /office/bucket/d && test "$(stat -c %g m/bucket/d/f)" = 4711 && rm -r m/bucket
+    denied as_anna mv m/bucket/e m/bucket/d &&
+    dfs-client mv /office/bucket/e /office/bucket/d && test "$(stat -c %g m/bucket/d/f)" = 4711
+'
+
+test_expect_success FUSE,ACL,FSSPEC 'a move through fsspec keeps the ACLs of directories' '
+    as_anna sh -c "mkdir -m 700 m/bucket/hr && setfacl -m u:1003:rwx,d:u:1003:rwx m/bucket/hr && echo x >m/bucket/hr/f" && acl_of m/bucket/hr >before &&
+    injected env PYTHONPATH="$srcdir/client/python" DFS_USER=anna /usr/bin/python3 -Bc \
+        "import dfs.spec, sys; dfs.spec.DfsFileSystem().mv(*sys.argv[1:], recursive=True)" /office/bucket/hr /office/bucket/staff &&
+    acl_of m/bucket/staff >after && test_cmp before after && denied ben ls /office/bucket/staff
+'
+
+test_expect_success FUSE,ACL 'a move keeps the owners of directories where the source itself enforces modes' '
+    dfs-client mkdir /own && dfs-client share /own it --write && dfs-client --user it mkdir /own/d && dfs-client unshare /own it &&
+    dfs-client share --enforce-modes /own && fails_with 5 "owner of .own/d" dfs-client mv /own /office/bucket &&
+    dfs-client rm -r /own && rm -r m/bucket
 '
 
 test_expect_success FUSE,ACL 'rm -r needs the write permission on every directory' '

@@ -309,8 +309,6 @@ int namespace_preview (namespace_t *ns, const void *data, size_t len, dfs_error_
                .asker = entry->user,
                .scratch = ns->scratch,
                .result = &result};
-    int rc = program_keys_impersonate (&op, entry->program, err);
-    if (rc == 0)
-        rc = permissions_check_op (&op, entry->op, err);
+    const int rc = authorize (&op, entry, entry->op, err);
     return rc < 0 ? rc : restore_preview (&op, entry->op->restore, err);
 }

@@ -69,6 +69,11 @@ static int in_group (const void *arg, uint32_t gid)
             (group && principal_includes (self->catalog, group->id, self->person->id)));
 }
 
+bool modes_in_group (const catalog_t *catalog, uint32_t user, uint32_t gid)
+{
+    return in_group (&(member_t){catalog, person_of (catalog, user)}, gid);
+}
+
 bool modes_grant (const view_t *view, uint32_t user, const Dfs__RecInode *rec,
                   unsigned needed)
 {

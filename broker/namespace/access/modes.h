@@ -52,4 +52,7 @@ int modes_check_move (op_t *op, const place_t *from, uint64_t to, dfs_error_t *e
 int modes_redact (view_t *view, arena_t *arena, uint32_t user, Dfs__Attr *attr,
                   dfs_error_t *err);
 
+/* Returns true if USER belongs to the group with GID. */
+bool modes_in_group (const catalog_t *catalog, uint32_t user, uint32_t gid);
+
 #endif

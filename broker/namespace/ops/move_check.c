@@ -198,9 +198,15 @@ static int check_policy (check_t *self, const Dfs__RecInode *rec, dfs_error_t *e
 static int check_owner (check_t *self, const Dfs__RecInode *rec, dfs_error_t *err)
 {
     const catalog_t *catalog = self->op->view->catalog;
-    const Dfs__User *owner =
-        catalog_user (catalog, self->in_modes ? inode_owner (rec) : usage_owner (rec));
+    const int in_modes =
+        self->in_modes || rec->type != DFS__FILE_TYPE__FILE_DIRECTORY
+            ? self->in_modes
+            : modes_enforced (self->op->view, self->arena, self->at.inode, err);
 
+    if (in_modes < 0)
+        return in_modes;
+    const Dfs__User *owner =
+        catalog_user (catalog, in_modes ? inode_owner (rec) : usage_owner (rec));
     if (!owner || owner->removed || owner->id == principal_creator (self->op))
         return 0;
     const bool carried = owner->uid && inode_ids (catalog, rec).uid == owner->uid &&
@@ -221,8 +227,11 @@ static int check_group (check_t *self, const Dfs__RecInode *rec, dfs_error_t *er
                                  .user = principal_creator (self->op)};
     const Dfs__RecInode *giver =
         self->dest_dir->mode & S_ISGID ? self->dest_dir : &fresh;
-    if (inode_ids (catalog, rec).gid == inode_ids (catalog, giver).gid ||
-        (!self->admin && principal_may_chown (catalog, self->op->user)))
+    const uint32_t gid = inode_ids (catalog, rec).gid, caller = self->op->caller;
+    const bool may_chgrp =
+        !self->entry->caller_uid || (caller && modes_in_group (catalog, caller, gid));
+    if (gid == inode_ids (catalog, giver).gid ||
+        (!self->admin && principal_may_chown (catalog, self->op->user) && may_chgrp))
         return 0;
     return note_loss (self, LOSS_GROUP, self->admin, err);
 }

@@ -279,6 +279,13 @@ class Client:
         finally:
             library.load().dfs_upload_discard(byref(upload))
 
+    def _copy_acls(self, source: Path, path: Path) -> None:
+        """Give `path` the POSIX ACLs of `source`."""
+        for name, value in self._xattrs(source).items():
+            if name.startswith(b"system.posix_acl_"):
+                at = library.At(path=_encode(path))
+                self._connections.get().call("dfs_xattr_set", at, name, value, len(value), 0, path=path)
+
     def _xattrs(self, path: Path) -> dict[bytes, bytes]:
         at = library.At(path=_encode(self._behind(_decode(_encode(path)))[0]))
         buffer = create_string_buffer(2 * library.XATTRS_MAX)

@@ -195,7 +195,7 @@ _FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
 # These change the cluster, which a client that reads history must not do.
 CHANGES = frozenset(
     "dfs_mkdir dfs_rmdir dfs_unlink dfs_rename dfs_clone dfs_symlink dfs_setattr dfs_put "
-    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many".split()
+    "dfs_mkdir_encrypted dfs_upload_start dfs_change_many dfs_xattr_set".split()
 )
 # These are used only if libdfs supports encryption.
 _ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
@@ -206,6 +206,7 @@ _ENCRYPTION_FUNCTIONS: dict[str, tuple[Any, list[Any]]] = {
     "dfs_vault_move": (c_int, [c_char_p, c_char_p]),
     "dfs_xattr_list": (c_ssize_t, [At, c_void_p, c_size_t]),
     "dfs_xattr_get": (c_ssize_t, [At, c_char_p, c_void_p, c_size_t]),
+    "dfs_xattr_set": (c_int, [At, c_char_p, c_void_p, c_size_t, c_int]),
     "dfs_upload_start": (c_void_p, [POINTER(PutItem), POINTER(PutOptions)]),
     "dfs_upload_write": (c_int, [c_char_p, c_size_t]),
     "dfs_upload_xattr": (c_int, [c_char_p, c_void_p, c_size_t]),

@@ -450,6 +450,8 @@ class DfsFileSystem(AbstractFileSystem, metaclass=_InstanceCache):  # type: igno
             raise OSError(errno.EXDEV, text, entry.path)
         children = self.client.scandir(entry.path)
         self.client.makedirs(target, entry.mode, exist_ok=True)
+        if not self.client.listdir(target):  # The directory is new, or an earlier attempt has left it.
+            self.client._copy_acls(entry.path, target)
         for child in children:
             below = posixpath.join(target, posixpath.basename(child.path))
             self._merge(child, below, None if depth is None else depth - 1, allow_plaintext)
