@@ -16,18 +16,21 @@ def client(*words):
     return subprocess.check_output(["dfs-client", *words])
 
 
-def check(name, change, expected, size=0):
+def check(name, change, expected, size=0, old=None):
     """Compares the versions after the change, the oldest first. Each noncurrent version must be locked."""
     path, remote = f"{LOCAL}/{name}", f"{BUCKET}/{name}"
-    with open(path, "xb+", buffering=0) as file:
-        file.truncate(size)
+    if old:
+        subprocess.run(["dfs-client", "put", "-", remote], input=old, check=True)
+    with open(path, "rb+" if old else "xb+", buffering=0) as file:
+        if not old:
+            file.truncate(size)
         file.write(b"synced")
         os.fsync(file)
         change(file.fileno(), path)
         os.fsync(file)
         ids = [row["version_id"] for row in reversed(json.loads(client("version", "list", "--json", remote)))]
         found = [client("version", "cat", remote, version) for version in ids]
-        assert found == expected, f"{name} has the versions {found}"
+        assert found == expected, f"{name} has the versions {[data[:20] for data in found]}"
         for version in ids[:-1]:
             assert subprocess.run(["dfs-client", "version", "remove", remote, version]).returncode == 5
 
@@ -45,3 +48,11 @@ check("overwrite", lambda fd, path: os.pwrite(fd, b"S", 0), [b"synced", b"Synced
 check("copy", lambda fd, path: os.copy_file_range(fd, fd, 2, 4, 0), [b"synced", b"ednced"])
 check("append", lambda fd, path: os.write(fd, b"!"), [b"synced!"])
 check("fill", lambda fd, path: os.write(fd, b"!"), [b"synced!\0"], size=8)
+
+# The previous version already protects the data that a draft has inherited.
+OLD, LARGE = b"0123456789", 40 << 20
+check("in-place", lambda fd, path: os.write(fd, b"n" * LARGE), [b"o" * LARGE, b"synced" + b"n" * LARGE], old=b"o" * LARGE)
+check("inherited", lambda fd, path: os.write(fd, b"!"), [OLD, b"synced!789"], old=OLD)
+check("cut-inherited", lambda fd, path: os.ftruncate(fd, 6), [OLD, b"synced"], old=OLD)
+check("cut-own", lambda fd, path: os.ftruncate(fd, 5), [OLD, b"synced6789", b"synce"], old=OLD)
+check("overlap", lambda fd, path: os.pwrite(fd, b"!!", 5), [OLD, b"synced6789", b"synce!!789"], old=OLD)

@@ -345,7 +345,7 @@ class Programs:
             self.bucket.write(key, Version(current.data[:size]))
 
     def step_cut_synced(self) -> None:
-        key, data = self.pick_key(FILE_KEYS), self.pick_data() + b"."
+        key, data = self.pick_key(FILE_KEYS), self.pick_data() + self.random.randbytes(8)  # in no earlier version
         size = self.random.randrange(len(data))
         with self.opened(key, os.O_TRUNC) as fd:
             expect(os.write(fd, data), len(data), "the length of a write")

@@ -3,9 +3,13 @@
  * purpose is bounded. */
 #include "broker/namespace/content/holes.h"
 
+#include <string.h>
+#include <sys/param.h>
+
 #include "broker/namespace/content/extent.h"
 
 enum {
+    COMPARE_BATCH = 64,
     SCAN_BATCH = 512,
     SCAN_MAX = 65536, /* extents that one entry reads; the rest count as holes */
 };
@@ -68,19 +72,67 @@ int holes_after_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
     return rc;
 }
 
-int holes_cover_edits (op_t *op, const Dfs__RecInode *rec, const edit_t *edits,
-                       size_t n, dfs_error_t *err)
-{
-    size_t budget = SCAN_MAX;
+/* A position in a batch of extents. START is the file offset of the first one. */
+typedef struct cursor {
+    Dfs__RecExtent **list;
+    size_t n;
+    uint64_t start;
+} cursor_t;
 
-    for (size_t i = 0; i < n; i++) {
-        const uint64_t length = edits[i].to - edits[i].from;
-        uint64_t holes = 0;
-        if (length > rec->hole_bytes)
-            return 0;
-        const int rc = count_removed (op, rec->root, &edits[i], &budget, &holes, err);
-        if (rc < 0 || holes < length || budget < SCAN_BATCH)
-            return rc;
+static int cursor_load (op_t *op, uint64_t root, uint64_t at, cursor_t *cursor,
+                        dfs_error_t *err)
+{
+    return page_extents (op->view, op->ns->leaf, root, PAGE_BY_OFFSET, at,
+                         COMPARE_BATCH, &cursor->list, &cursor->n, &cursor->start, err);
+}
+
+/* Advances to the extent that contains AT. Returns NULL at the end of the batch. */
+static const Dfs__RecExtent *cursor_seek (cursor_t *cursor, uint64_t at)
+{
+    for (; cursor->n && cursor->start + cursor->list[0]->length <= at; cursor->n--)
+        cursor->start += (*cursor->list++)->length;
+    return cursor->n ? cursor->list[0] : NULL;
+}
+
+/* Returns the offset up to which the batch OURS, from AT on, has only holes and the
+ * data of the batch KEPT. */
+static uint64_t skip_kept (cursor_t ours, cursor_t kept, uint64_t at)
+{
+    const Dfs__RecExtent *a;
+
+    while ((a = cursor_seek (&ours, at))) {
+        const Dfs__RecExtent *b = cursor_seek (&kept, at);
+        if (is_hole (a))
+            at = ours.start + a->length;
+        else if (b && a->digest.len == b->digest.len &&
+                 memcmp (a->digest.data, b->digest.data, a->digest.len) == 0 &&
+                 a->chunk_offset + kept.start == b->chunk_offset + ours.start)
+            at = MIN (ours.start + a->length, kept.start + b->length);
+        else
+            break;
     }
+    return at;
+}
+
+int holes_cover_edits (op_t *op, const Dfs__RecInode *rec, uint64_t kept_root,
+                       const edit_t *edits, size_t n, dfs_error_t *err)
+{
+    size_t batches = SCAN_MAX / COMPARE_BATCH;
+    uint64_t at = 0;
+
+    for (size_t i = 0; i < n; i++)
+        for (at = MAX (at, edits[i].from); at < edits[i].to;) {
+            cursor_t ours, kept;
+            arena_reset (op->ns->leaf);
+            int rc = cursor_load (op, rec->root, at, &ours, err);
+            if (rc >= 0)
+                rc = cursor_load (op, kept_root, at, &kept, err);
+            if (rc < 0)
+                return rc;
+            const uint64_t next = skip_kept (ours, kept, at);
+            if (next == at || batches-- == 0)
+                return 0;
+            at = next;
+        }
     return 1;
 }

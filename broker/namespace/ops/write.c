@@ -223,23 +223,17 @@ static int plan_attributes (op_t *op, const write_plan_t *plan, dfs_error_t *err
     return renew_attributes (op, plan->write->set, plan->rec, err);
 }
 
-/* Finds out whether the edits keep the data of a retained draft. A merge is refused,
- * because the brokers cannot verify that it stores the same bytes. */
-static int plan_draft (op_t *op, const write_plan_t *plan, version_change_t *change,
-                       dfs_error_t *err)
+/* Refuses to merge a retained draft, because the brokers cannot verify that a merge
+ * stores the same bytes. */
+static int check_draft_merge (op_t *op, const Dfs__RecInode *rec, dfs_error_t *err)
 {
-    const Dfs__RecInode *rec = plan->rec;
     tracked_t bucket;
-    int rc =
+    const int rc =
         rec->draft ? bucket_read (op->view, op->scratch, rec->bucket, &bucket, err) : 0;
 
     if (rc <= 0 || !version_draft_is_retained (op, &bucket, rec))
         return rc < 0 ? rc : 0;
-    if (plan->write->merge)
-        return fail_reason (err, DFS_EPERM, REASON_MERGE_LOCKED_VERSION);
-    rc = holes_cover_edits (op, rec, plan->edits, plan->n, err);
-    change->only_adds = rc > 0;
-    return rc < 0 ? rc : 0;
+    return fail_reason (err, DFS_EPERM, REASON_MERGE_LOCKED_VERSION);
 }
 
 int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
@@ -250,8 +244,10 @@ int op_write (op_t *op, const Dfs__OpWrite *write, dfs_error_t *err)
     int rc = plan_target (op, &plan, err);
     if (rc == 0)
         rc = plan_edits (op, &plan, err);
-    if (rc == 0)
-        rc = plan_draft (op, &plan, &change, err);
+    if (rc == 0 && write->merge)
+        rc = check_draft_merge (op, plan.rec, err);
+    change.edits = plan.edits;
+    change.n_edits = plan.n;
     const bool new_content = plan.n > 0 && !write->merge;
     if (rc == 0 && new_content)
         rc = version_prepare (op, &plan.at, &change, err);

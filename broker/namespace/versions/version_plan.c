@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "broker/namespace/content/holes.h"
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/records/inode.h"
@@ -142,14 +143,27 @@ bool version_draft_is_retained (const op_t *op, const tracked_t *bucket,
            rec->size > rec->hole_bytes && bucket->rec->settings->retention;
 }
 
-/* Returns true if the new draft takes the place of the current version. */
-static bool continues_draft (const op_t *op, const version_change_t *change)
+/* Returns 1 if the new draft takes the place of the current version, else 0 or a
+ * negative code. A retained draft may only lose data that the previous version keeps
+ * locked. */
+static int continues_draft (op_t *op, const version_change_t *change, dfs_error_t *err)
 {
     const Dfs__RecInode *rec = change->current.rec;
+    version_t previous;
 
-    return change->draft && rec->draft == op->session &&
-           (change->only_adds ||
-            !version_draft_is_retained (op, &change->key.bucket, rec));
+    if (!change->draft || rec->draft != op->session)
+        return 0;
+    if (!version_draft_is_retained (op, &change->key.bucket, rec))
+        return 1;
+    if (!change->edits)
+        return 0;
+    const int rc =
+        version_older (op->view, op->scratch, change->dir, UINT64_MAX, &previous, err);
+    if (rc < 0)
+        return rc;
+    const bool locked = rc > 0 && object_lock_is_active (op, previous.rec);
+    return holes_cover_edits (op, rec, locked ? previous.rec->root : 0, change->edits,
+                              change->n_edits, err);
 }
 
 static int plan_versions (op_t *op, version_change_t *change, dfs_error_t *err)
@@ -178,9 +192,11 @@ static int plan_versions (op_t *op, version_change_t *change, dfs_error_t *err)
         if (newest.inode)
             change->number = MAX (change->number, version_number (newest.rec) + 1);
     }
-    change->saves = current->inode && !change->older &&
-                    dropped.inode != current->inode && !continues_draft (op, change);
-    return 0;
+    const bool outgoing =
+        current->inode && !change->older && dropped.inode != current->inode;
+    rc = outgoing ? continues_draft (op, change, err) : 0;
+    change->saves = outgoing && rc == 0;
+    return rc < 0 ? rc : 0;
 }
 
 int version_plan (op_t *op, const place_t *at, version_change_t *change,

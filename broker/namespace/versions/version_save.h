@@ -12,6 +12,7 @@
 #ifndef BROKER_NAMESPACE_VERSIONS_VERSION_SAVE_H
 #define BROKER_NAMESPACE_VERSIONS_VERSION_SAVE_H
 
+#include "broker/namespace/content/page_splice.h"
 #include "broker/namespace/versions/version.h"
 
 typedef struct version_change {
@@ -19,11 +20,12 @@ typedef struct version_change {
     const where_t *hint; /* as in version_key_of_place */
     const Dfs__ObjectLock *lock;
     const Dfs__VersionImport *imported;
+    const edit_t *edits; /* of an OpWrite */
+    size_t n_edits;
     bool draft;
     Dfs__FileType
         type;      /* of the inode that gets or loses the name; 0: a regular file */
     bool in_place; /* the inode stays, and its content changes */
-    bool only_adds; /* the change keeps all data of the current file */
     bool restores; /* suspension does not apply, and any name is accepted */
     /* version_plan sets these fields. */
     version_key_t key;

@@ -60,6 +60,9 @@ struct dfs_file {
     atomic_bool key_outdated; /* the last open lacked the newest key generation */
     atomic_bool has_draft;    /* the current version may be a draft of this session */
     atomic_bool wrote_draft;  /* this open file has made that draft */
+    /* The draft DRAFT_VERSION has inherited all its data outside this range. These
+     * members belong to the committing thread. */
+    uint64_t draft_from, draft_to, draft_version;
     /* The lock of the file table guards these members. */
     TAILQ_ENTRY (dfs_file) link; /* in the file table, if INODE is set */
     unsigned refs;
@@ -174,8 +177,11 @@ void file_mark_kept (dfs_t *dfs, uint64_t inode);
 bool file_wants_draft (dfs_file_t *self);
 /* Records that a change has made a draft. */
 void file_note_draft (dfs_file_t *self);
-/* Starts the retention of a draft with ATTR if committing RUNS would destroy its data,
- * and the format level is too low for the brokers to prevent that. */
+/* Records that the first N of RUNS are part of the draft, which now has ATTR. */
+void file_note_draft_runs (dfs_file_t *self, const dfs_attr_t *attr,
+                           const overlay_t *runs, size_t n);
+/* Starts the retention of a draft with ATTR if committing RUNS would destroy data that
+ * it wrote, and the format level is too low for the brokers to prevent that. */
 int file_protect_draft (dfs_file_t *self, const dfs_attr_t *attr, const overlay_t *runs,
                         dfs_error_t *err);
 

@@ -57,6 +57,8 @@ static void apply_result (file_commit_t *self)
         attr = file->attr;
         attr.size = overlay_size (self->runs, attr.size);
     }
+    if (self->entry.body.draft)
+        file_note_draft_runs (file, &attr, self->runs, self->entry.n_runs);
     self->set_fields &= DFS_ATTR_MTIME; /* later entries set the same mtime */
     overlay_drop_committed (self->runs, self->entry.n_runs);
     file->size_before_append = UINT64_MAX;

@@ -68,29 +68,58 @@ int dfs_file_start_retention (dfs_file_t *self, dfs_error_t *err)
     return rc == 0 && retained ? dfs_file_end_version (self, err) : rc;
 }
 
+void file_note_draft_runs (dfs_file_t *self, const dfs_attr_t *attr,
+                           const overlay_t *runs, size_t n)
+{
+    for (const run_t *run = runs->runs; n > 0; run++, n--) {
+        if (run->kind == RUN_HOLE)
+            continue;
+        const uint64_t from =
+            runs->append ? attr->size - MIN (attr->size, runs->end) : run->offset;
+        self->draft_from = self->draft_to ? MIN (self->draft_from, from) : from;
+        self->draft_to =
+            MAX (self->draft_to, runs->append ? attr->size : from + run->length);
+    }
+    self->draft_version = attr->version;
+}
+
 /* Writes that could all lie in holes do not count. Otherwise, each commit to a
  * preallocated file would leave a locked version. */
-static bool destroys_data (const dfs_attr_t *attr, const overlay_t *runs)
+static bool destroys_data (const dfs_file_t *self, const dfs_attr_t *attr,
+                           const overlay_t *runs)
 {
+    const uint64_t end = MIN (self->draft_to, attr->size);
     uint64_t covered = 0;
 
-    for (size_t i = 0;
-         !runs->append && i < runs->n && runs->runs[i].offset < attr->size; i++) {
+    for (size_t i = 0; !runs->append && i < runs->n && runs->runs[i].offset < end;
+         i++) {
         const run_t *run = &runs->runs[i];
+        const uint64_t from = MAX (run->offset, self->draft_from);
+        const uint64_t to = MIN (run->offset + run->length, end);
+        if (from >= to)
+            continue;
         if (run->kind == RUN_HOLE)
             return true;
-        covered += MIN (run->length, attr->size - run->offset);
+        covered += to - from;
     }
-    return covered > attr->hole_bytes || (runs->truncated && runs->size < attr->size);
+    return covered > attr->hole_bytes || (runs->truncated && runs->size < end);
 }
 
 int file_protect_draft (dfs_file_t *self, const dfs_attr_t *attr, const overlay_t *runs,
                         dfs_error_t *err)
 {
-    return self->has_draft && client_facts (self->dfs).level < FEATURE_LOCKED_DRAFTS &&
-                   destroys_data (attr, runs)
-               ? dfs_file_start_retention (self, err)
-               : 0;
+    int rc = 0;
+
+    if (attr->version != self->draft_version) { /* another open file has written */
+        self->draft_from = 0;
+        self->draft_to = attr->size;
+    }
+    if (self->has_draft && client_facts (self->dfs).level < FEATURE_LOCKED_DRAFTS &&
+        destroys_data (self, attr, runs))
+        rc = dfs_file_start_retention (self, err);
+    if (!self->has_draft)
+        self->draft_to = 0;
+    return rc;
 }
 
 void dfs_file_version (dfs_file_t *self, dfs_version_info_t *info)
