@@ -99,6 +99,35 @@ for close in wait behind; do
         echo repaired | dfs-client put - $top/log.1 && sync s && mv s/log.1 s/doc && doc_is repaired
     '
 
+    test $close = wait || test_expect_success FUSE "close=$close: a reader does not hide a failed commit from its directory" '
+        mkdir s/held && echo old | dfs-client put - $top/held/doc && test_when_finished "dfs-client quota $top none" && (
+            exec 7<s/held/doc && lose s/held/doc && refused sync s/held && refused mv s/held s/live && sync s/other &&
+            dfs-client quota $top none && sync s/held && dfs-client cat $top/held/doc | grep lost &&
+            lose s/held/doc && refused sync s/held && rm s/held/doc && sync s/held
+        )
+    '
+
+    test_expect_success FUSE "close=$close: a failed overwrite ends with its writer, although the file stays open" '
+        dfs-client quota $top 100KiB && echo old | dfs-client put - $top/doc && (
+            exec 7<s/doc && refused cp big s/doc && printf er >>s/doc && sync s/doc &&
+            doc_is "$(printf "old\ner")" && doc_is "$(cat <&7)"
+        )
+    '
+
+    for next in reader appender earlier_appender retry; do
+        test_expect_success FUSE,python3 "close=$close: a failed overwrite that is not released yet, and then: $next" '
+            dfs-client quota $top 100KiB && echo old | dfs-client put - $top/$next && test_when_finished "rm s/$next" &&
+            python3 -BS "$srcdir/t/mount/failed_rewrite.py" $next s/$next $top
+        '
+    done
+
+    test_expect_success FUSE "close=$close: after a failed overwrite, a file can be synced, but replaces no other file" '
+        test_when_finished "dfs-client quota $top none" &&
+        dfs-client quota $top 100KiB && echo old >s/doc && echo stale | dfs-client put - $top/d/tmp &&
+        refused cp big s/d/tmp && sync s/d/tmp s/d s && refused mv s/d/tmp s/doc &&
+        echo more >>s/d/tmp && refused mv s/d/tmp s/doc && doc_is old && mv s/d/tmp s/d/aside && mv s/d s/e
+    '
+
     test_expect_success FUSE "close=$close: a rename commits a file that is still open" '
         { perl -e "open F, q(>s/new); syswrite F, q(open); rename q(s/new), q(s/doc) or die; \$| = 1; print qq(\n); sleep" >renamed & } &&
         writer=$! && wait_until 60 test -s renamed && doc_is open && kill $writer && ! wait $writer && rm renamed && umount s

@@ -10,6 +10,7 @@
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/statx.h"
 #include "common/clock.h"
@@ -207,6 +208,20 @@ static int apply_urgent (request_t *request, const open_file_t *open, dfs_attr_t
                : 0;
 }
 
+static int truncate_open (request_t *request, open_file_t *open, const dfs_attr_t *to,
+                          int set, handle_t *handle)
+{
+    if (handle && to->size == 0) /* the writer starts again */
+        handle->error = 0;
+    int rc = rewrite_begin_change (request->mount, open, handle);
+    if (rc == 0) {
+        open_files_note_truncate (request->mount->open_files, open, to->size);
+        rc = dfs_file_setattr (open->file, to, set, &request->err);
+    }
+    rewrite_end_change (open, handle);
+    return rc;
+}
+
 /* Changes the attributes of an open file, which are committed with its other changes. A
  * truncate by path has no HANDLE and is not followed by a close, so it is committed at
  * once. */
@@ -218,9 +233,9 @@ static int setattr_open (request_t *request, open_file_t *open, const dfs_attr_t
     if (rc < 0)
         return rc;
     open->written = true; /* the next commit includes the attributes */
-    if (set & DFS_ATTR_SIZE)
-        open_files_note_truncate (request->mount->open_files, open, to->size);
-    rc = dfs_file_setattr (open->file, to, set, &request->err);
+    rewrite_settle (request->mount, open, false);
+    rc = set & DFS_ATTR_SIZE ? truncate_open (request, open, to, set, handle)
+                             : dfs_file_setattr (open->file, to, set, &request->err);
     open_files_mark_dirty (open, handle);
     if (rc == 0 && !handle && (set & DFS_ATTR_SIZE))
         rc = open_files_commit (open, &request->err);

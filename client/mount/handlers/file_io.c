@@ -16,6 +16,7 @@
 #include "client/mount/handlers/locks.h"
 #include "client/mount/request/quota.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 
 static open_file_t *file_of (const struct fuse_file_info *fi)
@@ -56,6 +57,21 @@ static void note_change (fuse_req_t req, const struct fuse_file_info *fi, uint64
     open_files_mark_dirty (file_of (fi), handle_of (fi->fh));
 }
 
+/* Starts a change through FI, which rewrite_end_change ends. Returns false after a
+ * reply. */
+static bool begin_change (request_t *request, const struct fuse_file_info *fi)
+{
+    const int rc =
+        rewrite_begin_change (request->mount, file_of (fi), handle_of (fi->fh));
+
+    file_of (fi)->written = true;
+    if (rc < 0) {
+        rewrite_end_change (file_of (fi), NULL);
+        request_reply (request, rc);
+    }
+    return rc == 0;
+}
+
 static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t size,
                       off_t offset, struct fuse_file_info *fi)
 {
@@ -63,7 +79,8 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
 
     request_begin (&request, req, id);
     dfs_file_t *file = file_of (fi)->file;
-    file_of (fi)->written = true;
+    if (!begin_change (&request, fi))
+        return;
     int rc = quota_check_write (&request, file_of (fi),
                                 fi->flags & O_APPEND ? QUOTA_APPEND : (uint64_t)offset,
                                 size);
@@ -74,6 +91,7 @@ static void do_write (fuse_req_t req, fuse_ino_t id, const char *buf, size_t siz
                  ? dfs_file_append (file, buf, size, &request.err)
                  : dfs_file_write (file, buf, size, (uint64_t)offset, &request.err);
     open_files_note_write (file_of (fi), (uint64_t)offset + size, rc);
+    rewrite_end_change (file_of (fi), handle_of (fi->fh));
     if (rc < 0) {
         request_reply (&request, rc);
         return;
@@ -107,7 +125,8 @@ static int commit_closed (request_t *request, handle_t *handle)
     if (!request->mount->close_behind || !handle->file->written)
         return file_io_commit (request, handle);
     handle->wrote = false;
-    close_behind_add (request->mount->close_behind, handle->file);
+    if (!open_file_rewrite_error (handle->file))
+        close_behind_add (request->mount->close_behind, handle->file);
     return 0;
 }
 
@@ -122,11 +141,13 @@ static void do_flush (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi)
 
     request_begin (&request, req, id);
     node_table_set_cached (request.mount->nodes, request.node, handle->version);
+    if (handle_rewrites (handle))
+        handle->file->rewriter_closed = true;
     if (lock_owners_abandon (&handle->file->owners, &process, NULL))
         rc = locks_release (&request, handle);
     else if (handle_commits (handle))
         rc = commit_closed (&request, handle);
-    request_reply (&request, rc);
+    request_reply (&request, rc < 0 ? rc : handle->error);
 }
 
 /* The kernel sends a release when the last descriptor and mapping of a handle are gone.
@@ -139,6 +160,7 @@ static void do_release (fuse_req_t req, fuse_ino_t id, struct fuse_file_info *fi
     lock_owners_t *owners = &handle->file->owners;
 
     request_begin (&request, req, id);
+    rewrite_leave (request.mount, handle);
     if (lock_owners_abandon (owners, NULL, handle) ||
         lock_owners_any_abandoned (owners))
         locks_release (&request, handle);
@@ -161,7 +183,10 @@ static void do_fsync (fuse_req_t req, fuse_ino_t id, int datasync,
 
     (void)datasync;
     request_begin (&request, req, id);
-    int rc = file_io_commit (&request, handle_of (fi->fh));
+    handle_t *handle = handle_of (fi->fh);
+    if (!handle_rewrites (handle))
+        rewrite_settle (request.mount, handle->file, false);
+    int rc = handle->error ? handle->error : file_io_commit (&request, handle);
     if (request.mount->close_behind)
         close_behind_drain (request.mount->close_behind);
     if (rc == 0)
@@ -183,9 +208,8 @@ static void do_fsyncdir (fuse_req_t req, fuse_ino_t id, int datasync,
     request_begin (&request, req, id);
     if (request.mount->close_behind && !request.node->origin.time_id) {
         close_behind_drain (request.mount->close_behind);
-        rc = incomplete_files_check_below (request.mount->incomplete,
-                                           request.node->inode, FILE_USE_SYNC,
-                                           &request.err);
+        rc = open_files_check_below (request.mount->open_files, request.node->inode,
+                                     FILE_USE_SYNC, &request.err);
     }
     request_reply (&request, rc);
 }
@@ -204,12 +228,14 @@ static void do_fallocate (fuse_req_t req, fuse_ino_t id, int mode, off_t offset,
         return;
     }
     request_begin (&request, req, id);
-    file_of (fi)->written = true;
+    if (!begin_change (&request, fi))
+        return;
     int rc = setid_clear (&request, file_of (fi));
     if (rc == 0 && !(mode & FALLOC_FL_KEEP_SIZE))
         rc = dfs_file_extend (file, (uint64_t)offset + (uint64_t)length, &request.err);
     if (rc == 0 && mode & zeroing)
         rc = dfs_file_punch (file, (uint64_t)offset, (uint64_t)length, &request.err);
+    rewrite_end_change (file_of (fi), handle_of (fi->fh));
     if (rc == 0)
         note_change (req, fi,
                      mode & FALLOC_FL_KEEP_SIZE ? 0
@@ -270,7 +296,8 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
         return;
     }
     request_begin (&request, req, to);
-    file_of (to_fi)->written = true;
+    if (!begin_change (&request, to_fi))
+        return;
     int64_t n = setid_clear (&request, file_of (to_fi));
     if (n == 0)
         n = dfs_file_copy (file_of (from_fi)->file, (uint64_t)from_offset,
@@ -280,6 +307,7 @@ static void do_copy_file_range (fuse_req_t req, fuse_ino_t from, off_t from_offs
         open_files_note_write (file_of (to_fi),
                                (uint64_t)to_offset + (n > 0 ? (uint64_t)n : 1),
                                n < 0 ? (int)n : 0);
+    rewrite_end_change (file_of (to_fi), handle_of (to_fi->fh));
     note_change (req, to_fi, n > 0 ? (uint64_t)to_offset + (uint64_t)n : 0);
     if (n < 0) {
         request_reply (&request, (int)n);

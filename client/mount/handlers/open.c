@@ -15,6 +15,7 @@
 #include "client/mount/request/invalidate.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
+#include "client/mount/request/rewrite.h"
 #include "client/mount/request/setid.h"
 #include "client/mount/request/vaults.h"
 #include "common/memory.h"
@@ -123,6 +124,8 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
     const bool truncate = !created && fi->flags & O_TRUNC;
     dfs_attr_t attr, reported;
 
+    rewrite_settle (request->mount, file,
+                    truncate || (fi->flags & O_ACCMODE) != O_RDONLY);
     /* The pending commit of an earlier writer would publish the truncation. */
     if (truncate && file->changes && request->mount->close_behind)
         close_behind_drain (request->mount->close_behind);
@@ -133,17 +136,21 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
             return rc;
         file->size_limit_until = 0; /* a new version needs space of its own */
     }
+    handle_t *handle = memory_zalloc (sizeof *handle);
+    handle->file = file;
     if (truncate) {
+        rewrite_begin_change (request->mount, file, NULL);
         open_files_note_truncate (request->mount->open_files, file, 0);
         int rc = setid_clear (request, file);
         if (rc == 0)
             rc = dfs_file_truncate (file->file, 0, &request->err);
-        if (rc < 0)
+        rewrite_end_change (file, rc < 0 ? NULL : handle);
+        if (rc < 0) {
+            free (handle);
             return rc;
+        }
     }
     dfs_file_stat (file->file, &attr, NULL);
-    handle_t *handle = memory_zalloc (sizeof *handle);
-    handle->file = file;
     handle->writable = (fi->flags & O_ACCMODE) != O_RDONLY;
     handle->wrote = truncate;
     handle->version = attr.version;
@@ -160,6 +167,7 @@ static int make_handle (request_t *request, open_file_t *file, bool created,
 /* The caller was interrupted, so the kernel will not release the handle. */
 static void drop_handle (mount_t *mount, const struct fuse_file_info *fi)
 {
+    rewrite_leave (mount, handle_of (fi->fh));
     open_files_put (mount->open_files, handle_of (fi->fh)->file);
     free (handle_of (fi->fh));
 }

@@ -48,6 +48,28 @@ void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
     async_tasks_start (mount->tasks, drop_pages, self);
 }
 
+typedef struct drop_content {
+    mount_t *mount;
+    fuse_ino_t id;
+} drop_content_t;
+
+static void drop_content (void *arg)
+{
+    drop_content_t *self = arg;
+
+    fuse_lowlevel_notify_inval_inode (self->mount->session, self->id, 0, 0);
+    free (self);
+}
+
+void invalidate_content (mount_t *mount, const node_t *node)
+{
+    drop_content_t *self = memory_zalloc (sizeof *self);
+
+    *self = (drop_content_t){mount, node->id};
+    invalidate_attr (mount, node);
+    async_tasks_start (mount->tasks, drop_content, self);
+}
+
 typedef struct drop_name {
     mount_t *mount;
     dfs_at_t at;

@@ -14,6 +14,8 @@ void invalidate_attr (mount_t *mount, const node_t *node);
  * those need the FUSE threads. */
 void invalidate_pages (node_t *node, uint64_t version, fuse_req_t req,
                        const struct stat *st);
+/* Makes the kernel drop the attributes of NODE now, and its pages asynchronously. */
+void invalidate_content (mount_t *mount, const node_t *node);
 /* Makes the kernel drop the name FORMER, and takes ownership of its path. An
  * asynchronous task does this, because the kernel waits for the requests in that
  * directory. */

@@ -11,7 +11,7 @@
 #include "common/map.h"
 #include "common/memory.h"
 
-enum { RECORDS_MAX = 65536, ANCESTORS_MAX = 32 };
+enum { RECORDS_MAX = 65536 };
 
 typedef struct record {
     uint64_t inode;
@@ -77,6 +77,7 @@ void incomplete_files_add (incomplete_files_t *self, node_t *node,
     const record_t *old = map_get (self->by_inode, node->inode);
     if (old && old->failure.generation == failure.generation) {
         record->failure.lost |= old->failure.lost;
+        record->failure.outdated |= old->failure.outdated;
         record->failure.is_new |=
             old->failure.is_new && old->failure.version == failure.version;
     }
@@ -104,7 +105,7 @@ static bool forbids (const record_t *record, enum file_use use)
     if (failure->lost && !failure->reported)
         return true;
     if (use == FILE_USE_REPLACE)
-        return failure->lost || !record->changed;
+        return failure->lost || failure->outdated || !record->changed;
     return !record->changed && (use == FILE_USE_SYNC ? failure->lost : failure->is_new);
 }
 

@@ -10,9 +10,12 @@
 
 typedef struct incomplete_files incomplete_files_t;
 
+enum { ANCESTORS_MAX = 32 }; /* a deeper file counts as below every directory */
+
 typedef struct file_failure {
     int code;
     bool lost;                    /* data was discarded after its write had succeeded */
+    bool outdated; /* a rewrite has failed, and the old content is intact */
     bool reported;                /* a close or an fsync has returned the error */
     bool is_new;                  /* the file has no content from an earlier writer */
     uint64_t version, generation; /* of the content that remains */

@@ -56,6 +56,7 @@ static void free_file (void *arg)
 
     lock_owners_clear (&file->owners);
     pthread_mutex_destroy (&file->releasing);
+    pthread_rwlock_destroy (&file->changing);
     free (file);
 }
 
@@ -104,6 +105,7 @@ open_file_t *open_files_add (open_files_t *self, node_t *node, dfs_file_t *opene
         file->validated_at = validated_at;
         lock_owners_init (&file->owners);
         pthread_mutex_init (&file->releasing, NULL);
+        pthread_rwlock_init (&file->changing, NULL);
         map_put (self->files, (uintptr_t)node, file);
         node_table_ref (self->nodes, node);
         node_table_set_open (self->nodes, node, true, attr.generation);
@@ -154,7 +156,8 @@ static void record_incomplete (open_files_t *self, const open_file_t *file, int 
 
     dfs_file_stat (file->file, &attr, NULL);
     const file_failure_t failure = {.code = code < 0 ? code : file->write_error,
-                                    .lost = code < 0,
+                                    .lost = code < 0 && !open_file_is_outdated (file),
+                                    .outdated = open_file_is_outdated (file),
                                     .reported = file->error_reported,
                                     .is_new = file->is_new,
                                     .version = attr.version,
@@ -264,23 +267,36 @@ void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t s
 {
     file->written = true;
     if (size == 0) {
+        file->old_version = open_file_version (file);
+        file->rewrites++;
+        file->commit_failed = false;
         file->rewriting = true;
         incomplete_files_forget (self->incomplete, file->node->inode);
     }
     open_files_note_write (file, UINT64_MAX, 0);
 }
 
+void open_files_discard_rewrite (open_files_t *self, open_file_t *file)
+{
+    dfs_file_discard (file->file);
+    record_incomplete (self, file, file->write_error);
+    file->commit_failed = false;
+    file->rewriting = false;
+    file->write_error = 0;
+}
+
 int open_files_commit (open_file_t *file, dfs_error_t *err)
 {
-    const int write_error = file->write_error;
+    const int write_error = open_file_rewrite_error (file);
 
-    if (write_error && file->rewriting)
+    if (write_error)
         return fail (err, write_error, "a write of the new content has failed: %s",
                      dfs_error_text (write_error));
     file->dirty_since = 0; /* cleared first, so that a concurrent write sets it again */
     bool rewriting = atomic_exchange (&file->rewriting, false);
     const bool was_new = rewriting && atomic_exchange (&file->is_new, true);
     int rc = dfs_file_sync (file->file, NULL, err);
+    file->commit_failed = rc < 0;
     if (rc < 0 && rewriting)
         file->is_new = was_new;
     if (rc < 0 && rc != DFS_ESTALE) {
@@ -306,7 +322,8 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
             rc = file->write_error;
         /* The name of a replaced file leads to the content of another client. */
         const bool replaced = rc == DFS_ESTALE && !dfs_file_lost_locks (file->file);
-        const bool movable = use == FILE_USE_NAME && !file->is_new && !file->rewriting;
+        const bool movable = use == FILE_USE_NAME && !file->is_new &&
+                             (!file->rewriting || open_file_is_outdated (file));
         if (replaced || (movable && rc != DFS_ECANCELED))
             rc = 0;
     }
@@ -315,6 +332,83 @@ int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use
     if (node)
         node_table_put (self->nodes, node, 1);
     return rc < 0 ? rc : incomplete_files_check (self->incomplete, inode, use, err);
+}
+
+/* Returns the *N files that match FILTER (NULL: all), each with a reference. */
+static void **ref_files (open_files_t *self,
+                         bool (*filter) (const open_files_t *, const open_file_t *),
+                         size_t *n)
+{
+    size_t total;
+
+    *n = 0;
+    pthread_mutex_lock (&self->lock);
+    void **files = map_all (self->files, &total);
+    for (size_t i = 0; i < total; i++)
+        if (!filter || filter (self, files[i])) {
+            ((open_file_t *)files[i])->refs++;
+            files[(*n)++] = files[i];
+        }
+    pthread_mutex_unlock (&self->lock);
+    return files;
+}
+
+static bool has_failed (const open_files_t *self, const open_file_t *file)
+{
+    (void)self;
+    return file->commit_failed || file->write_error;
+}
+
+static bool is_below (open_files_t *self, const open_file_t *file, uint64_t directory)
+{
+    uint64_t ancestors[ANCESTORS_MAX];
+    const size_t n =
+        node_table_ancestors (self->nodes, file->node, ancestors, ANCESTORS_MAX);
+
+    for (size_t i = 0; i < n; i++)
+        if (ancestors[i] == directory)
+            return true;
+    return n == 0;
+}
+
+static int check_failed (open_files_t *self, open_file_t *file, enum file_use use,
+                         dfs_error_t *err)
+{
+    dfs_attr_t attr;
+    int rc = open_file_rewrite_error (file);
+
+    if (use == FILE_USE_SYNC && open_file_is_outdated (file))
+        return 0;
+    if (file->commit_failed)
+        rc = open_files_commit (file, err);
+    if (rc == 0 && use == FILE_USE_REPLACE)
+        rc = file->write_error;
+    if (rc == 0 || (rc == DFS_ESTALE && !dfs_file_lost_locks (file->file)))
+        return 0;
+    if (dfs_at_stat (self->dfs, (dfs_at_t){file->node->inode, ""}, false, &attr,
+                     NULL) == 0 &&
+        attr.nlink == 0)
+        return 0;
+    file->error_reported = true;
+    return rc;
+}
+
+int open_files_check_below (open_files_t *self, uint64_t directory, enum file_use use,
+                            dfs_error_t *err)
+{
+    size_t n;
+    void **files = ref_files (self, has_failed, &n);
+    int rc = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        if (rc == 0 && is_below (self, files[i], directory))
+            rc = check_failed (self, files[i], use, err);
+        open_files_put (self, files[i]);
+    }
+    free (files);
+    return rc < 0
+               ? rc
+               : incomplete_files_check_below (self->incomplete, directory, use, err);
 }
 
 int open_files_release_locks (open_files_t *self, open_file_t *file, bool commit,
@@ -344,12 +438,8 @@ unsigned open_files_flush (open_files_t *self)
 {
     unsigned left = 0;
     size_t n;
+    void **all = ref_files (self, NULL, &n);
 
-    pthread_mutex_lock (&self->lock);
-    void **all = map_all (self->files, &n);
-    for (size_t i = 0; i < n; i++)
-        ((open_file_t *)all[i])->refs++;
-    pthread_mutex_unlock (&self->lock);
     for (size_t i = 0; i < n; i++) {
         open_file_t *file = all[i];
 
@@ -361,22 +451,19 @@ unsigned open_files_flush (open_files_t *self)
     return left;
 }
 
+static bool is_due (const open_files_t *self, const open_file_t *file)
+{
+    const uint64_t since = file->draft_since;
+
+    return since && clock_mono () - since >= self->retain_ns;
+}
+
 void open_files_start_retention (open_files_t *self)
 {
     const uint64_t now = clock_mono ();
-    size_t n, n_due = 0;
+    size_t n_due;
+    void **files = ref_files (self, is_due, &n_due);
 
-    pthread_mutex_lock (&self->lock);
-    void **files = map_all (self->files, &n);
-    for (size_t i = 0; i < n; i++) {
-        open_file_t *file = files[i];
-        const uint64_t since = file->draft_since;
-        if (since && since <= now && now - since >= self->retain_ns) {
-            file->refs++;
-            files[n_due++] = file;
-        }
-    }
-    pthread_mutex_unlock (&self->lock);
     for (size_t i = 0; i < n_due; i++) {
         open_file_t *file = files[i];
         const uint64_t since = atomic_exchange (&file->draft_since, 0);

@@ -6,6 +6,7 @@
 #define CLIENT_MOUNT_STATE_OPEN_FILES_H
 
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "client/lib/dfs.h"
 #include "client/mount/state/incomplete_files.h"
@@ -27,6 +28,13 @@ typedef struct open_file {
     /* The file was truncated to be rewritten. Only its writer may publish the new
      * content. */
     atomic_bool rewriting;
+    atomic_ullong rewrites;    /* counts those truncations */
+    atomic_ullong old_version; /* the committed version before the last one of them */
+    atomic_bool
+        rewriter_closed; /* a writer has closed a descriptor since the last change */
+    LIST_HEAD (, handle) rewriters; /* the handles with a REWRITE */
+    pthread_rwlock_t changing;      /* see request/rewrite.c */
+    atomic_bool commit_failed; /* the changes of a failed commit are still buffered */
     /* The monotonic time of the oldest change whose retention may not have started. */
     atomic_ullong draft_since;
     atomic_ullong changes; /* counts the writes and truncations */
@@ -47,11 +55,42 @@ typedef struct handle {
     bool writable;
     atomic_bool wrote; /* written through this handle since its last commit */
     uint64_t version;  /* the kernel had no older page when the open returned */
+    atomic_ullong rewrite; /* the last rewrite in which it took part, or 0 */
+    atomic_int error;      /* the reason why that rewrite was discarded, or 0 */
+    LIST_ENTRY (handle) link;
 } handle_t;
 
 static inline handle_t *handle_of (uint64_t fh)
 {
     return (handle_t *)(uintptr_t)fh;
+}
+
+/* Returns the error of a failed write if the file is being rewritten, or else 0. */
+static inline int open_file_rewrite_error (const open_file_t *self)
+{
+    return self->rewriting ? self->write_error : 0;
+}
+
+static inline uint64_t open_file_version (const open_file_t *file)
+{
+    dfs_attr_t attr;
+
+    dfs_file_stat (file->file, &attr, NULL);
+    return attr.version;
+}
+
+/* Returns true if a rewrite has failed before a full buffer committed any part of it.
+ */
+static inline bool open_file_is_outdated (const open_file_t *file)
+{
+    return open_file_rewrite_error (file) &&
+           open_file_version (file) == file->old_version;
+}
+
+/* Returns true if the handle takes part in the current rewrite of its file. */
+static inline bool handle_rewrites (const handle_t *self)
+{
+    return self->file->rewriting && self->rewrite == self->file->rewrites;
 }
 
 /* Returns true if closing or unlocking the handle must commit its file. */
@@ -98,6 +137,12 @@ void open_files_note_truncate (open_files_t *self, open_file_t *file, uint64_t s
 /* Commits the changes of FILE. It refuses a rewrite in which a write has failed, so
  * that the old content stays. */
 int open_files_commit (open_file_t *file, dfs_error_t *err);
+/* Drops the changes of a failed rewrite, and records FILE as incomplete. */
+void open_files_discard_rewrite (open_files_t *self, open_file_t *file);
+/* Returns an error if an open or closed file below DIRECTORY is too incomplete for USE.
+ * It first repeats the failed commits of the open ones. */
+int open_files_check_below (open_files_t *self, uint64_t directory, enum file_use use,
+                            dfs_error_t *err);
 /* Prepares the file INODE for a new name: commits it if it is open, and returns an
  * error if it is too incomplete for USE. */
 int open_files_check_complete (open_files_t *self, uint64_t inode, enum file_use use,
