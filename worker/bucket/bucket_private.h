@@ -109,8 +109,9 @@ int bucket_next_live (bucket_t *self, const copykey_t *after, row_t *row,
 /* Makes a verified OBJECT live. Returns DFS_EEXIST if a live one is as new. */
 int bucket_record_upload (bucket_t *self, const object_t *object, uint64_t upload,
                           dfs_error_t *err);
-/* Retires a new OBJECT whose upload has failed, and which was never reported. */
-void bucket_record_rejected (bucket_t *self, const object_t *object);
+/* Records a new OBJECT whose upload has failed, and which was never reported. */
+void bucket_record_rejected (bucket_t *self, const object_t *object,
+                             enum row_state state);
 /* Records that OBJECT was read and is correct. A standby object becomes live if the
  * chunk has no live one. */
 int bucket_record_verified (bucket_t *self, const object_t *object, dfs_error_t *err);

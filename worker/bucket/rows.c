@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Changes the states of objects, on any thread. Each function is one update of the
  * index. An object enters quarantine only through a drop, when a verified object of the
- * same chunk replaces it, or when its upload has failed. */
+ * same chunk replaces it, or when it is wrong right after its upload. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -110,18 +110,19 @@ int bucket_record_upload (bucket_t *self, const object_t *object, uint64_t uploa
         retire_standby (self, &object->key, UINT64_MAX);
         make_live (self, row, had ? &old : NULL, upload);
     } else if (old.object.id != object->id)
-        set_state (self, row, ROW_STANDBY);
+        set_state (self, row, old.verified_at ? ROW_RETIRED : ROW_STANDBY);
     int rc = ledger_commit (self->ledger, err);
     return rc == DFS_OK && surplus ? DFS_EEXIST : rc;
 }
 
-void bucket_record_rejected (bucket_t *self, const object_t *object)
+void bucket_record_rejected (bucket_t *self, const object_t *object,
+                             enum row_state state)
 {
     row_t row;
 
     ledger_begin (self->ledger);
     if (!ledger_get (self->ledger, object, &row)) /* else a listing has found it */
-        set_state (self, (row_t){.object = *object}, ROW_RETIRED);
+        set_state (self, (row_t){.object = *object}, state);
     ledger_commit (self->ledger, NULL); /* without a row, the next listing finds it */
 }
 
@@ -136,9 +137,10 @@ int bucket_record_verified (bucket_t *self, const object_t *object, dfs_error_t 
         row.verified_at = clock_wall ();
         adopted =
             row.state == ROW_STANDBY && !find_row (self, &object->key, ROW_LIVE, &live);
-        if (adopted)
+        if (adopted) {
             make_live (self, row, NULL, 0);
-        else
+            retire_standby (self, &object->key, UINT64_MAX);
+        } else
             ledger_put (self->ledger, &row);
     }
     int rc = ledger_commit (self->ledger, err);

@@ -3,8 +3,9 @@
  *
  * The caller's thread writes an arriving chunk into a spool file. A thread of the
  * upload pool then verifies that file, sends it, reads the object back, verifies it
- * again, and only then records and reports it. The object of a failed upload is
- * retired. A crash may leave an object behind, which the next listing finds. */
+ * again, and only then records and reports it. The object of a failed upload is put on
+ * standby, or retired if it is wrong. A crash may leave an object behind, which the
+ * next listing finds. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -207,9 +208,11 @@ static int send_object (append_t *self, const uint8_t sum[DIGEST_LEN], dfs_error
     /* After a takeover during the upload, the object belongs to the new owner. */
     if (rc == DFS_OK)
         rc = bucket_check_owner (bucket, false, err);
-    /* The leader repeats the move, and even a failed PUT may have left an object. */
+    /* The leader repeats the move, and even a failed PUT may have left an object.
+     * Another data directory can list and report it, so a correct one must stay. */
     if (rc < 0 && rc != DFS_EROFS)
-        bucket_record_rejected (bucket, &self->object);
+        bucket_record_rejected (bucket, &self->object,
+                                rc == DFS_EDAMAGED ? ROW_RETIRED : ROW_STANDBY);
     return rc;
 }
 

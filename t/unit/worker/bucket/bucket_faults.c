@@ -238,13 +238,21 @@ static void an_upload_counts_only_after_it_was_read_back (void **state)
     assert_int_equal (storetest_put_wait (&f->t, 5, LARGE, 1), DFS_EUNAVAIL);
     fixture_mode (f, "ok");
     expect_recovery (f);
+    fixture_mode (f, "throttle");
+    assert_int_equal (storetest_put_wait (&f->t, 5, LARGE, 2), DFS_EUNAVAIL);
+    fixture_mode (f, "ok");
+    expect_recovery (f);
 
-    /* No failed upload leaves an object. */
+    /* Another data directory may have reported a correct object, so one is kept. */
+    assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_OK);
+    fixture_scrub (f);
+    assert_int_equal (storetest_check (&f->t, 4, LARGE), DFS_OK);
+    assert_int_equal (storetest_check (&f->t, 5, LARGE), DFS_OK);
     assert_int_equal (store_reclaim (f->t.store, UINT64_MAX, NULL), DFS_OK);
     for (uint64_t seed = 1; seed <= 5; seed++) {
         const copykey_t key = fixture_key (seed, LARGE);
 
-        assert_int_equal (fixture_objects (f, &key, NULL), seed == 1);
+        assert_int_equal (fixture_objects (f, &key, NULL), seed == 1 || seed >= 4);
     }
 }
 
