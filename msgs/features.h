@@ -54,6 +54,7 @@ enum {
     FEATURE_FOLLOWER_READS = 4, /* of a program: it serves reads as a follower */
     FEATURE_RELAY = 4,          /* of a program: it accepts relayed clients */
 
+    FEATURE_IMPORT_RECORD = 5,   /* only a manager changes the record of an import */
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */

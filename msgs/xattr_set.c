@@ -24,6 +24,11 @@ bool xattr_is_acl (const Dfs__Xattr *xattr)
     return posix_acl_is_name (xattr->name.data, xattr->name.len);
 }
 
+bool xattr_is_import_record (const Dfs__Xattr *xattr)
+{
+    return xattr_has_name (xattr, IMPORT_XATTR);
+}
+
 bool xattr_is_privileged (const Dfs__Xattr *xattr)
 {
     return xattr_has_prefix (xattr, "security.") ||

@@ -9,6 +9,8 @@
 #include "msgs/control.pb-c.h"
 #include "msgs/posix_acl.h"
 
+#define IMPORT_XATTR "setting.import" /* see doc/format/gateway.md */
+
 /* A set owns its attributes, and ends each name with a NUL byte. A zeroed set is empty.
  */
 typedef struct xattr_set {
@@ -19,6 +21,7 @@ typedef struct xattr_set {
 bool xattr_has_name (const Dfs__Xattr *xattr, const char *name);
 bool xattr_has_prefix (const Dfs__Xattr *xattr, const char *prefix);
 bool xattr_is_acl (const Dfs__Xattr *xattr);
+bool xattr_is_import_record (const Dfs__Xattr *xattr);
 /* Returns true for the attributes that only a user who may store owners can change. */
 bool xattr_is_privileged (const Dfs__Xattr *xattr);
 

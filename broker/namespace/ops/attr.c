@@ -2,6 +2,7 @@
 /* OpSetattr, and attributes that come with other operations. */
 #include <sys/stat.h>
 
+#include "broker/namespace/access/permissions.h"
 #include "broker/namespace/access/version_path.h"
 #include "broker/namespace/access/walk.h"
 #include "broker/namespace/content/page.h"
@@ -11,12 +12,15 @@
 #include "broker/namespace/history/object_lock.h"
 #include "broker/namespace/ops/inherit.h"
 #include "broker/namespace/ops/ops.h"
+#include "broker/namespace/ops/version_ops.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "broker/namespace/records/recount.h"
 #include "broker/namespace/records/setid.h"
 #include "broker/namespace/records/xattrs.h"
+#include "msgs/features.h"
 #include "msgs/path.h"
+#include "msgs/xattr_set.h"
 
 int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *err)
 {
@@ -105,6 +109,34 @@ static int change_in_place (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *
                : object_lock_check_delete (op, &old, false, err);
 }
 
+static bool changes_import_record (const op_t *op, const Dfs__OpSetattr *set)
+{
+    for (size_t i = 0; i < set->n_xattrs; i++)
+        if (xattr_is_import_record (set->xattrs[i]))
+            return namespace_level (op->ns) >= FEATURE_IMPORT_RECORD;
+    return false;
+}
+
+/* The record decides which locks and policies a manager's import replaces. */
+static int check_import_record (op_t *op, uint64_t id, const Dfs__RecInode *rec,
+                                dfs_error_t *err)
+{
+    const bool is_dir = rec->type == DFS__FILE_TYPE__FILE_DIRECTORY;
+    version_key_t key;
+    int right;
+    int rc = is_dir ? 0 : version_key_of_inode (op->view, op->scratch, id, &key, err);
+
+    if (rc > 0)
+        rc = version_may_manage (op, &key, err);
+    else if (rc == 0 &&
+             (rc = permissions_at (op->view, op->scratch, op->user,
+                                   is_dir ? id : rec->parent, &right, err)) == 0)
+        rc = right == DFS__RIGHT__RIGHT_MANAGE;
+    if (rc == 0)
+        return fail_reason (err, DFS_EPERM, REASON_IMPORT_DENIED);
+    return rc < 0 ? rc : 0;
+}
+
 static int check_embedded (const Dfs__OpSetattr *set, dfs_error_t *err)
 {
     if (set->path_base || set->path.len || set->has_policy || set->owner ||
@@ -119,6 +151,9 @@ int renew_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
     int rc = xattrs_drop_content (op, rec, err);
     if (rc < 0 || !set)
         return rc;
+    /* New content may have any record, because it lacks the source's ID and time. */
+    if (rec->type == DFS__FILE_TYPE__FILE_DIRECTORY && changes_import_record (op, set))
+        return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
     rc = check_embedded (set, err);
     return rc < 0 ? rc : change_attributes (op, set, rec, err);
 }
@@ -128,6 +163,8 @@ int amend_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode *rec,
 {
     const int rc = set ? check_embedded (set, err) : 0;
 
+    if (set && changes_import_record (op, set))
+        return fail_reason (err, DFS_EINVAL, REASON_ATTRIBUTES_INVALID);
     return rc < 0 || !set ? rc : change_in_place (op, set, rec, err);
 }
 
@@ -204,6 +241,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
     int rc = find_target (op, setattr, &at, &rec, err);
     if (rc == 0)
         rc = check_ids (op, setattr, rec, err);
+    if (rc == 0 && changes_import_record (op, setattr))
+        rc = check_import_record (op, at.inode, rec, err);
     if (rc == 0 && setattr->has_mode)
         rc = setid_check_mode (op, rec, setattr->mode, err);
     if (rc == 0)

@@ -79,6 +79,12 @@ static int apply_difference (dfs_t *to, const char *path, const fetched_t *sourc
         op.op_case = DFS__OP__OP_SETATTR;
         op.setattr = &body;
         rc = at_change (to, &op, at, NULL, err);
+        /* The copy lacks the record of an import unless the user manages it. */
+        if (rc == DFS_EPERM && xattr_set_find (&changes, IMPORT_XATTR)) {
+            xattr_set_drop (&changes, xattr_is_import_record);
+            body.n_xattrs = changes.n;
+            rc = at_change (to, &op, at, NULL, err);
+        }
     }
     xattr_set_clear (&changes);
     return rc;
