@@ -53,6 +53,30 @@ has () {
 lacks () {
     test "$(s3_status "$s3/$1=")" = 404
 }
+# waits_for BUCKET TEXT: succeeds if the import waits for the source for that reason, and then ends the import.
+waits_for () {
+    : >waited
+    dfs-client --user s3-user import --timeout 1h "$mock/$1" >waited 2>&1 &
+    wait_until 60 grep "waiting for the source.*$2" waited
+    waits_status=$? && kill $! && ! wait $! && return $waits_status
+}
+# sets_record USER PATH [VERSION]: sets the record of an import through libdfs, and prints "set" or "denied".
+sets_record () {
+    sets_library=$builddir/client/.libs/libdfs.so.0
+    LD_PRELOAD=$(ldd "$sets_library" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p') ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 \
+        DFS_LIBRARY=$sets_library PYTHONPATH=$srcdir/client/python /usr/bin/python3 -B -c '
+import ctypes, sys, dfs, dfs.library
+client, path = dfs.Client(user=sys.argv[1]), sys.argv[2].encode()
+record = b"setting.import", b"legal-hold=1", ctypes.c_size_t(12)
+try:
+    if sys.argv[3:]:
+        client._connections.get().call("dfs_version_set_xattr", path, sys.argv[3].encode(), *record, None)
+    else:
+        client._connections.get().call("dfs_xattr_set", dfs.library.At(path=path), *record, 0)
+    print("set")
+except PermissionError:
+    print("denied")' "$@"
+}
 # needs_little_memory ARGUMENT…: succeeds if the import does, in less than 256 MiB.
 needs_little_memory () {
     ASAN_OPTIONS="${ASAN_OPTIONS-}:quarantine_size_mb=4" python3 -c '
@@ -64,7 +88,7 @@ assert peak < 256' "$@"
 }
 
 test_expect_success 'an ordinary user manages the root of a new cluster' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 && s3_key first &&
+    cluster_up c --workers 1 --replicas 1 --gateways 1 --master-key && s3_key first &&
     dfs-client share / s3-user --manage && s3_key manager --manage && start_source mock && mock=$url mock_pid=$pid
 '
 
@@ -197,8 +221,71 @@ test_expect_success OLD 'a policy of unknown origin that the source lacks is a f
     imports 0 --adopt "$mock/stale" && lacks "stale?policy"
 '
 
+test_expect_success OLD 'a tag of unknown origin that the source lacks is a failure, and stops the rules' '
+    at_source "tagged?lifecycle" 1 "tagged/k?tagging" a && release 4 imports 0 "$mock/tagged" && at_source "tagged/k?tagging" "" &&
+    imports 1 "$mock/tagged" && lacks "tagged?lifecycle" && imports 1 --delete "$mock/tagged" &&
+    imports 0 --adopt "$mock/tagged" && counts updated=1 && ! has "tagged/k?tagging" Value && has "tagged?lifecycle" Days &&
+    in_cluster "tagged/k?tagging" mine && imports 0 "$mock/tagged" && counts kept=1
+'
+
+test_expect_success OLD 'a blocked policy is withdrawn even if the bucket is refused' '
+    for name in sse denied; do
+        at_source "$name?policy" "*" "$name?publicAccessBlock" true && release 4 imports 0 "$mock/$name" || return 1
+    done &&
+    at_source "sse?encryption" AES256 "denied?object-lock" "status 403 AccessDenied" &&
+    imports 1 "$mock/sse" && lacks "sse?policy" && imports 1 "$mock/denied" && lacks "denied?policy"
+'
+
+test_expect_success 'an empty directory with its own policy or rules needs --adopt' '
+    at_source "public?policy" "*" && imports 0 "$mock/public" && s3_curl -X DELETE "$s3/public/k?versionId=1" &&
+    test "$(sets_record s3-user /public)" = set && at_source "public?policy" "" &&
+    s3_curl -X PUT "$s3/expiring" && in_cluster "expiring?lifecycle" 1 &&
+    imports 1 "$mock/expiring" && counts copied=0 && imports 1 "$mock/public" && counts copied=0 && grep -e --adopt err &&
+    imports 0 --adopt "$mock/expiring" && counts copied=1
+'
+
+test_expect_success 'a lock of the cluster stays after the source had an equal or a stronger one' '
+    at_source "equal?object-lock" 1 && imports 0 "$mock/equal" &&
+    in_cluster "equal/k?legal-hold" ON && in_cluster "equal/k?retention" "GOVERNANCE 2200" &&
+    at_source "equal/k?legal-hold" ON "equal/k?retention" "GOVERNANCE 2201" && imports 0 "$mock/equal" && imports 0 "$mock/equal" &&
+    at_source "equal/k?legal-hold" "" "equal/k?retention" "" && imports 0 --delete "$mock/equal" &&
+    has "equal/k?legal-hold" ON && has "equal/k?retention" 2201
+'
+
+test_expect_success 'only a manager can change the record of an import' '
+    test "$(sets_record s3-user /equal/k 1)" = set && test "$(sets_record writer /own/k 1)" = denied &&
+    test "$(sets_record writer /own/k)" = denied && test "$(sets_record writer /own)" = denied &&
+    imports 0 --delete "$mock/own" && has "own/k?legal-hold" ON
+'
+
+test_expect_success 'a writer can still move an imported directory by copying it' '
+    dfs-client mkdir --encrypt managed /vault && dfs-client --user writer mkdir /moved &&
+    test "$(sets_record s3-user /moved)" = set && dfs-client --user writer mv /moved /vault/moved
+'
+
+test_expect_success 'a bucket whose object lock is unknown gets no objects' '
+    at_source "unsure?object-lock" "status 400 InvalidRequest" && imports 1 "$mock/unsure" && counts copied=0 &&
+    at_source "unsure?object-lock" many && imports 1 "$mock/unsure" && counts copied=0 &&
+    at_source "unsure?object-lock" "<ListBucketResult><Name>unsure</Name></ListBucketResult>" &&
+    imports 0 "$mock/unsure" && counts copied=1
+'
+
+test_expect_success 'an empty reply means a missing setting only where Garage sends it' '
+    at_source "garage?lifecycle" "status 404" "garage?cors" "status 204" "garage?website" "status 204" && imports 0 "$mock/garage" &&
+    at_source "garage?lifecycle" "404 page not found" && waits_for garage 404 &&
+    at_source "garage?lifecycle" "" "garage?object-lock" "status 404" && waits_for garage 404
+'
+
+test_expect_success 'a multipart object that was deleted after the listing is not an outage' '
+    imports 1 "$mock/vanished" && grep NoSuchVersion err && ! grep waiting err
+'
+
+test_expect_success BOTO3 'each version is listed once if a page ends at a deleted imported ID' '
+    imports 0 "$mock/paged" && steps prune_pages
+'
+
 test_expect_success 'an invalid listing or bucket name is reported' '
-    imports 1 --timeout 5 "$mock/junk" && grep "cannot import.*not a complete S3 document" err &&
+    waits_for junk "not a complete S3 document" && test_must_fail dfs-client import --timeout 500ms "$mock/junk" &&
     imports 1 "$mock/hollow" && grep "invalid listing" err && imports 1 "$mock/endless" && grep "repeats a page" err &&
     imports 1 "$mock" /below && grep "escape.*its name" err && test_must_fail dfs-client stat /escape
 '

@@ -321,6 +321,8 @@ static enum s3_outcome classify (const request_t *request, const char *code)
     if (succeeded (request))
         return !sink || !sink->is_valid || sink->is_valid (sink->arg) ? S3_DONE
                                                                       : S3_OUTAGE;
+    if (status && status == request->unset_status && request->reply_len == 0)
+        return S3_NOT_SET;
     /* These refusals need no document, and the reply to HEAD never has one. */
     if (status < 400 || status == 416 || (is_head (request) && status != 404))
         return S3_REFUSED;

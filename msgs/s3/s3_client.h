@@ -85,8 +85,9 @@ typedef struct s3_read {
     const char *key;    /* NULL for the bucket itself */
     /* The names must be sorted. A parameter whose value is NULL is omitted. */
     s3_pair_t query[S3_PARAMETERS];
-    bool first_byte; /* requests only that range */
-    bool checksums;  /* requests the x-amz-checksum-* headers */
+    bool first_byte;   /* requests only that range */
+    bool checksums;    /* requests the x-amz-checksum-* headers */
+    long unset_status; /* means S3_NOT_SET if the reply has no body; may be 0 */
 } s3_read_t;
 
 /* The meaning of a reply. A proxy sends its own pages while the server is down, so only

@@ -34,7 +34,8 @@ typedef struct request {
     const uint8_t *sum; /* NULL unless the request has a body, which is in FD */
     int fd;
     uint64_t len;
-    char md5[25]; /* of the body, in Base64; may be empty */
+    char md5[25];      /* of the body, in Base64; may be empty */
+    long unset_status; /* as in s3_read_t */
     bool checksums;
     bool once;           /* the caller repeats it */
     s3_reply_t *details; /* may be NULL */

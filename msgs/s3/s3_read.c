@@ -50,6 +50,7 @@ int s3_client_read (s3_client_t *self, const s3_read_t *read, const s3_sink_t *s
                          .url = url_of (self, read),
                          .sink = sink,
                          .checksums = read->checksums,
+                         .unset_status = read->unset_status,
                          .once = true,
                          .details = reply};
 

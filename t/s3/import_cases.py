@@ -178,5 +178,16 @@ def compare_mocks() -> None:
     assert new.get_bucket_cors(Bucket="odd")["CORSRules"][0]["AllowedOrigins"] == ["https://example.org"]
 
 
+def prune_pages() -> None:
+    """Keeps the newest version, and deletes the others page by page."""
+    listed = []
+    for page in new.get_paginator("list_object_versions").paginate(Bucket="paged", PaginationConfig={"PageSize": 2}):
+        for row in page.get("Versions", []):
+            if listed:
+                new.delete_object(Bucket="paged", Key=row["Key"], VersionId=row["VersionId"])
+            listed.append(row["VersionId"])
+    assert listed == [version.id for version in BUCKETS["paged"]], listed
+
+
 for step in sys.argv[3:]:
     globals()[step]()

@@ -6,6 +6,7 @@ import_source.py relay URL BYTES   forwards to URL, stalls after BYTES, and then
 
 The mock's buckets with other names than those in BUCKETS have the version 1 of the key k.
 A PUT request sets a setting to document() of its body. An empty body removes the setting.
+The body "status N [CODE]" makes the mock reply with that status, and with an error document if CODE is given.
 """
 
 import hashlib
@@ -80,6 +81,8 @@ BUCKETS |= {
         Version("short", "1", sent=b"da"),
         Version("unknown-parts", "1", etag="2" * 32 + "-2"),
     ],
+    "vanished": [Version("k", "1", etag="0" * 32 + "-2")],  # is deleted after each listing
+    "paged": [Version("k", f"id{i}", latest=i == 5) for i in range(5, 0, -1)],
     "endless": [Version("k", "1")],
     "retry": [
         Version("k", "3", b"3", NEW),
@@ -119,8 +122,9 @@ PAGE = "404 page not found"
 
 
 def document(bucket: str, name: str, value: str) -> str:
-    """Returns the setting NAME with the words of VALUE. A document, and a proxy's PAGE, stand for themselves."""
-    return value if value == PAGE or value[:1] in "<{" else TEMPLATES[name].format(*value.split(), bucket=bucket)
+    """Returns the setting NAME with the words of VALUE. A document, a status and a proxy's PAGE stand for themselves."""
+    literal = not value or value.startswith((PAGE, "status ", "<", "{"))
+    return value if literal else TEMPLATES[name].format(*value.split(), bucket=bucket)
 
 
 def page_of(bucket: str, start: int) -> tuple[list[Version], bool]:
@@ -177,7 +181,7 @@ class Mock(BaseHTTPRequestHandler):
         """Serves a version, one of its parts, or its tags."""
         wanted = query.get("versionId")
         version = next((v for v in BUCKETS[bucket] if v.key == key and wanted in (v.id, None)), None)
-        if not version:
+        if not version or (bucket == "vanished" and "tagging" not in query):
             self.reply(404, "<Error><Code>NoSuchVersion</Code></Error>")
         elif "retention" in query or "legal-hold" in query:
             self.reply(404, "<Error><Code>NoSuchObjectLockConfiguration</Code></Error>")
@@ -211,7 +215,11 @@ class Mock(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         """Routes a request."""
         bucket, key, query, setting = self.target()
-        if text := SETTINGS.get(setting):
+        text = SETTINGS.get(setting) or ""
+        if text.startswith("status "):
+            _, status, *code = text.split()
+            self.reply(int(status), f"<Error><Code>{code[0]}</Code></Error>" if code else "")
+        elif text:
             self.reply(404 if text == PAGE else 200, text)
         elif not bucket:
             self.reply(

@@ -60,6 +60,22 @@ static enum checksum_kind find_checksum (const s3_reply_t *reply, char *out, siz
     return CHECKSUM_NONE;
 }
 
+/* The reply to HEAD has no document, so a GET shows the meaning of status 404. */
+static int read_part (copy_t *self, const char *number, dfs_error_t *err)
+{
+    import_t *import = self->key->bucket->import;
+    s3_read_t read = request_of (self, number);
+
+    read.unset_status = 404;
+    int rc = import_source_read (import, &read, NULL, &self->reply, err);
+    if (rc != DFS_ENOATTR)
+        return rc;
+    if (import_is_missing (self->key, self->version->id, err) != 0)
+        return err->code;
+    read.unset_status = 0;
+    return import_source_read (import, &read, NULL, &self->reply, err);
+}
+
 /* The ETag of a multipart object depends on the sizes of its parts, which may differ.
  * The parts stay unknown if the source does not describe them consistently. */
 static int find_parts (copy_t *self, dfs_error_t *err)
@@ -76,10 +92,7 @@ static int find_parts (copy_t *self, dfs_error_t *err)
     for (i = 0; i < n; left -= parts[i++].size) {
         char number[24];
         snprintf (number, sizeof number, "%zu", i + 1);
-        const s3_read_t read = request_of (self, number);
-
-        rc = import_source_read (self->key->bucket->import, &read, NULL, &self->reply,
-                                 err);
+        rc = read_part (self, number, err);
         if (rc < 0 ||
             !reply_number (s3_reply_header (&self->reply, "x-amz-mp-parts-count"),
                            &count) ||

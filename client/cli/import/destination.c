@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Decides whether a directory may receive a bucket, on the main thread. It must be
- * empty, or come from the same source. */
+ * unused, or come from the same source. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -56,6 +56,7 @@ int import_dest_open (import_bucket_t *self, dfs_error_t *err)
 {
     const dfs_at_t at = {0, self->path};
     dfs_xattr_t record = {.name = IMPORT_XATTR};
+    dfs_public_t policy = {0};
     int rc = check_dest (self, err);
 
     if (rc < 0)
@@ -64,7 +65,11 @@ int import_dest_open (import_bucket_t *self, dfs_error_t *err)
         return rc == DFS_ENOENT ? 0 : rc;
     self->record = import_record_parse (record.value);
     free (record.value);
-    return dfs_bucket_get (self->import->dfs, at, &self->dest, err);
+    if ((rc = dfs_bucket_get (self->import->dfs, at, &self->dest, err)) == 0)
+        rc = dfs_public_get (self->import->dfs, self->path, &policy, err);
+    self->has_effects = self->dest.n_rules > 0 || policy.n_grants > 0;
+    dfs_public_clear (&policy);
+    return rc;
 }
 
 /* Closes DIR. Returns 1 if it has an entry, 0 if not, or an error. */
@@ -116,6 +121,12 @@ static int check_origin (import_bucket_t *self, import_record_t *record,
 {
     int rc = is_in_use (self, err);
 
+    if (rc == 0 && self->has_effects && !self->import->args->adopt)
+        return fail (
+            err, DFS_EEXIST,
+            "%s has its own lifecycle rules or public policy; remove them, or use "
+            "--adopt, which lets them delete or publish the imported objects",
+            self->path);
     if (rc <= 0 || (rc = was_imported (self, err)) < 0)
         return rc;
     if (rc == 0 && !self->import->args->adopt)
@@ -123,8 +134,9 @@ static int check_origin (import_bucket_t *self, import_record_t *record,
                      "%s has files of another origin; choose another directory, or use "
                      "--adopt, which lets the source's settings delete or publish them",
                      self->path);
-    /* A policy or rules that the source has since removed must not stay unnoticed. */
+    /* Settings and tags that the source has since removed must not stay unnoticed. */
     if (rc > 0 && !record->of[FIELD_SOURCE]) {
+        record->of[FIELD_UNRECORDED] = 1;
         record->of[FIELD_POLICY] = IMPORT_UNKNOWN;
         record->of[FIELD_RULES] = self->dest.n_rules > 0 ? IMPORT_UNKNOWN : 0;
     }
@@ -150,5 +162,6 @@ int import_dest_claim (import_bucket_t *self, dfs_error_t *err)
         record.of[FIELD_VERSIONING] = 0;
     }
     record.of[FIELD_SOURCE] = source;
+    self->unrecorded = record.of[FIELD_UNRECORDED];
     return import_record_save (self, record, err);
 }

@@ -57,9 +57,9 @@ static int ignore_data (void *arg, const uint8_t *data, size_t len, dfs_error_t 
     return 0;
 }
 
-/* Returns 1 if the source lacks the version, and 0 if it has it. The request is a GET,
- * because only its reply tells a missing key from a missing bucket. */
-static int is_missing (import_key_t *key, const char *id, dfs_error_t *err)
+/* The request is a GET, because only its reply tells a missing key from a missing
+ * bucket. */
+int import_is_missing (import_key_t *key, const char *id, dfs_error_t *err)
 {
     const import_bucket_t *bucket = key->bucket;
     const bool is_null = strcmp (id, NULL_ID) == 0;
@@ -105,7 +105,7 @@ static int delete_version (import_key_t *key, const char *id, dfs_error_t *err)
 bool import_extras_remove (import_key_t *key, const char *id)
 {
     dfs_error_t err = {0};
-    int rc = is_missing (key, id, &err);
+    int rc = import_is_missing (key, id, &err);
 
     if (rc == 0)
         return false;
@@ -128,7 +128,7 @@ static void examine (import_key_t *key)
             key->bucket->has_others = true;
         return;
     }
-    int rc = is_missing (key, id, &err);
+    int rc = import_is_missing (key, id, &err);
     import->extra += rc > 0;
     if (rc != 0)
         key->bucket->has_others = true;

@@ -18,8 +18,8 @@
 #include "client/tool/output.h"
 #include "common/thread/thread_pool.h"
 #include "msgs/s3/s3_client.h"
+#include "msgs/xattr_set.h"
 
-#define IMPORT_XATTR "setting.import"
 #define IMPORT_PLAINTEXT_HINT                                                          \
     "first create the bucket with 'dfs-client mkdir --encrypt managed', or use "       \
     "--allow-plaintext"
@@ -45,6 +45,7 @@ enum import_field {
     FIELD_TAGS,
     FIELD_RETENTION,
     FIELD_HOLD,
+    FIELD_UNRECORDED, /* 1 while versions from release 0.4.0 may lack their records */
     IMPORT_FIELDS
 };
 
@@ -83,6 +84,8 @@ typedef struct import_bucket {
     bool rules_known;          /* SOURCE has the source's lifecycle rules */
     bool has_acls;             /* the source supports ACLs */
     bool encrypted;            /* the destination has a directory key */
+    bool has_effects;          /* the destination had lifecycle rules or grants */
+    bool unrecorded;           /* FIELD_UNRECORDED, for the pool threads */
     atomic_bool incomplete;    /* a version or a lock could not be copied */
     atomic_bool has_others;    /* it may have versions that the source lacks */
     dfs_public_t policy;       /* the source's grants */
@@ -258,6 +261,9 @@ void import_extras_note (import_key_t *key, const char *id);
 /* Counts or deletes the versions that only the cluster has. The source's listing must
  * have been complete. */
 void import_extras_find (import_bucket_t *bucket);
+/* Returns 1 if the source lacks the version, 0 if it has it, or an error. After 1, ERR
+ * has the reply. Any thread may call this function. */
+int import_is_missing (import_key_t *key, const char *id, dfs_error_t *err);
 /* Deletes the version ID of KEY if the source confirms that it lacks it. Returns true
  * if it was deleted. Any thread may call this function. */
 bool import_extras_remove (import_key_t *key, const char *id);

@@ -17,6 +17,8 @@ typedef struct update {
     import_key_t *key;
     const char *id;
     import_record_t source, dest, record;
+    bool is_own[IMPORT_FIELDS]; /* a lock of the cluster, which never counts as imported
+                                 */
     bool changed, kept;
 } update_t;
 
@@ -117,7 +119,9 @@ static int settle (update_t *self, enum import_field field, int verdict)
 {
     self->changed |= verdict == VERDICT_REPLACE;
     self->kept |= verdict == VERDICT_KEEP;
-    if (verdict != VERDICT_KEEP)
+    if (self->is_own[field])
+        self->record.of[field] = 0;
+    else if (verdict != VERDICT_KEEP)
         self->record.of[field] = self->source.of[field];
     return 0;
 }
@@ -131,6 +135,8 @@ static int update_lock (update_t *self, enum import_field field,
         import->args->delete_extra && self->dest.of[field] == self->record.of[field];
     int fields = field == FIELD_HOLD ? DFS_OBJECT_LEGAL_HOLD : DFS_OBJECT_RETENTION;
 
+    self->is_own[field] = self->dest.of[field] != self->record.of[field] &&
+                          (field == FIELD_HOLD ? dest->legal_hold : is_retained (dest));
     if (self->source.of[field] == self->dest.of[field])
         return settle (self, field, VERDICT_EQUAL);
     if (!may_weaken && covers (field, dest, source))
@@ -177,13 +183,20 @@ static int set_text (const update_t *self, const char *name, const char *text,
 
 static int update_tags (update_t *self, const char *tags, dfs_error_t *err)
 {
-    const int verdict = import_record_judge (self->key->bucket->import, &self->record,
-                                             FIELD_TAGS, self->source.of[FIELD_TAGS],
+    import_bucket_t *bucket = self->key->bucket;
+    import_record_t record = self->record;
+
+    if (bucket->unrecorded && !record.of[FIELD_TAGS] && self->dest.of[FIELD_TAGS])
+        record.of[FIELD_TAGS] = IMPORT_UNKNOWN;
+    const int verdict = import_record_judge (bucket->import, &record, FIELD_TAGS,
+                                             self->source.of[FIELD_TAGS],
                                              self->dest.of[FIELD_TAGS], err);
 
-    if (verdict < 0 || (verdict == VERDICT_REPLACE &&
-                        (import_rules_pause (self->key->bucket, err) < 0 ||
-                         set_text (self, TAGS_XATTR, tags, err) < 0)))
+    if (verdict == VERDICT_EQUAL || verdict == VERDICT_KEEP)
+        return settle (self, FIELD_TAGS, verdict);
+    /* After a conflict, a rule could match tags that the source has removed. */
+    if (import_rules_pause (bucket, err) < 0 || verdict < 0 ||
+        set_text (self, TAGS_XATTR, tags, err) < 0)
         return err->code;
     return settle (self, FIELD_TAGS, verdict);
 }

@@ -11,6 +11,8 @@
 #include "client/gateway/s3/protocol/tags.h"
 #include "client/gateway/s3/protocol/xml.h"
 
+#define BUCKET "the bucket"
+
 static bool is_dry_run (const import_bucket_t *self)
 {
     return self->import->args->dry_run;
@@ -47,7 +49,8 @@ static int read_versioning (import_bucket_t *self, dfs_error_t *err)
 }
 
 /* Fails if the source may have locks that it does not show, because the copies would be
- * unlocked. A server that does not understand the request is only reported. */
+ * unlocked. A server without object lock may ignore the parameter, and list the bucket.
+ */
 static int read_object_lock (import_bucket_t *self, dfs_error_t *err)
 {
     import_document_t doc;
@@ -55,13 +58,9 @@ static int read_object_lock (import_bucket_t *self, dfs_error_t *err)
     if (self->source.versioning == DFS_VERSIONING_OFF)
         return 0;
     int rc = import_source_setting (self, NULL, NULL, "object-lock", &doc, err);
-    if (rc == DFS_EPROTO || (doc.text && documents_read_object_lock (
-                                             doc.text, doc.len, &self->source, err))) {
-        import_report_failure (self, NULL, NULL, "the object lock", err);
-        self->source = (dfs_bucket_t){.versioning = self->source.versioning};
-        self->incomplete = true;
-        rc = 0;
-    }
+    if (doc.text && reply_count (doc.text, doc.len, "ListBucketResult/") <= 0 &&
+        documents_read_object_lock (doc.text, doc.len, &self->source, err))
+        rc = err->code = DFS_EPROTO;
     free (doc.text);
     return rc < 0 ? wrap (err, "cannot read its object lock") : 0;
 }
@@ -126,12 +125,9 @@ static uint64_t lock_fingerprint (const dfs_bucket_t *bucket)
 }
 
 /* The default retention does not apply to imported versions, so it can be set first. */
-static int create (import_bucket_t *self, dfs_error_t *err)
+static int copy_fields (import_bucket_t *self, dfs_error_t *err)
 {
-    if (read_versioning (self, err) < 0 || read_object_lock (self, err) < 0 ||
-        import_dest_open (self, err) < 0 || check_encryption (self, err) < 0 ||
-        import_dest_claim (self, err) < 0 ||
-        copy_field (self, FIELD_VERSIONING, self->source.versioning,
+    if (copy_field (self, FIELD_VERSIONING, self->source.versioning,
                     self->dest.versioning, err) < 0)
         return err->code;
     return copy_field (self, FIELD_OBJECT_LOCK, lock_fingerprint (&self->source),
@@ -141,12 +137,22 @@ static int create (import_bucket_t *self, dfs_error_t *err)
 bool import_settings_begin (import_bucket_t *self)
 {
     dfs_error_t err = {0};
+    int rc = read_versioning (self, &err);
 
-    if (!import_succeeded (self, create (self, &err), "the bucket", &err))
+    if (!import_succeeded (self, rc < 0 ? rc : import_dest_open (self, &err), BUCKET,
+                           &err))
         return false;
+    rc = read_object_lock (self, &err);
+    bool usable = import_succeeded (self, rc < 0 ? rc : check_encryption (self, &err),
+                                    BUCKET, &err);
+    /* A refused bucket still loses the rules and grants that the source has ended. */
+    if ((!usable && !self->has_effects) ||
+        !import_succeeded (self, import_dest_claim (self, &err), BUCKET, &err))
+        return false;
+    usable = usable && import_succeeded (self, copy_fields (self, &err), BUCKET, &err);
     import_rules_begin (self);
     import_source_check_acl (self, NULL, NULL);
-    return import_policy_begin (self);
+    return import_policy_begin (self) && usable;
 }
 
 static char *parse_tags (const char *text, size_t len, const failure_t **failure)
@@ -218,7 +224,10 @@ static void report_unsupported (import_bucket_t *self)
 void import_settings_end (import_bucket_t *self)
 {
     dfs_error_t err = {0};
+    import_record_t record = self->record;
 
+    record.of[FIELD_UNRECORDED] = self->unrecorded && self->incomplete;
+    import_succeeded (self, import_record_save (self, record, &err), BUCKET, &err);
     import_rules_end (self);
     import_succeeded (
         self, copy_xattr (self, FIELD_TAGS, "tagging", TAGS_XATTR, parse_tags, &err),

@@ -211,12 +211,22 @@ const char *import_source_id (const import_bucket_t *bucket, const char *id)
     return bucket->source.versioning == DFS_VERSIONING_OFF ? NULL : id;
 }
 
+/* Garage reports these missing settings without a document. A proxy could send the same
+ * reply, but their absence neither deletes nor publishes an object. */
+static long unset_status_of (const char *name)
+{
+    if (strcmp (name, "lifecycle") == 0)
+        return 404;
+    return strcmp (name, "cors") == 0 || strcmp (name, "website") == 0 ? 204 : 0;
+}
+
 int import_source_setting (import_bucket_t *bucket, const char *key, const char *id,
                            const char *name, import_document_t *out, dfs_error_t *err)
 {
     const s3_read_t read = {
         .bucket = bucket->name,
         .key = key,
+        .unset_status = unset_status_of (name),
         .query = {{name, ""}, {"versionId", import_source_id (bucket, id)}}};
     int rc = read_document (bucket->import, &read, SETTING_MAX, out, err);
 
