@@ -7,7 +7,7 @@ import os
 import re
 import subprocess
 
-from engine import Task, main
+from engine import FOREVER, Task, main
 from faults import BrokerFaults
 from http_faults import HttpFaults, Server
 from import_source import BUCKETS, NEW, SETTINGS, Mock, Version, document
@@ -26,8 +26,11 @@ def proxy():
 
 
 def run(place, options=""):
-    """With a short timeout, the import gives up before an outage of the source ends."""
-    timeout = "--timeout 500ms" if proxy().last else ""
+    """With a short timeout, the import gives up before an outage of the source ends.
+
+    The timeout also limits the requests to the brokers, so a run that must succeed cannot have it.
+    """
+    timeout = "--timeout 500ms" if proxy().last == FOREVER else ""
     output = place.shell(f"dfs-client import --json -j 1 {timeout} {options} {proxy().url}/{place.name}")
     return json.loads(output)["summary"]["unverified"]
 
