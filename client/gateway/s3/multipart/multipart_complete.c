@@ -386,9 +386,13 @@ static const failure_t *find_completed (const s3_t *s3, object_t *object)
 static const failure_t *finish (const completion_t *self, const content_t *content)
 {
     dfs_error_t err = {0};
+    const failure_t *lookup = NULL;
     const int rc = self->dir ? dfs_unlink (self->s3->dfs, self->dir, true, &err) : 0;
 
-    if (rc < 0 && rc != DFS_ENOENT)
+    /* A restricted key is also denied the removal of parts that are already gone. */
+    if (rc == DFS_EPERM)
+        free (multipart_find (self->s3, self->s3->dfs, NULL, &lookup));
+    if (rc < 0 && rc != DFS_ENOENT && lookup != &FAILURE_NO_UPLOAD)
         return failure_from_error (&err, &FAILURE_INTERNAL);
     reply_result (self->s3, content);
     return NULL;
