@@ -17,7 +17,7 @@ LONGEST_TESTS = \
 	t/6032-manual-admin.t t/6210-follow.t t/6240-line.t t/6280-three-sites.t \
 	t/6250-mid-round.t t/6300-mirror-versions.t t/3400-reclaim.t t/6550-room.t \
 	t/3500-codes.t t/3501-code-faults.t t/4047-handover.t t/4049-feed-filter.t \
-	t/4407-sweep-tier.t
+	$(SWEEP_TESTS)
 # make lint
 LINT_TESTS = t/0009-lint-new.t t/0001-lint.t
 # make check-packages: these build the Debian packages and the container image.
