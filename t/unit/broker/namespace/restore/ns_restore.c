@@ -337,7 +337,6 @@ static void a_restore_reveals_no_private_content (void **state)
 {
     ns_fixture_t *fx = *state;
     const uint32_t anna = add_user (fx, "anna");
-
     assert_ok (share (fx, 0, "/", "anna", WRITE));
     assert_ok (ns_put (fx, "cp", "/hr/secret", "A"));
     assert_ok (ns_put (fx, "cp", "/pub/moved/f", "A"));
@@ -351,7 +350,8 @@ static void a_restore_reveals_no_private_content (void **state)
     assert_code (stat_then (fx, anna, "/pub/moved/f", at), DFS_EPERM);
     assert_code (restore (fx, .path = "/pub", .at = at, .user = anna), DFS_EPERM);
     assert_code (restore (fx, .path = "/pub/moved", .at = at, .user = anna), DFS_EPERM);
-    assert_ok (restore (fx, .path = "/hr", .at = at, .user = anna));
+    assert_code (restore (fx, .path = "/hr", .at = at, .user = anna), DFS_EPERM);
+    assert_ok (restore (fx, .path = "/hr", .at = at));
     assert_code (stat_as (fx, anna, "/hr/secret"), DFS_EPERM);
 }
 
