@@ -53,9 +53,11 @@ static const char decide[] = FOREIGN
     "elif ls \"$dir\"/run/*.marks >/dev/null 2>&1; then mode=move; "
     "else mode=new dir=$want; fi; ";
 
-/* Only root may have been able to read the configuration. */
+/* The PATH of sudo may lack /usr/local/bin. Only root may have been able to read the
+ * configuration. */
 static const char as_root[] =
-    FOREIGN "if foreign \"$dir\"; then "
+    FOREIGN "case $link in /usr/local/*) PATH=/usr/local/bin:$PATH ;; esac; "
+            "if foreign \"$dir\"; then "
             "echo \"$dir already holds another cluster\" >&2; exit 4; fi; cd /; ";
 
 static char *decide_and (const cluster_t *cluster, const char *script)
