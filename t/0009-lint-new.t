@@ -37,7 +37,7 @@ test_expect_success CLANG_TIDY,VERSION_14 'C' '
     flags=$(tail -n 1 "$found/flags") &&
     (cd "$builddir" && sed -n "s,.*[.]c$,$srcdir/&,p" "$found/new" |
         xargs -r -n 8 -P "$(nproc)" sh -c "for f; do
-            $(command -v ccache) \"$srcdir/t/lint/tidy\" $flags -I\"$srcdir/client/lib\" -w -c -o \"$found/clean.\$\$\" \"\$f\" || bad=1
+            $(command -v ccache) \"$srcdir/t/lint/tidy\" $flags -I\"$srcdir/client/lib\" -c -o \"$found/clean.\$\$\" \"\$f\" || bad=1
         done; test -z \"\$bad\"" tidy)
 '
 
