@@ -2,12 +2,15 @@
 AC_PREREQ([2.69])
 AC_INIT([dfs], [0.5.0], [], [dfs])
 AC_CONFIG_AUX_DIR([build-aux])
-AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_SRCDIR([common/error.c])
 AC_CONFIG_HEADERS([config.h])
 AC_REQUIRE_AUX_FILE([tap-driver.sh])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects -Wall -Wno-portability -Wno-override])
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dependencies -Wall -Wno-portability -Wno-override])
 AM_SILENT_RULES([yes])
+AC_ARG_ENABLE([quick-build],
+  [AS_HELP_STRING([--enable-quick-build], [compile faster, with little optimization and debug information])],
+  [], [enable_quick_build=no])
+AS_IF([test "x$enable_quick_build" = xyes], [: "${CFLAGS=-Og -g1}"])
 AC_USE_SYSTEM_EXTENSIONS
 AC_SYS_LARGEFILE
 AC_PROG_CC
@@ -15,15 +18,16 @@ AC_PROG_AWK
 AM_PROG_AR
 # ar's default here, "cru", makes it complain at each library.
 AC_SUBST([ARFLAGS], [cr])
-AR_FLAGS=cr
-LT_INIT([disable-static])
+AC_PROG_RANLIB
+AC_ARG_ENABLE([static], [AS_HELP_STRING([--enable-static], [also install libdfs.a])])
+AM_CONDITIONAL([STATIC_LIBDFS], [test "x$enable_static" = xyes])
 PKG_PROG_PKG_CONFIG
 PKG_INSTALLDIR
 
-# One line that says what to install when a library is missing.
-AC_DEFUN([DFS_LIBRARY],
-  [PKG_CHECK_MODULES([$1], [$2], [],
-     [AC_MSG_ERROR([$2 was not found: install the package $3 (Debian: apt-get install $3, or ./quickstart deps)])])])
+# Everything that is missing is reported together. scripts/dependencies reads the DFS_LIBRARY lines.
+dfs_missing=
+AC_DEFUN([DFS_MISSING], [dfs_missing="$dfs_missing$as_nl  $1 (Debian package: $2)"])
+AC_DEFUN([DFS_LIBRARY], [PKG_CHECK_MODULES([$1], [$2], [], [DFS_MISSING([$2], [$3])])])
 
 DFS_LIBRARY([ZMQ], [libzmq >= 4.3.2], [libzmq3-dev])
 DFS_LIBRARY([CZMQ], [libczmq >= 4.2], [libczmq-dev])
@@ -42,30 +46,33 @@ DFS_LIBRARY([EXPAT], [expat >= 2.4], [libexpat1-dev])
 DFS_LIBRARY([CURL], [libcurl >= 7.87], [libcurl4-openssl-dev])
 AC_SEARCH_LIBS([dlopen], [dl])
 DFS_LIBRARY([CMOCKA], [cmocka >= 1.1], [libcmocka-dev])
+# Older versions of cowsql raft lose committed entries.
+DFS_LIBRARY([RAFT], [raft >= 0.22.1], [libraft-dev])
 
 # The plotting library of the web interface is compiled into dfs-gateway.
 AC_ARG_WITH([dygraphs], [AS_HELP_STRING([--with-dygraphs=DIR], [the absolute directory of dygraph.min.js])],
   [], [with_dygraphs=/usr/share/javascript/dygraphs])
 AC_SUBST([DYGRAPHS], [$with_dygraphs/dygraph.min.js])
 AS_IF([test -f "$DYGRAPHS"], [],
-  [AC_MSG_ERROR([$DYGRAPHS was not found: install the package libjs-dygraphs, or use --with-dygraphs])])
+  [DFS_MISSING([$DYGRAPHS, or --with-dygraphs=DIR], [libjs-dygraphs])])
 
 # Without it, chunks are written by threads (doc/design/workers.md).
 AC_ARG_WITH([uring], [AS_HELP_STRING([--without-uring], [do not write chunks with io_uring])])
 AS_IF([test "x$with_uring" != xno],
   [PKG_CHECK_MODULES([URING], [liburing >= 2.0],
      [AC_DEFINE([HAVE_LIBURING], [1], [Define to 1 to write chunks with io_uring.])],
-     [AC_MSG_WARN([liburing was not found: chunks will be written without io_uring])])])
+     [AC_MSG_WARN([liburing >= 2.0 was not found: chunks will be written without io_uring])])])
 AC_SUBST([URING_LIBS])
 
 PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.13], [have_fuse=yes],
   [have_fuse=no
-   AC_MSG_WARN([libfuse3 was not found: dfs-mount will not be built])])
+   AC_MSG_WARN([libfuse >= 3.13 was not found: dfs-mount will not be built])])
 AM_CONDITIONAL([FUSE], [test "x$have_fuse" = xyes])
 
 AC_PATH_PROG([PROTOC_C], [protoc-c])
-AS_IF([test -z "$PROTOC_C"],
-  [AC_MSG_ERROR([protoc-c was not found: install the package protobuf-c-compiler (Debian: apt-get install protobuf-c-compiler, or ./quickstart deps)])])
+AS_IF([test -z "$PROTOC_C"], [DFS_MISSING([protoc-c], [protobuf-c-compiler])])
+AS_IF([test -n "$dfs_missing"], [AC_MSG_ERROR([these dependencies were not found:$dfs_missing
+On Debian, ./quickstart deps installs them. For other systems, see doc/start/install.md.])])
 
 AC_PATH_PROG([MANDOC], [mandoc])
 AC_PATH_PROG([MKDOCS], [mkdocs])
@@ -80,10 +87,8 @@ AS_IF([test $html_manual = no],
   [AC_MSG_WARN([the HTML manual will not be built: it needs mkdocs >= 1.4, python3-pymdownx and mandoc])])
 AM_CONDITIONAL([HTML_MANUAL], [test $html_manual = yes])
 
-# Older versions of cowsql raft lose committed entries; another library of that name
-# (canonical's) has no raft_step.
-raft_help="cowsql raft >= 0.22.1 was not found: install libraft-dev (Debian 13 has it; on Debian 12 run ./quickstart deps, or scripts/raft-backport as root, which builds it from Debian 13's source)"
-PKG_CHECK_MODULES([RAFT], [raft >= 0.22.1], [], [AC_MSG_ERROR([$raft_help])])
+# Canonical's library has the same name, but no raft_step.
+raft_help="the installed libraft is not cowsql raft >= 0.22.1: see doc/start/install.md"
 saved_CFLAGS=$CFLAGS
 saved_LIBS=$LIBS
 CFLAGS="$CFLAGS $RAFT_CFLAGS"
@@ -123,10 +128,27 @@ AS_IF([test "x$enable_thread_sanitizer" = xyes],
 AS_IF([test "x$enable_coverage" = xyes], [MODE_CFLAGS="$MODE_CFLAGS --coverage"])
 AS_IF([test "x$enable_fuzz" = xyes],
   [MODE_CFLAGS="$MODE_CFLAGS -fsanitize=address,undefined,fuzzer-no-link"])
+# With -Og, gcc warns of uninitialized values, truncation and overlaps that cannot occur.
+# It also cannot inline xxHash.
+AS_IF([test "x$enable_quick_build" = xyes],
+  [WARN_CFLAGS="$WARN_CFLAGS -Wno-maybe-uninitialized -Wno-format-truncation -Wno-restrict"
+   CPPFLAGS="$CPPFLAGS -DXXH_NO_INLINE_HINTS=1"
+   AC_MSG_CHECKING([for a faster linker])
+   saved_LDFLAGS=$LDFLAGS
+   LDFLAGS="$LDFLAGS -fuse-ld=gold"
+   AC_LINK_IFELSE([AC_LANG_PROGRAM()], [LINKER_FLAGS="-fuse-ld=gold"])
+   LDFLAGS=$saved_LDFLAGS
+   AC_MSG_RESULT([${LINKER_FLAGS:-no}])])
+AM_CONDITIONAL([QUICK_BUILD], [test "x$enable_quick_build" = xyes])
+AC_SUBST([LINKER_FLAGS])
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([MODE_CFLAGS])
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AM_CONDITIONAL([SANITIZERS], [test "x$enable_sanitizers" = xyes])
+
+# Every object depends on this file, so it is written only if its content changes.
+compiler_flags="$CC $CPPFLAGS $CFLAGS $WARN_CFLAGS $MODE_CFLAGS $LDFLAGS $LINKER_FLAGS $prefix $exec_prefix $bindir $sysconfdir"
+AS_IF([test "$(cat compiler-flags 2>/dev/null)" != "$compiler_flags"], [AS_ECHO(["$compiler_flags"]) >compiler-flags])
 
 AC_CONFIG_FILES([Makefile client/lib/dfs.pc])
 AC_OUTPUT

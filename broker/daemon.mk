@@ -107,7 +107,7 @@ broker_dfs_broker_SOURCES = common/daemon/getpid.c broker/main.c broker/broker.c
 broker_dfs_broker_LDADD = common/libmetrics_server.a $(broker_libs) $(MICROHTTPD_LIBS)
 
 broker_rig = t/unit/broker/broker_rig.c t/unit/broker/broker_rig.h t/unit/broker/broker_tcp.c
-broker_rig_libs = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)
+broker_rig_libs = $(msgs_libs) $(ZMQ_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/links/broker_feed t/unit/broker/links/broker_links \
 	t/unit/broker/links/broker_workers t/unit/broker/links/broker_files \
 	t/unit/broker/links/broker_parts t/unit/broker/state/broker_storage \
@@ -162,7 +162,7 @@ t_unit_broker_links_broker_stripes_LDADD = $(broker_rig_libs)
 # Figures, not a test: make t/bench/broker_bench && ./t/bench/broker_bench …
 check_PROGRAMS += t/bench/broker_bench
 t_bench_broker_bench_SOURCES = t/bench/broker_bench.c
-t_bench_broker_bench_LDADD = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS)
+t_bench_broker_bench_LDADD = $(msgs_libs) $(ZMQ_LIBS)
 check_PROGRAMS += t/bench/fill
 t_bench_fill_SOURCES = t/bench/fill.c
 t_bench_fill_LDADD = $(broker_libs) $(store_libs)
@@ -173,7 +173,7 @@ t_bench_time_SOURCES = t/bench/time.c t/bench/time_lmdb.c t/bench/time_lmdb.h br
 t_bench_time_LDADD = $(broker_libs)
 check_PROGRAMS += t/bench/listing_bench
 t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker/broker_rig.c
-t_bench_listing_bench_LDADD = msgs/libmsgs.la common/libcommon.la $(ZMQ_LIBS) $(CMOCKA_LIBS)
+t_bench_listing_bench_LDADD = $(msgs_libs) $(ZMQ_LIBS) $(CMOCKA_LIBS)
 
 SHELL_TESTS += t/5410-rate-limits.t t/5411-rate-limit-faults.t t/5412-rate-limit-old-clients.t
 EXTRA_DIST += t/lib/rate_limits.sh t/bench/limits

@@ -1,5 +1,5 @@
-noinst_LTLIBRARIES += common/libcommon.la
-common_libcommon_la_SOURCES = \
+noinst_LIBRARIES += common/libcommon.a
+common_libcommon_a_SOURCES = \
 	common/arena.c common/arena.h \
 	common/buf.c common/buf.h \
 	common/bytes.h \
@@ -49,7 +49,7 @@ common_libcommon_la_SOURCES = \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/daemon/fatal.c common/daemon/fatal.h \
 	common/daemon/recheck.c common/daemon/recheck.h
-common_libcommon_la_LIBADD = $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
+common_libs = common/libcommon.a $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h
 
 # The HTTP endpoint for Prometheus is a separate library, so that libdfs needs no HTTP server.
@@ -61,26 +61,26 @@ common_libmetrics_server_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS)
 UNIT_TESTS += t/unit/common/hash_batch t/unit/common/common t/unit/common/daemon t/unit/common/kv \
 	t/unit/common/map t/unit/common/sha256
 t_unit_common_sha256_SOURCES = t/unit/common/sha256.c
-t_unit_common_sha256_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_sha256_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_hash_batch_SOURCES = t/unit/common/hash_batch.c
-t_unit_common_hash_batch_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_hash_batch_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_map_SOURCES = t/unit/common/map.c
-t_unit_common_map_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_map_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/thread_pool
 t_unit_common_thread_pool_SOURCES = t/unit/common/thread_pool.c
-t_unit_common_thread_pool_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_thread_pool_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/tcp_burst
 t_unit_common_tcp_burst_SOURCES = t/unit/common/tcp_burst.c
-t_unit_common_tcp_burst_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_tcp_burst_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/resolve
 t_unit_common_resolve_SOURCES = t/unit/common/resolve.c
-t_unit_common_resolve_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_resolve_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/kv_copy
 t_unit_common_kv_copy_SOURCES = t/unit/common/kv_copy.c
-t_unit_common_kv_copy_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_kv_copy_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_kv_SOURCES = t/unit/common/kv.c
-t_unit_common_kv_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_kv_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_daemon_SOURCES = t/unit/common/daemon.c
-t_unit_common_daemon_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_daemon_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_common_SOURCES = t/unit/common/common.c
-t_unit_common_common_LDADD = common/libcommon.la $(CMOCKA_LIBS)
+t_unit_common_common_LDADD = $(common_libs) $(CMOCKA_LIBS)

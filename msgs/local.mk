@@ -1,18 +1,15 @@
-noinst_LTLIBRARIES += msgs/libmsgs.la
+noinst_LIBRARIES += msgs/libmsgs.a
 msgs_generated = \
 	msgs/entry.pb-c.c msgs/entry.pb-c.h \
 	msgs/control.pb-c.c msgs/control.pb-c.h \
 	msgs/record.pb-c.c msgs/record.pb-c.h
-# Generated code is not ours to warn about: a library of its own.
-noinst_LTLIBRARIES += msgs/libproto.la
-nodist_msgs_libproto_la_SOURCES = $(msgs_generated)
-msgs_libproto_la_CFLAGS = $(AM_CFLAGS) -w
-msgs_libproto_la_LIBADD = $(PROTOBUF_C_LIBS)
+nodist_msgs_libmsgs_a_SOURCES = $(msgs_generated)
+msgs/%.pb-c.o: private WARN_CFLAGS = -w
 BUILT_SOURCES += $(msgs_generated)
 CLEANFILES += $(msgs_generated)
 EXTRA_DIST += t/data/level-1.fields t/data/level-2.fields t/data/level-3.fields t/data/level-4.fields
 EXTRA_DIST += msgs/entry.proto msgs/control.proto msgs/record.proto
-msgs_libmsgs_la_SOURCES = \
+msgs_libmsgs_a_SOURCES = \
 	msgs/check.c msgs/check.h \
 	msgs/chunk_cipher.c msgs/chunk_cipher.h \
 	msgs/copykey.c msgs/copykey.h \
@@ -89,86 +86,84 @@ msgs_libmsgs_la_SOURCES = \
 	msgs/backup/backup_block.h \
 	msgs/backup/backup_read.c \
 	msgs/backup/backup_cipher.c msgs/backup/backup_cipher.h
-msgs_libmsgs_la_LIBADD = $(ZSTD_LIBS) $(SODIUM_LIBS) msgs/libproto.la common/libcommon.la $(ZMQ_LIBS)
+msgs_libs = msgs/libmsgs.a $(common_libs) $(ZSTD_LIBS) $(SODIUM_LIBS) $(ZMQ_LIBS)
 
-msgs/%.pb-c.c: msgs/%.proto
+msgs/%.pb-c.c msgs/%.pb-c.h: msgs/%.proto
 	$(AM_V_GEN)$(MKDIR_P) msgs && $(PROTOC_C) --proto_path=$(top_srcdir)/msgs --c_out=msgs $<
-msgs/%.pb-c.h: msgs/%.pb-c.c
-	@:
 UNIT_TESTS += t/unit/msgs/cluster_config
 t_unit_msgs_cluster_config_SOURCES = t/unit/msgs/cluster_config.c
-t_unit_msgs_cluster_config_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_cluster_config_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/backup_encrypted
 t_unit_msgs_backup_encrypted_SOURCES = t/unit/msgs/backup_encrypted.c
-t_unit_msgs_backup_encrypted_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_backup_encrypted_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/backup
 t_unit_msgs_backup_SOURCES = t/unit/msgs/backup.c
-t_unit_msgs_backup_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_backup_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/encryption
 t_unit_msgs_encryption_SOURCES = t/unit/msgs/encryption.c
-t_unit_msgs_encryption_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_encryption_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/levels
 t_unit_msgs_levels_SOURCES = t/unit/msgs/levels.c
-t_unit_msgs_levels_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_levels_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/reasons
 t_unit_msgs_reasons_SOURCES = t/unit/msgs/reasons.c
-t_unit_msgs_reasons_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_reasons_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 EXTRA_DIST += t/data/reasons
 UNIT_TESTS += t/unit/msgs/msgs t/unit/msgs/sockets t/unit/msgs/sock_poll
 t_unit_msgs_msgs_SOURCES = t/unit/msgs/msgs.c
-t_unit_msgs_msgs_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_msgs_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_unit_msgs_sockets_SOURCES = t/unit/msgs/sockets.c t/unit/broker/broker_tcp.c
-t_unit_msgs_sockets_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_sockets_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_unit_msgs_sock_poll_SOURCES = t/unit/msgs/sock_poll.c t/unit/broker/broker_tcp.c
-t_unit_msgs_sock_poll_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_sock_poll_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/sock_detach
 t_unit_msgs_sock_detach_SOURCES = t/unit/msgs/sock_detach.c
-t_unit_msgs_sock_detach_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_sock_detach_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/aead t/fuzz/frame t/fuzz/invitation t/fuzz/unpack
 t_unit_msgs_aead_SOURCES = t/unit/msgs/aead.c
-t_unit_msgs_aead_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_aead_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_fuzz_frame_SOURCES = t/fuzz/frame.c
-t_fuzz_frame_LDADD = msgs/libmsgs.la
+t_fuzz_frame_LDADD = $(msgs_libs)
 t_fuzz_invitation_SOURCES = t/fuzz/invitation.c
-t_fuzz_invitation_LDADD = msgs/libmsgs.la
+t_fuzz_invitation_LDADD = $(msgs_libs)
 t_fuzz_unpack_SOURCES = t/fuzz/unpack.c
-t_fuzz_unpack_LDADD = msgs/libmsgs.la
+t_fuzz_unpack_LDADD = $(msgs_libs)
 UNIT_TESTS += t/unit/msgs/cells t/unit/msgs/stripe t/unit/msgs/redundancy t/fuzz/cells
 t_unit_msgs_cells_SOURCES = t/unit/msgs/cells.c
-t_unit_msgs_cells_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_cells_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_unit_msgs_redundancy_SOURCES = t/unit/msgs/redundancy.c
-t_unit_msgs_redundancy_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_redundancy_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_unit_msgs_stripe_SOURCES = t/unit/msgs/stripe.c
-t_unit_msgs_stripe_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_msgs_stripe_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 t_fuzz_cells_SOURCES = t/fuzz/cells.c
-t_fuzz_cells_LDADD = msgs/libmsgs.la
+t_fuzz_cells_LDADD = $(msgs_libs)
 UNIT_TESTS += t/fuzz/backup
 t_fuzz_backup_SOURCES = t/fuzz/backup.c
-t_fuzz_backup_LDADD = msgs/libmsgs.la
+t_fuzz_backup_LDADD = $(msgs_libs)
 if FUZZ
 noinst_PROGRAMS += t/fuzz/backup_search
 t_fuzz_backup_search_SOURCES = t/fuzz/backup.c
 t_fuzz_backup_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_backup_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_backup_search_LDADD = msgs/libmsgs.la
+t_fuzz_backup_search_LDADD = $(msgs_libs)
 noinst_PROGRAMS += t/fuzz/cells_search
 t_fuzz_cells_search_SOURCES = t/fuzz/cells.c
 t_fuzz_cells_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_cells_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_cells_search_LDADD = msgs/libmsgs.la
+t_fuzz_cells_search_LDADD = $(msgs_libs)
 noinst_PROGRAMS += t/fuzz/invitation_search
 t_fuzz_invitation_search_SOURCES = t/fuzz/invitation.c
 t_fuzz_invitation_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_invitation_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_invitation_search_LDADD = msgs/libmsgs.la
+t_fuzz_invitation_search_LDADD = $(msgs_libs)
 noinst_PROGRAMS += t/fuzz/unpack_search
 t_fuzz_unpack_search_SOURCES = t/fuzz/unpack.c
 t_fuzz_unpack_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_unpack_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_unpack_search_LDADD = msgs/libmsgs.la
+t_fuzz_unpack_search_LDADD = $(msgs_libs)
 noinst_PROGRAMS += t/fuzz/frame_search
 t_fuzz_frame_search_SOURCES = t/fuzz/frame.c
 t_fuzz_frame_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_frame_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_frame_search_LDADD = msgs/libmsgs.la
+t_fuzz_frame_search_LDADD = $(msgs_libs)
 endif

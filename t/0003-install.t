@@ -3,7 +3,6 @@
 test_description="make install puts everything where it belongs, under any DESTDIR"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-# libtool cannot install below a directory with a space in its name.
 dest=$SHARNESS_TEST_DIRECTORY/root
 ln -s "$dest" root
 

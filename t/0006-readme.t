@@ -19,7 +19,7 @@ cp -r /host ~/source
 cd ~/source
 grep "^\./quickstart" typed >setup
 grep -v "^\./quickstart" typed >hand
-export MAKEFLAGS="TESTS=t/1000-files.t check_PROGRAMS=t/lib/json"
+export MAKEFLAGS="TESTS=t/1000-files.t check_PROGRAMS="
 . ./setup
 unshare --net sh -exc "ip link set lo up; . ./hand"
 diff -r doc restored

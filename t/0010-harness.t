@@ -87,6 +87,13 @@ test_expect_success 'the summary has the ten slowest files, slowest first, and e
     grep -x "  1 skipped: the program stress-ng is not installed" out && grep -x "  1 skipped: only as root" out
 '
 
+test_expect_success 'the driver prints one line for a file, and its failed cases' '
+    drive () { "$srcdir/t/lib/driver" --test-name x --log-file x.log --trs-file x.trs -- "$@" | sed "s/, [0-9]* s)/)/"; } &&
+    { drive printf "ok 1\nok 2\nok 3 # SKIP\n1..3\n" && drive printf "ok 1\nnot ok 2 - b\n1..2\n" && drive echo "ok 1"; } >out &&
+    printf "%s\n" "PASS: x (2 passed, 1 skipped)" "FAIL: x 2 - b" "FAIL: x (1 passed, 1 failed)" \
+        "ERROR: x - missing test plan" "FAIL: x (1 passed, 1 failed)" | test_cmp - out
+'
+
 test_expect_success 't/outside refuses a suite that is not built' '
     mkdir -p suite/tests && test_expect_code 2 "$srcdir/t/outside" pjdfstest suite 2>err && grep "build the suite first" err
 '

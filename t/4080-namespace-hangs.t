@@ -6,7 +6,7 @@ test -n "$DFS_LONG" || {
     skip_all="these run only in make check-long"
     test_done
 }
-preload=$builddir/t/lib/.libs/baddisk.so
+preload=$builddir/t/lib/baddisk.so
 
 # Starts a cluster; the namespace of its b1 is on a disk that hangs as long as the file
 # "hang" is there.

@@ -10,7 +10,7 @@ test_description="dfs-client doctor tests every node, leaves nothing behind, and
 test -z "${DFS_LONG-}" || test_set_prereq LONG
 
 preload () { # LIBRARY [VARIABLE=VALUE…] COMMAND…
-    preload_library=$builddir/t/lib/.libs/$1.so
+    preload_library=$builddir/t/lib/$1.so
     shift
     env LD_PRELOAD="$preload_library" ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0" "$@"
 }

@@ -1,8 +1,8 @@
 # Every test speaks TAP; automake's driver and prove run the same list.
-check_PROGRAMS += $(UNIT_TESTS)
+EXTRA_PROGRAMS += $(UNIT_TESTS)
 TESTS += $(LONGEST_TESTS) $(SHELL_TESTS) $(UNIT_TESTS)
 TEST_EXTENSIONS = .t
-LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
+LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(top_srcdir)/t/lib/driver
 LOG_COMPILER = t/lib/supervise $(top_srcdir)/t/lib/unit
 T_LOG_DRIVER = $(LOG_DRIVER)
 # Under bash, a failed case prints a trace of its commands.
@@ -215,16 +215,17 @@ EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
 t_lib_faultproxy_SOURCES = t/lib/faultproxy.c
 t_lib_flood_SOURCES = t/lib/flood.c
-t_lib_flood_LDADD = msgs/libmsgs.la
-check_LTLIBRARIES = t/lib/otherclock.la
-t_lib_otherclock_la_SOURCES = t/lib/otherclock.c
-t_lib_otherclock_la_LDFLAGS = -module -avoid-version -shared -rpath $(abs_builddir)
-check_LTLIBRARIES += t/lib/otherhost.la
-t_lib_otherhost_la_SOURCES = t/lib/otherhost.c
-t_lib_otherhost_la_LDFLAGS = -module -avoid-version -shared -rpath $(abs_builddir)
-check_LTLIBRARIES += t/lib/baddisk.la
-t_lib_baddisk_la_SOURCES = t/lib/baddisk.c
-t_lib_baddisk_la_LDFLAGS = -module -avoid-version -shared -rpath $(abs_builddir)
+t_lib_flood_LDADD = $(msgs_libs)
+preload_flags = -shared -Wl,--exclude-libs,ALL
+check_PROGRAMS += t/lib/otherclock.so
+t_lib_otherclock_so_SOURCES = t/lib/otherclock.c
+t_lib_otherclock_so_LDFLAGS = $(preload_flags)
+check_PROGRAMS += t/lib/otherhost.so
+t_lib_otherhost_so_SOURCES = t/lib/otherhost.c
+t_lib_otherhost_so_LDFLAGS = $(preload_flags)
+check_PROGRAMS += t/lib/baddisk.so
+t_lib_baddisk_so_SOURCES = t/lib/baddisk.c
+t_lib_baddisk_so_LDFLAGS = $(preload_flags)
 # Without a sanitizer, which takes time at each start. Made by `make` alone, too, for who runs a test by hand.
 noinst_PROGRAMS += t/lib/json
 t_lib_json_SOURCES = t/lib/json.c
@@ -246,34 +247,39 @@ t_lib_alter_SOURCES = t/lib/alter.c
 t_lib_alter_LDADD = $(namespace_libs)
 check_PROGRAMS += t/lib/history_calls
 t_lib_history_calls_SOURCES = t/lib/history_calls.c
-t_lib_history_calls_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_lib_history_calls_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/lib/unlink_if
 t_lib_unlink_if_SOURCES = t/lib/unlink_if.c
-t_lib_unlink_if_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_lib_unlink_if_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/lib/ledger t/lib/raise
 t_lib_ledger_SOURCES = t/lib/ledger.c
-t_lib_ledger_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_lib_ledger_LDADD = $(libdfs_libs)
 t_lib_raise_SOURCES = t/lib/raise.c
-t_lib_raise_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_lib_raise_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/session/register t/session/ask_follower t/session/ask_relay t/session/watch_seen
 t_session_watch_seen_SOURCES = t/session/watch_seen.c
-t_session_watch_seen_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_session_watch_seen_LDADD = $(libdfs_libs)
 t_session_ask_relay_SOURCES = t/session/ask_relay.c
-t_session_ask_relay_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_session_ask_relay_LDADD = $(libdfs_libs)
 t_session_register_SOURCES = t/session/register.c
-t_session_register_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_session_register_LDADD = $(libdfs_libs)
 t_session_ask_follower_SOURCES = t/session/ask_follower.c
-t_session_ask_follower_LDADD = client/libdfs-internal.la msgs/libmsgs.la
+t_session_ask_follower_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/lib/rotate_crash
 t_lib_rotate_crash_SOURCES = t/lib/rotate_crash.c
 t_lib_rotate_crash_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=master_key_request
-t_lib_rotate_crash_LDADD = client/tool/libdfstool.a client/libdfs-internal.la msgs/libmsgs.la \
+t_lib_rotate_crash_LDADD = client/tool/libdfstool.a $(libdfs_libs) \
 	$(JANSSON_LIBS) -lm
 
 # Replaces automake's rule, so that the summary also follows a run with failures. Most tests
 # wait more than they compute, so several run per processor unless -j says otherwise.
 TEST_JOBS = $$((3 * $$(nproc) + 4))
-check-TESTS:
+EXTRA_DIST += t/lib/driver
+# Only the selected unit tests are built, so that one test can run soon after a change.
+.PHONY: test-programs
+test-programs: all-am $(check_PROGRAMS) $(TESTS)
+t/3515-bucket-servers.log: t/unit/worker/bucket/bucket_basic
+check-TESTS: $(TESTS)
 	@rm -f $(RECHECK_LOGS) $(RECHECK_LOGS:.log=.trs) $(TEST_SUITE_LOG)
 	@$(MAKE) $(AM_MAKEFLAGS) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(TEST_JOBS)) $(TEST_SUITE_LOG); \
 	status=$$?; $(top_srcdir)/scripts/test-summary $(TEST_LOGS); exit $$status

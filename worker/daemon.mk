@@ -41,7 +41,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/peer_list.c worker/links/peer_list.h \
 	worker/links/pulse.c worker/links/pulse.h \
 	worker/links/sequence.c worker/links/sequence.h
-worker_libs = worker/libworker.a msgs/libmsgs.la $(CZMQ_LIBS)
+worker_libs = worker/libworker.a $(msgs_libs) $(CZMQ_LIBS)
 
 bin_PROGRAMS += worker/dfs-worker
 worker_dfs_worker_SOURCES = common/daemon/getpid.c worker/main.c worker/offline.c worker/offline.h

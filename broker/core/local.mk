@@ -41,7 +41,7 @@ core_sources = \
 	broker/core/uploads/place.c broker/core/uploads/uploads.c \
 	broker/core/uploads/uploads.h broker/core/uploads/wait_queue.c
 broker_libcore_a_SOURCES = $(core_sources)
-core_libs = broker/libcore.a msgs/libmsgs.la
+core_libs = broker/libcore.a $(msgs_libs)
 
 sim_groups = t/sim/core/groups.c t/sim/core/groups.h
 sim_world = $(sim_groups) \
@@ -57,20 +57,23 @@ t_sim_core_repair_sim_SOURCES = t/sim/core/repair_sim.c $(sim_world)
 t_sim_core_repair_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 
 # A core of its own, in which bugs can be planted.
+EXTRA_LIBRARIES = t/sim/core/libplanted.a
+CLEANFILES += $(EXTRA_LIBRARIES)
+t_sim_core_libplanted_a_SOURCES = $(core_sources) $(sim_world)
+t_sim_core_libplanted_a_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 UNIT_TESTS += t/sim/core/reclaim_sim
 t_sim_core_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim.h \
-	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c $(sim_world) $(core_sources)
+	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c
 t_sim_core_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
-t_sim_core_reclaim_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_sim_core_reclaim_sim_LDADD = t/sim/core/libplanted.a $(msgs_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/sim/core/stripe_sim
 t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.h \
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \
-	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c \
-	$(sim_groups) $(core_sources)
+	t/sim/core/stripe_bucket.c t/sim/core/stripe_bucket_cases.c
 t_sim_core_stripe_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
-t_sim_core_stripe_sim_LDADD = msgs/libmsgs.la $(CMOCKA_LIBS)
+t_sim_core_stripe_sim_LDADD = t/sim/core/libplanted.a $(msgs_libs) $(CMOCKA_LIBS)
 
 core_tests = t/unit/broker/core/core_parts t/unit/broker/core/core_members \
 	t/unit/broker/core/core_place t/unit/broker/core/core_repair t/unit/broker/core/core_route \

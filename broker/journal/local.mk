@@ -56,7 +56,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/replace.c \
 	broker/journal/journal.c broker/journal/journal.h
 broker_libjournal_a_CFLAGS = $(AM_CFLAGS) $(RAFT_CFLAGS)
-journal_libs = broker/libjournal.a msgs/libmsgs.la $(RAFT_LIBS) $(ZMQ_LIBS)
+journal_libs = broker/libjournal.a $(msgs_libs) $(RAFT_LIBS) $(ZMQ_LIBS)
 
 journal_test_libs = $(journal_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/broker/journal/wal_log t/unit/broker/journal/wal_power \

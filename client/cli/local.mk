@@ -160,7 +160,7 @@ UNIT_TESTS += t/unit/client/cli/cli_verbs
 t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
 	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
 	t/unit/client/cli_run.h
-t_unit_client_cli_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a msgs/libmsgs.la \
+t_unit_client_cli_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a $(msgs_libs) \
 	$(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
 UNIT_TESTS += t/unit/client/cli/cli_conventions
 t_unit_client_cli_cli_conventions_SOURCES = t/unit/client/cli/cli_conventions.c $(cli_fake) \
@@ -193,8 +193,8 @@ t_unit_client_cli_cli_output_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
 bin_PROGRAMS += client/dfs-client
 client_dfs_client_SOURCES = client/cli/main.c
 client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a msgs/s3/libs3.a \
-	client/link/liblink.a client/tool/libdfstool.a client/libdfs-internal.la \
-	msgs/libmsgs.la $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
+	client/link/liblink.a client/tool/libdfstool.a $(libdfs_libs) \
+	$(msgs_libs) $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
 
 SHELL_TESTS += t/5290-import.t
 EXTRA_DIST += t/s3/import_cases.py t/s3/import_source.py

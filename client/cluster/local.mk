@@ -28,13 +28,13 @@ include client/cluster/service/local.mk
 bin_PROGRAMS += client/dfs-cluster
 client_dfs_cluster_SOURCES = client/cluster/main.c
 client_dfs_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
-	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm
+	$(libdfs_libs) $(JANSSON_LIBS) -lm
 
 UNIT_TESTS += t/unit/client/cluster/cli_cluster
 t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_fake) \
 	t/unit/client/cli_run.c t/unit/client/cli_run.h
 t_unit_client_cluster_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
-	msgs/libmsgs.la $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
+	$(msgs_libs) $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
 UNIT_TESTS += t/unit/client/cluster/cluster_abbreviations
 t_unit_client_cluster_cluster_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cluster_cluster_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info

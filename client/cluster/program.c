@@ -25,7 +25,7 @@ static bool is_program (const char *path)
     return stat (path, &st) == 0 && S_ISREG (st.st_mode) && access (path, X_OK) == 0;
 }
 
-/* Directory of this program, without libtool's .libs. */
+/* Directory of this program. */
 static int own_directory (char out[PATH_MAX], dfs_error_t *err)
 {
     ssize_t n = readlink ("/proc/self/exe", out, PATH_MAX - 1);
@@ -33,9 +33,6 @@ static int own_directory (char out[PATH_MAX], dfs_error_t *err)
         return fail_errno (err, "/proc/self/exe");
     out[n] = 0;
     *strrchr (out, '/') = 0;
-    size_t len = strlen (out);
-    if (len > 6 && strcmp (out + len - 6, "/.libs") == 0)
-        out[len - 6] = 0;
     return 0;
 }
 

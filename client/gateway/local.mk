@@ -142,7 +142,7 @@ client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
 gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a client/link/liblink.a client/tool/libdfstool.a \
-	client/libdfs-internal.la msgs/libmsgs.la \
+	$(libdfs_libs) \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http
 t_unit_client_gateway_gateway_http_SOURCES = t/unit/client/gateway/gateway_http.c

@@ -147,16 +147,11 @@ libdfs_sources = \
 	client/lib/util/stream_pipe.c client/lib/util/stream_pipe.h \
 	client/lib/util/version_info.c client/lib/util/version_info.h \
 	client/lib/util/trace.c client/lib/util/trace.h
-# Everything, for tests; the library itself shows only dfs_….
-noinst_LTLIBRARIES += client/libdfs-internal.la
-client_libdfs_internal_la_SOURCES = $(libdfs_sources)
-client_libdfs_internal_la_LIBADD = msgs/libmsgs.la
-lib_LTLIBRARIES += client/libdfs.la
-client_libdfs_la_SOURCES =
-client_libdfs_la_LIBADD = client/libdfs-internal.la
-client_libdfs_la_LDFLAGS = $(AM_LDFLAGS) -version-info 1:0:1 -no-undefined -Wl,-z,nodelete \
-	-Wl,--version-script=$(srcdir)/client/lib/libdfs.map
-EXTRA_client_libdfs_la_DEPENDENCIES = $(srcdir)/client/lib/libdfs.map
+# Our programs and tests link this archive. The shared library exports only the public functions.
+noinst_LIBRARIES += client/libdfs-internal.a
+client_libdfs_internal_a_SOURCES = $(libdfs_sources)
+libdfs_libs = client/libdfs-internal.a $(msgs_libs)
+include client/lib/shared.mk
 EXTRA_DIST += client/lib/libdfs.map scripts/abi t/data/abi/release-1.abi.gz \
 	t/data/abi/release-1/dfs.h t/data/abi/release-1/dfs_error.h
 EXTRA_DIST += t/data/abi/release-2.abi.gz t/data/abi/release-2 t/data/abi/release-3.abi.gz t/data/abi/release-3
@@ -169,84 +164,84 @@ lib_fake = t/unit/client/lib/fake/lib_world.c t/unit/client/lib/fake/lib_world.h
 	t/unit/client/lib/fake/lib_fake_door.c t/unit/client/lib/fake/lib_fake_write.c
 UNIT_TESTS += t/unit/client/lib/lib_put
 t_unit_client_lib_lib_put_SOURCES = t/unit/client/lib/lib_put.c $(lib_fake)
-t_unit_client_lib_lib_put_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_put_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_put_source
 t_unit_client_lib_lib_put_source_SOURCES = t/unit/client/lib/lib_put_source.c $(lib_fake)
-t_unit_client_lib_lib_put_source_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_put_source_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_get
 t_unit_client_lib_lib_get_SOURCES = t/unit/client/lib/lib_get.c $(lib_fake)
-t_unit_client_lib_lib_get_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_get_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_stored_forms
 t_unit_client_lib_lib_stored_forms_SOURCES = t/unit/client/lib/lib_stored_forms.c $(lib_fake)
-t_unit_client_lib_lib_stored_forms_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_stored_forms_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_encryption t/fuzz/encryption
 t_unit_client_lib_lib_encryption_SOURCES = t/unit/client/lib/lib_encryption.c $(lib_fake)
-t_unit_client_lib_lib_encryption_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_encryption_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 t_fuzz_encryption_SOURCES = t/fuzz/encryption.c
-t_fuzz_encryption_LDADD = client/libdfs-internal.la
+t_fuzz_encryption_LDADD = $(libdfs_libs)
 if FUZZ
 noinst_PROGRAMS += t/fuzz/encryption_search
 t_fuzz_encryption_search_SOURCES = t/fuzz/encryption.c
 t_fuzz_encryption_search_CPPFLAGS = $(AM_CPPFLAGS) -DDFS_LIBFUZZER
 t_fuzz_encryption_search_LDFLAGS = $(AM_LDFLAGS) -fsanitize=fuzzer
-t_fuzz_encryption_search_LDADD = client/libdfs-internal.la
+t_fuzz_encryption_search_LDADD = $(libdfs_libs)
 endif
 UNIT_TESTS += t/unit/client/lib/lib_file
 t_unit_client_lib_lib_file_SOURCES = t/unit/client/lib/lib_file.c t/unit/client/lib/lib_model.c \
 	t/unit/client/lib/lib_model.h $(lib_fake)
-t_unit_client_lib_lib_file_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_file_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_read_ahead
 t_unit_client_lib_lib_read_ahead_SOURCES = t/unit/client/lib/lib_read_ahead.c $(lib_fake)
-t_unit_client_lib_lib_read_ahead_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_read_ahead_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_write_back
 t_unit_client_lib_lib_write_back_SOURCES = t/unit/client/lib/lib_write_back.c $(lib_fake)
-t_unit_client_lib_lib_write_back_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_write_back_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_lookup_batch
 t_unit_client_lib_lib_lookup_batch_SOURCES = t/unit/client/lib/lib_lookup_batch.c $(lib_fake)
-t_unit_client_lib_lib_lookup_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_lookup_batch_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 check_PROGRAMS += t/lib/files
 t_lib_files_SOURCES = t/lib/files.c t/unit/client/lib/lib_model.c t/unit/client/lib/lib_model.h
-t_lib_files_LDADD = client/libdfs-internal.la
+t_lib_files_LDADD = $(libdfs_libs)
 check_PROGRAMS += t/bench/limit_load
 t_bench_limit_load_SOURCES = t/bench/limit_load.c
-t_bench_limit_load_LDADD = client/libdfs-internal.la
+t_bench_limit_load_LDADD = $(libdfs_libs)
 
 check_PROGRAMS += t/bench/read_latency
 t_bench_read_latency_SOURCES = t/bench/read_latency.c
-t_bench_read_latency_LDADD = client/libdfs-internal.la
+t_bench_read_latency_LDADD = $(libdfs_libs)
 
 check_PROGRAMS += t/lib/storage
 t_lib_storage_SOURCES = t/lib/storage.c
-t_lib_storage_LDADD = client/libdfs-internal.la
+t_lib_storage_LDADD = $(libdfs_libs)
 UNIT_TESTS += t/unit/client/lib/lib_level
 t_unit_client_lib_lib_level_SOURCES = t/unit/client/lib/lib_level.c $(lib_fake)
-t_unit_client_lib_lib_level_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_level_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_memory
 t_unit_client_lib_lib_memory_SOURCES = t/unit/client/lib/lib_memory.c $(lib_fake)
-t_unit_client_lib_lib_memory_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_memory_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_session
 t_unit_client_lib_lib_session_SOURCES = t/unit/client/lib/lib_session.c $(lib_fake)
-t_unit_client_lib_lib_session_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_session_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_threads
 t_unit_client_lib_lib_threads_SOURCES = t/unit/client/lib/lib_threads.c $(lib_fake)
-t_unit_client_lib_lib_threads_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_threads_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_time_spec
 t_unit_client_lib_lib_time_spec_SOURCES = t/unit/client/lib/lib_time_spec.c
-t_unit_client_lib_lib_time_spec_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_time_spec_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_content_xattrs
 t_unit_client_lib_lib_content_xattrs_SOURCES = t/unit/client/lib/lib_content_xattrs.c
-t_unit_client_lib_lib_content_xattrs_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_content_xattrs_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_job_batch
 t_unit_client_lib_lib_job_batch_SOURCES = t/unit/client/lib/lib_job_batch.c
-t_unit_client_lib_lib_job_batch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_job_batch_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/client/lib/lib_streams
 t_unit_client_lib_lib_streams_SOURCES = t/unit/client/lib/lib_streams.c
-t_unit_client_lib_lib_streams_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_streams_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/lib/lib_parts
 t_unit_client_lib_lib_parts_SOURCES = t/unit/client/lib/lib_parts.c \
 	t/unit/client/lib/lib_lookups.c t/unit/client/lib/lib_lookups.h
-t_unit_client_lib_lib_parts_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_parts_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)
 
 pkgconfig_DATA = client/lib/dfs.pc
 dist_man_MANS += $(api_man_pages)
@@ -260,31 +255,32 @@ api_man_pages = doc/man/dfs_account.3 doc/man/dfs_bucket.3 doc/man/dfs_encryptio
 # The examples of the man pages, as programs of others see the library.
 check_PROGRAMS += doc/examples/backup doc/examples/drain doc/examples/invite doc/examples/patch doc/examples/sizes \
 	doc/examples/store doc/examples/then doc/examples/tree
+doc/examples/%: private AM_LDFLAGS += -Wl,-rpath,$(abs_builddir)/client/.libs
 doc_examples_then_SOURCES = doc/examples/then.c
 doc_examples_then_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_then_LDADD = client/libdfs.la
+doc_examples_then_LDADD = $(shared_libdfs)
 doc_examples_patch_SOURCES = doc/examples/patch.c
 doc_examples_patch_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_patch_LDADD = client/libdfs.la
+doc_examples_patch_LDADD = $(shared_libdfs)
 doc_examples_store_SOURCES = doc/examples/store.c
 doc_examples_store_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_store_LDADD = client/libdfs.la
+doc_examples_store_LDADD = $(shared_libdfs)
 doc_examples_invite_SOURCES = doc/examples/invite.c
 doc_examples_invite_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_invite_LDADD = client/libdfs.la
+doc_examples_invite_LDADD = $(shared_libdfs)
 doc_examples_drain_SOURCES = doc/examples/drain.c
 doc_examples_drain_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_drain_LDADD = client/libdfs.la
+doc_examples_drain_LDADD = $(shared_libdfs)
 doc_examples_backup_SOURCES = doc/examples/backup.c
 doc_examples_backup_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_backup_LDADD = client/libdfs.la
+doc_examples_backup_LDADD = $(shared_libdfs)
 doc_examples_sizes_SOURCES = doc/examples/sizes.c
 doc_examples_sizes_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_sizes_LDADD = client/libdfs.la
+doc_examples_sizes_LDADD = $(shared_libdfs)
 doc_examples_tree_SOURCES = doc/examples/tree.c
 doc_examples_tree_CPPFLAGS = -I$(top_srcdir)/client/lib -I$(top_srcdir)/common
-doc_examples_tree_LDADD = client/libdfs.la
+doc_examples_tree_LDADD = $(shared_libdfs)
 
 UNIT_TESTS += t/unit/client/lib/lib_prefetch
 t_unit_client_lib_lib_prefetch_SOURCES = t/unit/client/lib/lib_prefetch.c $(lib_fake)
-t_unit_client_lib_lib_prefetch_LDADD = client/libdfs-internal.la $(CMOCKA_LIBS)
+t_unit_client_lib_lib_prefetch_LDADD = $(libdfs_libs) $(CMOCKA_LIBS)

@@ -41,13 +41,13 @@ t_unit_client_link_link_change_tracker_SOURCES = t/unit/client/link/link_change_
 t_unit_client_link_link_change_tracker_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_throttle_LDADD = $(t_unit_client_link_link_compare_LDADD)
 t_unit_client_link_link_merge_LDADD = $(t_unit_client_link_link_compare_LDADD)
-t_unit_client_link_link_compare_LDADD = client/link/liblink.a msgs/libmsgs.la $(CMOCKA_LIBS)
+t_unit_client_link_link_compare_LDADD = client/link/liblink.a $(msgs_libs) $(CMOCKA_LIBS)
 bin_PROGRAMS += client/dfs-link
 client_dfs_link_SOURCES = client/link/main.c client/link/mirror_sync.c client/link/mirror_sync.h \
 	client/link/mirror_sync_private.h client/link/mirror_sync_round.c \
 	client/link/broker_refresh.c client/link/broker_refresh.h
 client_dfs_link_LDADD = client/link/liblink.a client/tool/libdfstool.a \
-	client/libdfs-internal.la msgs/libmsgs.la $(JANSSON_LIBS) -lm
+	$(libdfs_libs) $(JANSSON_LIBS) -lm
 check_PROGRAMS += t/sweep/mirror_steps
 t_sweep_mirror_steps_SOURCES = t/sweep/mirror_steps.c client/link/mirror_sync.c client/link/mirror_sync_round.c
 t_sweep_mirror_steps_LDADD = $(client_dfs_link_LDADD)

@@ -60,7 +60,7 @@ client_dfs_mount_SOURCES = common/daemon/getpid.c \
 	client/mount/options.c client/mount/options.h \
 	client/mount/readahead.c client/mount/readahead.h
 client_dfs_mount_CPPFLAGS = $(AM_CPPFLAGS) $(FUSE_CFLAGS)
-client_dfs_mount_LDADD = client/tool/libdfstool.a client/libdfs-internal.la $(FUSE_LIBS)
+client_dfs_mount_LDADD = client/tool/libdfstool.a $(libdfs_libs) $(FUSE_LIBS)
 dist_man_MANS += doc/man/dfs-mount.8
 
 # mount(8) finds the helper mount.dfs if sbindir is /sbin. To remount a file system that is not

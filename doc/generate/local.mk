@@ -6,7 +6,7 @@ generate_doc = $(AM_V_GEN)$(MKDIR_P) $(@D) &&
 
 check_PROGRAMS += doc/generate/tables
 doc_generate_tables_SOURCES = doc/generate/tables.c
-doc_generate_tables_LDADD = msgs/libmsgs.la $(JANSSON_LIBS)
+doc_generate_tables_LDADD = $(msgs_libs) $(JANSSON_LIBS)
 EXTRA_DIST += doc/generate/reference.py
 generated/tables.json: doc/generate/tables$(EXEEXT)
 	$(generate_doc) doc/generate/tables >$@.new && mv $@.new $@

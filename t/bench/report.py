@@ -78,6 +78,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path, help="the build directory")
     build = parser.parse_args().build.resolve()
+    if "-Og" in (build / "compiler-flags").read_text().split():
+        parser.error("this build is not optimized: run ./quickstart build")
     machine = build / "report/machine"
     machine.parent.mkdir(exist_ok=True)
     if not machine.exists():

@@ -8,7 +8,7 @@ EXTRA_DIST += t/health
 
 .PHONY: check-health clean-health
 check-health: all $(health_scripts)
-	$(MAKE) $(AM_MAKEFLAGS) $(check_LTLIBRARIES) $(filter t/lib/%,$(check_PROGRAMS))
+	$(MAKE) $(AM_MAKEFLAGS) $(filter t/lib/%,$(check_PROGRAMS))
 	HEALTH_BROWSER=$(HEALTH_BROWSER) \
 		$(MAKE) $(AM_MAKEFLAGS) -j$(HEALTH_JOBS) check-TESTS TESTS='$(health_scripts)' TEST_SUITE_LOG=health.log
 t/conditions/%.t:

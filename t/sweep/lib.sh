@@ -9,7 +9,7 @@ sweep_sanitizer=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p'
 
 # injected COMMAND…: runs a command or function whose processes obey the sweep's plan. Brokers and workers ignore it.
 injected () {
-    LD_PRELOAD="$sweep_sanitizer $builddir/t/sweep/.libs/inject.so" ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 "$@"
+    LD_PRELOAD="$sweep_sanitizer $builddir/t/sweep/inject.so" ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 "$@"
 }
 
 # sweep_cluster NAME [init options]: starts a cluster with two ordinary users. The tasks run as anna.

@@ -3,10 +3,10 @@ SWEEP_TESTS = \
 	t/4400-sweep-commands.t t/4401-sweep-moves.t t/4402-sweep-mount.t t/4403-sweep-gateway.t \
 	t/4404-sweep-python.t t/4405-sweep-import.t t/4406-sweep-mirror.t t/4407-sweep-tier.t
 EXTRA_DIST += t/sweep
-check_LTLIBRARIES += t/sweep/inject.la
-t_sweep_inject_la_SOURCES = t/sweep/inject.c
-t_sweep_inject_la_LIBADD = msgs/libproto.la $(ZMQ_LIBS)
-t_sweep_inject_la_LDFLAGS = -module -avoid-version -shared -rpath $(abs_builddir) -export-symbols-regex '^zmq_'
+check_PROGRAMS += t/sweep/inject.so
+t_sweep_inject_so_SOURCES = t/sweep/inject.c
+t_sweep_inject_so_LDADD = msgs/libmsgs.a $(PROTOBUF_C_LIBS) $(ZMQ_LIBS)
+t_sweep_inject_so_LDFLAGS = $(preload_flags)
 
 .PHONY: check-sweep
 check-sweep:

@@ -38,4 +38,4 @@ check_PROGRAMS += t/lib/s3_serve t/lib/bucket_put
 t_lib_bucket_put_SOURCES = t/lib/bucket_put.c
 t_lib_bucket_put_LDADD = $(bucket_libs)
 t_lib_s3_serve_SOURCES = t/lib/s3_serve.c t/lib/s3_server.c t/lib/s3_server.h
-t_lib_s3_serve_LDADD = common/libcommon.la $(MICROHTTPD_LIBS)
+t_lib_s3_serve_LDADD = $(common_libs) $(MICROHTTPD_LIBS)

@@ -52,7 +52,7 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/format.c \
 	worker/store/stopped.c \
 	worker/store/store.c
-store_libs = worker/store/libstore.a msgs/libmsgs.la $(URING_LIBS)
+store_libs = worker/store/libstore.a $(msgs_libs) $(URING_LIBS)
 
 store_test_common = t/lib/storetest.c t/lib/storetest.h
 UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
@@ -134,4 +134,4 @@ t_bench_store_bench_LDADD = $(store_libs) $(CMOCKA_LIBS)
 # Ways to write to a disk, io_uring among them (needs liburing).
 EXTRA_PROGRAMS += t/bench/disk_bench
 t_bench_disk_bench_SOURCES = t/bench/disk_bench.c
-t_bench_disk_bench_LDADD = common/libcommon.la $(URING_LIBS)
+t_bench_disk_bench_LDADD = $(common_libs) $(URING_LIBS)
