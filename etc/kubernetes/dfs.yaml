@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MPL-2.0
-# Three brokers and three workers. See doc/admin/containers.md for the commands that create:
+# Three brokers, three workers and a gateway. doc/admin/containers.md has the commands that create:
 # - the Secret `dfs`, with cluster.cfg and all keys;
-# - the Secret `dfs-worker`, with cluster.cfg and only the keys that workers need;
+# - the Secrets `dfs-worker` and `dfs-gateway`, with cluster.cfg and only the keys of that role;
 # - the ConfigMap `dfs-new-disks`, with the time until which a node may label a volume that has
 #   no disk label and use it as a new disk.
 apiVersion: v1
@@ -40,7 +40,12 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {app: dfs, role: broker}}
-      securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 900
+        runAsGroup: 900
+        fsGroup: 900
+        fsGroupChangePolicy: OnRootMismatch # otherwise each start visits every file of the volume
       containers:
         - name: broker
           image: dfs:0.5.0
@@ -105,7 +110,12 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: {matchLabels: {app: dfs, role: worker}}
-      securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 900
+        runAsGroup: 900
+        fsGroup: 900
+        fsGroupChangePolicy: OnRootMismatch # otherwise each start visits every file of the volume
       containers:
         - name: worker
           image: dfs:0.5.0
@@ -145,3 +155,49 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 100Gi}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: dfs-gateway, labels: {app: dfs}}
+spec:
+  selector: {app: dfs, role: gateway}
+  ports:
+    - {name: s3, port: 9080}
+    - {name: web, port: 9081}
+---
+# A gateway stores nothing, but its pod needs the fixed host name that a StatefulSet gives it.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: gateway, labels: {app: dfs}}
+spec:
+  replicas: 1
+  serviceName: dfs
+  selector: {matchLabels: {app: dfs, role: gateway}}
+  template:
+    metadata: {labels: {app: dfs, role: gateway}}
+    spec:
+      securityContext: {runAsNonRoot: true, runAsUser: 900, runAsGroup: 900, fsGroup: 900}
+      containers:
+        - name: gateway
+          image: dfs:0.5.0
+          readinessProbe: {exec: {command: [dfs-node, --ready]}}
+          livenessProbe:
+            exec: {command: [dfs-node, --alive]}
+            periodSeconds: 30
+            timeoutSeconds: 10
+          resources:
+            requests: {cpu: 250m, memory: 256Mi}
+            limits: {memory: 2Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: config, mountPath: /config, readOnly: true}
+            - {name: work, mountPath: /dfs}
+      volumes:
+        - name: config
+          secret: {secretName: dfs-gateway}
+        - name: work
+          emptyDir: {}
