@@ -1,110 +1,199 @@
-#!/bin/sh
+#!/bin/bash
 # SPDX-License-Identifier: MPL-2.0
-test_description="Containers: the image runs a cluster, and no lost disk is ever taken for a new one"
-. "${srcdir:-.}/t/lib/cluster.sh"
-unset RES_OPTIONS
+test_description="Containers: the image runs in Podman, alone, with Compose, and as the pods of the Kubernetes manifest"
+. "${srcdir:-.}/t/containers/lib.sh"
 
-# Its image has the packages.
-if test "$(id -u)" -ne 0; then
-    skip_all="only as root"
-    test_done
-fi
+export DFS_ACCESS_KEY_ID=app DFS_SECRET_ACCESS_KEY=app-secret
+manifest=$srcdir/etc/kubernetes/dfs.yaml
+head -c 300000 /dev/urandom >file
 
-test_expect_success 'etc/container/build makes the image' '
-    { env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL "$srcdir/etc/container/build" >log 2>&1 || { tail -n 80 log; false; }; } &&
-    mkdir image && tar -xf "$srcdir"/build/dfs-*-image.tar -C image --exclude="./dev/*"
-'
-
-# There is no engine where tests run: its root is used by itself, with the commands of etc/compose.
-test_expect_success 'etc/compose/compose.yaml is read' '
-    /usr/bin/python3 - "$srcdir/etc/compose/compose.yaml" >services <<-\EOF
-	import shlex, sys, yaml
-	services = yaml.safe_load(open(sys.argv[1]))["services"]
-	print("nodes=" + shlex.quote(" ".join(s["hostname"] for s in services.values() if "hostname" in s)))
-	print("init=" + shlex.quote(" ".join(services["init"]["command"])))
-	print("client=" + shlex.quote(" ".join(services["client"]["entrypoint"])))
-	EOF
-'
-cat >job <<'EOF'
-. "$srcdir/t/lib/wait.sh"
-. ./services
-set -ex
-ip link set lo up
-mount --rbind /dev image/dev
-mount -t proc proc image/proc
-nodes="$nodes g1"
-for n in $nodes; do echo "127.0.0.1 $n" >>image/etc/hosts; done
-
-as () { # NAME [VARIABLE=VALUE…] COMMAND…: in a container of that name
-    name=$1
-    shift
-    install -d -o 900 -g 900 "containers/$name" "containers/$name/data"
-    unshare --uts --mount sh -c 'hostname "$0" && mount --bind "containers/$0" image/dfs &&
-        exec chroot --userspec=900:900 --groups= image env -C /dfs "$@"' "$name" "$@"
+utc () {
+    date -u -d "$1" +%FT%H:%M
 }
-fails () {
-    if "$@"; then return 1; fi # set -e takes no notice of a !
-}
-serves () { as "$1" dfs-node --ready; }
-until_time () { date -u -d "$1" +%Y-%m-%dT%H:%M; }
 
-: without a configuration, the container is an S3 server
-as single DFS_ACCESS_KEY_ID=app DFS_SECRET_ACCESS_KEY=app-secret sh -c 'echo $$ >pid && exec dfs-node' >single.log 2>&1 &
-wait_until 60 serves single
-as single dfs-node --alive
-curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 --user app:app-secret -X PUT http://127.0.0.1:9080/bucket
-as single dfs-node dfs-client stat /bucket
-kill "$(cat containers/single/pid)"
-wait $!
-
-as init dfs-node $init
-printf '%s\n' gateways '    g1' '        host = g1' '        port = 9080' >>image/config/cluster.cfg
-for n in $nodes; do
-    as $n DFS_NEW_UNTIL="$(until_time '+1 hour')" dfs-node 2>$n.log &
-done
-for n in $nodes; do wait_until 60 serves $n; done
-for n in $nodes; do as "$n" dfs-node --alive; done
-wait_until 60 curl -sf http://127.0.0.1:9081/health
-as client $client put - /env </usr/bin/env
-as client $client cat /env | cmp - /usr/bin/env
-
-: a disk is lost, and the worker restarted with what was said at the first start
-pid=$(sed -n 's/^pid //p' containers/w2/run/w2.ready)
-kill "$pid"
-wait_until 60 fails kill -0 "$pid" # it writes to its directory until it exits
-fails serves w2
-rm -r containers/w2
-as w2 sh -c 'mkdir run && touch run/w2.ready' # as one that was killed leaves it
-serves w2
-fails as w2 DFS_NEW_UNTIL="$(until_time '-1 minute')" timeout 200 dfs-node 2>lost.log
-fails test -e containers/w2/data/w2/dfs-mark
-fails serves w2
-grep 'is the disk mounted' lost.log
-fails as w9 dfs-node
-
-: the configuration for Kubernetes
-as init dfs-cluster init --from /dev/stdin k <"$srcdir/etc/kubernetes/cluster.cfg"
-test "$(ls containers/init/k/keys | grep -c 'er-[0-2]_secret')" = 6
-as init dfs-cluster export k workers worker-0 worker-1 worker-2
-test "$(ls containers/init/workers/keys | grep -c -e _secret -e hmac)" = 3
-EOF
-test_expect_success 'its root runs a cluster, and refuses a disk that was lost' '
-    { srcdir=$srcdir unshare --net --mount --pid --fork --kill-child sh job >out 2>&1 ||
-        { tail -n 3 *.log; tail -n 20 out; false; }; }
+test_expect_success 'etc/container/build builds the image, and imports it into Podman' '
+    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL "$srcdir/etc/container/build" &&
+    podman image exists dfs:latest
 '
 
-command -v npm >/dev/null && /usr/bin/python3 -c "import yaml" && test_set_prereq NPM
-test_expect_success NPM 'the types of Kubernetes agree with its objects' '
-    npm install --silent --fetch-retries 10 --no-audit --no-fund --prefix "$PWD" typescript@5 kubernetes-types >log 2>&1 &&
-    /usr/bin/python3 - "$srcdir/etc/kubernetes/dfs.yaml" >dfs.ts <<-\EOF &&
-	import json, sys, yaml
-	for n, o in enumerate(yaml.safe_load_all(open(sys.argv[1]))):
-	    group = o["apiVersion"] if "/" in o["apiVersion"] else "core/" + o["apiVersion"]
-	    kind = o["kind"]
-	    print(f"import {{ {kind} as T{n} }} from \"kubernetes-types/{group}\";")
-	    print(f"export const o{n}: T{n} = {json.dumps(o)};")
-	EOF
-    node_modules/.bin/tsc --noEmit --strict --skipLibCheck --moduleResolution node dfs.ts
+# The build uses the machine's network for apt. Chroot isolation needs no cgroups.
+test_expect_success 'the Containerfile builds on a local Debian base image' '
+    base=$("$srcdir/t/lib/debian-root" "$(. /etc/os-release && echo "$VERSION_CODENAME")") &&
+    tar -C "$base" -c . | podman import - localhost/base &&
+    command podman build --pull-never --from localhost/base --isolation chroot --layers=false \
+        -t from-containerfile -f "$srcdir/etc/container/Containerfile" "$srcdir"
+'
+go_offline || exit 1
+
+# --- single containers ---
+
+serve () { # IMAGE
+    podman run -d --replace --name single -p 9000:9080 -v single:/dfs/data \
+        -e DFS_ACCESS_KEY_ID -e DFS_SECRET_ACCESS_KEY "$1" && ready single
+}
+stops_cleanly () {
+    podman stop --time 600 "$1" && test "$(podman wait "$1")" = 0
+}
+
+test_expect_success 'without a configuration, the container is an S3 server' '
+    serve from-containerfile &&
+    s3 -X PUT http://127.0.0.1:9000/bucket &&
+    s3 -T file http://127.0.0.1:9000/bucket/file &&
+    podman exec single dfs-node dfs-client cat /bucket/file | cmp - file &&
+    stops_cleanly single
+'
+
+test_expect_success 'a new container serves the same volume after fsGroup has changed it' '
+    fs_group "$(volume single)" &&
+    serve dfs &&
+    s3 http://127.0.0.1:9000/bucket/file | cmp - file &&
+    stops_cleanly single
+'
+
+test_expect_success 'a key that all users can read is still refused' '
+    chmod 664 "$(volume single)"/keys/*admin_secret &&
+    ! podman run --rm -v single:/dfs/data dfs dfs-client status 2>err &&
+    grep "accessible to other users" err
+'
+
+# Each node has its own copy of the keys, at paths that cluster.cfg sets. The host network is the test's namespace.
+test_expect_success 'every role starts after fsGroup, if the volume holds its keys' '
+    podman run --rm -v roles:/dfs dfs dfs-cluster init --workers 1 --gateways 1 --encrypt /dfs/new &&
+    dir=$(volume roles) &&
+    mv "$dir/new/keys/master-key" "$dir/master key" && mv "$dir/new/keys" "$dir/secrets" &&
+    sed "/^    keys =/d; /^cluster/a\    keys = secrets # moved\n    master-key-file = \"/dfs/master key\"" \
+        "$dir/new/cluster.cfg" >"$dir/cluster.cfg" &&
+    printf "%s\n" links "    l1" "        host = 127.0.0.1" >>"$dir/cluster.cfg" &&
+    cp -p "$dir"/secrets/user-{admin,link}_secret &&
+    for node in b1 w1 g1 l1; do
+        podman volume create $node && cp -a "$dir/." "$(volume $node)" && fs_group "$(volume $node)" &&
+        podman run -d --name $node --hostname $node --network host -v $node:/dfs \
+            -e DFS_NEW_UNTIL="$(utc "+1 day")" dfs &&
+        ready $node || return 1
+    done &&
+    podman exec -i g1 dfs-node dfs-client put - /file <file &&
+    podman exec l1 dfs-node dfs-client cat /file | cmp - file &&
+    for node in l1 g1 w1 b1; do
+        stops_cleanly $node && podman logs $node >log 2>&1 && ! grep _secret log || return 1
+    done
+'
+
+test_expect_success 'a node refuses a lost disk after DFS_NEW_UNTIL, and is not ready' '
+    dir=$(volume w1) &&
+    rm -r "$dir/data/w1" && touch "$dir/run/w1.ready" &&
+    ! podman run --rm --hostname w1 -v w1:/dfs -e DFS_NEW_UNTIL="$(utc "-1 minute")" dfs 2>err &&
+    grep "is the disk mounted" err &&
+    test ! -e "$dir/data/w1/dfs-mark" &&
+    test_expect_code 1 podman run --rm --hostname w1 -v w1:/dfs dfs --ready
+'
+
+test_expect_success 'a host name that is not in cluster.cfg is refused' '
+    test_expect_code 2 podman run --rm --hostname w9 -v w1:/dfs dfs 2>err &&
+    grep "no node named w9" err
+'
+
+# --- Compose ---
+
+test_expect_success CONDA 'Compose runs a cluster, which keeps its files after "down" and "up"' '
+    podman_api_up &&
+    compose run --rm init &&
+    DFS_NEW_UNTIL=$(utc "+1 day") compose up -d &&
+    ready dfs-{b,w}{1,2,3}-1 &&
+    compose run --rm client put - /file <file &&
+    compose down && compose up -d &&
+    ready dfs-{b,w}{1,2,3}-1 &&
+    compose run --rm client cat /file | cmp - file &&
+    compose down -v
+'
+
+# --- Kubernetes ---
+
+pods=$(echo {broker,worker}-{0,1,2} gateway-0)
+
+secret () { # NAME DIRECTORY
+    kubectl create secret generic "$1" --from-file="$2/cluster.cfg" --from-file="$2/keys"
+}
+apply () {
+    kubectl apply --validate=strict --warnings-as-errors "$@"
+}
+refuses () { # FILE SED-SCRIPT MESSAGE
+    sed "$2" "$1" >faulty && ! apply --dry-run=server -f faulty 2>err && grep "$3" err
+}
+pods_up () {
+    fs_group pods/*/{work,data} || return
+    for pod in $pods; do
+        mapfile -t arguments <"pods/$pod.args" && podman run -d --replace --network pods "${arguments[@]}" || return
+    done
+    ready $pods
+}
+admin () {
+    podman exec broker-0 dfs-node dfs-client "$@"
+}
+# gateway_url PORT-NAME: prints the address to which the Service forwards this port.
+gateway_url () {
+    local host port
+    host=$(podman exec broker-0 getent hosts dfs-gateway) &&
+        port=$(kubectl get service dfs-gateway -o "jsonpath={.spec.ports[?(@.name=='$1')].targetPort}") &&
+        echo "http://${host%% *}:$port"
+}
+
+test_expect_success CONDA 'kube-apiserver accepts the manifest and its pods under the restricted profile' '
+    kubernetes_up &&
+    wait_until 30 kubectl create serviceaccount default &&
+    kubectl label namespace default pod-security.kubernetes.io/{enforce,warn}=restricted &&
+    dfs-cluster init cluster --from "$srcdir/etc/kubernetes/cluster.cfg" &&
+    dfs-cluster export cluster workers worker-0 worker-1 worker-2 &&
+    dfs-cluster export cluster gateway gateway-0 &&
+    secret dfs cluster && secret dfs-worker workers && secret dfs-gateway gateway &&
+    kubectl create configmap dfs-new-disks --from-literal=until="$(utc "+1 day")" &&
+    apply -f "$manifest" &&
+    mkdir pods && kubectl get -o json statefulsets,services,secrets,configmaps >objects &&
+    (cd pods && python3 "$srcdir/t/containers/pods.py") <objects &&
+    cat pods/*.json | apply --dry-run=server -f - &&
+    test "$(grep -l OnRootMismatch pods/*.json)" = "$(grep -l persistentVolumeClaim pods/*.json)"
+'
+
+test_expect_success CONDA 'it refuses an unknown field, a wrong value and a privilege' '
+    refuses "$manifest" s/readinessProbe/readynessProbe/ "unknown field" &&
+    refuses "$manifest" s/OnRootMismatch/Never/ "Unsupported value" &&
+    refuses "$manifest" "s/Escalation: false/Escalation: true/" "would violate PodSecurity" &&
+    refuses pods/gateway-0.json s/RuntimeDefault/Unconfined/ "forbidden: violates PodSecurity"
+'
+
+test_expect_success CONDA 'Podman runs the pods, and the gateway serves both ports of its Service' '
+    podman network create pods &&
+    pods_up &&
+    admin key add --s3 app >key &&
+    DFS_ACCESS_KEY_ID=$(sed -n "s/^access key id: *//p" key) &&
+    DFS_SECRET_ACCESS_KEY=$(sed -n "s/^secret access key: *//p" key) &&
+    url=$(gateway_url s3) &&
+    s3 -X PUT "$url/bucket" && s3 -H "Host: dfs-gateway:9080" -T file "$url/bucket/file" &&
+    admin cat /bucket/file | cmp - file &&
+    inside curl -fsS -H "Host: dfs-gateway:9081" "$(gateway_url web)/" | grep -i "<html" &&
+    wait_until 60 admin status --check
+'
+
+test_expect_success CONDA 'workers and the gateway have only the secret keys of their role' '
+    podman exec worker-0 ls /config >keys && podman exec gateway-0 ls /config >>keys &&
+    printf "%s_secret\n" worker-worker-{0,1,2} user-gateway >expected &&
+    grep -e _secret -e hmac -e master keys | diff expected -
+'
+
+test_expect_success CONDA 'the pods start again after fsGroup has changed their used volumes' '
+    podman stop --time 600 $pods &&
+    pods_up &&
+    s3 "$(gateway_url s3)/bucket/file" | cmp - file
+'
+
+test_expect_success CONDA 'the gateway serves HTTPS with a certificate from its Secret' '
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=dfs-gateway \
+        -addext subjectAltName=DNS:dfs-gateway,DNS:gateway-0.dfs -keyout gateway-key.pem -out gateway.pem &&
+    sed -i "/plain = yes/d; s/#certificate/certificate/" cluster/cluster.cfg &&
+    dfs-cluster export cluster gateway gateway-0 &&
+    install -m 644 gateway/cluster.cfg gateway.pem gateway-key.pem pods/gateway-0/config &&
+    stops_cleanly gateway-0 && podman start gateway-0 && ready gateway-0 &&
+    url=$(gateway_url s3) &&
+    s3 --cacert gateway.pem --connect-to "::${url#http://}" https://dfs-gateway:9080/bucket/file | cmp - file
 '
 
 test_done
