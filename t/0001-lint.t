@@ -262,7 +262,7 @@ test_expect_success 'no log line has a key twice' '
 test_expect_success 'every place names the same version' '
     version=$(sed -n "s/^AC_INIT(\[dfs\], \[\(.*\)\], \[\], .*/\1/p" configure.ac) && test -n "$version" &&
     test "$(sed -n "s/^## //p" doc/NEWS.md | head -n 1)" = "$version" &&
-    test "$(grep -c "image: dfs:$version$" etc/kubernetes/dfs.yaml)" = 2 &&
+    test "$(grep -c "image: dfs:$version$" etc/kubernetes/dfs.yaml)" = 3 &&
     expr "$(head -n 1 etc/debian/changelog)" : "dfs ($version-" >/dev/null &&
     test "$(sed -n "s/^version = //p" client/python/pyproject.toml)" = "\"$version\""
 '

@@ -210,6 +210,7 @@ EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-rep
 EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
 EXTRA_DIST += t/data/release-4.tar.xz t/data/release-4.json t/data/release-4-replies.json t/data/release-4-root.tar.xz
 EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
+EXTRA_DIST += t/containers
 
 # Programs that tests drive.
 check_PROGRAMS += t/lib/flood t/lib/faultproxy
