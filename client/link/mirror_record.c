@@ -214,7 +214,7 @@ int mirror_record_load (dfs_t *dfs, const char *path, mirror_record_t *record,
 
     free (file);
     return rc == DFS_ENOENT
-               ? fail (err, rc, "%s is neither a mirror nor the primary of a mirror",
+               ? fail (err, rc, "%s: is neither a mirror nor the primary of a mirror",
                        path)
                : rc;
 }
