@@ -152,42 +152,37 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/commands_status.c \
 	client/cli/verbs.c client/cli/verbs.h
 
-cli_fake = t/unit/client/cli_fake.c t/unit/client/cli_fake.h t/unit/client/cli_fake_private.h \
-	t/unit/client/cli_fake_archive.c t/unit/client/cli_fake_admin.c t/unit/client/cli_fake_data.c \
-	t/unit/client/cli_fake_remote.c t/unit/client/cli_fake_names.c \
-	t/unit/client/cli_fake_buckets.c t/unit/client/cli_fake_encryption.c
-UNIT_TESTS += t/unit/client/cli/cli_verbs
-t_unit_client_cli_cli_verbs_SOURCES = t/unit/client/cli/cli_verbs.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
-	t/unit/client/cli_run.h
-t_unit_client_cli_cli_verbs_LDADD = client/cli/libverbs.a client/link/liblink.a client/tool/libdfstool.a $(msgs_libs) \
-	$(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
-UNIT_TESTS += t/unit/client/cli/cli_conventions
-t_unit_client_cli_cli_conventions_SOURCES = t/unit/client/cli/cli_conventions.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
-	t/unit/client/cli_run.h
-t_unit_client_cli_cli_conventions_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+cli_run = t/unit/client/cli_run.c t/unit/client/cli_run.h
+cli_client = t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h $(cli_run)
+cli_client_flags = $(AM_LDFLAGS) -Wl,--wrap=dfs_open
+cli_status = t/unit/client/cli_status.c t/unit/client/cli_status.h
+cli_status_flags = $(AM_LDFLAGS) -Wl,--wrap=dfs_open,--wrap=dfs_close,--wrap=dfs_status,--wrap=dfs_programs
 UNIT_TESTS += t/unit/client/cli/cli_help
-t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
-	t/unit/client/cli_run.h
-t_unit_client_cli_cli_help_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+t_unit_client_cli_cli_help_SOURCES = t/unit/client/cli/cli_help.c $(cli_client)
+t_unit_client_cli_cli_help_LDFLAGS = $(cli_client_flags)
+t_unit_client_cli_cli_help_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cli/cli_grammar
-t_unit_client_cli_cli_grammar_SOURCES = t/unit/client/cli/cli_grammar.c $(cli_fake) \
-	t/unit/client/cli/cli_client.c t/unit/client/cli/cli_client.h t/unit/client/cli_run.c \
-	t/unit/client/cli_run.h
-t_unit_client_cli_cli_grammar_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+t_unit_client_cli_cli_grammar_SOURCES = t/unit/client/cli/cli_grammar.c $(cli_client)
+t_unit_client_cli_cli_grammar_LDFLAGS = $(cli_client_flags)
+t_unit_client_cli_cli_grammar_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cli/cli_abbreviations
 t_unit_client_cli_cli_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cli_cli_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
 t_unit_client_cli_cli_abbreviations_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 EXTRA_DIST += t/data/release-1.options t/data/release-2.options t/data/release-3.options t/data/release-4.options
 UNIT_TESTS += t/unit/client/cli/cli_monitor
-t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_fake)
-t_unit_client_cli_cli_monitor_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+t_unit_client_cli_cli_monitor_SOURCES = t/unit/client/cli/cli_monitor.c $(cli_status)
+t_unit_client_cli_cli_monitor_LDFLAGS = $(cli_status_flags)
+t_unit_client_cli_cli_monitor_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cli/cli_output
-t_unit_client_cli_cli_output_SOURCES = t/unit/client/cli/cli_output.c $(cli_fake)
-t_unit_client_cli_cli_output_LDADD = $(t_unit_client_cli_cli_verbs_LDADD)
+t_unit_client_cli_cli_output_SOURCES = t/unit/client/cli/cli_output.c
+t_unit_client_cli_cli_output_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
+SHELL_TESTS += t/5002-commands.t
+check_PROGRAMS += t/lib/client_faults
+t_lib_client_faults_SOURCES = t/lib/client_faults.c
+t_lib_client_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dfs__envelope__unpack,--wrap=dfs_programs,--wrap=dfs_upgrade \
+	-Wl,--wrap=dfs_census,--wrap=dfs_restore,--wrap=dfs_layout,--wrap=locate_version,--wrap=list_with_xattrs
+t_lib_client_faults_LDADD = $(client_dfs_client_LDADD)
 
 # Linked whole, so that an installation runs from anywhere (DESTDIR, another prefix).
 bin_PROGRAMS += client/dfs-client

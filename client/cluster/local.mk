@@ -31,10 +31,9 @@ client_dfs_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a 
 	$(libdfs_libs) $(JANSSON_LIBS) -lm
 
 UNIT_TESTS += t/unit/client/cluster/cli_cluster
-t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_fake) \
-	t/unit/client/cli_run.c t/unit/client/cli_run.h
-t_unit_client_cluster_cli_cluster_LDADD = client/cluster/libcluster.a client/tool/libdfstool.a \
-	$(msgs_libs) $(JANSSON_LIBS) $(CMOCKA_LIBS) -lm
+t_unit_client_cluster_cli_cluster_SOURCES = t/unit/client/cluster/cli_cluster.c $(cli_run) $(cli_status)
+t_unit_client_cluster_cli_cluster_LDFLAGS = $(cli_status_flags)
+t_unit_client_cluster_cli_cluster_LDADD = $(client_dfs_cluster_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cluster/cluster_abbreviations
 t_unit_client_cluster_cluster_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cluster_cluster_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=cluster_info

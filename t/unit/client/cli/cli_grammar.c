@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Tests the old spellings, the suggestions and the units of dfs-client's command line.
- */
+/* Tests the usage errors, old spellings, suggestions and units of dfs-client. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,6 +9,7 @@
 
 #include "client/cli/verbs.h"
 #include "client/tool/command/command.h"
+#include "config.h"
 #include "t/unit/client/cli/cli_client.h"
 
 #include <cmocka.h> /* last, because its fail () macro conflicts with ours */
@@ -68,31 +68,93 @@ static void no_help_mentions_an_old_spelling (void **state)
     } while (tool_next_choice (&choice));
 }
 
-static void both_spellings_have_the_same_result (void **state)
+static void wrong_usage_exits_2_with_the_usage (void **state)
 {
-    static const char *const pairs[][2] = {
-        {"admin --json drain w1", "admin worker drain --json w1"},
-        {"admin --force remove -- w1", "admin worker remove --force w1"},
-        {"admin brokers --json", "admin broker list --json"},
-        {"admin user forget anna pc", "admin user revoke anna pc"},
-        {"admin reclaim undo", "admin reclaim pause"},
-        {"admin --user tree tree --lost take /x",
-         "mirror promote --user tree --lost /x"},
-        {"admin --read 1M limit acme", "admin limit set acme --read 1M"},
-        {"trees --json", "mirror list --json"},
-        {"conflicts list", "conflict list /list"},
-        {"list -l /", "ls -l /"}};
-    static char old_out[sizeof out], old_err[sizeof err];
+    (void)state;
+    static const char *const wrong[] = {"",
+                                        "nosuch",
+                                        "history",
+                                        "put",
+                                        "ls --nosuch",
+                                        "ls -Z",
+                                        "--nosuch ls",
+                                        "get",
+                                        "stat",
+                                        "mv /a",
+                                        "cat",
+                                        "find",
+                                        "put --if-version",
+                                        "put --if-version x a /b",
+                                        "put --if-version 0 a /b",
+                                        "put --chunk-size 1 a",
+                                        "status extra",
+                                        "rm --json /x",
+                                        "--timeout x ls"};
+    for (size_t i = 0; i < COUNT (wrong); i++) {
+        if (client (wrong[i]) != 2 || !strstr (err, "Usage: dfs-client "))
+            fail_msg ("'%s': %s", wrong[i], err);
+        /* The lines are the error, the usage and a reference to the help. */
+        size_t lines = 0;
+        for (const char *p = err; (p = strchr (p, '\n')); p++)
+            lines++;
+        if (lines != 3 || !strstr (err, "\nTry 'dfs-client ") ||
+            !strstr (err, "--help'.\n"))
+            fail_msg ("'%s': %s", wrong[i], err);
+        assert_string_equal (out, "");
+    }
+    assert_int_equal (client ("mv /a"), 2);
+    assert_non_null (strstr (err, "\nUsage: dfs-client mv [OPTION…] SRC… DEST\n"
+                                  "Try 'dfs-client mv --help'.\n"));
+    assert_int_equal (client ("--help"), 0);
+    assert_non_null (strstr (out, "\n  put  "));
+    assert_int_equal (client ("put --help"), 0);
+    assert_non_null (strstr (out, "--no-clobber"));
+    assert_int_equal (client ("--version"), 0);
+    assert_string_equal (out, "dfs-client " PACKAGE_VERSION "\n");
+}
+
+static void wrong_arguments_are_refused_without_a_cluster (void **state)
+{
+    static const char *const wrong[] = {"put -",
+                                        "get -r /dir -",
+                                        "get --range=5 /f -",
+                                        "get --range=- /f -",
+                                        "get --range=a-b /f -",
+                                        "get --range=4-2 /f -",
+                                        "get --range=1-2-3 /f -",
+                                        "get --range=-1-2 /f -",
+                                        "get --range= /f -",
+                                        "mkdir -m 9 /z",
+                                        "find -0l *",
+                                        "find -0 --json *",
+                                        "admin policy remove",
+                                        "admin policy dance",
+                                        "admin drain",
+                                        "admin limit acme",
+                                        "admin limit --ops 5",
+                                        "admin limit remove",
+                                        "admin limit acme --ops 0",
+                                        "admin limit acme --write 1023",
+                                        "admin limit acme --priority urgent"};
 
     (void)state;
-    for (size_t i = 0; i < COUNT (pairs); i++) {
-        const int status = client (pairs[i][0]);
-        memcpy (old_out, out, sizeof out);
-        memcpy (old_err, err, sizeof err);
-        assert_null (strstr (err, "Usage:"));
-        assert_int_equal (client (pairs[i][1]), status);
-        assert_string_equal (out, old_out);
-        assert_string_equal (err, old_err);
+    for (size_t i = 0; i < COUNT (wrong); i++)
+        expect (wrong[i], 2, "\nUsage: ");
+    expect ("admin reclaim dance", 2, "unknown subcommand 'reclaim dance'\n");
+    expect ("admin reclaim", 2, "missing subcommand\nUsage: dfs-client admin reclaim ");
+    expect ("admin user forget anna", 2, "missing operand MACHINE…\n");
+    assert_int_equal (client ("put a"), 6);
+    assert_says ("dfs-client: put: no broker answers");
+}
+
+static void h_without_operands_prints_the_help (void **state)
+{
+    static const char *const lines[] = {"-h", "ls -h", "cp -h", "put -h"};
+
+    (void)state;
+    for (size_t i = 0; i < COUNT (lines); i++) {
+        assert_int_equal (client (lines[i]), 0);
+        assert_non_null (strstr (out, "Usage: dfs-client "));
     }
 }
 
@@ -105,18 +167,18 @@ static void an_old_command_keeps_its_usage_errors (void **state)
     expect ("admin backup a b", 2, "unknown subcommand 'backup a'");
     expect ("admin backup create", 2, "missing operand FILE");
     expect ("admin backup check", 2, "missing operand FILE");
-    expect ("--config /down admin backup ./create", 6, "");
+    expect ("admin backup ./create", 6, "");
     expect ("trees x", 2, "too many operands");
 }
 
 static void a_plain_number_keeps_its_unit (void **state)
 {
     (void)state;
-    expect ("--config /down sync --bwlimit 64 . :/a", 6, "");
-    expect ("--config /down sync --bwlimit 63 . :/a", 2, "at least 64KiB");
-    expect ("--config /down sync --b 64 . :/a", 6, "");
-    expect ("--config /down sync --bandwidth 64 . :/a", 2, "at least 64KiB");
-    expect ("--config /down sync --bandwidth 65536 . :/a", 6, "");
+    expect ("sync --bwlimit 64 . :/a", 6, "");
+    expect ("sync --bwlimit 63 . :/a", 2, "at least 64KiB");
+    expect ("sync --b 64 . :/a", 6, "");
+    expect ("sync --bandwidth 64 . :/a", 2, "at least 64KiB");
+    expect ("sync --bandwidth 65536 . :/a", 6, "");
 }
 
 static void durations_accept_units (void **state)
@@ -125,10 +187,10 @@ static void durations_accept_units (void **state)
     assert_int_equal (tool_timeout ("--timeout", "90", 1000), 90000);
     assert_int_equal (tool_timeout ("--timeout", "1m30s", 1000), 90000);
     assert_int_equal (tool_timeout ("--timeout", "1us", 1000), 1);
-    expect ("ls --timeout 1m /", 0, "");
+    expect ("ls --timeout 1m /", 6, "");
     expect ("ls --timeout 1y /", 2, "'1y' exceeds the maximum of ");
     expect ("ls --timeout 1x /", 2, "'1x' is not a duration");
-    expect ("--config /down sync --modify-window 2s . :/a", 6, "");
+    expect ("sync --modify-window 2s . :/a", 6, "");
 }
 
 static void a_mistyped_word_gets_a_suggestion (void **state)
@@ -169,7 +231,9 @@ int main (void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (an_old_command_shows_the_help_of_the_current_one),
         cmocka_unit_test (no_help_mentions_an_old_spelling),
-        cmocka_unit_test (both_spellings_have_the_same_result),
+        cmocka_unit_test (wrong_usage_exits_2_with_the_usage),
+        cmocka_unit_test (wrong_arguments_are_refused_without_a_cluster),
+        cmocka_unit_test (h_without_operands_prints_the_help),
         cmocka_unit_test (an_old_command_keeps_its_usage_errors),
         cmocka_unit_test (a_plain_number_keeps_its_unit),
         cmocka_unit_test (durations_accept_units),

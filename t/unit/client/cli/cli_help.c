@@ -55,7 +55,6 @@ static void add_page (const tool_verb_t *verb, const tool_verb_t *sub)
               sub ? sub->name : "");
 }
 
-/* The examples must find neither a terminal nor the configuration of a real cluster. */
 static int setup (void **state)
 {
     const tool_verb_t *verb, *sub;
@@ -65,9 +64,7 @@ static int setup (void **state)
         for (size_t k = 0; (sub = tool_entry (verb->subcommands, k)); k++)
             add_page (verb, sub);
     }
-    if (client_setup (state) < 0 || !freopen ("/dev/null", "r", stdin))
-        return -1;
-    return setenv ("DFS_CONFIG", text ("%s/none.cfg", client_dir), 1);
+    return client_setup (state);
 }
 
 static void help (const char *name)
@@ -119,7 +116,7 @@ static void every_command_has_help_with_an_example (void **state)
 }
 
 /* Runs the dfs-client command in the shell LINE, without its pipes and redirections. */
-static void run_example (const char *line, bool reachable)
+static void run_example (const char *line)
 {
     const char *start = strstr (line, "dfs-client ");
     wordexp_t words;
@@ -127,9 +124,8 @@ static void run_example (const char *line, bool reachable)
     assert_non_null (start);
     start += strlen ("dfs-client ");
     assert_int_equal (
-        wordexp (text ("dfs-client %s %.*s", reachable ? "" : "--config /down",
-                       (int)strcspn (start, "|<>"), start),
-                 &words, WRDE_NOCMD),
+        wordexp (text ("dfs-client %.*s", (int)strcspn (start, "|<>"), start), &words,
+                 WRDE_NOCMD),
         0);
     run_arguments (&client_info, (int)words.we_wordc, words.we_wordv);
     wordfree (&words);
@@ -137,7 +133,7 @@ static void run_example (const char *line, bool reachable)
         fail_msg ("%s\n%s", line, err);
 }
 
-/* Some usage errors are found only after the cluster is opened. */
+/* t/5002-commands.t finds the usage errors that need an open cluster. */
 static void every_example_parses (void **state)
 {
     (void)state;
@@ -146,8 +142,8 @@ static void every_example_parses (void **state)
         assert_non_null (lines);
         for (const char *line = strtok_r (lines, "\n", &save); line;
              line = strtok_r (NULL, "\n", &save))
-            if (*line != '#') /* monitor would not end */
-                run_example (line, strcmp (pages[i].name, "monitor") != 0);
+            if (*line != '#')
+                run_example (line);
         free (lines);
     }
 }
@@ -199,9 +195,30 @@ static const char *value_for (const tool_option_t *option)
     return option->value ? "1h" : "";
 }
 
-/* PAGE, whose help is HELP_TEXT, accepts OPTION if and only if the help shows it. */
-static void check_option (const page_t *page, const char *help_text,
-                          const tool_option_t *option)
+static bool is_subcommand (const page_t *page)
+{
+    return page->entry != page->verb && !tool_is_group (page->entry);
+}
+
+static bool has_option (const page_t *page, const char *name)
+{
+    for (const tool_option_t *o = page->entry->options; o && o->name; o++)
+        if (strcmp (o->name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Returns the first subcommand of VERB that HAS the option NAME, or that lacks it. */
+static const page_t *first_page (const tool_verb_t *verb, const char *name, bool has)
+{
+    for (const page_t *page = pages; page < pages + n_pages; page++)
+        if (page->verb == verb && (has || is_subcommand (page)) &&
+            has_option (page, name) == has)
+            return page;
+    return NULL;
+}
+
+static void try_option (const page_t *page, const tool_option_t *option, bool shown)
 {
     const char *name = page->name, *args = page->entry->args;
     char operands[32] = "";
@@ -210,38 +227,49 @@ static void check_option (const page_t *page, const char *help_text,
         strcat (operands, " x");
         p += strcspn (p, " ");
     }
-    const bool shown = strstr (help_text, text ("  --%s ", option->name)) ||
-                       strstr (help_text, text ("  --%s\n", option->name)) ||
-                       strstr (help_text, text (", --%s ", option->name));
-    const int status = client (text ("--config /down %s%s --%s %s", name, operands,
-                                     option->name, value_for (option)));
+    const int status = client (
+        text ("%s%s --%s %s", name, operands, option->name, value_for (option)));
     const bool refused = strstr (err, text ("--%s applies only to '", option->name));
     if (shown == refused || (refused && status != 2))
-        fail_msg ("%s --%s: %s%s", name, option->name, err, help_text);
+        fail_msg ("%s --%s: %s", name, option->name, err);
     if (refused)
         expect (err, text ("\nUsage: dfs-client %s ", name));
 }
 
-/* Tries each option of a command once on each of its subcommands. */
-static void help_shows_exactly_the_accepted_options (void **state)
+/* Compares the help of PAGE with its table, for each option of its command. Every shown
+ * option is run. Thousands of pairs are refused, and each needs a process, so without
+ * DFS_LONG only one is run for each option and one for each subcommand. */
+static void check_options (const page_t *page)
 {
     static char help_text[sizeof out];
-    (void)state;
-    for (size_t i = 0; i < n_pages; i++) {
-        bool tried[TOOL_AT + 1] = {false};
-        if (pages[i].entry == pages[i].verb || tool_is_group (pages[i].entry))
-            continue;
-        help (pages[i].name);
-        memcpy (help_text, out, sizeof help_text);
-        for (size_t k = 0; k < n_pages; k++) {
-            const tool_option_t *o = pages[k].entry->options;
-            for (; pages[k].verb == pages[i].verb && o && o->name; o++) {
-                if (!tried[o->key])
-                    check_option (&pages[i], help_text, o);
-                tried[o->key] = true;
-            }
+    const char *all = getenv ("DFS_LONG");
+    bool refused = false;
+
+    help (page->name);
+    memcpy (help_text, out, sizeof help_text);
+    for (const page_t *other = pages; other < pages + n_pages; other++)
+        for (const tool_option_t *o = other->entry->options; o && o->name; o++) {
+            if (other->verb != page->verb ||
+                first_page (page->verb, o->name, true) != other)
+                continue;
+            const bool shown = strstr (help_text, text ("  --%s ", o->name)) ||
+                               strstr (help_text, text ("  --%s\n", o->name)) ||
+                               strstr (help_text, text (", --%s ", o->name));
+            if (shown != has_option (page, o->name))
+                fail_msg ("--%s in:\n%s", o->name, help_text);
+            if (shown || !refused || (all && *all) ||
+                first_page (page->verb, o->name, false) == page)
+                try_option (page, o, shown);
+            refused |= !shown;
         }
-    }
+}
+
+static void help_shows_exactly_the_accepted_options (void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < n_pages; i++)
+        if (is_subcommand (&pages[i]))
+            check_options (&pages[i]);
     help ("admin user invite");
     expect (out, "\nOptions:\n      --for TIME  ");
     assert_null (strstr (out, "--admin"));
@@ -294,13 +322,20 @@ static void defaults_and_other_orders_are_accepted (void **state)
                                         "conflicts"};
     (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof *lines; i++)
-        if (client (text ("--config /down %s", lines[i])) != 6)
+        if (client (lines[i]) != 6)
             fail_msg ("%s: %s", lines[i], err);
     assert_int_equal (client ("admin -h --user drain user add"), 0);
     expect (out, "Usage: dfs-client admin user add ");
 }
 
-int main (void)
+static int print_examples (void)
+{
+    for (tool_choice_t choice = {.info = &client_info}; tool_next_choice (&choice);)
+        fputs ((choice.sub ? choice.sub : choice.verb)->examples, stdout);
+    return 0;
+}
+
+int main (int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (the_overview_lists_commands_by_topic),
@@ -311,6 +346,8 @@ int main (void)
         cmocka_unit_test (a_usage_error_shows_the_usage_of_the_subcommand),
         cmocka_unit_test (defaults_and_other_orders_are_accepted),
     };
+    if (argc == 2 && strcmp (argv[1], "--examples") == 0)
+        return print_examples ();
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("help", tests, setup, client_teardown);
 }

@@ -15,13 +15,13 @@
 #include "client/tool/look.h"
 #include "common/clock.h"
 #include "common/units.h"
-#include "t/unit/client/cli_fake.h"
+#include "t/unit/client/cli_status.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
 #define WORKERS 20
 
-static dfs_worker_info_t workers[WORKERS];
+static dfs_worker_info_t *workers;
 static dfs_broker_info_t brokers[1];
 static char *notes[] = {"one", "two", "three", "four", "five", "six"};
 static char *text; /* of the last screen */
@@ -29,6 +29,8 @@ static char *text; /* of the last screen */
 /* Workers w1 … wN that are well. */
 static dfs_status_t cluster_of (size_t n)
 {
+    free (workers);
+    workers = status_workers (n);
     dfs_status_t s = {.workers = workers, .n_workers = n};
     s.brokers = brokers;
     s.n_brokers = 1;
@@ -36,14 +38,8 @@ static dfs_status_t cluster_of (size_t n)
     strcpy (s.health, "ok");
     strcpy (s.epoch, "1.1");
     strcpy (brokers[0].name, "b1");
-    memset (workers, 0, sizeof workers);
-    for (size_t i = 0; i < n; i++) {
-        workers[i].id = (uint32_t)i + 1;
-        snprintf (workers[i].name, sizeof workers[i].name, "w%zu", i + 1);
-        strcpy (workers[i].state, "up");
-        strcpy (workers[i].condition, "ok");
+    for (size_t i = 0; i < n; i++)
         workers[i].bytes_free = GIB;
-    }
     return s;
 }
 
@@ -134,7 +130,9 @@ static void notes_are_counted (void **state)
     draw (&view);
     assert_true (has_row ("note: one"));
     assert_true (has_row ("note (and 3 more): three"));
-    s.n_workers = 3;
+    s = cluster_of (3);
+    s.notes = notes;
+    s.n_notes = sizeof notes / sizeof *notes;
     view.rows = 24;
     draw (&view);
     assert_true (has_row ("note: six") && has_row ("w3 "));
@@ -203,7 +201,7 @@ static void nobody_waits_for_a_broker (void **state)
         assert_true (poll (&item, 1, 60000) >= 0);
     assert_true (news.answers > 0 && news.at > 0 && news.err.code == 0);
     dfs_status_clear (&status);
-    fake_hold (gate[0]);
+    status_hold (gate[0]);
     uint64_t since = 0, now;
     for (now = clock_mono (); since == 0 || now - since < SEC; now = clock_mono ()) {
         if (look_take (look, &status, &news))
@@ -229,5 +227,6 @@ int main (void)
     cmocka_set_message_output (CM_OUTPUT_TAP);
     int failed = cmocka_run_group_tests_name ("cli_monitor", tests, NULL, NULL);
     free (text);
+    free (workers);
     return failed;
 }

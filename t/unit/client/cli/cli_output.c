@@ -12,6 +12,7 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "client/cli/util/status_query.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
@@ -170,6 +171,33 @@ static void local_names (void **state)
     assert_string_equal (path_last ("/"), "");
 }
 
+static uint64_t room (uint32_t copies, const uint64_t *left, size_t n)
+{
+    dfs_worker_info_t workers[8] = {{0}};
+    dfs_status_t status = {.workers = workers, .n_workers = n, .replicas = copies};
+    for (size_t i = 0; i < n; i++) {
+        strcpy (workers[i].state, "up");
+        strcpy (workers[i].condition, "ok");
+        workers[i].bytes_free = left[i];
+    }
+    strcpy (workers[n - 1].state, "draining"); /* takes nothing */
+    strcpy (workers[n - 2].condition, "full");
+    return df_room (&status);
+}
+
+static void room_is_for_copies_on_different_workers (void **state)
+{
+    (void)state;
+    const uint64_t left[] = {4, 130, 4, 6, 900, 900};
+    assert_int_equal (room (1, left, 6), 144);
+    assert_int_equal (room (2, left, 6), 14);
+    assert_int_equal (room (3, left, 6), 7);
+    assert_int_equal (room (4, left, 6), 4);
+    assert_int_equal (room (5, left, 6), 0);
+    const uint64_t even[] = {10, 10, 10, 0, 0};
+    assert_int_equal (room (2, even, 5), 15);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -179,6 +207,7 @@ int main (void)
         cmocka_unit_test (rows_fit_a_terminal),
         cmocka_unit_test (modes_and_times),
         cmocka_unit_test (local_names),
+        cmocka_unit_test (room_is_for_copies_on_different_workers),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("output", tests, NULL, NULL);

@@ -20,12 +20,11 @@
 #include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 #include "msgs/mark.h"
-#include "t/unit/client/cli_fake.h"
 #include "t/unit/client/cli_run.h"
 
 #include <cmocka.h> /* last: its macro fail () is not ours */
 
-static char dir[256], trace_file[300];
+static char dir[256];
 
 static int cluster (const char *words)
 {
@@ -63,8 +62,6 @@ static int setup (void **state)
               getenv ("TMPDIR") ? getenv ("TMPDIR") : "/tmp");
     if (!mkdtemp (dir) || chdir (dir) < 0)
         return -1;
-    snprintf (trace_file, sizeof trace_file, "%s/trace", dir);
-    fake_setup (dir, trace_file);
     snprintf (path, sizeof path, "%s/bin:%s", dir, getenv ("PATH"));
     setenv ("PATH", path, 1);
     return mkdir ("bin", 0755);
@@ -278,7 +275,7 @@ static void start_is_late (const char *words, const char *why)
 static void a_node_that_is_not_up_in_time_is_named (void **state)
 {
     (void)state;
-    /* The stand-in for libdfs has w2 dead. */
+    /* cli_status.c reports w2 as dead. */
     assert_int_equal (cluster ("init slow --workers 2"), 0);
     shell ("mkfifo slow/fifo");
     start_is_late ("start slow --wait 5",
