@@ -25,7 +25,7 @@ PACKAGE_TESTS = t/0008-packages.t t/0007-containers.t
 # make check-core runs these end-to-end tests, which cover every program.
 CORE_SHELL_TESTS = \
 	t/1000-files.t t/3140-kills.t t/4020-chaos.t t/4320-keys.t t/5140-promises.t \
-	t/6225-attributes.t t/6500-past.t
+	t/5002-commands.t t/6225-attributes.t t/6500-past.t
 SHELL_TESTS += \
 	t/0002-programs.t \
 	t/0003-install.t \
