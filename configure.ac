@@ -128,6 +128,8 @@ AS_IF([test "x$enable_thread_sanitizer" = xyes],
 AS_IF([test "x$enable_coverage" = xyes], [MODE_CFLAGS="$MODE_CFLAGS --coverage"])
 AS_IF([test "x$enable_fuzz" = xyes],
   [MODE_CFLAGS="$MODE_CFLAGS -fsanitize=address,undefined,fuzzer-no-link"])
+# With clang, a quick build changes only CFLAGS.
+AC_CHECK_DECL([__clang__], [enable_quick_build=no])
 # With -Og, gcc warns of uninitialized values, truncation and overlaps that cannot occur.
 # It also cannot inline xxHash.
 AS_IF([test "x$enable_quick_build" = xyes],

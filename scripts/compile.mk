@@ -24,9 +24,10 @@ configured_cflags = @CFLAGS@
 precompiled_header = $(if $(filter-out $(configured_cflags),$(CFLAGS)),,$(basename $(filter %.gch,$^)))
 precompiled/messages.h.gch: $(filter %.h,$(msgs_generated))
 precompiled/%.h.gch: override CFLAGS = $(configured_cflags)
+# Without -MD, ccache would not notice a changed macro.
 precompiled/%.h.gch: compiler-flags
 	@$(MKDIR_P) $(@D) && printf '#include <%s>\n' $(system_headers:=.h) $(filter %.h,$^) >$(@:.gch=)
-	$(AM_V_CC)$(COMPILE) -x c-header -c -o $@ $(@:.gch=)
+	$(AM_V_CC)$(COMPILE) -MD -x c-header -c -o $@ $(@:.gch=)
 
 # Every stored byte passes through these loops.
 common/hash/%.o common/rng.o: private CFLAGS += -O2

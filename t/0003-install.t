@@ -59,7 +59,7 @@ test_expect_success 'a program compiled against the installed library runs' '
 '
 
 test_expect_success 'each file belongs to one Debian package' '
-    sed "/^debian/d; s/ .*//" "$srcdir"/etc/debian/*.install "$srcdir/etc/debian/not-installed" >patterns &&
+    sed "/^debian/d; s/ .*//" "$srcdir"/etc/debian/*.install >patterns &&
     (cd "root$prefix" && find . ! -type d) | sed "s,^[.],usr,; s,^usr/lib/\(libdfs\|pkgconfig\),usr/lib/ARCH/\1," >files &&
     test -s files && (
         set -f

@@ -61,7 +61,7 @@ test_expect_success 'build replaces a quick build with an optimized one, which t
 '
 
 test_expect_success 'optional packages do not stop a user who may not use sudo' '
-    add_apt Debian && stand_in sudo "exit 1" && quickstart && grep "continuing without.*root.*fuse3" out && ! grep apt-get $calls
+    add_apt Debian && stand_in sudo "exit 1" && quickstart && grep "optional.*root.*fuse3" out && ! grep apt-get $calls
 '
 
 test_expect_success 'install needs root only for a directory that the user cannot write, and says so first' '
@@ -71,7 +71,7 @@ test_expect_success 'install needs root only for a directory that the user canno
 
 test_expect_success 'without apt, missing libraries are named with their versions, and configure decides' '
     new_machine && library libcurl 7.81 && rm $machine/pc/raft.pc && quickstart && grep ^configure $calls &&
-    grep "libcurl >= 7.87" out && grep "raft >= 0.22.1" out && ! grep libzmq out
+    grep "libcurl >= 7.87" out && grep "raft >= 0.22.1" out && ! grep libzmq out && test_expect_code 1 quickstart deps
 '
 
 test_expect_success 'nothing is installed if a library is too old in apt' '
@@ -88,6 +88,12 @@ test_expect_success 'a full disk and a space in the path are reported before any
     : >$calls && stand_in df "echo; echo disk 9 9 2048" && test_expect_code 1 quickstart && grep "has 2 MiB of free space" out &&
     mv $machine/source "$machine/source code" && test_expect_code 1 quickstart check && grep "contains a space" out &&
     test_must_be_empty $calls
+'
+
+test_expect_success 'a broken apt does not stop the demo if only optional packages are missing' '
+    new_machine && add_apt Debian && stand_in id "echo 0" && stand_in apt-get "exit 100" &&
+    TMPDIR=$machine quickstart --keep --with-dygraphs=/js && grep "^demo .* --keep" $calls &&
+    grep -x "configure --enable-quick-build --with-dygraphs=/js" $calls
 '
 
 test_expect_success 'a missing program stops the build' '
@@ -113,8 +119,8 @@ compiled_after () {
 }
 
 test_expect_success 'a change of a header, a message or the flags compiles what depends on it' '
-    top=$(sed -n "s/^top_srcdir = //p" "$builddir/Makefile") &&
-    compiled_after "$top/broker/core/core.h" >objects && grep -x broker/core/core.o objects &&
+    header=$(sed -n "s,\(/core/core.h\):$,\1,p" "$builddir/broker/core/core.d" | head -n 1) &&
+    compiled_after "$header" >objects && grep -x broker/core/core.o objects &&
     ! grep -e ^common/ -e namespace/apply.o objects &&
     compiled_after msgs/record.pb-c.h | grep -x broker/namespace/apply.o &&
     compiled_after compiler-flags | grep -x common/buf.o

@@ -279,6 +279,7 @@ EXTRA_DIST += t/lib/driver
 # Only the selected unit tests are built, so that one test can run soon after a change.
 .PHONY: test-programs
 test-programs: all-am $(check_PROGRAMS) $(TESTS)
+t/5002-commands.log: t/unit/client/cli/cli_help
 t/3515-bucket-servers.log: t/unit/worker/bucket/bucket_basic
 check-TESTS: $(TESTS)
 	@rm -f $(RECHECK_LOGS) $(RECHECK_LOGS:.log=.trs) $(TEST_SUITE_LOG)

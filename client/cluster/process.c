@@ -80,8 +80,6 @@ static bool is_program (const char *arg, const char *role)
 {
     const char *slash = strrchr (arg, '/');
     const char *base = slash ? slash + 1 : arg;
-    if (strncmp (base, "lt-", 3) == 0) /* run from a build tree */
-        base += 3;
     return strncmp (base, "dfs-", 4) == 0 && strcmp (base + 4, role) == 0;
 }
 
