@@ -208,12 +208,11 @@ static bool has_option (const page_t *page, const char *name)
     return false;
 }
 
-/* Returns the first subcommand of VERB that HAS the option NAME, or that lacks it. */
-static const page_t *first_page (const tool_verb_t *verb, const char *name, bool has)
+/* Returns the first subcommand of VERB that has the option NAME. */
+static const page_t *first_page (const tool_verb_t *verb, const char *name)
 {
     for (const page_t *page = pages; page < pages + n_pages; page++)
-        if (page->verb == verb && (has || is_subcommand (page)) &&
-            has_option (page, name) == has)
+        if (page->verb == verb && has_option (page, name))
             return page;
     return NULL;
 }
@@ -236,31 +235,23 @@ static void try_option (const page_t *page, const tool_option_t *option, bool sh
         expect (err, text ("\nUsage: dfs-client %s ", name));
 }
 
-/* Compares the help of PAGE with its table, for each option of its command. Every shown
- * option is run. Thousands of pairs are refused, and each needs a process, so without
- * DFS_LONG only one is run for each option and one for each subcommand. */
+/* Compares the help of PAGE with its table, for each option of its command. */
 static void check_options (const page_t *page)
 {
     static char help_text[sizeof out];
-    const char *all = getenv ("DFS_LONG");
-    bool refused = false;
 
     help (page->name);
     memcpy (help_text, out, sizeof help_text);
     for (const page_t *other = pages; other < pages + n_pages; other++)
         for (const tool_option_t *o = other->entry->options; o && o->name; o++) {
-            if (other->verb != page->verb ||
-                first_page (page->verb, o->name, true) != other)
+            if (other->verb != page->verb || first_page (page->verb, o->name) != other)
                 continue;
             const bool shown = strstr (help_text, text ("  --%s ", o->name)) ||
                                strstr (help_text, text ("  --%s\n", o->name)) ||
                                strstr (help_text, text (", --%s ", o->name));
             if (shown != has_option (page, o->name))
                 fail_msg ("--%s in:\n%s", o->name, help_text);
-            if (shown || !refused || (all && *all) ||
-                first_page (page->verb, o->name, false) == page)
-                try_option (page, o, shown);
-            refused |= !shown;
+            try_option (page, o, shown);
         }
 }
 
