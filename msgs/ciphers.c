@@ -4,8 +4,10 @@
 
 #include <openssl/crypto.h>
 #include <pthread.h>
+#include <stdbool.h>
 
 static ciphers_t ciphers;
+static bool deferred;
 
 /* The option has an effect only in the first call that initializes OpenSSL. */
 __attribute__ ((constructor)) static void disable_exit_handler (void)
@@ -26,4 +28,15 @@ const ciphers_t *ciphers_get (void)
 
     pthread_once (&once, fetch);
     return &ciphers;
+}
+
+void ciphers_preload (void)
+{
+    if (!deferred)
+        ciphers_get ();
+}
+
+void ciphers_defer (void)
+{
+    deferred = true;
 }

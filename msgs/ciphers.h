@@ -19,4 +19,10 @@ typedef struct ciphers {
 /* The first call fetches all ciphers. */
 const ciphers_t *ciphers_get (void);
 
+/* Fetches the ciphers, unless ciphers_defer was called. */
+void ciphers_preload (void);
+/* A program that is linked with this module has no exit handler of OpenSSL. It may call
+ * this function in main, which saves milliseconds if it never needs a cipher. */
+void ciphers_defer (void);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "client/cli/verbs.h"
 #include "common/memory.h"
+#include "msgs/ciphers.h"
 
 /* Frames of 1 MiB come and go: without this each one is new memory from the kernel, a
  * tenth of what a get costs. */
@@ -13,6 +14,7 @@
 int main (int argc, char **argv)
 {
     memory_disable_core_dumps ();
+    ciphers_defer ();
     mallopt (M_MMAP_THRESHOLD, FRAMES_MMAP);
     mallopt (M_TRIM_THRESHOLD, FRAMES_TRIM);
     return tool_main (&client_info, argc, argv);

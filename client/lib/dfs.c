@@ -71,7 +71,7 @@ static int load (dfs_t *self, const dfs_options_t *options, dfs_error_t *err)
     free (path);
     if (!self->cluster)
         return err->code;
-    ciphers_get (); /* A later lookup could run while the program exits. */
+    ciphers_preload (); /* A later lookup could run while the program exits. */
     if (!user || !user[0])
         user = getenv ("DFS_USER");
     self->user = strdup (user && user[0] ? user : self->cluster->user);
