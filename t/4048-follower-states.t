@@ -10,7 +10,7 @@ case_failed () {
 }
 # t/session/register checks that its readers see a linearizable history, and that no read fails.
 start_readers () { # PATH
-    rm -f stop && : >load && { "$builddir/t/session/register" "$DFS_CONFIG" "$1" 8 anna >load 2>load.err & load_pid=$!; }
+    rm -f stop && : >load && { "$builddir/t/session/register" "$DFS_CONFIG" "$1" 8 anna 100 >load 2>load.err & load_pid=$!; }
 }
 stop_readers () {
     touch stop && wait_job $load_pid load load.err

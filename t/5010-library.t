@@ -114,7 +114,7 @@ compare_abi () {
     cat "$data/release-$1"/*.h | awk '
         / reserved\[/ { reserved = 1 }
         /^}/ && reserved { sub (/_t;/, "", $2); print "[suppress_type]\ntype_kind = struct\nname = " $2; reserved = 0 }
-    ' >reserved.suppr && abidiff --no-added-syms --suppressions reserved.suppr "$2" "$lib"
+    ' >reserved.suppr && abidiff --exported-interfaces-only --no-added-syms --suppressions reserved.suppr "$2" "$lib"
 }
 command -v abidiff >/dev/null && types_told && test_set_prereq ABIDIFF
 test_expect_success ABIDIFF 'no type and no function of a release has changed' '

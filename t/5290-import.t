@@ -31,10 +31,9 @@ imports () {
 }
 # counts NAME=VALUE…: checks the summary of the last import.
 counts () {
-    python3 -c '
-import json, sys
-summary = json.load(open("out"))["summary"]
-assert all(str(summary[pair.split("=")[0]]) == pair.split("=")[1] for pair in sys.argv[1:]), summary' "$@"
+    for pair; do
+        test "$(json "summary.${pair%=*}" out)" = "${pair#*=}" || { json summary out; return 1; }
+    done
 }
 # at_source RESOURCE VALUE…: sets settings of the mock, as import_source.py describes.
 at_source () {
@@ -133,7 +132,7 @@ test_expect_success 'a later run removes the rules before it changes an object' 
 test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
 
 test_expect_success 'each loss is named, and no damaged data is stored' '
-    imports 1 "$mock/faulty" && counts complete=False copied=4 unverified=2 failed=15 &&
+    imports 1 "$mock/faulty" && counts complete=false copied=4 unverified=2 failed=15 &&
     for text in "bad-checksum.*has the checksum" "bad-data.*has the ETag" "bad-id.*its ID" "bad-parts.*has the ETag" \
         "big-metadata.*exceeds" "denied-tags.*the tags.*AccessDenied" "encrypted.*stored unencrypted" "long.*more than" \
         "nul.*NUL byte" "other-etag.*the ETag" "short.*2 of 4" "lifecycle.*Transition" "policy.*Effect" \

@@ -3,16 +3,10 @@
 // FILE. CODE has to appear first in the open page, and then again after a reload.
 import assert from "node:assert/strict";
 import {renameSync, writeFileSync} from "node:fs";
-import {createRequire} from "node:module";
+import {launch} from "../web/browser.mjs";
 
 const [link, file, code] = process.argv.slice(2);
-const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
-const {chromium} = require("playwright-core");
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-    // These options halve the CPU time of the start.
-    "--disable-software-rasterizer",
-    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,SpareRendererForSitePerProcess"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args});
+const browser = await launch();
 const page = await browser.newPage({ignoreHTTPSErrors: true});
 page.setDefaultTimeout(120000);
 page.on("pageerror", assert.fail);

@@ -20,6 +20,11 @@ chain_lint=t
 . "$SHARNESS"
 # DFS_TEST_PROGRAMS is the prefix of an installed release to test instead of the build.
 test -z "${DFS_TEST_PROGRAMS-}" || export PATH="$DFS_TEST_PROGRAMS/bin:$PATH" LD_LIBRARY_PATH="$DFS_TEST_PROGRAMS/lib"
+# The wrappers of version managers such as pyenv take several times as long to start as Python itself.
+if test -x /usr/bin/python3; then
+    mkdir -p "$SHARNESS_TEST_DIRECTORY/bin" && ln -sf /usr/bin/python3 "$SHARNESS_TEST_DIRECTORY/bin"
+    PATH=$SHARNESS_TEST_DIRECTORY/bin:$PATH
+fi
 . "$srcdir/t/lib/wait.sh"
 . "$srcdir/t/lib/diagnose.sh"
 

@@ -9,7 +9,7 @@ new_level=5
 
 # release_prefix N: prints the directory that has bin/, lib/ and include/ of release N.
 release_prefix () {
-    echo "$SHARNESS_TRASH_DIRECTORY/release-$1/usr/local"
+    echo "$builddir/t/releases/$1/usr/local"
 }
 
 # release N COMMAND…: runs COMMAND, which may be a function, with the programs and the libdfs of
@@ -44,9 +44,13 @@ old_clients_read () (
     done
 )
 
+# The first test unpacks the programs for all others.
 releases_unpack () (
+    mkdir -p "$builddir/t/releases" && cd "$builddir/t/releases" && exec 9<. && flock 9 || exit 1
     for n in $releases; do
-        mkdir "release-$n" && tar -C "release-$n" -xJf "$srcdir/t/data/release-$n-root.tar.xz" || exit 1
+        archive=$srcdir/t/data/release-$n-root.tar.xz
+        cmp -s "$archive" "$n/unpacked" ||
+            { rm -rf "$n" && mkdir "$n" && tar -C "$n" --no-same-owner -xJf "$archive" && cp "$archive" "$n/unpacked"; } || exit 1
     done
 )
 releases_run_here () (

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks that reads are linearizable while enough clients read to involve followers.
  *
- *   register CONFIG PATH READERS USER
+ *   register CONFIG PATH READERS USER [PAUSE_MS]
  *
  * One writer keeps replacing PATH with the next number, and prints it. Each reader has
  * its own handle as USER. With a single writer, a history is linearizable if no read
@@ -10,7 +10,10 @@
  *
  *   may-fail   reads may fail
  *   denied     reads must fail
- *   stop       the program ends */
+ *   stop       the program ends
+ *
+ * With PAUSE_MS, a reader pauses after every third read. A test that waits for a timer
+ * then does not occupy all processors. */
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -29,6 +32,7 @@ static const char *config, *path, *user;
 static atomic_ullong newest; /* the highest number of a finished operation */
 static atomic_ullong reads;
 static atomic_bool failed;
+static unsigned pause_ms;
 
 static bool exists (const char *name)
 {
@@ -133,6 +137,8 @@ static void *reader_main (void *arg)
             violation ("stale read", "an earlier operation saw a higher number");
         else
             finished (number);
+        if (pause_ms && i % 3 == 2)
+            usleep (pause_ms * 1000);
     }
     dfs_close (&dfs);
     return NULL;
@@ -141,15 +147,16 @@ static void *reader_main (void *arg)
 int main (int argc, char **argv)
 {
     pthread_t threads[READERS_MAX];
-    const unsigned n = argc == 5 ? (unsigned)strtoul (argv[3], NULL, 10) : 0;
+    const unsigned n = argc >= 5 ? (unsigned)strtoul (argv[3], NULL, 10) : 0;
 
     if (n == 0 || n > READERS_MAX) {
-        fprintf (stderr, "usage: register CONFIG PATH READERS USER\n");
+        fprintf (stderr, "usage: register CONFIG PATH READERS USER [PAUSE_MS]\n");
         return 2;
     }
     config = argv[1];
     path = argv[2];
     user = argv[4];
+    pause_ms = argc > 5 ? (unsigned)strtoul (argv[5], NULL, 10) : 0;
     setvbuf (stdout, NULL, _IOLBF, 0);
     dfs_t *dfs = connect_as (NULL);
     if (!dfs)

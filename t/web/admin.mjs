@@ -3,12 +3,9 @@
 // If DFS_SCREENSHOTS names a directory, it receives a picture of each view.
 import assert from "node:assert/strict";
 import {execSync} from "node:child_process";
-import {createRequire} from "node:module";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
-const {chromium} = require("playwright-core");
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args});
+const browser = await launch();
 const width = Number(process.argv[2]);
 const page = await browser.newPage({viewport: {width, height: 700}, locale: "en-US"});
 page.setDefaultTimeout(60000);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: MPL-2.0
-// A browser tab that is operated with the keyboard alone, for journeys.mjs.
+// Starts the browser of all tests, and provides a tab that is operated with the keyboard alone.
 // If DFS_SCREENSHOTS names a directory, it receives a picture of each checked view.
 import assert from "node:assert/strict";
 import {execSync} from "node:child_process";
@@ -14,8 +14,9 @@ const axe = readFileSync(require.resolve("axe-core/axe.min.js"), "utf8");
 /** @param {string} command @param {string | Buffer} [input] */
 export const run = (command, input) => execSync(command, {encoding: "utf8", input}).trim();
 
-export const launch = () => require("playwright-core").chromium.launch({executablePath: process.env.CHROMIUM, timeout: 600000,
-    env: {...process.env, LC_ALL: "C.UTF-8"},
+// The locale allows file names that are not ASCII. The disabled features take half of the CPU time of a start.
+export const launch = () => require("playwright-core").chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+    timeout: 600000, env: {...process.env, LC_ALL: "C.UTF-8"},
     args: ["--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--disable-software-rasterizer",
         "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,SpareRendererForSitePerProcess"]});
 

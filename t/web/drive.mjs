@@ -4,19 +4,13 @@
 import assert from "node:assert/strict";
 import {execFileSync} from "node:child_process";
 import {mkdirSync, readFileSync, readdirSync, writeFileSync} from "node:fs";
-import {createRequire} from "node:module";
 import path from "node:path";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(path.join(process.env.srcdir ?? ".", "build-tools/node_modules/"));
-const {chromium} = require("playwright-core");
 const [cluster = "", tree = ""] = process.argv.slice(2);
 const run = (...command) => execFileSync(command[0], command.slice(1), {encoding: "utf8"}).trim();
 
-/* In the C locale it cannot open files whose names are not ASCII. */
-const env = {...process.env, LANG: "C.UTF-8", LC_ALL: "C.UTF-8"};
-/* Nor shall it ask anything of the world outside. */
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args, env, timeout: 600000});
+const browser = await launch();
 const context = await browser.newContext({viewport: {width: 1200, height: 800}, acceptDownloads: true});
 context.setDefaultTimeout(180000);
 const page = await context.newPage();

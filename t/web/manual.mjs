@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: MPL-2.0
 // Uses the HTML manual at the width of a phone: manual.mjs DIRECTORY
 import assert from "node:assert/strict";
-import {createRequire} from "node:module";
 import {pathToFileURL} from "node:url";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
-const {chromium} = require("playwright-core");
 const root = `${pathToFileURL(process.argv[2])}/`;
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args});
+const browser = await launch();
 const page = await browser.newPage({viewport: {width: 375, height: 700}});
 const faults = [];
 page.setDefaultTimeout(120000);

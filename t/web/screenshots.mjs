@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: MPL-2.0
 // The browser half of scripts/screenshots: screenshots.mjs LOGIN-LINK DIRECTORY
-import {createRequire} from "node:module";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
-const {chromium} = require("playwright-core");
 const [link = "", directory = ""] = process.argv.slice(2);
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args});
+const browser = await launch();
 const page = await browser.newPage({viewport: {width: 1000, height: 520}, locale: "en-US"});
 page.setDefaultTimeout(120000);
 

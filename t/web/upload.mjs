@@ -3,17 +3,13 @@
 // FILE is JSON with a presigned `url` for PUT, and a presigned `form`. Prints what the page sees.
 import {readFileSync} from "node:fs";
 import {createServer} from "node:http";
-import {createRequire} from "node:module";
-import path from "node:path";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(path.join(process.env.srcdir ?? ".", "build-tools/node_modules/"));
-const {chromium} = require("playwright-core");
 const signed = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8"));
 
 const server = createServer((request, reply) => reply.end("<!doctype html>"));
 await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
-const args = ["--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM, args, timeout: 600000});
+const browser = await launch();
 const page = await browser.newPage();
 await page.goto(`http://127.0.0.1:${server.address().port}/`, {timeout: 600000});
 console.log(await page.evaluate(async ({url, form}) => {

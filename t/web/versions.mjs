@@ -2,12 +2,9 @@
 // Checks the bucket /web of t/6580-versions.t in a browser: versions.mjs LOGIN-LINK
 import assert from "node:assert/strict";
 import {readFileSync} from "node:fs";
-import {createRequire} from "node:module";
+import {launch} from "./browser.mjs";
 
-const require = createRequire(new URL("../../build-tools/node_modules/", import.meta.url));
-const {chromium} = require("playwright-core");
-const args = ["--no-sandbox", "--disable-gpu", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"];
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args});
+const browser = await launch();
 const page = await browser.newPage({viewport: {width: 1000, height: 700}, locale: "en-US"});
 page.setDefaultTimeout(120000);
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "broker/core/cluster/members.h"
 #include "common/dfs_error.h"
 #include "t/sim/core/world_private.h"
 
@@ -88,14 +89,14 @@ static void mix (world_t *self, uint64_t value)
 
 static void check_windows (world_t *self)
 {
-    static core_worker_status_t status[WORLD_WORKERS];
     uint64_t window = self->config.window ? self->config.window : 96 * MIB;
-    size_t n = core_workers (self->leader.core, status, WORLD_WORKERS);
+    size_t n;
+    worker_t *const *workers = members_all (self->leader.core, &n);
 
     for (size_t i = 0; i < n; i++) {
-        if (status[i].granted > self->stats.most_granted)
-            self->stats.most_granted = status[i].granted;
-        CHECK (self, status[i].granted <= window);
+        if (workers[i]->granted > self->stats.most_granted)
+            self->stats.most_granted = workers[i]->granted;
+        CHECK (self, workers[i]->granted <= window);
     }
 }
 

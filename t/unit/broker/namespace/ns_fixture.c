@@ -479,7 +479,7 @@ static char tag_of (const Dfs__Extent *e)
 
 const char *ns_content_of (ns_fixture_t *fx, uint64_t inode, uint64_t version)
 {
-    char *text = arena_zalloc (fx->arena, 70000);
+    char text[70000];
     size_t done = 0;
     uint64_t offset = 0;
     bool more = true;
@@ -495,7 +495,7 @@ const char *ns_content_of (ns_fixture_t *fx, uint64_t inode, uint64_t version)
             offset += extents[i]->length;
         }
     }
-    return text;
+    return arena_dup (fx->arena, text, done);
 }
 
 const char *ns_content (ns_fixture_t *fx, const char *path)

@@ -62,16 +62,19 @@ static void holes_are_one (void **state)
 
 static void trees_go_whatever_their_depth (void **state)
 {
-    enum { LEVELS = 2000, ROUNDS = 12 };
+    enum { LEVELS = 2000, ROUNDS = 12, PIECE = 50 };
     ns_fixture_t *fx = *state;
     static char path[2 * LEVELS + 16];
-    for (int i = 0; i < ROUNDS; i++) {
+    /* Each round adds t/x/x/…/x above the tree. It does so in pieces, because a new
+     * directory updates the totals of all its ancestors. */
+    for (int i = 0; i < ROUNDS * LEVELS; i += PIECE) {
+        const bool first = i % LEVELS == 0;
         Dfs__OpMkdir mkdir = DFS__OP_MKDIR__INIT;
         Dfs__Op op = DFS__OP__INIT;
         size_t len = 0;
         path[len++] = '/';
         path[len++] = 'n';
-        for (int k = 0; k < LEVELS; k++, len += 2)
+        for (int k = 0; k < (first ? PIECE : PIECE - 1); k++, len += 2)
             memcpy (path + len, "/x", 3);
         ns_text (&mkdir.path, path);
         set_field (&mkdir, parents, true);
@@ -79,7 +82,7 @@ static void trees_go_whatever_their_depth (void **state)
         op.mkdir = &mkdir;
         arena_reset (fx->arena);
         assert_ok (ns_code (ns_apply (fx, &op)));
-        memcpy (path + len, "/t", 3);
+        memcpy (path + len, first ? "/t" : "/x", 3);
         if (i > 0)
             assert_ok (ns_mv (fx, "/t", path));
         assert_ok (ns_mv (fx, "/n", "/t"));
@@ -87,8 +90,8 @@ static void trees_go_whatever_their_depth (void **state)
     assert_int_equal (ns_faults (fx), 0);
     /* Paths lead no deeper than symlinks do; how far up a move looks is bounded. */
     char *step = path + 2; /* x/x/…/x/t */
-    path[0] = '/';
-    path[1] = 't';
+    for (size_t k = 0; k <= LEVELS + 1; k++)
+        memcpy (path + 2 * k, k == 0 || k > LEVELS ? "/t" : "/x", 3);
     assert_ok (ns_symlink (fx, path, "/a"));
     assert_ok (ns_symlink (fx, step + 1, "/a/b"));
     assert_ok (ns_symlink (fx, step + 1, "/a/b/c"));
@@ -287,14 +290,14 @@ static void half_a_copy_does_not_stay (void **state)
 
 enum { CROWD = 250000 }; /* members, which take 1 MB */
 
-static void set_crowd (ns_fixture_t *fx, uint32_t id, char *name)
+static void set_crowd (ns_fixture_t *fx, uint32_t id, char *name, uint32_t size)
 {
     Dfs__Op op = DFS__OP__INIT;
     Dfs__OpUserSet body = DFS__OP_USER_SET__INIT;
     Dfs__User group = DFS__USER__INIT;
-    uint32_t *members = calloc (CROWD, sizeof *members);
+    uint32_t *members = calloc (size, sizeof *members);
 
-    for (uint32_t i = 0; i < CROWD; i++)
+    for (uint32_t i = 0; i < size; i++)
         members[i] = 1000 + i;
     op.op_case = DFS__OP__OP_USER_SET;
     op.user_set = &body;
@@ -303,7 +306,7 @@ static void set_crowd (ns_fixture_t *fx, uint32_t id, char *name)
     group.name = name;
     set (&group, group, 1);
     group.members = members;
-    group.n_members = CROWD;
+    group.n_members = size;
     assert_ok (apply_as (fx, 0, &op));
     free (members);
 }
@@ -319,7 +322,7 @@ static void a_large_group_is_changed_often (void **state)
         snprintf (name, sizeof name, "u%d", i);
         add_user (fx, name);
     }
-    set_crowd (fx, 900, (char[]){"crowd"});
+    set_crowd (fx, 900, (char[]){"crowd"}, CROWD);
     for (int i = 0; i < USERS; i++) {
         arena_reset (fx->arena);
         edit_group (fx, "crowd", (char[]){"u1"}, i % 2);
@@ -331,14 +334,16 @@ static void a_large_group_is_changed_often (void **state)
 /* Brokers that cannot read who there is end, all of them: it is refused before. */
 static void groups_leave_room_for_all (void **state)
 {
-    enum { GROUPS = 34 };
+    /* Each new group makes the namespace read all others, so a few large ones are the
+     * fastest way to 34 MB. */
+    static const uint32_t megabytes[] = {1, 1, 1, 3, 4, 4, 4, 4, 4, 4, 4};
     ns_fixture_t *fx = *state;
     char name[16];
 
     add_user (fx, "anna");
-    for (uint32_t i = 0; i < GROUPS; i++) {
+    for (uint32_t i = 0; i < sizeof megabytes / sizeof *megabytes; i++) {
         snprintf (name, sizeof name, "crowd%u", i);
-        set_crowd (fx, 900 + i, name);
+        set_crowd (fx, 900 + i, name, megabytes[i] * CROWD);
     }
     assert_code (edit_group (fx, "crowd0", (char[]){"anna"}, false), DFS_ETOOBIG);
     assert_code (edit_group (fx, "more", (char[]){"anna"}, false), DFS_ETOOBIG);
