@@ -27,6 +27,12 @@ test_expect_success 'no test negates a recursive grep, which also fails on a van
     grep -nE "(!|test_must_fail) grep -[a-zA-Z]*r" t/*.t t/*/*.sh | grep -v "^[^ ]*:#" | none
 '
 
+test_expect_success 'each prerequisite that has a probe also has a reason' '
+    sed -n "s/^have_\([A-Z0-9_]*\) .*/\1/p" t/*.t t/*/*.sh | while read -r name; do
+        grep -q "^$name " t/lib/prerequisites || echo "t/lib/prerequisites lacks $name"
+    done | none
+'
+
 test_expect_success 'layers: nothing includes upwards or sideways' '
     {
         grep -nE "#include \"(msgs|broker|worker|client)/" -r common
@@ -268,7 +274,6 @@ test_expect_success 'every place names the same version' '
 '
 
 # From a tarball nobody can tell what is missing in it. (make cannot copy to a name with spaces.)
-test "$(git rev-parse --show-toplevel 2>/dev/null)" = "$(pwd -P)" && test_set_prereq GIT
 test_expect_success GIT 'a tarball would have every file of the tree' '
     dist=$SHARNESS_TEST_DIRECTORY/dist &&
     { env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -C "$builddir" distdir distdir="$dist" >"$dist.log" 2>&1 ||
@@ -286,21 +291,17 @@ test_expect_success GIT 'each link in the documentation has a target, and the in
     git ls-files "*.md" | python3 t/manual/links.py
 '
 
-if command -v mandoc >/dev/null; then
-    test_expect_success 'man pages are clean' '
-        for f in doc/man/*.[1-8]; do
-            mandoc -T lint -W warning "$f" || echo "$f"
-        done | none
-    '
-fi
+test_expect_success mandoc 'man pages are clean' '
+    for f in doc/man/*.[1-8]; do
+        mandoc -T lint -W warning "$f" || echo "$f"
+    done | none
+'
 
 # man(1) formats with groff, which closes several quotes on a line of macros only at its end.
-if command -v man >/dev/null; then
-    test_expect_success 'man shows pages without quotes that stay open' '
-        for f in doc/man/*.[1-8]; do
-            MANWIDTH=80 LC_ALL=C.UTF-8 man -l "$f" | grep "’’" | sed "s,^,$f: ,"
-        done | none
-    '
-fi
+test_expect_success man 'man shows pages without quotes that stay open' '
+    for f in doc/man/*.[1-8]; do
+        MANWIDTH=80 LC_ALL=C.UTF-8 man -l "$f" | grep "’’" | sed "s,^,$f: ,"
+    done | none
+'
 
 test_done

@@ -111,8 +111,7 @@ test_expect_success 'bash completes commands, subcommands and their options' '
     LC_ALL=C bash complete.sh <completions >out && test_cmp completions out
 '
 
-command -v zsh >/dev/null && test_set_prereq ZSH
-test_expect_success ZSH 'zsh completes the same' '
+test_expect_success zsh 'zsh completes the same' '
     cat >complete.zsh <<-\EOF &&
 	compadd () { shift; offered=(${(M)@:#$PREFIX*}); ((${#offered})) }
 	_describe () { compadd -- ${${(P)2}%%:*} }

@@ -3,8 +3,6 @@
 test_description="The benchmark that people run first: on ports of its own, and no figures of steps that failed"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-test -z "${DFS_LONG-}" || test_set_prereq LONG
-
 test_expect_success 'it runs beside whatever runs here already' '
     TMPDIR=$SHARNESS_TEST_DIRECTORY "$srcdir/t/bench/run" "$builddir" 1 3 1 >out 2>err && cat out err && test ! -s err &&
     test "$(grep -c "^dfs .* curve " out)" -eq 10 && test "$(grep -c "^dfs .* none " out)" -eq 8

@@ -3,9 +3,6 @@
 test_description="The README's commands, typed as they stand, do what it says"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-test "$(id -u)" -ne 0 || test_set_prereq ROOT
-test -z "${DFS_LONG-}" || test_set_prereq LONG
-
 # The commands of the README, from top to bottom. t/6030 checks their output on this machine.
 sed -n -e '/^\.\/quickstart/p' -e 's/^\$ //p' "$srcdir/README.md" >typed
 
@@ -27,7 +24,7 @@ man -w dfs-client dfs-client-admin
 test -s /usr/local/share/doc/dfs/start/tutorial.md
 EOF
 for suite in bookworm trixie; do
-    test_expect_success LONG,ROOT "all of it, on a fresh machine with Debian's $suite" '
+    test_expect_success LONG,NAMESPACES,GIT "all of it, on a fresh machine with Debian's $suite" '
         git clone -q "$srcdir" '$suite' && cp typed fresh '$suite'/ &&
         (cd '$suite' && "$srcdir/t/lib/debian" '$suite' bash /host/fresh)
     '

@@ -30,6 +30,20 @@ test_expect_success 'a case with a broken && chain fails its test' '
     test_expect_code 1 env TMPDIR="$PWD" bash chain.t >out 2>&1 && grep "broken &&-chain" out
 '
 
+cat >skipping.t <<'EOF'
+test_description="skips"
+. "$srcdir/t/lib/cluster.sh"
+have_OUTER () { test_have_prereq sh,no-such-program; }
+have_OWN () { test_have_prereq sh && false; }
+for needs in OWN,LONG,OUTER OUTER,OWN sh,OWN,OUTER; do test_expect_success $needs skipped false; done
+test_expect_success sh,sed runs true
+test_done
+EOF
+test_expect_success 'a skipped case names only the cause' '
+    DFS_LONG= sh skipping.t >out && cat out && grep "^ok 4 - runs" out &&
+    test "$(sed -n "s/.*(missing \([^ ]*\) of .*/\1/p" out | xargs)" = "LONG no-such-program OWN"
+'
+
 # with_vanishing_file COMMAND…: the first recursive grep also meets a file that no longer exists.
 with_vanishing_file () (
     grep () {

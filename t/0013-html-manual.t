@@ -4,8 +4,6 @@ test_description="The HTML manual is complete, and its links and its search work
 . "${srcdir:-.}/t/lib/cluster.sh"
 
 grep -q "^html-manual: manual/" "$builddir/Makefile" && test_set_prereq HTML
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
 manual=$builddir/manual
 
 test_expect_success HTML 'the navigation lists every page and every man page' '

@@ -73,7 +73,7 @@ test_expect_success 'entries change their type, and nothing is written through a
     dfs-client stat /t/a-b/nothing && round_trip --delete
 '
 
-test_expect_success 'operands and patterns select the files that rsync selects' '
+test_expect_success rsync 'operands and patterns select the files that rsync selects' '
     mkdir -p p/foo/bar/baz p/x/foo p/y && for f in a.o b.c "c[1]" foo/a.o foo/bar/b.c foo/bar/baz/c x/foo/bar y/foo y/B7; do
         echo "$f" >"p/$f" || return 1
     done && dfs-client sync p :/ && like_rsync p && like_rsync p/. && like_rsync p/b.c &&
@@ -83,7 +83,7 @@ test_expect_success 'operands and patterns select the files that rsync selects' 
     done && like_rsync p --exclude /p/y --exclude /foo && like_rsync p/ --include "*/" --include "*.c" --exclude "*"
 '
 
-test_expect_success 'exclude files work with a BOM, CRLF or UTF-16, and from a pipe' '
+test_expect_success rsync 'exclude files work with a BOM, CRLF or UTF-16, and from a pipe' '
     printf "*.o\n# b.c\n\n+ /foo/\n- foo" >rules && like_rsync p/ --exclude-from rules &&
     { printf "\357\273\277" && sed "s/\$/\r/" rules; } >rules.dos && iconv -t UTF-16 rules >rules.wide &&
     for file in rules.dos rules.wide - /dev/stdin; do
@@ -91,7 +91,7 @@ test_expect_success 'exclude files work with a BOM, CRLF or UTF-16, and from a p
     done && test_expect_code 2 dfs-client sync --exclude-from missing p/ :/up
 '
 
-test_expect_success 'the options that select files change the same files as those of rsync' '
+test_expect_success rsync 'the options that select files change the same files as those of rsync' '
     mkdir -p o/from/new o/to/gone && echo from | tee o/from/older o/from/newer o/from/same o/from/new/f o/from/x.tmp &&
     echo dest | tee o/to/older o/to/newer o/to/same o/to/gone/f o/to/x.tmp && touch -d 2020-01-01 o/from/* o/to/same &&
     touch -d 2019-01-01 o/to/older && echo older >wanted && dfs-client sync o :/ &&
@@ -103,7 +103,7 @@ test_expect_success 'the options that select files change the same files as thos
     done
 '
 
-test_expect_success 'several sources are copied into one directory, whose other entries stay' '
+test_expect_success rsync 'several sources are copied into one directory, whose other entries stay' '
     rm -r by-rsync down && rsync -a p/y o/from p/b.c by-rsync && dfs-client sync p/y o/from p/b.c :/many &&
     dfs-client sync :/many/y :/o/from :/many/b.c down && diff -r by-rsync down && echo x | tee down/other down/y/extra &&
     dfs-client sync down/ :/many && sync_counts "0 0 1" --delete p/y o/from p/b.c :/many && dfs-client stat /many/other &&
@@ -113,7 +113,7 @@ test_expect_success 'several sources are copied into one directory, whose other 
     test_expect_code 3 dfs-client stat /many/x
 '
 
-test_expect_success '--delete keeps excluded files and their directories' '
+test_expect_success rsync '--delete keeps excluded files and their directories' '
     mkdir nothing && dfs-client sync :/p/ kept && dfs-client sync nothing :/ &&
     dfs-client sync --delete --exclude "*.c" :/nothing/ kept && dfs-client sync --delete --exclude "*.c" nothing/ :/p &&
     rsync -a --delete --exclude "*.c" nothing/ p && diff -r p kept && dfs-client get -r /p left && diff -r p left

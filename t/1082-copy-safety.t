@@ -6,8 +6,6 @@ test_description="copies and deletions destroy and expose no more than they name
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
 mounts_prereq
-test_have_prereq FUSE,MOUNTS && command -v mount.exfat-fuse >/dev/null && command -v mkfs.exfat >/dev/null && test_set_prereq EXFAT
-is_root && : >acl && setfacl -m u:1002:r acl 2>/dev/null && test_set_prereq ACL
 umask 022
 
 anna () {
@@ -39,13 +37,13 @@ test_expect_success 'a cluster with an ordinary user' '
     cluster_up c --workers 1 --replicas 1 && dfs-client mkdir /u && dfs-client admin user add anna --here --write /u
 '
 
-test_expect_success EXFAT 'sync --delete to exFAT keeps a file whose name changed its case' '
+test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'sync --delete to exFAT keeps a file whose name changed its case' '
     truncate -s 16M disk.img && mkfs.exfat disk.img && mkdir disk && mount -t exfat-fuse -o loop disk.img disk &&
     store /u/p/Report.txt /u/p/Docs/Ärger /u/p/Docs/old && to_disk && anna mv /u/p/Report.txt /u/p/report.txt &&
     to_disk --delete && disk_has "Docs/old Docs/Ärger report.txt" && grep Report disk/p/report.txt
 '
 
-test_expect_success EXFAT 'a directory changes its case, with renamed, new, deleted and excluded files' '
+test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'a directory changes its case, with renamed, new, deleted and excluded files' '
     anna mv /u/p/Docs /u/p/docs && anna mv /u/p/docs/Ärger /u/p/docs/ärger && anna rm /u/p/docs/old && store /u/p/docs/new &&
     echo mine >disk/p/Docs/mine && to_disk --delete --exclude /Docs/mine -n >out && grep "^rename .*/docs/ärger" out &&
     disk_has "Docs/mine Docs/old Docs/Ärger report.txt" && to_disk --delete --exclude /Docs/mine >out &&
@@ -53,13 +51,13 @@ test_expect_success EXFAT 'a directory changes its case, with renamed, new, dele
 '
 
 # Drivers that use libfuse 2 ignore a modification time unless the access time is set too.
-test_expect_success EXFAT 'sync and get keep the modification times on exFAT' '
+test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'sync and get keep the modification times on exFAT' '
     mkdir -p dated/sub && echo old >dated/sub/file && touch -d "2020-02-02 02:02:02" dated/sub/file dated/sub &&
     anna sync dated/ :/u/dated/ && anna sync :/u/dated/ disk/synced && anna get -r /u/dated disk/got &&
     test "$(stat -c %Y disk/synced/sub/file disk/got/sub/file disk/got/sub | uniq)" = "$(stat -c %Y dated/sub/file)"
 '
 
-test_expect_success EXFAT 'sync and get report colliding names in every run, and copy the rest' '
+test_expect_success FUSE,MOUNTS,mount.exfat-fuse,mkfs.exfat 'sync and get report colliding names in every run, and copy the rest' '
     store /u/p/A /u/p/a /u/p/n/D/one /u/p/n/d/two /u/p/z && for run in 1 2; do
         test_expect_code 1 to_disk 2>err && test "$(grep -c "does not distinguish" err)" = 2 &&
         test_expect_code 1 anna get -r /u/p/. disk/g 2>err && test "$(grep -c "does not distinguish" err)" = 2 || return 1
@@ -106,7 +104,7 @@ test_expect_success OLD 'the broker does not either, for an old client' '
     release 3 anna cp /u/i/f /u/roots && mode_is 0755 /u/roots
 '
 
-test_expect_success ACL 'a replaced local file keeps its owner and ACL, and gets no default ACL' '
+test_expect_success OTHER_USER,ACL 'a replaced local file keeps its owner and ACL, and gets no default ACL' '
     store /u/o/acl /u/o/plain && for command in "get -r /u/o/." "sync :/u/o/"; do
         rm -rf o && mkdir o && touch o/acl o/plain && chown 1001:2000 o/* && chmod 600 o/acl && setfacl -m u:1002:rw o/acl &&
         setfacl -d -m u:1003:r o && getfacl o/* >before && anna $command o && anna $command o && grep acl o/acl &&
@@ -114,13 +112,13 @@ test_expect_success ACL 'a replaced local file keeps its owner and ACL, and gets
     done
 '
 
-test_expect_success ACL 'a user who cannot keep the owner still replaces the file, and no other group gains access' '
+test_expect_success OTHER_USER,ACL 'a user who cannot keep the owner still replaces the file, and no other group gains access' '
     chmod 640 o/plain && setpriv --bounding-set=-chown --groups 2000 dfs-client --user anna get /u/o/acl o/plain &&
     grep acl o/plain && test "$(stat -c %u:%g:%a o/plain)" = 0:2000:640 &&
     setpriv --bounding-set=-chown dfs-client --user anna get /u/o/plain o/plain && test "$(stat -c %u:%g:%a o/plain)" = 0:0:600
 '
 
-test_expect_success ACL 'a download is not given to a stranger in a public directory' '
+test_expect_success OTHER_USER,ACL 'a download is not given to a stranger in a public directory' '
     mkdir -m 1777 public && touch public/f && chown 1001 public/f && anna get /u/o/acl public/f &&
     test "$(stat -c %u public/f)" = 0
 '

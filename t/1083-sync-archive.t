@@ -8,10 +8,10 @@ test_description="sync -a, copies between clusters and mirrors keep owners, ACLs
 mounts_prereq
 umask 022
 NET_RAW=0x0100000200200000000000000000000000000000
-if ! { is_root && mknod probe c 1 3 && setfacl -m u:1002:r probe && setfattr -n trusted.a probe && setfattr -n user.a .; }; then
-    skip_all="this test needs root, and devices, ACLs and extended attributes in the file system of TMPDIR"
-    test_done
-fi
+have_ARCHIVE () {
+    mknod probe c 1 3 && setfattr -n trusted.a probe && setfattr -n user.a .
+}
+skip_all_without OTHER_USER,ACL,rsync,ARCHIVE
 
 anna () {
     dfs-client --user anna "$@"

@@ -8,7 +8,6 @@ fi
 old_release=3
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/releases.sh"
-test -n "${OWN_NETWORK-}" && tc qdisc show dev lo >/dev/null 2>&1 && test_set_prereq HOSTS
 
 table=c/data/b1/locations
 
@@ -104,7 +103,7 @@ has_yielded () {
     return 1
 }
 
-test_expect_success HOSTS 'a leader without a table yields to a broker that has one' '
+test_expect_success SLOW_PORT 'a leader without a table yields to a broker that has one' '
     dfs-cluster init "$PWD/three" --base-port 9000 --brokers 3 --workers 1 --replicas 1 --inline-max 0 &&
     DFS_CONFIG=$PWD/three/cluster.cfg && export DFS_CONFIG && patient && dfs-cluster start three &&
     seq 2000 3500 | split -l 1 -a 4 - many/new. && dfs-client put -q -r many /many &&

@@ -3,8 +3,6 @@
 test_description="dfs-cluster keeps track of a node after an interrupted, concurrent or failed start"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-strace -o /dev/null true && test_set_prereq STRACE
-
 # wrap_broker CODE: wrapped/dfs-cluster starts a broker that first runs CODE in the test's directory.
 wrap_broker () {
     rm -rf wrapped && mkdir wrapped && cp "$builddir/client/dfs-cluster" wrapped/ &&

@@ -16,7 +16,7 @@ break_disk () {
     echo 1 >"/sys/fs/ext4/$(mounts_device "bad.$1")/trigger_fs_error"
 }
 
-test_expect_success EXT4ERR 'four workers; the disk of w1 and the second one of w2 will fail' '
+test_expect_success MOUNTS,EXT4ERR 'four workers; the disk of w1 and the second one of w2 will fail' '
     dfs-cluster init "$PWD/c" --base-port 0 --workers 4 --replicas 2 --chunk-size 1MiB --inline-max 0 &&
     perl -pi -e "s{(data = data/w)2\$}{\${1}2, data/w2b}; s{(data = .*/w[1-4]b?)\$}{\$1\n        capacity = 256MiB}" c/cluster.cfg &&
     mkdir keep && mv c/data/w1/* keep && bad_disk 1 "$PWD/c/data/w1" && mv keep/* c/data/w1 && sync -f c/data/w1 &&
@@ -54,27 +54,27 @@ puts_until () {
     wait_until 60 "$@"
 }
 
-test_expect_success EXT4ERR 'writes of w1 fail: the put does not; it is called failing' '
+test_expect_success MOUNTS,EXT4ERR 'writes of w1 fail: the put does not; it is called failing' '
     break_disk 1 && n=5 && puts_until condition_is w1 failing && health_is degraded && dfs-client status >text && grep "w1" text | grep -q failing && all_there 1 3 5 $n
 '
 
-test_expect_success EXT4ERR 'what it has is still read, and is soon on two others' '
+test_expect_success MOUNTS,EXT4ERR 'what it has is still read, and is soon on two others' '
     wait_until 60 enough w1 && wait_until 60 repaired && all_there $(seq $n) && condition_is w1 failing
 '
 
-test_expect_success EXT4ERR 'the second disk of w2 fails: it alone is left out, w2 goes on' '
+test_expect_success MOUNTS,EXT4ERR 'the second disk of w2 fails: it alone is left out, w2 goes on' '
     break_disk 2 && puts_until left_out && wait_until 60 worker_is w2 up && wait_until 60 condition_is w2 ok && dfs-client status | grep "^warning DISK_.* w2: .*w2b"
 '
 
-test_expect_success EXT4ERR 'what only it had is made anew from other copies' '
+test_expect_success MOUNTS,EXT4ERR 'what only it had is made anew from other copies' '
     wait_until 60 repaired && all_there $(seq $n) && copies_verified $((n * 8))
 '
 
-test_expect_success EXT4ERR 'restarted without its disks all is as it was' '
+test_expect_success MOUNTS,EXT4ERR 'restarted without its disks all is as it was' '
     dfs-cluster stop "$PWD/c" w2 && umount c/data/w2b && dfs-cluster start "$PWD/c" w2 && wait_until 60 left_out &&
     wait_until 60 repaired && all_there $(seq $n)
 '
 
-test_expect_success EXT4ERR 'it stops cleanly' 'cluster_down c && mounts_down'
+test_expect_success MOUNTS,EXT4ERR 'it stops cleanly' 'cluster_down c && mounts_down'
 
 test_done

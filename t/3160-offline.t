@@ -75,8 +75,7 @@ test_expect_success 'the index made anew from the volumes alone knows all of it'
 '
 
 # As packages have it: the worker is a user of its own, and whoever looks after it is root.
-is_root && test_set_prereq ROOT
-test_expect_success ROOT 'what root does with a disk stays open to the worker' '
+test_expect_success OTHER_USER 'what root does with a disk stays open to the worker' '
     mkdir theirs && cp -R w1 theirs && chown -R 65534:65534 theirs && sed "s|data = w1\$|data = theirs/w1|" cluster.cfg >theirs.cfg &&
     dfs-worker -q --config theirs.cfg --node w1 --rebuild-index && dfs-worker -q --config theirs.cfg --node w1 --restore all &&
     find theirs ! -user 65534 >mine && cat mine && ! test -s mine && test -s theirs/w1/index/data.mdb

@@ -3,7 +3,6 @@
 test_description="Workers that are paused or down are unreachable; their data is not lost"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/gateway.sh"
-command -v curl >/dev/null && test_set_prereq curl
 
 case_failed () {
     kill -CONT $(cluster_pid c w1)

@@ -165,7 +165,7 @@ test_expect_success 'the web interface' '
     api PUT "file?path=/coarse/web" -f -T wide && stored /coarse/web wide 24
 '
 
-test_expect_success PYTHON 'Python' '
+test_expect_success python3 'Python' '
     dfs_python "
 c.put(\"mib\", \"/fine/py-put\")
 with c.open(\"/coarse/py-open\", \"wb\") as f: f.write(open(\"wide\", \"rb\").read())" &&
@@ -196,7 +196,7 @@ test_expect_success 'a stalled upload with that size blocks no other upload, and
     { grep -q "^MODE_CFLAGS.*fsanitize" "$builddir/Makefile" || test "$(peak_kib g1)" -lt $((224 * KiB)); }
 '
 
-test_expect_success PYTHON 'a program uploads such files while its own stream is unfinished' '
+test_expect_success python3 'a program uploads such files while its own stream is unfinished' '
     dfs_python "
 with c.open(\"/huge/py-open\", \"wb\") as f:
     f.write(open(\"wide\", \"rb\").read()); f.flush()

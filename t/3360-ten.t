@@ -3,7 +3,6 @@
 test_description="Ten workers, three copies: two die at once, then a soak of random kills (with DFS_LONG)"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/oracle.sh"
-test -z "$DFS_LONG" || test_set_prereq LONG
 seconds=${SOAK_SECONDS:-180}
 seed=${SOAK_SEED:-$$}
 

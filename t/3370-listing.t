@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="A disk that was set back lists what it has, page by page; what it lost is made again"
 . "${srcdir:-.}/t/lib/cluster.sh"
-test -z "${DFS_LONG-}" || test_set_prereq LONG # the short tier has it with fake workers and brokers
 
 listed () {
     cat c/logs/*.log >logs.txt && grep -q "inventory_sent .*pages=[2-9]" logs.txt

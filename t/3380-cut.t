@@ -7,7 +7,6 @@ test_description="A worker that is cut off, wholly or in part, or killed, in the
 # Broker b1 is on host 1, worker wI on host I+1, the client on host 8. Three copies: two
 # workers that are away at once take no chunk's last copy.
 # CUT_ONLY="put:cut drain:deaf": these only (with DFS_LONG); CUT_ROUNDS: so many times.
-test -z "$DFS_LONG" || test_set_prereq LONG
 site_client 8 1200
 cluster () {
     on 8 dfs-cluster "$@"

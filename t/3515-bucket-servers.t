@@ -6,8 +6,6 @@ test_description="A bucket worker works with real S3 servers, which check signat
 . "$srcdir/t/lib/gateway.sh"
 
 PATH=$PATH:$srcdir/build-tools/minio/bin
-command -v minio >/dev/null && test_set_prereq MINIO
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 # store_cases URL [VARIABLE=VALUE...]: runs the store's cases against that bucket, with the current key.
 # One case measures memory, so AddressSanitizer must not hold much freed memory back.

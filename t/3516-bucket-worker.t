@@ -5,8 +5,6 @@ test_description="A bucket worker serves reads and repairs, gets no uploads, and
 . "$srcdir/t/lib/bucket.sh"
 . "$srcdir/t/lib/releases.sh"
 
-test -z "$DFS_LONG" || test_set_prereq LONG
-
 # start_worker NAME: starts it in the background, and waits until the broker has its replicas.
 start_worker () {
     { dfs-worker --node "$1" >>"c/logs/$1.log" 2>&1 & } && wait_until 30 worker_is "$1" up

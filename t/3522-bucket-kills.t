@@ -4,8 +4,6 @@ test_description="A move to a slow bucket continues after a kill of the bucket w
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/bucket.sh"
 
-test -z "$DFS_LONG" || test_set_prereq LONG
-
 # start_move NAME: stores a new file, and waits until its object exists. The server then delays the read-back.
 start_move () {
     seed=$((seed + 1)) && random_file "$1" 1500000 "$seed" && digest=$(sha256sum <"$1" | cut -c 1-64) &&

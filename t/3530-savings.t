@@ -5,9 +5,6 @@ test_description="df, status, explain, verify, analyze, the metrics and the web 
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/releases.sh"
 
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
-
 # The workers w1 to w5 have an SSD for replicas and an HDD for shards. Rack a holds w1 to w3, and rack b the others.
 # The file /coded/f has two chunks of 3 MiB, so each worker has two shards of 1 MiB under the code 3+2.
 MiB=1048576

@@ -26,7 +26,7 @@ mount_writes () {
 }
 # reads_until PREDICATE: reads through S3 and the mount until the predicate holds for every file.
 reads_until () {
-    s3_reads && { ! test_have_prereq FUSE,PYTHON || mount_reads $((seed += 1)); } || : >misread
+    s3_reads && { ! test_have_prereq FUSE,python3 || mount_reads $((seed += 1)); } || : >misread
     test -e misread || for file in $files; do "$1" "/$file" || return 1; done
 }
 seed=100
@@ -42,18 +42,18 @@ test_expect_success 'S3 reads ranges, and the web interface downloads files' '
     s3_reads && for file in $files; do api GET "file?path=/$file" -f -o got && cmp got "${file#*/}" || return 1; done
 '
 
-test_expect_success PYTHON 'Python reads ranges, and writes files that are coded' '
+test_expect_success python3 'Python reads ranges, and writes files that are coded' '
     text_file python $((5 * MiB)) 4 && dfs_python "
 f = c.open(\"/cold/text\", \"rb\"); f.seek(4000000); assert f.read(300000) == open(\"text\", \"rb\").read()[4000000:4300000]
 with c.open(\"/cold/python\", \"wb\") as f: f.write(open(\"python\", \"rb\").read())" &&
     coded /cold/python && takes /cold/python 3 5 && has_content /cold/python python
 '
 
-test_expect_success FUSE,PYTHON 'the mount reads, maps, overwrites, truncates and extends them' '
+test_expect_success FUSE,python3 'the mount reads, maps, overwrites, truncates and extends them' '
     mkdir m && mount_at m cache=0s && mount_reads 1 && mount_writes 2
 '
 
-test_expect_success FUSE,PYTHON 'a file that the mount writes under a temporary name has the policy of its directory' '
+test_expect_success FUSE,python3 'a file that the mount writes under a temporary name has the policy of its directory' '
     text_file edited $((4 * MiB)) 5 && cp edited m/raw/.temporary && mv m/raw/.temporary m/raw/edited &&
     coded /raw/edited && takes /raw/edited 6 6 && has_content /raw/edited edited
 '
@@ -92,7 +92,7 @@ test_expect_success 'reads continue while the files are coded again' '
 # The leader waits for a worker that has stopped cleanly, so these stripes stay incomplete.
 test_expect_success 'S3, the web interface and the mount read stripes that lack shards' '
     dfs-cluster stop "$PWD/c" w1 && wait_until 60 worker_is w1 dead && s3_reads &&
-    api GET "file?path=/cold/text" -f -o got && cmp got text && { ! test_have_prereq FUSE,PYTHON || mount_reads 3; } &&
+    api GET "file?path=/cold/text" -f -o got && cmp got text && { ! test_have_prereq FUSE,python3 || mount_reads 3; } &&
     is_coded /cold/text 2 && dfs-cluster start "$PWD/c" w1 && wait_until 60 health_is ok
 '
 
@@ -100,7 +100,7 @@ test_expect_success 'reads continue when a worker is killed' '
     dfs-cluster kill "$PWD/c" w2 KILL && s3_reads && wait_until 60 worker_is w2 dead
 '
 
-test_expect_success FUSE,PYTHON 'without that worker, the mount overwrites and copies files' '
+test_expect_success FUSE,python3 'without that worker, the mount overwrites and copies files' '
     mount_writes 4 && cp m/cold/random m/cold/copy && has_content /cold/copy random && umount m
 '
 

@@ -40,7 +40,7 @@ test_expect_success 'the moved chunks are deduplicated and restored' '
     put_sends "0 B" text /warm/again && dfs-client restore --at kept --to /warm/old /warm/text && has_content /warm/old old
 '
 
-test_expect_success FUSE,PYTHON 'the mount reads and overwrites them' '
+test_expect_success FUSE,python3 'the mount reads and overwrites them' '
     mkdir m && mount_at m && random_io read m/warm/text text 1 && cp text changed && random_io write m/warm/again changed 2 &&
     umount m && has_content /warm/again changed
 '

@@ -4,8 +4,6 @@ test_description="A broker that was rolled back, and recovery from a minority of
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/keys.sh"
 
-strace -o /dev/null true && test_set_prereq STRACE
-
 has_directories () {
     test "$(dfs-client ls "$1" | wc -l)" = 20
 }

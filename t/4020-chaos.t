@@ -7,7 +7,6 @@ C=$PWD/c/cluster.cfg
 rounds=${CHAOS_ROUNDS:-${DFS_LONG:+300}}
 rounds=${rounds:-4}
 seed=${CHAOS_SEED:-$$}
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 more_than () {
     test "$(cat led/* | wc -l)" -gt "$1"

@@ -34,7 +34,6 @@ killed_at () { # SYSCALL N ARGUMENTS…
         ! strace -o trace -e "trace=$syscall" -e "inject=$syscall:signal=KILL:when=$when" dfs-cluster "$@" && grep "killed by SIGKILL" trace
 }
 round=0
-strace -o /dev/null true && test_set_prereq STRACE
 
 test_expect_success 'clients join a cluster with one broker and encrypted data' '
     cluster_make c --workers 2 --replicas 2 --gateways 1 --master-key && patient &&

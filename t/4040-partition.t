@@ -4,7 +4,6 @@ test_description="Three hosts with a broker and a worker each, cut into a majori
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/hosts.sh"
 
-test -z "$DFS_LONG" || test_set_prereq LONG
 site_client 4 600
 other () {
     on 5 timeout 600 dfs-client "$@"

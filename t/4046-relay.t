@@ -112,7 +112,7 @@ test_expect_success HOSTS 'a client cannot claim the key of another user, at a f
 '
 
 # The handle of ask_relay takes one of the 256.
-test_expect_success HOSTS 'a follower limits the number of relays' '
+test_expect_success HOSTS,MANY_FILES 'a follower limits the number of relays' '
     dfs-cluster stop "$PWD/c" g1 &&
     limited () { ask_relay many 258 >/dev/null && test "$(grep -c welcome replies)" = 255 && test "$(grep -c NOTLEADER replies)" = 3; } &&
     (ulimit -n 4096 && wait_until 300 with_b1 limited) && dfs-cluster start "$PWD/c" g1

@@ -42,7 +42,7 @@ hands_over () {
 }
 
 test_expect_success HOSTS 'three hosts have a broker and a worker, and a fourth has only a worker' '
-    site_up 4 && { all_ports 50mbit && test_set_prereq LINE || :; } &&
+    site_up 4 && { ! test_have_prereq LINE || all_ports 50mbit; } &&
     on 4 dfs-cluster init "$S" --service-directory none --brokers-on 10.88.0.1,10.88.0.2,10.88.0.3 \
         --workers-on 10.88.0.1,10.88.0.2,10.88.0.3,10.88.0.4 && silence 8s h4/cluster.cfg && on 4 dfs-cluster apply "$S"
 '
@@ -79,7 +79,7 @@ refuse_new_clients () {
     host_run "$1" nft "add table ip refuse; add chain ip refuse in { type filter hook input priority 0; };
         add rule ip refuse in tcp dport 9000 tcp flags syn reject with tcp reset"
 }
-test_expect_success HOSTS 'a leader that accepts no new client hands over' '
+test_expect_success HOSTS,NFTABLES 'a leader that accepts no new client hands over' '
     begin 1 && wait_until 60 hears_w4 && refuse_new_clients 1 && client mkdir --timeout 120 /after &&
     more_handovers && host_run 1 nft delete table ip refuse
 '

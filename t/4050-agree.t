@@ -3,7 +3,6 @@
 test_description="A broker whose namespace is not that of the others is found, and mended; so is a clock that is wrong"
 . "${srcdir:-.}/t/lib/cluster.sh"
 C=$PWD/c/cluster.cfg
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 # What a broker's records say of its namespace is altered while it is stopped.
 alter () {

@@ -3,10 +3,7 @@
 test_description="The disk of a broker's log is full: refused and said where nobody else can go on, passed over elsewhere; nothing is lost"
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
-test -n "$DFS_LONG" || {
-    skip_all="these run only in make check-long"
-    test_done
-}
+skip_all_without LONG
 mounts_prereq
 
 # A few segments of the log, and nothing else in it.

@@ -2,10 +2,7 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="The disk of a namespace hangs while that of the log goes on: the broker says so, hands the lead on, and answers what needs no disk"
 . "${srcdir:-.}/t/lib/cluster.sh"
-test -n "$DFS_LONG" || {
-    skip_all="these run only in make check-long"
-    test_done
-}
+skip_all_without LONG
 preload=$builddir/t/lib/baddisk.so
 
 # Starts a cluster; the namespace of its b1 is on a disk that hangs as long as the file

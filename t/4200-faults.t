@@ -11,7 +11,6 @@ client () {
     host_run 1 timeout 1200 dfs-client "$@"
 }
 verifier=client oracle_host="host_run 1"
-test -z "$DFS_LONG" || test_set_prereq LONG
 proxy () { # NAME PORTS…
     proxy_name=$1
     shift

@@ -6,7 +6,6 @@ test_description="A save on a mount leaves the old or the new content, whichever
 . "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/sweep/lib.sh"
 fuse_prereq
-command -v rsync >/dev/null && test_set_prereq rsync
 
 mount_with () { # CLOSE
     mkdir -p "$1" && injected dfs-mount --user anna -o "close=$1" "$PWD/$1"

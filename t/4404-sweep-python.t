@@ -4,10 +4,7 @@ test_description="No method of the Python module mistakes a failed request for a
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/sweep/lib.sh"
 
-/usr/bin/python3 -c "import fsspec" 2>/dev/null || {
-    skip_all="no Python module fsspec"
-    test_done
-}
+skip_all_without FSSPEC
 # SWEEP_PYTHON names another interpreter. If it has pandas and pyarrow, read_parquet is swept too.
 current=${SWEEP_PYTHON:-$srcdir/build-tools/python/bin/python}
 test -x "$current" && test_set_prereq CURRENT

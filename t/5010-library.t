@@ -116,8 +116,9 @@ compare_abi () {
         /^}/ && reserved { sub (/_t;/, "", $2); print "[suppress_type]\ntype_kind = struct\nname = " $2; reserved = 0 }
     ' >reserved.suppr && abidiff --exported-interfaces-only --no-added-syms --suppressions reserved.suppr "$2" "$lib"
 }
-command -v abidiff >/dev/null && types_told && test_set_prereq ABIDIFF
-test_expect_success ABIDIFF 'no type and no function of a release has changed' '
+have_ABIDIFF () { abidiff --help 2>&1 | grep -e --exported-interfaces-only; }
+have_DEBUG_TYPES () { types_told; }
+test_expect_success ABIDIFF,DEBUG_TYPES 'no type and no function of a release has changed' '
     for n in $releases; do
         gunzip <"$data/release-$n.abi.gz" >old.abi && compare_abi $n old.abi || return 1
     done &&

@@ -15,7 +15,6 @@ DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0
 # AddressSanitizer must be loaded before everything else.
 asan=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 export DFS_LIBRARY PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
-test -z "${DFS_LONG-}" || test_set_prereq LONG
 # pip of a virtual environment, without a look at any registry.
 installs () {
     venv/bin/python -m pip install --quiet --no-build-isolation --no-deps --no-index --force-reinstall "$@"
@@ -47,7 +46,6 @@ test_expect_success 'without the library it says what to install' '
     grep "install the package libdfs0" err
 '
 
-git -C "$srcdir" rev-parse HEAD >/dev/null 2>&1 && test_set_prereq GIT
 test_expect_success GIT,LONG 'pip installs it from a git address' '
     installs "git+file://$(cd "$srcdir" && pwd)#subdirectory=client/python" &&
     ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$asan venv/bin/python -c "import dfs.spec; print(dfs.version())" | grep "^[0-9]"

@@ -4,11 +4,8 @@ test_description="Programs that people have, on a mount: each finds what it expe
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 fuse_prereq
-for program in git sqlite3 rsync fio ed stress-ng; do
-    command -v $program >/dev/null && test_set_prereq "$(echo $program | tr a-z- A-Z_)"
-done
 stress_ops=4
-test -z "${DFS_LONG-}" || { test_set_prereq LONG && stress_ops=20; }
+test -z "${DFS_LONG-}" || stress_ops=20
 # git asks who makes a commit.
 export GIT_AUTHOR_NAME=a GIT_AUTHOR_EMAIL=a@b GIT_COMMITTER_NAME=a GIT_COMMITTER_EMAIL=a@b
 
@@ -16,14 +13,14 @@ test_expect_success FUSE 'a cluster is mounted twice' '
     cluster_up c --workers 3 --replicas 2 && mount_key && mkdir a b && mount_at a && mount_at b
 '
 
-test_expect_success FUSE,GIT 'git clones, commits, packs, and finds nothing wrong' '
+test_expect_success FUSE,git 'git clones, commits, packs, and finds nothing wrong' '
     git init -q src && (cd src && mkdir d && seq 20000 >many && seq 9 >d/few && git add . && git commit -qm one) &&
     git clone -q "file://$PWD/src" a/clone && (cd a/clone && git fsck --strict && seq 10 >d/few && git commit -qam two &&
         git gc -q && git fsck --strict && test -z "$(git status --short)") &&
     test $(git -C b/clone log --oneline | wc -l) -eq 2
 '
 
-test_expect_success FUSE,SQLITE3 'a transaction of sqlite that kill -9 cuts is not there, on any machine' '
+test_expect_success FUSE,sqlite3 'a transaction of sqlite that kill -9 cuts is not there, on any machine' '
     sqlite3 a/db "create table t (n); insert into t values (1)" &&
     mkfifo ask && { sqlite3 a/db <ask & } && sqlite=$! && exec 8>ask && cat >&8 <<-\EOF &&
 	pragma cache_size = 5; begin;
@@ -41,22 +38,22 @@ test_expect_success FUSE 'tar unpacks a tree, and the other machine has the same
     tar df tree.tar -C b
 '
 
-test_expect_success FUSE,RSYNC 'rsync has nothing to do the second time' '
+test_expect_success FUSE,rsync 'rsync has nothing to do the second time' '
     rsync -a tree/ a/synced && rsync -ai tree/ a/synced >again && cat again && test ! -s again && diff -r tree b/synced
 '
 
-test_expect_success FUSE,ED 'an editor saves in place; one that renames keeps the name taken' '
+test_expect_success FUSE,ed 'an editor saves in place; one that renames keeps the name taken' '
     echo one >a/text && printf "a\ntwo\n.\nw\nq\n" | ed -s a/text && test "$(cat b/text | xargs)" = "one two" &&
     echo three >a/text.new && sync a/text.new && mv a/text.new a/text && test "$(cat b/text)" = three
 '
 
-test_expect_success FUSE,FIO 'what is written anywhere, in any order, is read again: also through memory' '
+test_expect_success FUSE,fio 'what is written anywhere, in any order, is read again: also through memory' '
     for engine in psync mmap; do
         fio --name=$engine --directory=a --size=1m --bs=4k --rw=randrw --verify=crc32c --ioengine=$engine >out || { cat out; false; } || return
     done
 '
 
-test_expect_success FUSE,STRESS_NG 'what stress-ng does to files and names comes out right' '
+test_expect_success FUSE,stress-ng 'what stress-ng does to files and names comes out right' '
     mkdir a/stress && for what in access chmod chown dentry dir flock fstat getdent hdd lockf lockofd mknod open rename \
         sync-file touch utime xattr; do
         stress-ng --temp-path a/stress --$what 2 --$what-ops $stress_ops --hdd-bytes 4m --sync-file-bytes 1m --dentries 50 \
@@ -64,7 +61,7 @@ test_expect_success FUSE,STRESS_NG 'what stress-ng does to files and names comes
     done && test -z "$(ls -A b/stress)"
 '
 
-test_expect_success FUSE,LONG 'dfs itself is built on a mount, from sources that lie there' '
+test_expect_success FUSE,GIT,LONG 'dfs itself is built on a mount, from sources that lie there' '
     mkdir a/src && (cd "$srcdir" && git ls-files -z | tar c --null -T -) | tar x -C a/src && (cd a/src && autoreconf -i && mkdir build) &&
     (cd a/src/build && ../configure && make -j2 client/dfs-client) >out 2>&1 && b/src/build/client/dfs-client --version
 '

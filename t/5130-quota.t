@@ -59,7 +59,6 @@ doc_is () {
 losses_are () {
     test "$(grep -c "not_committed.*$1" mount.log)" = "$2"
 }
-command -v python3 >/dev/null && test_set_prereq python3
 
 for close in wait behind; do
     top=/$close

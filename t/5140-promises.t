@@ -4,8 +4,6 @@ test_description="What programs may rely on between two machines, and when a mou
 . "${srcdir:-.}/t/lib/mounts.sh"
 . "${srcdir:-.}/t/lib/cluster.sh"
 fuse_prereq
-command -v python3 >/dev/null && test_set_prereq PYTHON
-command -v fallocate >/dev/null && test_set_prereq FALLOCATE
 
 test_expect_success FUSE 'a cluster is mounted twice; one mount would wait for ever' '
     cluster_up c --workers 2 --replicas 2 && mount_key && mkdir a b && mount_at a wait=forever && mount_at b &&
@@ -76,13 +74,13 @@ test_expect_success FUSE 'what others write, cut or get does not run as its owne
     chmod 2644 a/runs && chgrp 65534 a/runs && modes_are 2644
 '
 
-test_expect_success FUSE,PYTHON 'a copy moves no bytes' '
+test_expect_success FUSE,python3 'a copy moves no bytes' '
     cp big a/big && before=$(written) &&
     python3 -c "import os; print (os.copy_file_range (os.open (\"a/big\", os.O_RDONLY), os.open (\"a/copy\", os.O_WRONLY | os.O_CREAT), 3000000))" >n &&
     test "$(cat n)" = 3000000 && test "$(written)" = "$before" && cmp big b/copy
 '
 
-test_expect_success FUSE,PYTHON 'what is written through memory is elsewhere when it is synced' '
+test_expect_success FUSE,python3 'what is written through memory is elsewhere when it is synced' '
     python3 - <<-\EOF
 	import mmap, subprocess
 	with open ("a/big", "r+b") as file:
@@ -94,7 +92,7 @@ test_expect_success FUSE,PYTHON 'what is written through memory is elsewhere whe
 	EOF
 '
 
-test_expect_success FUSE,FALLOCATE,PYTHON 'fallocate punches holes and sets the size' '
+test_expect_success FUSE,fallocate,python3 'fallocate punches holes and sets the size' '
     fallocate -p -o 1000000 -l 500000 a/big && cp big holed && dd if=/dev/zero of=holed bs=500000 seek=2 count=1 conv=notrunc status=none && cmp holed b/big &&
     fallocate -l 1000 a/room && test "$(stat -c %s a/room)" = 1000 &&
     python3 -c "import os; os.posix_fallocate (os.open (\"a/room\", os.O_RDWR), 0, 100000)" && head -c 100000 /dev/zero | cmp - b/room

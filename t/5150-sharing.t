@@ -5,9 +5,6 @@ test_description="Programs on several machines share files through their mounts 
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/gateway.sh"
 fuse_prereq
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
 
 test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has five mounts' '
     cluster_up c --workers 2 --replicas 2 --gateways 1 && s3_key all && export S3=$s3 && chmod 755 . &&
@@ -16,10 +13,9 @@ test_expect_success FUSE,python3,curl 'a cluster with an S3 gateway has five mou
 '
 
 # Each case starts Python, so skip any wrapper script and the site packages.
-test_have_prereq python3 && python=$(python3 -c "import sys; print(sys.executable)")
 # sharing DESCRIPTION FILE CASE [ARGUMENT]
 sharing () {
-    test_expect_success FUSE,python3,curl "$1" "\"\$python\" -BS \"\$srcdir/t/mount/$2.py\" $3 ${4-}"
+    test_expect_success FUSE,python3,curl "$1" "python3 -BS \"\$srcdir/t/mount/$2.py\" $3 ${4-}"
 }
 sharing 'a flock, fcntl or OFD lock hands over the data that it protects' locks lock_hands_over
 sharing 'a downgrade hands it over too, also to a mapping' locks downgrade_hands_over

@@ -6,10 +6,7 @@ test_description="Random programs on two mounts, dfs-client and S3 follow a mode
 . "${srcdir:-.}/t/lib/gateway.sh"
 fuse_prereq
 steps=500
-test -z "$DFS_LONG" || { test_set_prereq LONG && steps=1500; }
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
+test -z "$DFS_LONG" || steps=1500
 seed=${MODEL_SEED:-$$}
 programs () {
     python3 -B "$srcdir/t/mount/programs.py" "$@"

@@ -8,9 +8,6 @@ test_description="A shared mount with a restricted key gives no local user more 
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
 helper_prereq
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
 
 anna () {
     dfs-client --user anna "$@"

@@ -6,7 +6,6 @@ test_description="POSIX ACLs, file capabilities and mapped UIDs agree in all int
 . "$srcdir/t/lib/office.sh"
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
-: >probe && setfacl -m u:1:r probe 2>/dev/null && test_set_prereq ACL
 umask 022
 
 net_raw=0x0100000200200000000000000000000000000000
@@ -45,7 +44,7 @@ test_expect_success FUSE,ACL 'ACLs and capabilities behave as on a local disk' '
     exercise local && exercise m/t && same_trees local m/t && same_trees local n/t
 '
 
-test_expect_success FUSE,ACL 'rsync -aHAX makes an identical copy' '
+test_expect_success FUSE,ACL,rsync 'rsync -aHAX makes an identical copy' '
     rsync -aHAX local/ m/copy && same_trees local n/copy &&
     rsync -aHAXi local/ m/copy >changes && test_must_be_empty changes
 '

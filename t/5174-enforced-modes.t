@@ -9,8 +9,6 @@ test_description="In a tree that enforces modes, every interface gives the same 
 . "$srcdir/t/lib/two_clusters.sh"
 . "$srcdir/t/sweep/lib.sh"
 fuse_prereq
-/usr/bin/python3 -c "import fsspec" 2>/dev/null && test_set_prereq FSSPEC
-: >probe && setfacl -m u:1:r probe 2>/dev/null && test_set_prereq ACL
 umask 022
 
 mode_is () {

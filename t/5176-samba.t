@@ -10,7 +10,6 @@ fi
 . "$srcdir/t/lib/samba.sh"
 fuse_prereq
 samba_prereq
-test -z "${DFS_LONG-}" || test_set_prereq LONG
 umask 022
 share=/srv/office/files
 
@@ -32,7 +31,7 @@ case_failed () {
     tail -n 20 smbd.log mount.log
 }
 
-test_expect_success SMB 'an office starts a file server' '
+test_expect_success SAMBA,SMB 'an office starts a file server' '
     dfs-cluster init "$PWD/c" --base-port 7000 --brokers 3 --workers 3 --replicas 2 && export DFS_CONFIG=$PWD/c/cluster.cfg &&
     printf "log\n    level = debug\n" >>c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" && office_up &&
     dfs-client share --enforce-modes /office && samba_mount &&
@@ -40,41 +39,41 @@ test_expect_success SMB 'an office starts a file server' '
     echo lock >owner && for name in one two three; do head -c 300000 /dev/urandom >$name || return 1; done
 '
 
-test_expect_success SMB 'two people save a document in turns, and the history names them' '
+test_expect_success SAMBA,SMB 'two people save a document in turns, and the history names them' '
     smb anna "put one report.docx" && owner_is /office/files/report.docx anna && dfs-client snapshot create monday &&
     smb ben "$(save_commands two report.docx)" && owner_is /office/files/report.docx ben && reads anna REPORT.DOCX two &&
     smb anna "$(save_commands three report.docx)" && reads ben report.docx three && test "$(ls -A $share)" = report.docx &&
     dfs-client history /office/files/report.docx >out && grep -w anna out && grep -w ben out && ! grep -w server out
 '
 
-test_expect_success SMB 'a Windows ACL has the same effect in SMB and in dfs-client' '
+test_expect_success SAMBA,SMB 'a Windows ACL has the same effect in SMB and in dfs-client' '
     smb_refuses ACCESS_DENIED carl "get report.docx got" && denied carl cat /office/files/report.docx &&
     cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" &&
     reads carl report.docx three && carl cat /office/files/report.docx >got && cmp got three &&
     smb_refuses ACCESS_DENIED carl "put one report.docx" && denied carl put one /office/files/report.docx
 '
 
-test_expect_success SMB 'an upload can be saved through SMB by its author' '
+test_expect_success SAMBA,SMB 'an upload can be saved through SMB by its author' '
     ben put one /office/files/upload && smb ben "put two upload" && ben cat /office/files/upload >got && cmp got two
 '
 
-test_expect_success SMB 'a person restores a previous version' '
+test_expect_success SAMBA,SMB 'a person restores a previous version' '
     smb ben "allinfo report.docx" && previous=$(grep ^@GMT- smb.out) && reads ben "$previous/report.docx" one &&
     smb_refuses ACCESS_DENIED carl "get $previous/report.docx denied" &&
     smb ben "put got report.docx" && reads anna report.docx one
 '
 
-test_expect_success SMB 'a save beyond a personal quota fails, and others can still save' '
+test_expect_success SAMBA,SMB 'a save beyond a personal quota fails, and others can still save' '
     dfs-client quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
     smb_refuses DISK_FULL ben "put large bens" && smb anna "put large annas" && dfs-client quota --owner ben none
 '
 
-test_expect_success SMB 'with acl_xattr, Samba also stores Windows ACLs' '
+test_expect_success SAMBA,SMB 'with acl_xattr, Samba also stores Windows ACLs' '
     samba_kill && sed -i "s/^ *vfs objects.*/& acl_xattr/" /etc/samba/smb.conf && setfacl -d -m g:team:rwx $share && samba_up &&
     smb anna "mkdir many; put owner many/0" && getfattr -n security.NTACL $share/many/0 && reads ben many/0 owner
 '
 
-test_expect_success SMB 'a listing of 500 files takes at most 20 requests' '
+test_expect_success SAMBA,SMB 'a listing of 500 files takes at most 20 requests' '
     mkdir many && for i in $(seq 499); do cp -a $share/many/0 many/$i || return 1; done && dfs-client sync -a many/ :/office/files/many &&
     getfattr -n security.NTACL $share/many/499 && getfattr -n user.DOSATTRIB $share/many/499 &&
     for round in cold warm; do
@@ -84,7 +83,7 @@ test_expect_success SMB 'a listing of 500 files takes at most 20 requests' '
     done
 '
 
-test_expect_success SMB 'one connection keeps saving while the leader and a worker are killed' '
+test_expect_success SAMBA,SMB 'one connection keeps saving while the leader and a worker are killed' '
     victim=$(who_leads) && head -c 30000000 /dev/urandom >large &&
     { smb anna "put owner started; $(for name in two one two large; do save_commands $name report.docx; done | tr -d "\n")" & } &&
     client=$! && wait_until 60 test -e $share/started &&
@@ -92,7 +91,7 @@ test_expect_success SMB 'one connection keeps saving while the leader and a work
     reads ben report.docx large && smb anna "$(save_commands three report.docx)"
 '
 
-test_expect_success SMB 'a standby serves the same files and Windows ACLs after a crash' '
+test_expect_success SAMBA,SMB 'a standby serves the same files and Windows ACLs after a crash' '
     cacls anna report.docx --set-security-info=4 --add "ACL:FILES\\carl:ALLOWED/0/READ" && cacls anna report.docx >expected &&
     tar -C /var/lib/samba -cf accounts.tar . && samba_kill && end_job $samba_mount_pid KILL && umount -l /srv/office &&
     find /var/lib/samba /var/cache/samba /run/samba -mindepth 1 -delete && tar -C /var/lib/samba -xf accounts.tar &&
@@ -108,7 +107,7 @@ torture () {
     done | sort
 }
 
-test_expect_success SMB,LONG 'smbtorture passes as on a local disk, except for times after 2262' '
+test_expect_success SAMBA,SMB,LONG 'smbtorture passes as on a local disk, except for times after 2262' '
     dfs-cluster start c && wait_until 120 health_is ok && samba_kill &&
     truncate -s 2G disk.img && mounts_loop disk.img /srv/disk -b 4096 && mkdir -m 777 /srv/office/torture /srv/disk/torture &&
     printf "[%s]\npath = /srv/%s/torture\nread only = no\nvfs objects = acl_xattr streams_xattr\n" \

@@ -5,10 +5,9 @@ test_description="File handles and directory offsets have the same meaning on ev
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/two_clusters.sh"
 fuse_prereq
-python=$(python3 -c "import sys; print(sys.executable)") && test_set_prereq python3
 
 handles () {
-    "$python" -BS "$srcdir/t/mount/handles.py" "$@"
+    python3 -BS "$srcdir/t/mount/handles.py" "$@"
 }
 # opens MOUNT RESULTS: the handles in the file "saved" give these results.
 opens () {

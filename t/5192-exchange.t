@@ -6,10 +6,9 @@ test_description="RENAME_EXCHANGE on a mount, together with the other features"
 . "$srcdir/t/lib/two_clusters.sh"
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
-python=$(python3 -c "import sys; print(sys.executable)") && test_set_prereq python3
 
 swap () {
-    "$python" -BS "$srcdir/t/mount/exchange.py" "$@"
+    python3 -BS "$srcdir/t/mount/exchange.py" "$@"
 }
 # refused ERROR A B: the exchange fails in both directions.
 refused () {

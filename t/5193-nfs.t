@@ -10,10 +10,9 @@ fi
 fuse_prereq
 tools=$srcdir/build-tools/ganesha
 PATH=$tools/usr/bin:$tools/usr/sbin:$tools/sbin:$PATH
-test -z "${DFS_LONG-}" || test_set_prereq LONG
-command -v setfacl >/dev/null && test_set_prereq ACL
-test_have_prereq FUSE && test -n "${NETWORK_READY-}" && test -d "$tools" &&
-    python=$(python3 -c "import sys; print(sys.executable)") && "$python" -BS "$srcdir/t/mount/nfs_client.py" && test_set_prereq NFS
+have_NFS () {
+    test_have_prereq FUSE && test -d "$tools" && python3 -BS "$srcdir/t/mount/nfs_client.py"
+}
 
 # Version 6 otherwise needs CAP_SYS_RESOURCE, which containers lack.
 unprivileged=$(! grep -qsi allow_set_io_flusher_fail "$tools/usr/bin/ganesha.nfsd" || echo "Allow_Set_Io_Flusher_Fail = true;")
@@ -42,7 +41,7 @@ kill_nodes () {
     victim=$(who_leads) && dfs-cluster kill c "$victim" KILL && dfs-cluster kill c w1 KILL
 }
 nfs () {
-    "$python" -BS "$srcdir/t/mount/nfs.py" "$1"
+    python3 -BS "$srcdir/t/mount/nfs.py" "$1"
 }
 # during CASE COMMAND: runs COMMAND in the middle of CASE.
 during () {

@@ -4,11 +4,6 @@ test_description="S3: what its clients may rely on, and keys of access"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-# Debian's boto3 belongs to Debian's python.
-for python in /usr/bin/python3 python3; do
-    $python -c 'import boto3' 2>/dev/null && test_set_prereq BOTO3 && break
-done
-
 test_expect_success 'a cluster with gateways, and a key' '
     cluster_make c --workers 2 --gateways 2 &&
     sed -i "s/^\( *\)g2\$/&\n\1    s3-domain = s3.test/" c/cluster.cfg && patient c/cluster.cfg && dfs-cluster start "$PWD/c" &&
@@ -55,14 +50,14 @@ test_expect_success 'an error names the request as its header does' '
     grep -i "x-amz-request-id: $id" head
 '
 
-test_expect_success BOTO3 'all that boto3 can ask' '
-    { $python "$srcdir/t/s3/cases.py" "$s3" >cases || ! cat cases; } &&
+test_expect_success SYSTEM_BOTO3 'all that boto3 can ask' '
+    { python3 "$srcdir/t/s3/cases.py" "$s3" >cases || ! cat cases; } &&
     test $(grep -c "^ok" cases) -ge 15 && dfs-client ls / >left && cat left &&
     test_must_fail grep case- left
 '
 
-test_expect_success BOTO3 'keys inside each other, through two gateways at once, lose nothing' '
-    $python "$srcdir/t/s3/nested.py" $(test -n "${DFS_LONG-}" && echo 30 || echo 2) "$s3" "http://127.0.0.1:$(gateway_port c g2 s3)"
+test_expect_success SYSTEM_BOTO3 'keys inside each other, through two gateways at once, lose nothing' '
+    python3 "$srcdir/t/s3/nested.py" $(test -n "${DFS_LONG-}" && echo 30 || echo 2) "$s3" "http://127.0.0.1:$(gateway_port c g2 s3)"
 '
 
 test_expect_success 'a key may be bound to a directory, and to reading' '
@@ -97,7 +92,7 @@ test_expect_success 'a body that breaks off leaves nothing behind' '
     dfs-client ls -R /photos >left && cat left && test_must_fail grep -e broken -e deep left
 '
 
-test_expect_success 'a thousand idle connections and slow readers hold nobody up' '
+test_expect_success MANY_FILES 'a thousand idle connections and slow readers hold nobody up' '
     ulimit -n 4096 && mkfifo hold && { perl "$srcdir/t/s3/idle.pl" "${s3##*:}" 1000 <hold >idle & } && exec 9>hold &&
     wait_until 60 grep ready idle &&
     for i in 1 2 3 4 5 6 7 8; do

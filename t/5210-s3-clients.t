@@ -4,14 +4,8 @@ test_description="S3 as people use it: a tree goes up, is synced twice, comes ba
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-for tool in rclone s3cmd restic; do
-    command -v $tool >/dev/null && test_set_prereq $tool
-done
 aws=/usr/bin/aws
-test -x $aws || aws=$(command -v aws) && test_set_prereq aws
-test -d "$srcdir/build-tools/node_modules/@aws-sdk" && test_set_prereq node
-command -v s3fs >/dev/null && test -w /dev/fuse && test "$(id -u)" = 0 && test_set_prereq s3fs
-test -z "${DFS_LONG-}" || test_set_prereq LONG
+test -x $aws || aws=$(command -v aws)
 unset AWS_CA_BUNDLE # of the outside world; one rclone cannot read it
 
 test_expect_success 'a cluster, a key, and a tree with a file of several parts' '
@@ -78,14 +72,14 @@ test_expect_success restic 'restic with a key that only adds: backups go in, and
     AWS_ACCESS_KEY_ID=$old_id AWS_SECRET_ACCESS_KEY=$old_secret
 '
 
-test_expect_success s3fs 's3fs' '
+test_expect_success s3fs,FUSE 's3fs' '
     s3_curl -X PUT "$s3/s3fs" && mkdir mnt && echo "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" >password &&
     chmod 600 password && s3fs s3fs mnt -o "url=$s3,use_path_request_style,passwd_file=password" &&
     { cp -r tree mnt/t && mv mnt/t/empty mnt/t/moved && mv mnt/t/moved mnt/t/empty && compare /s3fs/t mnt/t &&
         rm -r mnt/t && dfs-client ls /s3fs >left; code=$?; umount mnt; test $code = 0; } && test ! -s left
 '
 
-test_expect_success node 'clients of today, with the checksums that they send by themselves' '
+test_expect_success AWS_SDK 'clients of today, with the checksums that they send by themselves' '
     node "$srcdir/t/s3/modern.mjs" "$s3"
 '
 

@@ -5,9 +5,6 @@ test_description="S3: every operation is implemented or refused; tags, CORS, for
 . "$srcdir/t/lib/gateway.sh"
 
 python=$srcdir/build-tools/python/bin/python
-test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
 
 test_expect_success 'the manual lists exactly the operations of the route table' '
     sed -n "s/^ *{\"\([A-Za-z0-9]*\)\", \"[A-Z]*\",.*/\1/p" "$srcdir/client/gateway/s3/routes.c" | sort >routes &&

@@ -5,10 +5,7 @@ test_description="Every interface creates and replaces files by the same rules"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 fuse_prereq
-test_have_prereq FUSE || {
-    skip_all="needs a mount"
-    test_done
-}
+skip_all_without FUSE
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0 PYTHONPATH=$srcdir/client/python
 asan=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 export DFS_LIBRARY PYTHONPATH
@@ -93,7 +90,7 @@ test_expect_success 'the listing and DeleteBucket agree' '
 '
 
 aws=/usr/bin/aws
-test -x $aws && test_set_prereq aws
+test -x $aws || aws=$(command -v aws)
 test_expect_success aws 'aws s3 sync fetches a file whose name is not UTF-8' '
     mkdir mnt/latin && cp old "mnt/latin/$(printf "caf\351.txt")" &&
     s3api="env -u AWS_CA_BUNDLE LC_ALL=C.UTF-8 $aws --endpoint-url $s3 --region us-east-1 s3" && $s3api sync s3://latin fetched && cmp old fetched/caf* &&

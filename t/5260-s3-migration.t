@@ -5,8 +5,6 @@ test_description="S3: what applications that come from MinIO rely on"
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/releases.sh"
 
-test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
-test -x "$mc_program" && test_set_prereq MC
 cases () { # FILE [CASE…]
     cases_file=$1 && shift &&
         { "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/$cases_file" "$s3" "$@" >cases.out || ! cat cases.out; } &&

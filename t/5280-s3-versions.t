@@ -6,12 +6,8 @@ test_description="S3: versions, object lock and lifecycle rules through boto3, m
 . "$srcdir/t/lib/gateway.sh"
 
 fuse_prereq
-test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
-test -x "$mc_program" && test_set_prereq MC
-command -v rclone >/dev/null && test_set_prereq rclone
 aws=/usr/bin/aws
-test -x $aws || aws=$(command -v aws) && test_set_prereq aws
-test -z "${DFS_LONG-}" || test_set_prereq LONG
+test -x $aws || aws=$(command -v aws)
 unset AWS_CA_BUNDLE # some versions of rclone cannot read it
 
 test_expect_success 'a cluster has a short lifecycle day, and a key of an ordinary user who may manage' '

@@ -6,9 +6,6 @@ test_description="dfs-client import copies buckets from MinIO, and names what it
 . "$srcdir/t/lib/releases.sh"
 
 PATH=$PATH:$srcdir/build-tools/minio/bin
-test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
-command -v minio >/dev/null && test_set_prereq MINIO
-test -z "$DFS_LONG" || test_set_prereq LONG
 old=http://127.0.0.1:9
 
 steps () {

@@ -5,9 +5,8 @@ test_description="Random operations through two gateways, a mount and restore fo
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "${srcdir:-.}/t/lib/gateway.sh"
 fuse_prereq
-test -f "$srcdir/build-tools/python/installed" && test_set_prereq BOTO3
 steps=250 brokers=1
-test -z "$DFS_LONG" || { test_set_prereq LONG && steps=1500 brokers=3; }
+test -z "$DFS_LONG" || steps=1500 brokers=3
 seed=${MODEL_SEED:-$$}
 programs () { # NAME STEPS [OPTION…]
     programs_name=$1 programs_steps=$2 && shift 2 &&

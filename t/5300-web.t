@@ -4,9 +4,6 @@ test_description="The web page, in a browser: files, servers, keys, and the line
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
-
 test_expect_success 'a cluster with a gateway' '
     cluster_up c --workers 3 --gateways 1 && web=http://127.0.0.1:$(gateway_port c g1 web) &&
     dfs-client mkdir -p /payroll/2026 && dfs-client share --private /payroll

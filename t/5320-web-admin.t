@@ -4,9 +4,6 @@ test_description="The web interface manages snapshots, users, permissions, quota
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
-
 replies () { # STATUS METHOD PATH
     test "$(api "$2" "$3" -o out -w "%{http_code}")" = "$1"
 }

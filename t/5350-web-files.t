@@ -3,7 +3,6 @@
 test_description="The web API for pages of a folder, search, ZIP, copies, previews and resumable uploads"
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 # steps METHOD PATH: runs all steps of a walk, and collects ./entries and ./problems.
 steps () {

@@ -4,9 +4,6 @@ test_description="A colleague and an administrator use the web interface with th
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/axe-core" &&
-    test_set_prereq BROWSER
-
 test_expect_success BROWSER 'an office has a cluster with a few folders' '
     cluster_up office --workers 3 --replicas 3 --gateways 1 && dfs-client mkdir -p /projects/archive /handbook /payroll && dfs-client quota /projects 1GiB &&
     random_file rules.docx 3000000 1 && dfs-client put rules.docx /handbook/ && dfs-client snapshot create monday

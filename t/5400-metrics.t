@@ -4,8 +4,6 @@ test_description="A gateway's figures: Prometheus reads them, alerts and dashboa
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 
-command -v promtool >/dev/null && test_set_prereq PROMTOOL
-command -v prometheus >/dev/null && test_set_prereq PROMETHEUS
 
 test_expect_success 'a cluster with a gateway, whose nodes have figures of their own' '
     dfs-cluster init "$PWD/c" --base-port 0 --workers 2 --gateways 1 &&
@@ -62,11 +60,11 @@ figures_agree () {
 }
 test_expect_success 'they say what status says' 'wait_until 20 figures_agree'
 
-test_expect_success PROMTOOL 'promtool finds nothing to say about their form' '
+test_expect_success promtool 'promtool finds nothing to say about their form' '
     promtool check metrics <metrics >out 2>&1 && test_must_be_empty out
 '
 
-test_expect_success PROMTOOL 'each alert comes when it should' '
+test_expect_success promtool 'each alert comes when it should' '
     cp "$srcdir/etc/prometheus/dfs.rules.yml" "$srcdir/t/data/alerts.yml" . &&
     promtool check rules dfs.rules.yml && promtool test rules alerts.yml &&
     for alert in $(sed -n "s/.*alert: //p" dfs.rules.yml); do
@@ -107,7 +105,7 @@ prometheus_answers () { # or has ended
 no_alert () {
     ask ALERTS && grep "\"result\":\[\]" answer
 }
-test_expect_success PROMETHEUS 'Prometheus reads them, and each expression of the dashboard gives something' '
+test_expect_success prometheus 'Prometheus reads them, and each expression of the dashboard gives something' '
     cat >prometheus.yml <<-EOF &&
 	global: {scrape_interval: 1s}
 	rule_files: [$srcdir/etc/prometheus/dfs.rules.yml]
@@ -123,11 +121,11 @@ test_expect_success PROMETHEUS 'Prometheus reads them, and each expression of th
     done <all
 '
 
-test_expect_success PROMETHEUS 'no alert of a healthy cluster is pending' '
+test_expect_success prometheus 'no alert of a healthy cluster is pending' '
     { wait_until 60 no_alert || ! cat answer; }
 '
 
-test_expect_success PROMETHEUS 'the dashboard lists a condition, and a mute shows in the metrics' '
+test_expect_success prometheus 'the dashboard lists a condition, and a mute shows in the metrics' '
     dfs-client admin reclaim undo && wait_until 20 has_answer "$(expressions | grep dfs_condition)" && grep RECLAIM_PAUSED answer &&
     dfs-client admin health mute RECLAIM_PAUSED --for 1h &&
     wait_until 20 has_answer "dfs_condition{muted=\"true\"} and on () dfs_cluster_state == 0" && end_job $pid

@@ -27,10 +27,10 @@ test_expect_success 'a user without permissions can run the check' '
     (DFS_CONFIG=$PWD/nagios/cluster.cfg && wait_until 60 check_says 0 "^DFS OK")
 '
 
-test_expect_success 'logrotate makes every node continue in a new file, which "logs -f" follows' '
+test_expect_success logrotate 'logrotate makes every node continue in a new file, which "logs -f" follows' '
     { dfs-cluster logs -f c w1 >followed & } && follower=$! && wait_until 60 grep " ready " followed &&
     sed "s,^/srv.*,\"$PWD/c/logs/*.log\" {," "$srcdir/etc/logrotate/dfs" >rules && chmod go-w rules c/logs &&
-    PATH=$PATH:/usr/sbin logrotate -f -s state rules && for node in b1 b2 b3 w1 w2 w3; do
+    logrotate -f -s state rules && for node in b1 b2 b3 w1 w2 w3; do
         wait_until 60 grep " reloaded " c/logs/$node.log && grep " ready " c/logs/$node.log.1 &&
         ! grep " ready " c/logs/$node.log || return 1
     done && wait_until 60 grep " reloaded " followed && kill $follower

@@ -7,8 +7,6 @@ test_description="dfs-client doctor tests every node, leaves nothing behind, and
 . "$srcdir/t/lib/bucket.sh"
 . "$srcdir/t/lib/doctor.sh"
 
-test -z "${DFS_LONG-}" || test_set_prereq LONG
-
 preload () { # LIBRARY [VARIABLE=VALUE…] COMMAND…
     preload_library=$builddir/t/lib/$1.so
     shift

@@ -7,9 +7,6 @@ test_description="Rate limits slow down every interface and every release of the
 . "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/lib/rate_limits.sh"
 fuse_prereq
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
 
 anna () {
     dfs-client --user anna "$@"

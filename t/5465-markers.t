@@ -9,7 +9,7 @@ test_description="No interface leaves plaintext, or a digest of it, on any disk 
 fuse_prereq
 
 interfaces="put pipe append s3 multipart web"
-test_have_prereq PYTHON && interfaces="$interfaces python"
+test_have_prereq python3 && interfaces="$interfaces python"
 test_have_prereq FUSE && interfaces="$interfaces mount overwrite"
 
 # marked NAME BYTES: writes incompressible content that starts with a line of its own.
@@ -59,7 +59,7 @@ search () {
     python3 -B "$srcdir/t/lib/find_plaintext.py" files "$@"
 }
 
-test_expect_success PYTHON 'without encryption, the search finds every file and its digest' '
+test_expect_success python3 'without encryption, the search finds every file and its digest' '
     mkdir files && marked bucket 1500000 && marked backup 100 &&
     for interface in $interfaces; do marked $interface-small 100 && marked $interface-large 300000 || return 1; done &&
     s3_start && cluster_up c --brokers 3 --workers 2 --replicas 2 --gateways 1 && fill && s3_stop &&
@@ -71,12 +71,12 @@ test_expect_success PYTHON 'without encryption, the search finds every file and 
     search backup >found && grep -x "put-small content" found && grep -x "backup content" found
 '
 
-test_expect_success PYTHON 'with init --encrypt, it finds nothing in any data directory, log, backup or bucket' '
+test_expect_success python3 'with init --encrypt, it finds nothing in any data directory, log, backup or bucket' '
     rm -r c s3 backup && s3_start && cluster_up c --brokers 3 --workers 2 --replicas 2 --gateways 1 --encrypt &&
     fill && s3_stop && search c s3 backup >found && test_must_be_empty found
 '
 
-test_expect_success PYTHON 'a tenant that is created while a gateway and a mount run is protected too' '
+test_expect_success python3 'a tenant that is created while a gateway and a mount run is protected too' '
     rm -r c s3 backup && cluster_up c --brokers 3 --workers 2 --replicas 2 --gateways 1 --master-key &&
     s3_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login && { ! test_have_prereq FUSE || mount_at m; } && dfs-client mkdir /plain && echo plain >plain &&
     s3_curl -T plain "$s3/plain/first" && api PUT "file?path=/plain/second" -f -T plain &&

@@ -5,12 +5,6 @@ test_description="S3 and the web interface serve managed directories, and refuse
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/keys.sh"
 
-# Debian's boto3 belongs to Debian's python.
-for python in /usr/bin/python3 python3; do
-    $python -c 'import boto3' 2>/dev/null && test_set_prereq BOTO3 && break
-done
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
 # refused STATUS TEXT METHOD PATH [OPTION…]: the web interface replies with the status and the text.
 refused () {
     refused_status=$1 && refused_text=$2 && shift 2 &&
@@ -26,8 +20,8 @@ test_expect_success 'a cluster has a plain bucket, two managed ones and a vault'
     s3_restricted_key all && web=http://127.0.0.1:$(gateway_port c g1 web) && login
 '
 
-test_expect_success BOTO3 'S3 stores, copies and reports encrypted objects, and refuses the content of a vault' '
-    "$python" -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c"
+test_expect_success SYSTEM_BOTO3 'S3 stores, copies and reports encrypted objects, and refuses the content of a vault' '
+    python3 -B "$srcdir/t/s3/encryption.py" "$s3" "$PWD/c"
 '
 
 # The first part exceeds the socket buffers, so the upload has its key before the rekey.

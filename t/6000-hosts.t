@@ -54,12 +54,10 @@ test_expect_success HOSTS 'what could not be read here is not called deployed th
     test_must_fail grep deployed out && on 4 dfs-cluster deploy "$S" 10.88.0.3
 '
 
-if command -v ssh >/dev/null; then
-    test_expect_success HOSTS 'the ordinary ssh client is called; where no sshd is, the host is named' '
-        test_expect_code 1 on 4 env DFS_SSH= dfs-cluster status "$S" 2>err && cat err &&
-        grep -q "10.88.0.2: ssh failed or timed out: ssh: connect to host 10.88.0.2 port 22: Connection refused" err
-    '
-fi
+test_expect_success HOSTS,ssh 'the ordinary ssh client is called; where no sshd is, the host is named' '
+    test_expect_code 1 on 4 env DFS_SSH= dfs-cluster status "$S" 2>err && cat err &&
+    grep -q "10.88.0.2: ssh failed or timed out: ssh: connect to host 10.88.0.2 port 22: Connection refused" err
+'
 
 whole () {
     on 4 dfs-cluster status --json "$S" >s.json && test "$(json status.health s.json)" = ok &&

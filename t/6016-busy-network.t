@@ -26,10 +26,8 @@ test_expect_success HOSTS 'a node does not log a connection attempt whose reset 
     wait_until 10 grep bad_peer h3/logs/w3.log && test "$(grep -c "peer=10.88.0.4\|peer=- " h3/logs/w3.log)" = 0
 '
 
-test -n "$hosts_n" && port_speed 2 250mbit && test_set_prereq LINE
-
 test_expect_success LINE 'a link that another program saturates raises no condition' '
-    saturate 2 4 24 &&
+    port_speed 2 250mbit && saturate 2 4 24 &&
     ! wait_at_most 30 shows "NETWORK_|PORT_CLOSED" &&
     host_run sw tc -s qdisc show dev p2 | grep "dropped [1-9]"
 '

@@ -34,9 +34,9 @@ test_expect_success HOSTS 'two sites' '
         on $i dfs-cluster init "$S" --name s$i --host 10.88.0.$i --workers 1 --replicas 1 && patient h$i/cluster.cfg || return 1
     done && site_far 2 h2/cluster.cfg && on 1 dfs-cluster start "$S" && on 2 dfs-cluster start "$S"
 '
-test -n "$hosts_n" && line 20mbit && test_set_prereq LINE
 
 test_expect_success LINE 'a copy comes at the rate of the line' '
+    line 20mbit &&
     mkdir docs && random_file docs/big 12000000 1 && for i in $(seq 200); do echo $i >docs/$i || return 1; done && b put -r docs / &&
     b admin cluster card >card && a admin cluster add card && printf "links\n    l1\n        host = 10.88.0.1\n" >>h1/cluster.cfg &&
     begun=$(date +%s) && a admin tree follow s2:/docs && on 1 dfs-cluster start "$S" l1 && wait_until 90 tree_is follower && wait_until 30 same &&

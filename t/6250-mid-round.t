@@ -22,7 +22,6 @@ dies_in_mid_round () { # CLUSTER NODE
     return 1
 }
 files=0
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 test_expect_success 'two clusters of three brokers and two workers, one follows' '
     cluster_up away --brokers 3 --workers 2 --replicas 2 --base-port $away_port && cluster_up home --brokers 3 --workers 2 --replicas 2 &&

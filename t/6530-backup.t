@@ -67,8 +67,7 @@ test_expect_success 'its versions begin at 2^40, and each command takes and tell
 '
 
 # As packages have it: the broker is a user of its own, and whoever looks after it is root.
-is_root && test_set_prereq ROOT
-test_expect_success ROOT 'what root marks and restores is open to the broker' '
+test_expect_success OTHER_USER 'what root marks and restores is open to the broker' '
     mkdir -p theirs && cp -R c/cluster.cfg c/keys theirs && chown -R 65534:65534 theirs && chmod 600 names &&
     dfs-cluster mark --new theirs b1 && dfs-broker --config theirs/cluster.cfg --node b1 --restore names &&
     find theirs ! -user 65534 >mine && cat mine && ! test -s mine && test -s theirs/data/b1/namespace/data.mdb &&

@@ -5,7 +5,6 @@ test_description="Retained and locked history stays readable at its path, and an
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/releases.sh"
 fuse_prereq
-test -z "$DFS_LONG" || test_set_prereq LONG
 
 calls=$builddir/t/lib/history_calls
 anna () {

@@ -8,10 +8,7 @@ old_release=3
 . "${srcdir:-.}/t/lib/releases.sh"
 fuse_prereq
 
-if ! test_have_prereq OLD,FUSE; then
-    skip_all="needs the programs of release 3, and a mount to create hard links"
-    test_done
-fi
+skip_all_without OLD,FUSE
 
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG

@@ -6,10 +6,6 @@ test_description="Every setting has its stated outcome in every operation (the t
 . "$srcdir/t/lib/two_clusters.sh"
 . "$srcdir/t/lib/gateway.sh"
 fuse_prereq
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
-/usr/bin/python3 -c 'import fsspec' 2>/dev/null && test_set_prereq fsspec
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0 PYTHONPATH=$srcdir/client/python
 ASAN_LIBRARY=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 STRIPES=$(realpath "$srcdir/t/lib/stripes.sh")
@@ -41,7 +37,7 @@ for operation in ${operations-}; do
     test_expect_success "the settings after: $operation" "table $operation"
 done
 
-test_expect_success FUSE,python3,curl,fsspec 'an ordinary user has a mount and a web session too' '
+test_expect_success FUSE,python3,curl,FSSPEC 'an ordinary user has a mount and a web session too' '
     dfs-client admin user add mover --here --write / && dfs-client admin policy create held --replicas 1 --history 1d --lock 1d &&
     mkdir mnt-mover && mount_at mnt-mover user=mover,cache=0s && ln -s mnt mnt-admin &&
     mv cookies cookies-admin && (login mover) && mv cookies cookies-mover && boundaries=$(moves --list)

@@ -7,9 +7,6 @@ test_description="Every operation has its stated outcome across a key boundary (
 . "$srcdir/t/lib/gateway.sh"
 . "$srcdir/t/lib/keys.sh"
 fuse_prereq
-for program in python3 curl; do
-    command -v $program >/dev/null && test_set_prereq $program
-done
 
 boundaries () {
     python3 -B "$srcdir/t/settings/boundaries.py" "$1"

@@ -5,8 +5,6 @@ test_description="Ordinary users work with versions, locks and rules through dfs
 . "${srcdir:-.}/t/lib/cluster.sh"
 . "$srcdir/t/lib/gateway.sh"
 fuse_prereq
-CHROMIUM=$(command -v chromium) && export CHROMIUM && test -d "$srcdir/build-tools/node_modules/playwright-core" &&
-    test_set_prereq BROWSER
 
 # Mia manages the buckets, Will may write in them, and Rita may read them.
 mia () { dfs-client --user mia "$@"; }

@@ -66,7 +66,6 @@ test_expect_success FUSE 'writes through a mount change no locked version, even 
     done && umount mnt && all_intact
 '
 
-command -v python3 >/dev/null && test_set_prereq python3
 # drafts_survive BUCKET [COMMAND…]: creates the bucket, and changes open files on a mount that COMMAND starts.
 drafts_survive () {
     bucket=$1 && shift &&
@@ -125,7 +124,7 @@ test_expect_success 'a shared or private directory neither exposes nor hides the
     will mv /home/private /drop/private && dfs-client snapshot remove homes
 '
 
-test_expect_success FUSE 'the S3 headers of a locked version stay, also in a restore, but its tags can change' '
+test_expect_success FUSE,setfattr 'the S3 headers of a locked version stay, also in a restore, but its tags can change' '
     dfs-client mkdir /held && dfs-client bucket set -q --object-lock /held && dfs-client put -q data1 /held/f &&
     mount_at mnt cache=0s && setfattr -n user.s3 -v x-amz-meta-key=1 mnt/held/f && dfs-client snapshot create first &&
     setfattr -n user.s3 -v x-amz-meta-key=2 mnt/held/f && dfs-client version lock -q --legal-hold on /held/f &&

@@ -5,10 +5,7 @@ test_description="Level 3 stores the texts of release 3, level 4 stores reasons,
 . "${srcdir:-.}/t/lib/keys.sh"
 . "${srcdir:-.}/t/lib/releases.sh"
 
-if ! test_have_prereq OLD; then
-    skip_all="the programs of release 3 do not run here"
-    test_done
-fi
+skip_all_without OLD
 old_release=3
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG

@@ -24,7 +24,6 @@ test_expect_success 'the worker stayed within 256 MiB, the broker within 128' '
     if test $limit -gt 0; then test "$w" -lt $limit && test "$b" -lt 131072; fi
 '
 
-test -n "$DFS_LONG" && test_set_prereq LONG
 test_expect_success LONG 'nor do uploaders who ignore their credit get more, without encryption' '
     dfs-cluster init "$PWD/n" --base-port 0 --workers 1 --replicas 1 --chunk-size 64MiB --security none &&
     dfs-cluster start "$PWD/n" && DFS_CONFIG=$PWD/n/cluster.cfg dfs-client put big /big &&

@@ -3,7 +3,10 @@
 test_description="With a cold cache, the pages that a broker reads for an event do not depend on the number of files"
 . "${srcdir:-.}/t/lib/cluster.sh"
 
-test "$(id -u)" -eq 0 && test "$(stat -f -c %T .)" != tmpfs && test_set_prereq EVICT
+# Bit 23 is CAP_SYS_NICE, which process_madvise needs.
+have_EVICT () {
+    test $((0x$(sed -n "s/^CapEff:.//p" /proc/self/status) >> 23 & 1)) = 1 && test "$(stat -f -c %T .)" != tmpfs
+}
 # Python can load a libdfs with sanitizers only after their runtime.
 asan=$(ldd "$builddir/broker/dfs-broker" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
 

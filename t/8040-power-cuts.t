@@ -6,7 +6,6 @@ test_description="Acknowledged files and the brokers' counters survive the loss 
 
 fuse_prereq
 mounts_prereq
-test -z "${DFS_LONG-}" || test_set_prereq LONG
 
 test_expect_success LONG,FUSE,MOUNTS 'ten power cuts lose nothing' '
     "$srcdir/t/bench/rack/power-cuts" 10 | tee out &&

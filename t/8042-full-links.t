@@ -5,7 +5,6 @@ test_description="Full links cause no election, no dead worker and few repeated 
 . "$srcdir/t/lib/cluster.sh"
 
 mounts_prereq
-test -z "${DFS_LONG-}" || test_set_prereq LONG
 
 test_expect_success LONG,MOUNTS 'six clients fill the links of six workers' '
     KEEP_LOGS=$PWD/logs "$srcdir/t/bench/rack/scale-out" 6 >out 2>err &&

@@ -61,7 +61,7 @@ open_interfaces () {
         metrics_token=$(dfs-client login --metrics) &&
         find_gateway && link=$(observer_link) &&
         wait_until 30 api POST login -kf -c cookies --data-binary "${link#*#login=}" || return
-    test_have_prereq BROWSER || return 0
+    test -n "$HEALTH_BROWSER" && test_have_prereq BROWSER || return 0
     link=$(observer_link) && { node "$srcdir/t/health/page.mjs" "$link" page.codes "$code" & } && browser=$! &&
         interfaces="$interfaces page"
 }

@@ -41,9 +41,6 @@ test -z "$HEALTH_BUSY" || row_limit=
 # The names of the hosts would be invalid in other mount namespaces, so they stay private.
 case $needs in *HOSTS*) test -n "$MOUNTS_READY" && mount --mkdir -t tmpfs none /run/netns && . "$srcdir/t/lib/hosts.sh" ;; esac
 case $needs in *MOUNTS* | *EXT4ERR*) mounts_prereq && cleanup mounts_down ;; esac
-command -v promtool >/dev/null && test_set_prereq PROMTOOL
-test -n "$HEALTH_BROWSER" && CHROMIUM=$(command -v chromium) && export CHROMIUM &&
-    test -d "$srcdir/build-tools/node_modules/playwright-core" && test_set_prereq BROWSER
 # shellcheck source=/dev/null
 . "$srcdir/t/health/$row_subject.sh"
 
@@ -75,11 +72,11 @@ step 'the cluster starts' "$row_fixture && open_interfaces"
 step 'no interface shows the condition' 'all_is_well && each_interface lacks'
 step 'the fault occurs' "$row_fault"
 step 'each interface shows the condition' 'each_interface shows $row_limit && save_remedy'
-case ,$except, in *,metrics,*) ;; *) step 'Prometheus fires an alert' 'alerts_are 1' PROMTOOL ;; esac
+case ,$except, in *,metrics,*) ;; *) step 'Prometheus fires an alert' 'alerts_are 1' promtool ;; esac
 step 'the condition persists' 'wait_until 5 shows json'
 step 'the remedy is applied' "$row_remedy"' && { test -n "$manual" || test -e remedy.used || test -z "$(printed_commands)"; }'
 step 'the condition clears in each interface' 'each_interface lacks $row_limit'
-step 'the alert ends' 'alerts_are 0' PROMTOOL
+step 'the alert ends' 'alerts_are 0' promtool
 test -z "$HEALTH_BROWSER" || step 'the page has had no error' 'list_page && end_job $browser' BROWSER
 test -z "$row_limit" || step 'the condition does not return' 'stays_clear'
 step 'no other condition remains' 'all_is_well && cluster_clean c'

@@ -61,7 +61,7 @@ row WRITES_REFUSED.policy 'cluster && three_replicas' 'dfs-cluster kill c w1 && 
 row CHUNKS_UNCHECKED 'configure && patient && launch' 'restart_broker_without w1' 'printed start'
 row LOCATIONS_REBUILDING 'cluster --base-port 9000 --workers 1 --inline-max 0 && many_files 8000' \
     'dfs-cluster stop c b1 && rm -r c/data/b1/locations && slow_reports && dfs-cluster start c b1' \
-    'tc qdisc del dev lo root' needs=HOSTS
+    'tc qdisc del dev lo root' needs=HOSTS,SLOW_PORT
 row REPLICAS_NOT_SPREAD 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'dfs-cluster kill c w3' 'printed start' needs=HOSTS
 row WORKERS_ON_ONE_HOST 'on_hosts 10.88.0.1,10.88.0.1,10.88.0.2' 'dfs-client admin drain w3' \
     'dfs-client admin undrain w3' object=10.88.0.1 needs=HOSTS

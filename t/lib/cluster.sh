@@ -5,7 +5,7 @@
 
 : "${builddir:=$(cd "$(dirname "$0")/../build" 2>/dev/null && pwd)}"
 : "${srcdir:=$(cd "$(dirname "$0")/.." && pwd)}"
-PATH=$builddir/client:$builddir/broker:$builddir/worker:$PATH
+PATH=$builddir/client:$builddir/broker:$builddir/worker:$PATH:/usr/sbin:/sbin
 export PATH
 # No question goes to the machine's name server. Who installs packages, or has a name server of its own, unsets it.
 export RES_OPTIONS=attempts:0
@@ -27,6 +27,7 @@ if test -x /usr/bin/python3; then
 fi
 . "$srcdir/t/lib/wait.sh"
 . "$srcdir/t/lib/diagnose.sh"
+. "$srcdir/t/lib/prerequisites.sh"
 
 # Whatever was started is ended by its pid from the ready files, also when a test fails.
 cluster_kill_all () {
@@ -173,11 +174,6 @@ as_mortal () {
     else
         "$@"
     fi
-}
-
-# is_root: root runs the test, and user 65534 may look into its directory.
-is_root () {
-    test "$(id -u)" -eq 0 && perl -e '$) = 65534; $> = 65534; exit !-x "$ARGV[0]/."' "$PWD"
 }
 
 # flip_bits NODE: changes bits of every volume of a node, running or not; at a distance which

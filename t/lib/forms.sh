@@ -3,7 +3,6 @@
 # file after cluster.sh and stripes.sh. A case that runs Python needs the prerequisite PYTHON.
 
 MiB=1048576
-command -v python3 >/dev/null && test_set_prereq PYTHON
 
 # forms_up NAME [init options]: starts three workers, which free unused chunks after $forms_grace. Each of
 # these policies has a directory of its name:

@@ -9,18 +9,13 @@ case "$srcdir/ $builddir/ $PWD/" in
 *) test -d /srv && test_set_prereq SRV ;;
 esac
 
-# The prerequisites that a page can name in <!-- needs: A,B -->.
-for tool in aws rclone restic s3cmd nginx; do
-    command -v $tool >/dev/null && test_set_prereq $tool
-done
-test -x "$srcdir/build-tools/minio/bin/mc" && test_set_prereq MC
-test -x "$builddir/client/dfs-mount" && test -w /dev/fuse && test_set_prereq FUSE
 if test -f "$srcdir/build-tools/python/installed"; then
     export DFS_LIBRARY="$builddir/client/.libs/libdfs.so.0" PYTHONPATH="$srcdir/client/python"
     PATH=$srcdir/build-tools/python/bin:$PATH
-    test_set_prereq BOTO3
-    ldd "$DFS_LIBRARY" | grep -q "lib[at]san" || test_set_prereq MODULE
 fi
+have_MODULE () {
+    test_have_prereq CURRENT && ! ldd "$DFS_LIBRARY" | grep -q "lib[at]san"
+}
 
 # run_page PAGE: runs it on a fifth host, which knows the others as store1 to store4.
 run_page () (

@@ -79,6 +79,5 @@ helper_prereq () {
 
 # fuse_prereq: to be called when cluster.sh has been sourced.
 fuse_prereq () {
-    test -n "${MOUNTS_READY-}" && test -x "$builddir/client/dfs-mount" && : </dev/fuse &&
-        test_set_prereq FUSE && cleanup mounts_down
-} 2>/dev/null
+    test_have_prereq FUSE && cleanup mounts_down
+}

@@ -53,7 +53,7 @@ releases_unpack () (
             { rm -rf "$n" && mkdir "$n" && tar -C "$n" --no-same-owner -xJf "$archive" && cp "$archive" "$n/unpacked"; } || exit 1
     done
 )
-releases_run_here () (
+have_OLD () (
     for n in $releases; do
         for program in broker worker client cluster; do
             release "$n" "dfs-$program" --version 2>&1 | grep -q "^dfs-.* 0\.$n\.0" || exit 1
@@ -61,4 +61,3 @@ releases_run_here () (
     done
 )
 releases_unpack || error "cannot unpack the programs of earlier releases from t/data"
-releases_run_here && test_set_prereq OLD

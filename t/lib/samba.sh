@@ -2,10 +2,12 @@
 # Runs the smbd that scripts/test-tools has extracted, for the users of office.sh. Source this file
 # after that one, in private mount and network namespaces. Prerequisite: SMB.
 
+have_SAMBA () {
+    test_have_prereq FUSE,setfacl,getfattr,smbclient,smbpasswd && test -f "$srcdir/build-tools/samba/version"
+}
 # Overlays the extracted packages on /usr, and gives Samba its own accounts and state.
 samba_prereq () {
-    test_have_prereq FUSE && test -n "${NETWORK_READY-}" && test -f "$srcdir/build-tools/samba/version" &&
-        command -v setfacl >/dev/null && ip link set lo up && mount -t tmpfs none /run &&
+    test_have_prereq SAMBA && test -n "${NETWORK_READY-}" && ip link set lo up && mount -t tmpfs none /run &&
         mount -t overlay none -o "lowerdir=$srcdir/build-tools/samba/usr:/usr" /usr &&
         for samba_dir in /srv /etc/samba /var/lib/samba /var/cache/samba /var/log/samba; do
             mount -t tmpfs -o mode=755 none $samba_dir || return

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 # Runs the failure sweep from a shell test. Source this file after cluster.sh.
 
-command -v python3 >/dev/null && test_set_prereq python3
 DFS_SWEEP_PLAN=$PWD/sweep-plan DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0
 export DFS_SWEEP_PLAN DFS_LIBRARY
 truncate -s 4096 "$DFS_SWEEP_PLAN" && chmod a+rw "$DFS_SWEEP_PLAN"

@@ -4,14 +4,8 @@
 # ben, and calls begin_load. It then calls the cases_* functions in order, with its own cases in
 # between. No operation of the load may fail at any step.
 
-if ! test_have_prereq OLD; then
-    skip_all="the programs of release $old_release do not run here"
-    test_done
-fi
-if test -z "$DFS_LONG" && test "$old_release" != "${releases##* }"; then
-    skip_all="rolling upgrades from releases before the latest run only in make check-long"
-    test_done
-fi
+test "$old_release" = "${releases##* }" || skip_all_without LONG
+skip_all_without OLD
 DFS_CONFIG=$PWD/c/cluster.cfg
 export DFS_CONFIG
 seed=${UPGRADE_SEED:-$$}

@@ -155,7 +155,7 @@ static void small (char dir[64])
     assert_non_null (mkdtemp (dir));
     if (!own_mounts || mount ("tmpfs", dir, "tmpfs", 0, "size=32m") < 0) {
         rmdir (dir);
-        skip_because ("mounting a tmpfs needs root");
+        skip_because ("mounting a tmpfs needs root with CAP_SYS_ADMIN");
     }
 }
 

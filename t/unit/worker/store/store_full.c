@@ -143,7 +143,7 @@ static void begin_small (storetest_t *t, small_t *small)
     assert_non_null (mkdtemp (small->root));
     if (!own_mounts || mount ("tmpfs", small->root, "tmpfs", 0, "size=64m") < 0) {
         rmdir (small->root);
-        skip_because ("mounting a tmpfs needs root");
+        skip_because ("mounting a tmpfs needs root with CAP_SYS_ADMIN");
     }
     snprintf (small->foreign, sizeof small->foreign, "%s/foreign", small->root);
     small->tmp = getenv ("TMPDIR") ? strdup (getenv ("TMPDIR")) : NULL;

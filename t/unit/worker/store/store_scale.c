@@ -238,7 +238,7 @@ static void a_large_ssd_is_sampled (void **state)
 
     (void)state;
     if (!getenv ("DFS_LONG"))
-        skip_because ("this runs only in make check-long");
+        skip_because ("these run only in make check-long");
     prepare (&t, GIB);
     storetest_open (&t);
     for (uint64_t first = 1; first < REPLICAS; first += MANY)
