@@ -22,6 +22,7 @@ dist_man_MANS =
 TESTS =
 # Test programs of the unit and simulation tiers, and shell tests (t/local.mk).
 UNIT_TESTS =
+EXTENDED_SIMULATIONS =
 SHELL_TESTS =
 
 include common/local.mk

@@ -175,5 +175,4 @@ check_PROGRAMS += t/bench/listing_bench
 t_bench_listing_bench_SOURCES = t/bench/listing_bench.c t/unit/broker/broker_rig.c
 t_bench_listing_bench_LDADD = $(msgs_libs) $(ZMQ_LIBS) $(CMOCKA_LIBS)
 
-SHELL_TESTS += t/5410-rate-limits.t t/5411-rate-limit-faults.t t/5412-rate-limit-old-clients.t
 EXTRA_DIST += t/lib/rate_limits.sh t/bench/limits

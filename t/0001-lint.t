@@ -27,6 +27,13 @@ test_expect_success 'no test negates a recursive grep, which also fails on a van
     grep -nE "(!|test_must_fail) grep -[a-zA-Z]*r" t/*.t t/*/*.sh | grep -v "^[^ ]*:#" | none
 '
 
+test_expect_success 'each shell test belongs to exactly one target of t/suites.mk' '
+    ls t/*.t >"$SHARNESS_TRASH_DIRECTORY/tests" &&
+    env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -f t/sweep/local.mk -f t/suites.mk list \
+        --eval "list: ; @echo \$(SHELL_TESTS) \$(extended_tests) \$(LINT_TESTS) \$(PACKAGE_TESTS)" |
+        tr " " "\n" | grep "[.]t$" | sort | diff "$SHARNESS_TRASH_DIRECTORY/tests" -
+'
+
 test_expect_success 'each prerequisite that has a probe also has a reason' '
     sed -n "s/^have_\([A-Z0-9_]*\) .*/\1/p" t/*.t t/*/*.sh | while read -r name; do
         grep -q "^$name " t/lib/prerequisites || echo "t/lib/prerequisites lacks $name"

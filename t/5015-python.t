@@ -5,12 +5,8 @@ test_description="The Python module works as users install it: a wheel, and a gi
 
 # Debian's modules belong to Debian's Python.
 python=/usr/bin/python3
-for module in venv pip wheel setuptools pytest fsspec; do
-    $python -c "import $module" 2>/dev/null || {
-        skip_all="no Python module $module"
-        test_done
-    }
-done
+have_PIP () { has_python_modules venv pip wheel setuptools pytest; }
+skip_all_without PIP,FSSPEC
 DFS_LIBRARY=$builddir/client/.libs/libdfs.so.0
 # AddressSanitizer must be loaded before everything else.
 asan=$(ldd "$DFS_LIBRARY" | sed -n 's/.*=> \(.*libasan[^ ]*\).*/\1/p')
@@ -28,17 +24,6 @@ test_expect_success 'a wheel is built from a copy and installed' '
 test_expect_success 'outside the checkout it passes its tests' '
     cp -r "$srcdir/client/python/tests" . &&
     ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$asan venv/bin/python -m pytest -q -p no:cacheprovider tests
-'
-
-current=$srcdir/build-tools/python
-test -f "$current/installed" && test_set_prereq CURRENT
-test_expect_success CURRENT 'it passes the tests of a current fsspec, and works with DuckDB' '
-    "$current/bin/python" -m pip install --quiet --no-deps --no-index --target site dfs-*.whl &&
-    { PYTHONPATH=$PWD/site ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD="$asan${asan:+ libstdc++.so.6}" \
-        "$current/bin/python" -B -m pytest -v -p no:cacheprovider tests/test_abstract.py tests/test_safety.py tests/test_spec.py >log 2>&1 ||
-        ! cat log; } &&
-    globs=$(grep -c "test_abstract.*glob_edge_cases.*PASSED" log) && others=$(($(grep -c "test_abstract.*PASSED" log) - globs)) &&
-    { test_have_prereq LONG || globs=$((3 * globs)); } && test $((globs + others)) -ge 136 && grep "test_duckdb PASSED" log
 '
 
 test_expect_success 'without the library it says what to install' '

@@ -2,35 +2,14 @@
 # SPDX-License-Identifier: MPL-2.0
 test_description="dfs-client import copies buckets from MinIO, and names what it cannot copy"
 . "${srcdir:-.}/t/lib/cluster.sh"
-. "$srcdir/t/lib/gateway.sh"
+. "$srcdir/t/lib/import.sh"
 . "$srcdir/t/lib/releases.sh"
 
 PATH=$PATH:$srcdir/build-tools/minio/bin
-old=http://127.0.0.1:9
 
-steps () {
-    "$srcdir/build-tools/python/bin/python" -B "$srcdir/t/s3/import_cases.py" "$old" "$s3" "$@"
-}
-# start_source NAME [ARGUMENT…]: sets $url and $pid.
-start_source () {
-    python3 -B "$srcdir/t/s3/import_source.py" "$@" >"$1.out" 2>"$1.log" &
-    pid=$! && wait_until 60 grep -q http "$1.out" && url=$(head -n 1 "$1.out")
-}
 minio_is_ready () {
     old=$(sed -n "s|^.*API: *\(http://127.0.0.1:[1-9][0-9]*\).*|\1|p" minio.log) && test -n "$old" &&
         curl -fs "$old/minio/health/cluster"
-}
-# imports STATUS ARGUMENT…: runs the import as an ordinary user, and keeps its output.
-imports () {
-    imports_status=$1 && shift &&
-        { dfs-client --user s3-user import --json "$@" >out 2>err; imports_actual=$?; } &&
-        cat err && test "$imports_actual" = "$imports_status"
-}
-# counts NAME=VALUE…: checks the summary of the last import.
-counts () {
-    for pair; do
-        test "$(json "summary.${pair%=*}" out)" = "${pair#*=}" || { json summary out; return 1; }
-    done
 }
 # at_source RESOURCE VALUE…: sets settings of the mock, as import_source.py describes.
 at_source () {
@@ -83,51 +62,6 @@ print(peak, "MiB")
 assert peak < 256' "$@"
 }
 
-test_expect_success 'an ordinary user manages the root of a new cluster' '
-    cluster_up c --workers 1 --replicas 1 --gateways 1 --master-key && s3_key first &&
-    dfs-client share / s3-user --manage && s3_key manager --manage && start_source mock && mock=$url mock_pid=$pid
-'
-
-test_expect_success 'a bad URL or a missing key is refused, and no password is printed' '
-    imports 2 http://me:hunter2@127.0.0.1:9 && grep "must not contain credentials" err && ! grep hunter2 err &&
-    imports 2 "$mock/odd/prefix" && imports 2 file:///etc && imports 2 --region "a b" "$mock" &&
-    (unset AWS_SECRET_ACCESS_KEY && test_must_fail dfs-client import "$mock/odd" 2>err) &&
-    grep "access key is missing" err && test_must_fail dfs-client stat /odd
-'
-
-test_expect_success 'a dry run lists the changes, and makes none' '
-    dfs-client import -n "$mock/odd" >list && grep "^copy  *odd/a/b (version z" list && grep "^setting  *odd: cors" list &&
-    grep "^dry run: 31 versions copied" list && test_must_fail dfs-client stat /odd
-'
-
-test_expect_success 'odd keys are imported once, with a key from a file' '
-    printf "access-key = a\nsecret-key = b\n" >old.key && chmod 600 old.key &&
-    (unset AWS_SECRET_ACCESS_KEY && imports 0 --credentials old.key "$mock/odd") && counts copied=31 unverified=0 &&
-    imports 0 "$mock/odd" && counts copied=0 unchanged=31 settings=0 extra=0
-'
-
-test_expect_success 'the import needs the manage permission, and a place outside other buckets' '
-    dfs-client admin user add writer --here --write / &&
-    test_expect_code 1 dfs-client --user writer import "$mock/odd" /new 2>err && grep "manage permission" err &&
-    imports 1 "$mock/odd" /odd/new && grep "inside another bucket" err &&
-    test_must_fail dfs-client stat /new && test_must_fail dfs-client stat /odd/new
-'
-
-test_expect_success 'the lifecycle rules wait for a missing version, which the next run inserts' '
-    imports 1 "$mock/retry" && counts copied=2 failed=2 && grep "cannot import the lifecycle rules" err &&
-    test "$(s3_status "$s3/retry?lifecycle=")" = 404 &&
-    imports 0 "$mock/retry" && counts copied=1 unchanged=2 && s3_curl "$s3/retry?lifecycle=" | grep tmp/
-'
-
-test_expect_success 'a later run removes the rules before it changes an object' '
-    s3_curl -X DELETE "$s3/retry/k?versionId=1" && s3_curl -X DELETE "$s3/retry/k?versionId=2" &&
-    imports 1 "$mock/retry" && counts copied=1 && test "$(s3_status "$s3/retry?lifecycle=")" = 404 &&
-    imports 0 "$mock/retry" && s3_curl -X DELETE "$s3/retry/k?versionId=1" &&
-    imports 0 "$mock/retry" && counts copied=1 settings=0 && s3_curl "$s3/retry?lifecycle=" | grep tmp/
-'
-
-test_expect_success BOTO3 'those keys have their versions in the order of the source' 'steps compare_mocks'
-
 test_expect_success 'each loss is named, and no damaged data is stored' '
     imports 1 "$mock/faulty" && counts complete=false copied=4 unverified=2 failed=15 &&
     for text in "bad-checksum.*has the checksum" "bad-data.*has the ETag" "bad-id.*its ID" "bad-parts.*has the ETag" \
@@ -147,6 +81,7 @@ test_expect_success 'encrypted objects and buckets are stored as plaintext only 
 '
 
 test_expect_success 'a directory with files of another origin needs --adopt, also with --delete' '
+    dfs-client admin user add writer --here --write / &&
     echo mine >mine && dfs-client --user writer mkdir /logs && dfs-client --user writer put -q mine /logs/k &&
     at_source "logs?lifecycle" 1 "logs?policy" "*" && imports 1 "$mock/logs" && grep "another origin" err &&
     imports 1 -n "$mock/logs" && imports 1 --delete "$mock/logs" && lacks "logs?lifecycle" && lacks "logs?policy" &&

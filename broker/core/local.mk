@@ -50,7 +50,8 @@ sim_world = $(sim_groups) \
 	t/sim/core/world_workers.c t/sim/core/world_workers.h t/sim/core/world_faults.c \
 	t/sim/core/world_chunks.c t/sim/core/world_files.c t/sim/core/world_orders.c \
 	t/sim/core/cases.c t/sim/core/cases.h
-UNIT_TESTS += t/sim/core/put_sim t/sim/core/repair_sim
+UNIT_TESTS += t/sim/core/put_sim
+EXTENDED_SIMULATIONS += t/sim/core/repair_sim
 t_sim_core_put_sim_SOURCES = t/sim/core/put_sim.c $(sim_world)
 t_sim_core_put_sim_LDADD = $(core_libs) $(CMOCKA_LIBS)
 t_sim_core_repair_sim_SOURCES = t/sim/core/repair_sim.c $(sim_world)
@@ -61,13 +62,13 @@ EXTRA_LIBRARIES = t/sim/core/libplanted.a
 CLEANFILES += $(EXTRA_LIBRARIES)
 t_sim_core_libplanted_a_SOURCES = $(core_sources) $(sim_world)
 t_sim_core_libplanted_a_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
-UNIT_TESTS += t/sim/core/reclaim_sim
+EXTENDED_SIMULATIONS += t/sim/core/reclaim_sim
 t_sim_core_reclaim_sim_SOURCES = t/sim/core/reclaim_sim.c t/sim/core/reclaim_sim.h \
 	t/sim/core/reclaim_cases.c t/sim/core/reclaim_storm.c
 t_sim_core_reclaim_sim_CPPFLAGS = $(AM_CPPFLAGS) -DCORE_PLANT
 t_sim_core_reclaim_sim_LDADD = t/sim/core/libplanted.a $(msgs_libs) $(CMOCKA_LIBS)
 
-UNIT_TESTS += t/sim/core/stripe_sim
+EXTENDED_SIMULATIONS += t/sim/core/stripe_sim
 t_sim_core_stripe_sim_SOURCES = t/sim/core/stripe_sim.c t/sim/core/stripe_world.h \
 	t/sim/core/stripe_world.c t/sim/core/stripe_tables.c t/sim/core/stripe_workers.c \
 	t/sim/core/stripe_clients.c t/sim/core/stripe_cases.c t/sim/core/stripe_sim.h \

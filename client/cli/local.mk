@@ -191,7 +191,6 @@ client_dfs_client_LDADD = client/cli/libverbs.a client/gateway/libs3protocol.a m
 	client/link/liblink.a client/tool/libdfstool.a $(libdfs_libs) \
 	$(msgs_libs) $(JANSSON_LIBS) $(EXPAT_LIBS) -lm
 
-SHELL_TESTS += t/5290-import.t
 EXTRA_DIST += t/s3/import_cases.py t/s3/import_source.py
 UNIT_TESTS += t/fuzz/import
 t_fuzz_import_SOURCES = t/fuzz/import.c

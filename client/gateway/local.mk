@@ -181,9 +181,6 @@ t_fuzz_gateway_search_LDADD = $(gateway_libs)
 endif
 
 
-SHELL_TESTS += t/5200-s3.t t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t \
-	t/5240-small-reads.t t/5250-s3-safety.t t/5260-s3-migration.t t/5270-serve.t t/5300-web.t t/5310-web-safety.t t/5320-web-admin.t \
-	t/5280-s3-versions.t t/5330-revocation.t t/5340-web-login.t t/5350-web-files.t t/5360-web-journeys.t t/5400-metrics.t t/5551-gateway-encrypted.t
 EXTRA_DIST += t/lib/gateway.sh t/bench/s3 t/lib/package.json t/lib/package-lock.json t/data/alerts.yml t/s3/cases.py t/s3/idle.pl t/s3/nested.py t/s3/slots.py t/s3/suite.py \
 	t/s3/encryption.py t/s3/features.py t/s3/migration.py t/s3/policies.py t/s3/versions.py t/s3/model.py t/web/upload.mjs t/s3/modern.mjs t/web/admin.mjs t/web/drive.mjs t/web/screenshots.mjs t/web/encryption.mjs t/web/storage.mjs t/web/versions.mjs t/web/tsconfig.json \
 	t/web/browser.mjs t/web/colleague.mjs t/web/failure.mjs t/web/content.mjs t/web/journeys.mjs

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MPL-2.0
 # Helpers for tests that cross the stored forms of chunks with the features for users. Source this
-# file after cluster.sh and stripes.sh. A case that runs Python needs the prerequisite PYTHON.
+# file after cluster.sh and stripes.sh. A case that runs Python needs the prerequisite python3.
 
 MiB=1048576
 

@@ -5,7 +5,7 @@ t_sim_namespace_level_sim_SOURCES = t/sim/namespace/level_sim.c \
 	t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
 t_sim_namespace_level_sim_LDADD = $(ns_libs)
 
-UNIT_TESTS += t/sim/namespace/restore_sim
+EXTENDED_SIMULATIONS += t/sim/namespace/restore_sim
 t_sim_namespace_restore_sim_SOURCES = t/sim/namespace/restore_sim.c \
 	t/unit/broker/namespace/ns_rollback.c t/unit/broker/namespace/ns_rollback.h \
 	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h \
@@ -21,7 +21,7 @@ t_sim_namespace_history_sim_SOURCES = t/sim/namespace/history_sim.c \
 t_sim_namespace_history_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_history_sim_LDADD = broker/libcore.a $(ns_libs)
 
-UNIT_TESTS += t/sim/namespace/lock_sim
+EXTENDED_SIMULATIONS += t/sim/namespace/lock_sim
 t_sim_namespace_lock_sim_SOURCES = t/sim/namespace/lock_sim.c $(lock_world) $(ns_plantable)
 t_sim_namespace_lock_sim_CPPFLAGS = $(AM_CPPFLAGS) -DNS_PLANT
 t_sim_namespace_lock_sim_LDADD = $(ns_libs)
