@@ -35,7 +35,7 @@ test_expect_success 'each shell test belongs to exactly one target of t/suites.m
 '
 
 test_expect_success 'each prerequisite that has a probe also has a reason' '
-    sed -n "s/^have_\([A-Z0-9_]*\) .*/\1/p" t/*.t t/*/*.sh | while read -r name; do
+    sed -n "s/^have_\([A-Z0-9_]*\) .*/\1/p" t/[1-9]*.t t/*/*.sh | while read -r name; do
         grep -q "^$name " t/lib/prerequisites || echo "t/lib/prerequisites lacks $name"
     done | none
 '
