@@ -9,6 +9,8 @@ enum {
     FEATURE_USERS_IN_LOG = 2,   /* the log defines the users, not the keys directory */
     FEATURE_TOTALS = 2,         /* sizes of directories, usage of users, and quotas */
     FEATURE_BY_INODE = 2,       /* operations address a file by its inode number */
+    FEATURE_POSIX_ATTRIBUTES = 2, /* owners apart from UIDs; a rename sets ctime */
+    FEATURE_HISTORY_DETAILS = 2,  /* records note who ended a name, and former links */
 
     FEATURE_ENCRYPTION = 3,        /* directory keys and master keys */
     FEATURE_IMPLICIT_SETTINGS = 3, /* an implicit directory with settings is kept */
@@ -22,6 +24,8 @@ enum {
     FEATURE_RECOUNT = 3,           /* a large file changes its policy in steps */
     FEATURE_SNAPSHOT_NAMES = 3,    /* a scheduled snapshot is named after its policy */
     FEATURE_CHANGE_OWNER = 3,      /* files and program keys can get another owner */
+    FEATURE_INLINE_SLOTS = 3,      /* inline contents are stored in order of arrival */
+    FEATURE_HELD_REQUESTS = 3,     /* of a program: it knows Status.held */
 
     FEATURE_SETID_RULES = 4,      /* a change by another user clears set-ID bits */
     FEATURE_ORPHAN_PARENT = 4,    /* an unlinked open file keeps its permissions */
@@ -53,6 +57,9 @@ enum {
     FEATURE_VERSIONS = 4,       /* object versions, their locks, and lifecycle rules */
     FEATURE_FOLLOWER_READS = 4, /* of a program: it serves reads as a follower */
     FEATURE_RELAY = 4,          /* of a program: it accepts relayed clients */
+    FEATURE_FLUSH = 4,          /* of a program: it flushes mounts before a shutdown */
+    FEATURE_TEST_CHUNKS = 4,    /* of a program: it handles test chunks */
+    FEATURE_FOLLOWER_BACKUPS = 4, /* followers send metadata backups to workers */
 
     FEATURE_IMPORT_RECORD = 5,   /* only a manager changes the record of an import */
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */

@@ -7,6 +7,6 @@
  * name contains a slash. */
 #define FLUSH_NODE_USER "/node"
 
-enum { FLUSH_PROGRAM_LEVEL = 4, FLUSH_HOST_MAX = 255, FLUSH_PATH_MAX = 1024 };
+enum { FLUSH_HOST_MAX = 255, FLUSH_PATH_MAX = 1024 };
 
 #endif

@@ -10,7 +10,4 @@
 
 #define TEST_CHUNK_DOMAIN UINT32_MAX
 
-/* Programs that support this format level handle test chunks, at any level in force. */
-#define TEST_CHUNK_LEVEL 4
-
 #endif

@@ -211,9 +211,8 @@ test_expect_success 'no file has two jobs (500 lines of code)' '
 '
 
 test_expect_success 'format levels are compared by the names in msgs/features.h' '
-    sources | grep -vxFf t/lint/old >"$SHARNESS_TRASH_DIRECTORY/new" &&
-    grep -qx broker/namespace/history/lock.c "$SHARNESS_TRASH_DIRECTORY/new" &&
-    xargs grep -nE "level(_max| [(][^()]*[)])? *(>=|<=|==|!=|<|>) *[2-9]" <"$SHARNESS_TRASH_DIRECTORY/new" | none
+    sources | grep -vx msgs/level.h | xargs grep -nE -e "LEVEL(_[A-Z_]+)? +(= )?[2-9]\b" \
+        -e "level(_max|_next|[.]now|[.]next| [(][^()]*[)])? *(>=|<=|==|!=|<|>) *[2-9]" | none
 '
 
 test_expect_success 'a test has its number for itself' '

@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "common/memory.h"
 #include "common/rng.h"
+#include "msgs/features.h"
 
 /* The download engine verifies the digest, which also serves as the file handle. */
 static int read_back (dfs_t *dfs, const extent_t *stored, void *buffer,
@@ -39,7 +40,7 @@ int test_chunk_transfer (dfs_t *dfs, uint32_t worker, size_t size,
                          test_chunk_times_t *times, dfs_error_t *err)
 {
     *times = (test_chunk_times_t){0};
-    if (client_facts (dfs).level_max < TEST_CHUNK_LEVEL)
+    if (client_facts (dfs).level_max < FEATURE_TEST_CHUNKS)
         return fail (err, DFS_EVERSION, "the leader is too old to support test chunks");
     void *data = memory_zalloc (size);
     put_content_t content = {.source = put_source_memory (data, size)};

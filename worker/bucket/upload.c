@@ -15,9 +15,8 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/rng.h"
+#include "msgs/features.h"
 #include "worker/bucket/bucket_private.h"
-
-enum { BUCKET_LEVEL = 3 };
 
 typedef struct append {
     const store_backend_t *backend;
@@ -48,7 +47,7 @@ static int check_new (bucket_t *self, const store_new_t *what, dfs_error_t *err)
     uint64_t capacity = self->config.capacity ? self->config.capacity[0] : 0;
     row_t row;
 
-    if (self->config.level (self->config.arg) < BUCKET_LEVEL)
+    if (self->config.level (self->config.arg) < FEATURE_BUCKETS)
         return fail (err, DFS_EVERSION,
                      "a bucket worker stores chunks only from format level 3 on: run "
                      "'dfs-client admin upgrade'");

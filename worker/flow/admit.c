@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "msgs/control.pb-c.h"
+#include "msgs/features.h"
 #include "msgs/frames/cells.h"
 #include "msgs/transport/sock.h"
 #include "worker/flow/admit.h"
@@ -96,7 +97,7 @@ int admit_frame (const admit_t *self, const frame_t *frame, const sender_t *send
     /* The sender tries again, because the news of an upgrade may still be on its way.
      */
     if ((frame->encoding != ENCODING_PLAIN || frame->key.part != 0) &&
-        directory_level (self->directory) < 3)
+        directory_level (self->directory) < FEATURE_STORAGE_SETTINGS)
         return fail (err, DFS_EAGAIN, "this worker accepts %s only at format level 3",
                      frame->key.part ? "shards" : "compressed chunks");
     rc = check_epoch (self, grant, now, err);

@@ -8,6 +8,7 @@
 #include "broker/links/transport/outbox.h"
 #include "broker/links/transport/reply.h"
 #include "common/net/peername.h"
+#include "msgs/features.h"
 #include "msgs/flush.h"
 
 #define RESPONSE_TIMEOUT (10 * SEC)
@@ -53,8 +54,8 @@ static void start_round (links_t *self)
 /* A mount of an earlier release can be recognized only by its subscription. */
 static bool is_mount (const conn_t *conn)
 {
-    return conn->session && (conn->mount || (conn->watches && conn->session->level <
-                                                                  FLUSH_PROGRAM_LEVEL));
+    return conn->session &&
+           (conn->mount || (conn->watches && conn->session->level < FEATURE_FLUSH));
 }
 
 /* Adds the mounts that have committed everything (CLEAN), or the others. */

@@ -6,8 +6,9 @@
 #include "broker/links/conditions/conditions.h"
 #include "broker/links/conditions/node_reports.h"
 #include "broker/links/membership/registry.h"
+#include "msgs/features.h"
 
-enum { LEVEL_REPORTS = 4, REPLICAS_PER_OBJECT = 2 };
+enum { REPLICAS_PER_OBJECT = 2 };
 
 static void add_overall_state (const core_worker_status_t *w, condition_list_t *list)
 {
@@ -64,7 +65,7 @@ static void downgrade_buckets (condition_list_t *list)
 
 static void check_release (condition_list_t *list, const char *node, uint32_t level)
 {
-    if (level > 0 && level < LEVEL_REPORTS)
+    if (level > 0 && level < FEATURE_NODE_REPORTS)
         condition_add (
             list, COND_NODE_UNCHECKED, node,
             "%s runs an earlier release, which does not check its files and peers",
@@ -83,7 +84,7 @@ void conditions_disks (links_t *links, const mail_totals_t *mail,
         if (w->state == WORKER_DEAD || w->state == WORKER_REMOVED)
             continue;
         check_release (list, w->member.name, level);
-        if ((level > 0 && level < LEVEL_REPORTS) ||
+        if ((level > 0 && level < FEATURE_NODE_REPORTS) ||
             node_reports_age (links, w->member.name) == UINT64_MAX)
             add_overall_state (w, list);
     }

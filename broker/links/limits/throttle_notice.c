@@ -7,8 +7,8 @@
  * queue, which keeps the session's turn. */
 #include "broker/links/limits/throttle_private.h"
 #include "broker/links/transport/reply.h"
+#include "msgs/features.h"
 
-#define HELD_LEVEL 3 /* clients know Status.held from this format level on */
 /* Older clients wait 10 s for a piece and 20 s for a grant. A notice may be 2 s late.
  */
 #define OLD_PIECE_WAIT (7 * SEC)
@@ -65,7 +65,7 @@ static void return_items (links_t *links, held_queue_t *queue, held_t *held,
 void held_notice (links_t *links, held_queue_t *queue, session_t *session)
 {
     LIST_EACH (held_t, held, &queue->held, node)
-        if (session->level < HELD_LEVEL && is_overdue (links, queue, held))
+        if (session->level < FEATURE_HELD_REQUESTS && is_overdue (links, queue, held))
             return_items (links, queue, held, session);
         else
             send_notice (links, session, held->job->env->seq);
@@ -95,7 +95,7 @@ bool held_is_repeat (links_t *links, const conn_t *conn, enum held_class class,
         return true;
     const held_queue_t *queue = held_find (links->throttle, conn, class);
     const held_t *first = queue ? held_first (queue) : NULL;
-    if (!first || conn->session->level >= HELD_LEVEL ||
+    if (!first || conn->session->level >= FEATURE_HELD_REQUESTS ||
         !is_overdue (links, queue, first))
         return false;
     for (size_t i = items_count (env); i-- > 0;)
@@ -112,7 +112,7 @@ bool held_is_repeat (links_t *links, const conn_t *conn, enum held_class class,
  */
 void held_prepare_reply (const links_t *links, const held_t *held, session_t *session)
 {
-    if (session->level < HELD_LEVEL &&
+    if (session->level < FEATURE_HELD_REQUESTS &&
         held->job->env->body_case == DFS__ENVELOPE__BODY_FETCH &&
         links->now - held->since >= OLD_PIECE_SLOW)
         session->hide_workers_until = links->now + SEC;

@@ -10,11 +10,9 @@
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
+#include "msgs/features.h"
 
 #define BACKUP_WORKERS 3
-/* From this format level on, all workers report their position to the followers, and
- * all leaders can continue a follower's copy. */
-#define LEVEL_FOLLOWERS 4
 
 /* Returns true if A and B are in the same top-level failure domain. */
 static bool same_domain (const Dfs__Member *a, const Dfs__Member *b)
@@ -88,7 +86,7 @@ static uint64_t worker_needs (const links_t *self, uint32_t worker, uint64_t fir
     const uint64_t *position = map_get (self->backup_positions, worker);
 
     if (!position)
-        return self->leads || self->level >= LEVEL_FOLLOWERS ? 0 : UINT64_MAX;
+        return self->leads || self->level >= FEATURE_FOLLOWER_BACKUPS ? 0 : UINT64_MAX;
     const bool obsolete =
         *position + 1 < first ||
         (*position < self->bounds.keys.changed && !map_get (self->workers, worker));
@@ -120,8 +118,8 @@ static bool can_serve (const links_t *self, const Dfs__Backup *request)
     const bool follows = self->role == JOURNAL_FOLLOWER && self->leader[0];
 
     return links_is_serving (self) ||
-           (self->level >= LEVEL_FOLLOWERS && !request->after && !self->unfit &&
-            !self->stalled && (follows || request->has_copy));
+           (self->level >= FEATURE_FOLLOWER_BACKUPS && !request->after &&
+            !self->unfit && !self->stalled && (follows || request->has_copy));
 }
 
 static int refuse (links_t *self, job_t *job, int code)

@@ -5,8 +5,7 @@
 
 #include "broker/namespace/content/extent.h"
 #include "broker/namespace/db/tables.h"
-
-#define SLOT_LEVEL 3 /* the format level that introduced slots */
+#include "msgs/features.h"
 
 int inline_content (view_t *view, const Dfs__RecInline *rec, const void **data,
                     size_t *len, dfs_error_t *err)
@@ -78,7 +77,9 @@ static int add_content (op_t *op, const uint8_t digest[32],
     rec.data = *content;
     op->ns->counters[C_INLINE]++;
     op->ns->counters[C_INLINE_BYTES] += content->len;
-    int rc = namespace_level (op->ns) >= SLOT_LEVEL ? append_slot (op, &rec, err) : 0;
+    int rc = namespace_level (op->ns) >= FEATURE_INLINE_SLOTS
+                 ? append_slot (op, &rec, err)
+                 : 0;
     return rc < 0 ? rc
                   : table_write (op, T_INLINE, digest, 32, &rec.base, PUT_NEW, err);
 }

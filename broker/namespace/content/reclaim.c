@@ -7,9 +7,8 @@
 
 #include "broker/namespace/content/chunk.h"
 #include "broker/namespace/db/tables.h"
+#include "msgs/features.h"
 #include "msgs/frames/stripe.h"
-
-#define LEVEL_SHARDS 3 /* from this format level on, a drop may name a shard */
 
 size_t reclaim_key (uint8_t out[KEY_MAX], uint64_t index, const copykey_t *key)
 {
@@ -317,7 +316,7 @@ static int drop_one (op_t *op, Dfs__DropWhy why, const Dfs__DropItem *item,
     copykey_unpack (item->key.data, &key);
     /* Shards share the record of their chunk. */
     const copykey_t chunk =
-        op->view->level >= LEVEL_SHARDS ? copykey_chunk (&key) : key;
+        op->view->level >= FEATURE_STORAGE_SETTINGS ? copykey_chunk (&key) : key;
     int rc = chunk_read (op->view, op->scratch, &chunk, &rec, err);
 
     if (rc <= 0)
@@ -395,7 +394,8 @@ static int has_drop (op_t *op, const copykey_t *key, dfs_error_t *err)
 
     if (rc <= 0)
         return rc;
-    size_t common = op->view->level >= LEVEL_SHARDS ? COPYKEY_CHUNK_LEN : COPYKEY_LEN;
+    size_t common =
+        op->view->level >= FEATURE_STORAGE_SETTINGS ? COPYKEY_CHUNK_LEN : COPYKEY_LEN;
     return k.mv_size == COPYKEY_LEN + 4 && memcmp (k.mv_data, row, common) == 0;
 }
 

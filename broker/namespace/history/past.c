@@ -6,6 +6,7 @@
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/tables.h"
+#include "msgs/features.h"
 
 #define DEFAULT_POLICY 1
 
@@ -69,7 +70,7 @@ static int keep (op_t *op, const past_row_t *row, uint32_t a, uint32_t b,
     Dfs__RecPast rec = DFS__REC_PAST__INIT;
     const catalog_t *catalog = &op->ns->catalog;
     rec.time_ns = op->time;
-    if (namespace_level (op->ns) < 2)
+    if (namespace_level (op->ns) < FEATURE_HISTORY_QUEUES)
         return table_write (op, T_PAST_LOG, row->key, row->len, &rec.base, PUT_NEW,
                             err);
     a = past_policy (catalog, a);

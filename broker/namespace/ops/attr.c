@@ -26,7 +26,7 @@ int remake_pages (op_t *op, Dfs__RecInode *rec, uint32_t policy, dfs_error_t *er
 {
     rec->recount_from = 0;
     rec->has_recount_from =
-        rec->extents > REMAKE_EXTENTS && namespace_level (op->ns) >= 3;
+        rec->extents > REMAKE_EXTENTS && namespace_level (op->ns) >= FEATURE_RECOUNT;
     if (rec->has_recount_from)
         return page_share (op, rec->root, 1, err);
     if (rec->extents > REMAKE_EXTENTS)
@@ -83,7 +83,8 @@ static int change_attributes (op_t *op, const Dfs__OpSetattr *set, Dfs__RecInode
         setid_clear_executable (op, rec);
     if (set->has_mode && !op->not_owner)
         inherit_set_mode (rec, set->mode, set->setuid);
-    else if (inode_is_implicit (rec) && namespace_level (op->ns) >= 3 &&
+    else if (inode_is_implicit (rec) &&
+             namespace_level (op->ns) >= FEATURE_IMPLICIT_SETTINGS &&
              (set->has_uid || set->has_gid || set->n_xattrs))
         rec->mode &= ~(uint32_t)DIR_IMPLICIT; /* it must outlive its objects now */
     if (set->has_uid && gives)
@@ -275,7 +276,8 @@ int op_setattr (op_t *op, const Dfs__OpSetattr *setattr, dfs_error_t *err)
         set_field (rec, policy, setattr->policy);
     answer (op, at.inode, rec);
     recent_changes_add (op, at.parent, at.name, at.name_len, at.inode);
-    op->shares = namespace_level (op->ns) >= 3; /* the content does not change */
+    op->shares =
+        namespace_level (op->ns) >= FEATURE_RECOUNT; /* the content does not change */
     rc = inode_replace (op, at.inode, rec, err);
     return rc == 0 && remake ? recount_share_tree (op, at.inode, rec, err) : rc;
 }

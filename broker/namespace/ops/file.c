@@ -324,7 +324,8 @@ static int set_ownership (op_t *op, plan_t *plan, Dfs__RecInode *rec, dfs_error_
     if (keeps < 0)
         return keeps;
     if (commit->has_mode && !keeps &&
-        (!plan->old || !commit->keep_mode || namespace_level (op->ns) < 3))
+        (!plan->old || !commit->keep_mode ||
+         namespace_level (op->ns) < FEATURE_MODE_RULES))
         rec->mode = commit->mode & 07777;
     if (!plan->old)
         return inherit_from_directory (

@@ -13,6 +13,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/hardlinks.h"
 #include "broker/namespace/records/usage.h"
+#include "msgs/features.h"
 
 /* DFS_ELOOP when directory ID is DIR or above it. */
 static int check_above (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
@@ -157,7 +158,8 @@ static int leave (op_t *op, const keys_t *keys, const place_t *from, Dfs__RecIno
         rc = subdirs
                  ? dirstat_move (op, from->inode, from->parent, to->parent, err)
                  : hardlinks_move (op, from->inode, rec, from->parent, to->parent, err);
-    if (rc == 0 && ((elsewhere && subdirs) || namespace_level (op->ns) >= 2)) {
+    if (rc == 0 && ((elsewhere && subdirs) ||
+                    namespace_level (op->ns) >= FEATURE_POSIX_ATTRIBUTES)) {
         if (subdirs)
             set_field (rec, parent, to->parent);
         rc = write_moved (op, keys, to, from->inode, rec, err);

@@ -10,6 +10,7 @@
 #include "broker/namespace/records/dentry.h"
 #include "broker/namespace/records/dirkey.h"
 #include "broker/namespace/records/job.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 static size_t key_staged (uint8_t key[KEY_MAX], uint64_t session, uint64_t id,
@@ -79,7 +80,8 @@ int op_stage (op_t *op, const Dfs__OpStage *stage, dfs_error_t *err)
     op->n_inl = stage->n_inline_;
     uint32_t policy = stage->policy ? stage->policy : 1;
     const uint64_t key_of_pages =
-        stage->key && namespace_level (op->ns) >= 3 ? stage->key->id : 0;
+        stage->key && namespace_level (op->ns) >= FEATURE_ENCRYPTION ? stage->key->id
+                                                                     : 0;
     int rc = catalog_assign (&op->ns->catalog, policy, err);
     if (rc == 0)
         rc = dirkey_check_use (op, key_of_pages, stage->key, err);

@@ -9,6 +9,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/recent_changes.h"
+#include "msgs/features.h"
 #include "msgs/unpack.h"
 
 static int unpack (view_t *view, arena_t *arena, uint64_t parent, const void *value,
@@ -168,7 +169,7 @@ static int retire (op_t *op, const uint8_t *key, size_t n, bool replaced,
     if (rc == 0)
         rc = policy_of (op, get_be64 (key), &dir, err);
     arena_reset (leaf);
-    if (rc == 0 && namespace_level (op->ns) >= 2) {
+    if (rc == 0 && namespace_level (op->ns) >= FEATURE_HISTORY_DETAILS) {
         rc = unpack (op->view, leaf, get_be64 (key), value, len, &old, err);
         if (rc > 0 && !(value = pack_end (op, leaf, old, replaced, &len)))
             return broken (op->view, err, DFS_ENOMEM,

@@ -150,7 +150,7 @@ int inode_to_parent (view_t *view, arena_t *arena, enum inode_record how, uint64
 
 void inode_part_owner (const op_t *op, Dfs__RecInode *rec)
 {
-    if (rec->has_user || namespace_level (op->ns) < 2)
+    if (rec->has_user || namespace_level (op->ns) < FEATURE_POSIX_ATTRIBUTES)
         return;
     set_field (rec, user, rec->uid);
     rec->has_uid = 0;
@@ -418,7 +418,7 @@ int inode_unlink (op_t *op, uint64_t id, uint64_t dir, dfs_error_t *err)
         if (rc < 0)
             return rc;
         rec->nlink--;
-        if (namespace_level (op->ns) >= 2)
+        if (namespace_level (op->ns) >= FEATURE_HISTORY_DETAILS)
             set_field (rec, linked, true);
         inode_stamp (op, rec, false);
         return inode_amend (op, id, rec, err);

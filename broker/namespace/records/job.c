@@ -6,6 +6,7 @@
 #include "broker/namespace/records/dirstat.h"
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/job.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 
 enum {
@@ -121,7 +122,8 @@ int job_remove_tree (op_t *op, uint64_t root, dfs_error_t *err)
     if (rc != 0)
         return rc < 0 ? rc : 0;
     /* A walk that starts at an inode of the tree finds that it is detached. */
-    if (namespace_level (op->ns) >= 2 && (rc = set_parent (op, root, 0, err)) < 0)
+    if (namespace_level (op->ns) >= FEATURE_BY_INODE &&
+        (rc = set_parent (op, root, 0, err)) < 0)
         return rc;
     Dfs__RecJob job = DFS__REC_JOB__INIT;
     job.kind = DFS__JOB_KIND__JOB_REMOVE_TREE;

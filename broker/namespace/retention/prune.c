@@ -120,7 +120,7 @@ bool namespace_prune_due (namespace_t *self, uint64_t now, uint64_t down_to,
         return false;
     if (table_size (&self->view, T_REAP) > 0)
         return true;
-    if (namespace_level (self) < 2)
+    if (namespace_level (self) < FEATURE_HISTORY_QUEUES)
         return prune_level1_due (self, now, at);
     uint64_t time = self->counters[C_TIME], passed = now > time ? now - time : 0;
     uint64_t running = namespace_running (self, now);
@@ -156,7 +156,8 @@ uint64_t namespace_oldest_past (namespace_t *self)
         return oldest;
     if (table_size (&self->view, T_REAP) > 0)
         return 0;
-    if (namespace_level (self) < 2 || table_size (&self->view, T_PAST_LOG) > 0)
+    if (namespace_level (self) < FEATURE_HISTORY_QUEUES ||
+        table_size (&self->view, T_PAST_LOG) > 0)
         return prune_level1_oldest (self);
     while (find_head (&self->view, self->leaf, head.policy, &head, NULL) > 0) {
         oldest = head.rec->time_ns < oldest ? head.rec->time_ns : oldest;
@@ -275,7 +276,8 @@ int op_prune (op_t *op, const Dfs__OpPrune *prune, dfs_error_t *err)
     if (restore_gate_history (op, err) < 0)
         return DFS_EAGAIN;
     op->limit = prune->max_records;
-    bool gather = namespace_level (op->ns) >= 2; /* release 1 counts otherwise */
+    bool gather = namespace_level (op->ns) >=
+                  FEATURE_HISTORY_QUEUES; /* release 1 counts otherwise */
     int rc = gather ? contents_gather (op, err) : 0;
     if (rc == 0)
         rc = page_reap (op, err);

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
+#include "msgs/features.h"
 #include "msgs/test_chunk.h"
 
 #define HANDLES     16
@@ -110,7 +111,7 @@ static void check_latency (const doctor_t *self, doctor_node_t *node)
     else if (node->down)
         doctor_fault (node, FAULT_WRITE,
                       "this machine reaches it, but the leader does not");
-    else if (node->worker->level < TEST_CHUNK_LEVEL)
+    else if (node->worker->level < FEATURE_TEST_CHUNKS)
         doctor_fault (node, FAULT_UNCHECKED, "it is too old for test transfers");
     else
         measure_latency (self, &t);

@@ -9,12 +9,13 @@
 #include "client/lib/dfs_admin.h"
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
+#include "msgs/features.h"
 
 #define FOREVER (UINT64_C (1) << 62)
 
 static int check_support (dfs_t *dfs, dfs_error_t *err)
 {
-    return client_facts (dfs).level_max >= FLUSH_PROGRAM_LEVEL
+    return client_facts (dfs).level_max >= FEATURE_FLUSH
                ? 0
                : fail (
                      err, DFS_EVERSION,
