@@ -16,8 +16,7 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/s3/protocol/mime.c client/gateway/s3/protocol/mime.h \
 	client/gateway/s3/protocol/schema.c client/gateway/s3/protocol/schema.h \
 	client/gateway/s3/protocol/stored_headers.c client/gateway/s3/protocol/stored_headers.h \
-	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h \
-	client/gateway/s3/protocol/xml_read.c
+	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h
 client_gateway_libs3protocol_a_CFLAGS = $(AM_CFLAGS) $(EXPAT_CFLAGS)
 
 # The rest of dfs-gateway but its main (), for tests.
@@ -141,7 +140,7 @@ bin_PROGRAMS += client/dfs-gateway
 client_dfs_gateway_SOURCES = common/daemon/getpid.c client/gateway/main.c
 client_dfs_gateway_LDADD = $(gateway_libs)
 
-gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a client/link/liblink.a client/tool/libdfstool.a \
+gateway_libs = client/gateway/libgateway.a client/gateway/libs3protocol.a msgs/s3/libs3.a client/link/liblink.a client/tool/libdfstool.a \
 	$(libdfs_libs) \
 	$(JANSSON_LIBS) $(MICROHTTPD_LIBS) $(GNUTLS_LIBS) $(ARCHIVE_LIBS) $(EXPAT_LIBS) -lm
 UNIT_TESTS += t/unit/client/gateway/gateway_http

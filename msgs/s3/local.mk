@@ -7,5 +7,6 @@ msgs_s3_libs3_a_SOURCES = \
 	msgs/s3/s3_operations.c msgs/s3/s3_private.h \
 	msgs/s3/s3_read.c \
 	msgs/s3/s3_sign.c \
-	msgs/s3/s3_xml.c msgs/s3/s3_xml.h
+	msgs/s3/s3_xml.c msgs/s3/s3_xml.h \
+	msgs/s3/xml_read.c msgs/s3/xml_read.h
 msgs_s3_libs3_a_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(EXPAT_CFLAGS)

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Writes and parses the XML documents of S3. The parser uses expat and refuses document
- * type declarations, so there are no entities to expand. An xml_t belongs to one
- * thread. */
+/* Writes the XML documents of S3. An xml_t belongs to one thread. */
 #ifndef CLIENT_GATEWAY_S3_PROTOCOL_XML_H
 #define CLIENT_GATEWAY_S3_PROTOCOL_XML_H
 
 #include <stdint.h>
 
 #include "client/gateway/http/request.h"
+#include "msgs/s3/xml_read.h"
 
 #define XML_DECLARATION  "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
 #define XML_S3_NAMESPACE "http://s3.amazonaws.com/doc/2006-03-01/"
@@ -24,9 +23,6 @@ void xml_close (xml_t *self, const char *name);
 void xml_text (xml_t *self, const char *name, const char *text);
 /* Writes an element that contains an escaped key or prefix (key_escape.h). */
 void xml_key (xml_t *self, const char *name, const char *key);
-/* Returns the length of the character at P, or 0 if it is not valid UTF-8 or not
- * allowed in XML. */
-int xml_char_length (const char *p);
 void xml_number (xml_t *self, const char *name, uint64_t number);
 /* Writes the fixed owner of all buckets and objects as the element NAME. */
 void xml_owner (xml_t *self, const char *name);
@@ -47,12 +43,5 @@ char *xml_finish (xml_t **self_p, size_t *len);
 /* Closes all open elements, sends the document and frees it. If the reply has already
  * begun, the caller must have sent XML_DECLARATION, and only the rest is written. */
 void xml_reply (request_t *request, unsigned status, xml_t **self_p);
-
-/* Parses TEXT and calls EACH at the end of every element. EACH gets the element's path,
- * such as "Delete/Object/Key", and its text, which is NULL if the element has children.
- * EACH returns 0 to continue. Returns -1 if the document is malformed or EACH stopped
- * the parser. */
-int xml_read (const char *text, size_t len,
-              int (*each) (const char *path, const char *text, void *arg), void *arg);
 
 #endif

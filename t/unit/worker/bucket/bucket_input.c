@@ -83,6 +83,12 @@ static void only_complete_listings_count (void **state)
     fputs ("</ListBucketResult>", file);
     fclose (file);
     assert_int_equal (s3_xml_page (xml, len, "p/", &page, NULL), DFS_EUNAVAIL);
+    len = (size_t)sprintf (
+        xml,
+        LISTING ("<IsTruncated>true</IsTruncated>"
+                 "<NextContinuationToken>%0*d</NextContinuationToken>"),
+        (int)sizeof page.next.token, 0);
+    assert_int_equal (s3_xml_page (xml, len, "p/", &page, NULL), DFS_EUNAVAIL);
     free (xml);
 }
 

@@ -3,11 +3,13 @@
  * and rejects a document that overflows them. */
 #include <assert.h>
 #include <expat.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/s3/protocol/xml.h"
+#include "msgs/s3/xml_read.h"
 
 #define PATH_SIZE 256
 #define TEXT_SIZE 8192
