@@ -330,14 +330,6 @@ void kv_abort (MDB_txn **txn_p)
     *txn_p = NULL;
 }
 
-int kv_sync (kv_t *self, dfs_error_t *err)
-{
-    int rc = commit_hook ? commit_hook (commit_hook_arg) : 0;
-    if (rc == 0)
-        rc = mdb_env_sync (self->env, 1);
-    return rc ? kv_fail_write (self, err, rc, "database sync") : DFS_OK;
-}
-
 /* LMDB does not write through the pointers it is given. */
 static MDB_val borrow (const void *data, size_t len)
 {

@@ -48,8 +48,6 @@ uint64_t kv_size (const kv_t *self);
 void kv_note_write (kv_t *self, MDB_cursor *cursor, size_t len);
 /* Estimates the bytes that the next commit will write for the noted writes. */
 uint64_t kv_dirty_bytes (const kv_t *self);
-/* Makes NOSYNC commits durable. */
-int kv_sync (kv_t *self, dfs_error_t *err);
 
 /* Returns 1 found, 0 not found, negative on failure. VALUE is borrowed, valid until the
  * next write in this transaction or its end. */
@@ -61,7 +59,7 @@ int kv_put (kv_t *self, MDB_txn *txn, size_t table, const void *key, size_t key_
 int kv_del (kv_t *self, MDB_txn *txn, size_t table, const void *key, size_t key_len,
             dfs_error_t *err);
 
-/* Called before each commit and sync, for fault tests: returns 0 or an errno. */
+/* Called before each commit, for fault tests: returns 0 or an errno. */
 void kv_set_hook (int (*before_commit) (void *arg), void *arg);
 /* DFS_E code and text for an LMDB result. */
 int kv_fail (dfs_error_t *err, int rc, const char *what);

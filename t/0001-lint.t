@@ -76,6 +76,20 @@ test_expect_success 'that check finds an upward include, an upward call and an u
     )
 '
 
+test_expect_success 'every global symbol is used' '
+    python3 t/lint/unused.py "$builddir"
+'
+
+test_expect_success 'that check finds an unused function, and accepts an inlined one' '
+    (
+        cd "$SHARNESS_TRASH_DIRECTORY" && mkdir -p common objects/common &&
+        echo "int dead (void) { return 1; } int live (void) { return 0; } int main (void) { return live (); }" >common/a.c &&
+        ${CC:-gcc} -g -O2 -c -o objects/common/target-a.o common/a.c &&
+        test_expect_code 1 python3 "$srcdir/t/lint/unused.py" objects >actual &&
+        echo "common/a.c: nothing uses dead" | test_cmp - actual
+    )
+'
+
 test_expect_success 'the core does no I/O' '
     grep -nE "#include <(zmq|czmq|pthread|fcntl|sys/socket|lmdb)" -r broker/core | none
 '

@@ -264,11 +264,6 @@ const zpl_node_t *zpl_child (const zpl_node_t *node, const char *name)
     return NULL;
 }
 
-const char *zpl_path (const zpl_t *self)
-{
-    return self->path;
-}
-
 void zpl_print (FILE *file, const char *value)
 {
     const char *quote = strchr (value, '"') ? "'" : "\"";

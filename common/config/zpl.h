@@ -36,7 +36,6 @@ void zpl_destroy (zpl_t **self_p);
 /* The root, whose children are the top-level sections. Returned borrowed. */
 const zpl_node_t *zpl_root (const zpl_t *self);
 const zpl_node_t *zpl_child (const zpl_node_t *node, const char *name);
-const char *zpl_path (const zpl_t *self);
 
 /* Prints VALUE as it reads back, in quotes where it needs them. */
 void zpl_print (FILE *file, const char *value);

@@ -477,11 +477,6 @@ void assemble_expire (assemble_t *self, uint64_t now)
     }
 }
 
-size_t assemble_pending (const assemble_t *self)
-{
-    return self->appends;
-}
-
 bool assemble_idle (const assemble_t *self)
 {
     return self->n == 0;

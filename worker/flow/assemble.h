@@ -43,8 +43,6 @@ void assemble_lost (assemble_t *self, int fd, uint64_t now);
 /* Aborts what has been silent for 30 s. Call about once a second. */
 void assemble_expire (assemble_t *self, uint64_t now);
 
-/* Chunks in the making. */
-size_t assemble_pending (const assemble_t *self);
 /* Nothing is there that could expire. */
 bool assemble_idle (const assemble_t *self);
 

@@ -249,11 +249,6 @@ bool session_sealed (const session_t *self)
     return self->aead != NULL;
 }
 
-bool session_busy (const session_t *self)
-{
-    return self->n > 0;
-}
-
 bool session_active (const session_t *self)
 {
     return self->n > 0 || share_held (self->share) > 0;
@@ -267,11 +262,6 @@ void *session_socket (const session_t *self)
 void *session_monitor (const session_t *self)
 {
     return self->monitor;
-}
-
-uint16_t session_port (const session_t *self)
-{
-    return self->port;
 }
 
 uint64_t session_queued (const session_t *self)

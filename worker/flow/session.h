@@ -87,13 +87,10 @@ int session_watch (session_t *self, uint64_t now);
 uint64_t session_id (const session_t *self);
 /* Its frames go sealed. */
 bool session_sealed (const session_t *self);
-/* Has something to send. */
-bool session_busy (const session_t *self);
 /* Has something to send or buffers out. */
 bool session_active (const session_t *self);
 void *session_socket (const session_t *self);
 void *session_monitor (const session_t *self);
-uint16_t session_port (const session_t *self);
 /* Bytes of pieces that wait. */
 uint64_t session_queued (const session_t *self);
 

@@ -252,11 +252,6 @@ uint64_t members_slow_disk_deadline (const core_t *core)
     return earliest;
 }
 
-size_t members_draining (const core_t *core)
-{
-    return core->members->n_draining;
-}
-
 /* --- eligibility for new chunks --- */
 
 static bool has_space (const worker_t *worker)
@@ -367,7 +362,6 @@ static void remove_worker (core_t *core, worker_t *worker)
     }
     members_set_state (core, worker, WORKER_REMOVED);
     self->in_state[WORKER_REMOVED]--;
-    self->n_draining -= worker->member.draining;
     map_remove (self->by_id, id);
     for (size_t i = 0; i < self->n_all; i++)
         if (self->all[i] == worker) {
@@ -429,9 +423,6 @@ void members_member (core_t *core, const event_t *event)
     }
     if (!worker)
         worker = add_worker (core, member);
-    else
-        core->members->n_draining -= worker->member.draining;
-    core->members->n_draining += next.draining;
     worker->member = next;
     members_set_location (core, worker);
     if (worker->state == WORKER_DRAINING && !member->draining)

@@ -198,8 +198,6 @@ bool members_end_damping (core_t *core);
 uint64_t members_slow_disk_deadline (const core_t *core);
 /* Returns the number of workers that are up but too full for new chunks. */
 uint32_t members_full (const core_t *core);
-/* Returns the number of members that are marked as draining. */
-size_t members_draining (const core_t *core);
 /* Returns the number of domains on LEVEL (0 is the first component) that have a member
  * which is not draining, whether that member is live or not. */
 uint32_t members_domains (core_t *core, uint32_t level);

@@ -22,7 +22,6 @@ typedef struct members {
     size_t in_state[WORKER_REMOVED + 1];
     size_t n_damped;   /* workers that are up but damped */
     size_t n_awaited;  /* dead workers that repair waits for */
-    size_t n_draining; /* members that are marked as draining */
     uint64_t directory;
     bool directory_changed; /* an address changed: send the directory at once */
     bool states_changed; /* only states changed: send it with the next announcement */

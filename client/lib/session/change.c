@@ -132,11 +132,6 @@ bool changes_unsure (const changes_t *self, const op_t *op)
     return false;
 }
 
-size_t changes_open (const changes_t *self)
-{
-    return self->n_live;
-}
-
 /* Puts CHANGE back among those that wait, in order of ids. */
 static void again (changes_t *self, change_t *change)
 {

@@ -51,7 +51,6 @@ void changes_resend (changes_t *self);
 /* The session is given up. What was sent in it may be done, and would be done again in
  * another: it is answered with DFS_EEXPIRED. */
 void changes_expire (changes_t *self);
-size_t changes_open (const changes_t *self);
 /* Something of OP (NULL: of anybody) was sent and not answered: it may be done, or will
  * be. */
 bool changes_unsure (const changes_t *self, const op_t *op);

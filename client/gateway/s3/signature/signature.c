@@ -428,14 +428,3 @@ bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32],
     compute_signature (chain, trailer ? "-TRAILER" : "-PAYLOAD", payload, chain->last);
     return equal (chain->last, signature);
 }
-
-void signature_make (const head_t *head, const signature_claim_t *claim,
-                     const char *secret, char signature[SIGNATURE_HEX])
-{
-    signature_chain_t chain;
-    char *canonical = canonical_path (head);
-    assert (canonical);
-    begin_chain (claim, secret, &chain);
-    sign_path (head, claim, canonical, &chain, signature);
-    free (canonical);
-}

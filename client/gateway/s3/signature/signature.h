@@ -47,10 +47,6 @@ bool signature_check (const head_t *head, const signature_claim_t *claim,
  * TRAILER is true, DIGEST is that of the trailers after the last chunk. */
 bool signature_check_next (signature_chain_t *chain, const uint8_t digest[32],
                            bool trailer, const char *signature);
-/* Computes the version 4 signature of a request with SECRET, for tests and for signing
- * a URL. */
-void signature_make (const head_t *head, const signature_claim_t *claim,
-                     const char *secret, char signature[SIGNATURE_HEX]);
 
 /* Returns true for a query parameter or form field that stands for a header. */
 bool signature_is_header (const field_t *field);
