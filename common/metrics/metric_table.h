@@ -9,8 +9,8 @@
  * - The names of the labels, if there are any. */
 
 X (health, dfs_condition, gauge,
-   "1 for each current health condition. The severity is 'warning', 'critical' or "
-   "'unknown', and 'muted' is 'true' or 'false'. Commas separate the objects. Paths "
+   "1 for each current health condition. The severity is 'ok', 'warning', 'critical' "
+   "or 'unknown', and 'muted' is 'true' or 'false'. Commas separate the objects. Paths "
    "are omitted, so conditions that differ only in their paths share one series.",
    "code", "severity", "objects", "muted")
 X (health, dfs_cluster_state, gauge,

@@ -4,7 +4,7 @@
 groups:
   - name: dfs
     rules:
-      # These two rules cover every condition that has no alert of its own below.
+      # These three rules cover every condition that has no alert of its own below.
       - alert: DfsCondition
         expr: dfs_condition{severity="critical", muted="false", code!~"CHUNKS_UNAVAILABLE|NO_QUORUM|CLUSTER_UNREACHABLE"}
         for: 1m
@@ -14,12 +14,19 @@ groups:
           description: &remedy "Run `dfs-client status` for the details and the remedy."
       - alert: DfsCondition
         expr: |
-          dfs_condition{severity!="critical", muted="false",
+          dfs_condition{severity!~"critical|ok", muted="false",
             code!~"CHUNKS_UNDER_REPLICATED|CONVERSION_BLOCKED|WORKER_DEAD|BROKER_DOWN|NO_SPACE_FOR_REPAIR"}
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.code }}{{ with $labels.objects }} ({{ . }}){{ end }}"
+          description: *remedy
+      - alert: DfsAdvice
+        expr: dfs_condition{severity="ok"}
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.code }}"
           description: *remedy
       - alert: DfsDataLost
         expr: dfs_condition{code="CHUNKS_UNAVAILABLE", muted="false"}

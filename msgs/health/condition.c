@@ -57,7 +57,8 @@ __attribute__ ((format (printf, 2, 3))) static void append (text_t *text,
 
 static char *keep (const condition_list_t *list, const char *text)
 {
-    const size_t len = strnlen (text, CONDITION_TEXT_MAX);
+    const size_t all = strlen (text);
+    const size_t len = all < CONDITION_TEXT_MAX ? all : CONDITION_TEXT_MAX;
 
     return memcpy (arena_need (list->arena, len + 1), text, len);
 }
@@ -166,6 +167,8 @@ static void summarize (const condition_list_t *list, Dfs__ClusterStatusReply *ou
     for (size_t i = 0; i < out->n_conditions; i++) {
         const Dfs__Condition *c = out->conditions[i];
 
+        if (c->severity == SEVERITY_OK)
+            continue;
         if (c->muted_until_ns)
             muted++;
         else if (strlen (problems.data) > SUMMARY_SOFT_MAX)
@@ -179,7 +182,7 @@ static void summarize (const condition_list_t *list, Dfs__ClusterStatusReply *ou
         }
     }
     append (&summary, "DFS %s - cluster %.63s: %s", severity_state (out->state),
-            out->cluster, out->n_conditions ? problems.data : "no problems");
+            out->cluster, out->state || muted ? problems.data : "no problems");
     if (more)
         append (&summary, "; %zu more", more);
     if (muted)
@@ -190,7 +193,7 @@ static void summarize (const condition_list_t *list, Dfs__ClusterStatusReply *ou
 void condition_publish (const condition_list_t *list, Dfs__ClusterStatusReply *out)
 {
     static const uint32_t order[] = {SEVERITY_CRITICAL, SEVERITY_WARNING,
-                                     SEVERITY_UNKNOWN};
+                                     SEVERITY_UNKNOWN, SEVERITY_OK};
 
     out->conditions = arena_need (list->arena, (list->n + 1) * sizeof (void *));
     out->n_conditions = 0;

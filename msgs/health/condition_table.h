@@ -4,6 +4,7 @@
  *
  * - The code. Programs depend on it, so it never changes.
  * - The severity: WARNING, CRITICAL, or UNKNOWN for a check that could not be made.
+ *   OK marks advice, which only libdfs may add (doc/design/operations.md).
  * - The effect (enum condition_effect).
  * - The seconds for which the fault must last before the brokers list it.
  * - The meaning.
@@ -185,6 +186,11 @@ X (NODE_UNCHECKED, UNKNOWN, NONE, 10,
    "A node runs an earlier release, which does not check its files and peers.",
    "Install the current release on the host of node NAME, and run 'dfs-cluster restart "
    "DIR NAME'.")
+X (FORMAT_LEVEL_OLD, OK, NONE, 0,
+   "All brokers and workers support a higher format level, whose features and "
+   "protections the cluster does not use yet.",
+   "When you no longer need to downgrade, read the upgrade page of the manual, and run "
+   "'dfs-client admin upgrade'.")
 X (MASTER_KEY_IN_MEMORY, WARNING, BLOCKS, 4,
    "A broker has the master key only in memory, and would lose it in a restart.",
    "Restore the key file or the key command of broker NAME. If the key is lost, run "

@@ -74,6 +74,11 @@ release_3_cluster () {
         release 3 launch && dfs-cluster stop c && cp new.cfg c/cluster.cfg && launch
 }
 
+one_old_worker () {
+    export DFS_CONFIG="$PWD/c/cluster.cfg" && release 4 cluster && dfs-cluster stop c &&
+        dfs-cluster start c b1 && release 4 dfs-cluster start c w1 && launch
+}
+
 start_old_worker () {
     dfs-cluster stop c w1 && { "$(release_prefix 3)/bin/dfs-worker" --config "$PWD/c/old.cfg" --node w1 2>>c/logs/w1.log & }
 }

@@ -11,7 +11,7 @@ list_json () {
 }
 list_text () {
     dfs-client status --timeout 2 >seen/status.txt
-    test -s seen/status.txt && sed -nE "s/^(warning|critical|unknown) ([A-Z0-9_]+)\b.*/\2 \1/p" seen/status.txt
+    test -s seen/status.txt && sed -nE "s/^(ok|warning|critical|unknown) ([A-Z0-9_]+)\b.*/\2 \1/p" seen/status.txt
 }
 list_user () {
     dfs-client status --timeout 2 --json $json_options --user "$observer" >seen/user.json

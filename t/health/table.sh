@@ -134,6 +134,9 @@ row RESTART_WOULD_FAIL.database 'cluster --brokers 3' 'pick_follower && mv c/dat
     'mv data.mdb c/data/$follower/namespace'
 row RESTART_UNCHECKED 'cluster --brokers 3' 'pick_follower && hang_label $follower' 'release_label'
 row NODE_UNCHECKED 'release_3_cluster' 'start_old_worker' 'end_job $! && printed restart' object=w1 needs=OLD
+# Advice changes neither the result of --check nor the alarm.
+row FORMAT_LEVEL_OLD 'one_old_worker' 'dfs-cluster restart c w1 && wait_until 30 shows json && all_is_well && release 4 all_is_well' \
+    'printed upgrade' needs=OLD except=check,alarm
 
 row MASTER_KEY_IN_MEMORY 'cluster --encrypt' 'dfs-client admin encryption new-key >c/keys/master-key' \
     'printed recover FILE=init.out' object=b1

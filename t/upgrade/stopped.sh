@@ -35,7 +35,7 @@ cases_before_upgrade () {
 
     test_expect_success "the cluster starts at level $old_release, and reports that level $new_level is available" '
         patient && dfs-cluster start "$PWD/c" && wait_until 60 level $old_release $new_level && dfs-client status >out && cat out &&
-        grep -q "level $old_release.*level $new_level is available" out
+        grep -q "level $old_release.*level $new_level is available" out && grep "^ok FORMAT_LEVEL_OLD" out
     '
 
     test_expect_success 'the stored files and their history are intact' '

@@ -42,7 +42,8 @@ function show(state, text, list, files) {
 /** @param {import("./types.js").Health} health @param {string[]} files the unreadable files */
 export function showHealth({state, conditions: list}, files) {
     const muted = list.filter((condition) => condition.muted_until).length;
-    const problems = list.length > muted ? count(list.length - muted, "problem") : "no problems";
+    const faults = list.filter((condition) => condition.severity !== "ok").length;
+    const problems = faults > muted ? count(faults - muted, "problem") : "no problems";
     show(state, `${problems}${muted > 0 ? `, apart from ${muted} muted` : ""}.`, list, files);
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* The library makes a list of its own only where no broker provides one. */
+/* The library makes a list of its own only where no broker provides one. It also
+ * adds the advice, because older clients would take the severity OK for UNKNOWN. */
 #include "client/lib/admin/conditions.h"
 
 #include <stdio.h>
@@ -69,6 +70,11 @@ size_t conditions_read (const Dfs__ClusterStatusReply *reply, void *space,
         condition_copy (&list, reply->conditions[i]);
     if (!reply->has_state)
         translate_old_reply (reply, &list);
+    if (reply->level_next > reply->level)
+        condition_add (
+            &list, COND_FORMAT_LEVEL_OLD, NULL,
+            "the cluster is at format level %u, but its nodes support level %u",
+            reply->level, reply->level_next);
     condition_publish (&list, &copy);
 
     dfs_condition_t *all = arena_need (list.arena, (list.n + 1) * sizeof *all);
