@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -22,17 +24,22 @@
 #define PAGE        4096
 #define PAGE_BITS   (1 << 18) /* far more than the pages of one commit */
 
-#ifdef __SANITIZE_THREAD__ /* it has address space for only one map of 1 TiB */
-#define MAP_MIN (16ULL << 30)
-#define MAP_MAX MAP_MIN
-#else
 #define MAP_MIN (1ULL << 40)
-#define MAP_MAX (16ULL << 40) /* a process can address 128 TiB */
+/* One map takes at most these parts of the address space. A broker has up to four
+ * databases open, and a worker has one for each of its 16 disks. */
+#define DISK_MAP_PARTS  8
+#define FIXED_MAP_PARTS 32
+
+#ifdef __SANITIZE_THREAD__ /* it leaves little address space to the program */
+#define SPACE_MAX (128ULL << 30)
+#else
+#define SPACE_MAX (128ULL << 40)
 #endif
 
 struct kv {
     MDB_env *env;
     uint64_t given; /* the file has space up to here */
+    bool fixed_map; /* not KV_MAP_DISK */
     size_t n;
     MDB_dbi dbi[MAX_TABLES];
     uint64_t dirty_bytes;
@@ -122,6 +129,11 @@ uint64_t kv_ahead (kv_t *self, uint64_t want)
 
 int kv_fail_write (const kv_t *self, dfs_error_t *err, int rc, const char *what)
 {
+    if (rc == MDB_MAP_FULL && self->fixed_map)
+        return fail (err, DFS_EROFS,
+                     "%s: the database fills its memory map: restart the node to "
+                     "enlarge the map",
+                     what);
     if (rc == EIO) {
         int why = give (file_of (self), kv_size (self), PROBE);
         if (why == ENOSPC || why == EDQUOT)
@@ -192,20 +204,38 @@ static int compare_keys (const MDB_val *a, const MDB_val *b)
     return order ? order : (a->mv_size > len) - (b->mv_size > len);
 }
 
+/* AT_RANDOM points into the first stack, which lies near the highest address. A probe
+ * with mmap could make the allocations of other threads fail. */
+static uint64_t address_space (void)
+{
+    struct rlimit limit;
+    uint64_t size = SPACE_MAX;
+
+    while (size / 2 > getauxval (AT_RANDOM))
+        size /= 2;
+    return getrlimit (RLIMIT_AS, &limit) == 0 && limit.rlim_cur < size ? limit.rlim_cur
+                                                                       : size;
+}
+
 /* A file system may be enlarged while the database is open, and may be too large to
  * map. The result is at least twice the size of the database in any case. */
-static uint64_t disk_map_size (const char *dir)
+static uint64_t choose_map_size (const char *dir, uint64_t size)
 {
+    const uint64_t most =
+        address_space () / (size == KV_MAP_DISK ? DISK_MAP_PARTS : FIXED_MAP_PARTS);
     char path[PATH_MAX];
     struct statvfs fs;
     struct stat st;
-    uint64_t size = statvfs (dir, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
 
-    size = size < MAP_MIN ? MAP_MIN : size > MAP_MAX ? MAP_MAX : size;
+    if (size == KV_MAP_DISK) {
+        size = statvfs (dir, &fs) == 0 ? (uint64_t)fs.f_blocks * fs.f_frsize : 0;
+        size = size < MAP_MIN ? MAP_MIN : size;
+    }
+    size = size < most ? size : most;
     snprintf (path, sizeof path, "%s/data.mdb", dir);
     if (stat (path, &st) == 0 && size < 2 * (uint64_t)st.st_size)
         size = 2 * (uint64_t)st.st_size;
-    return size - size % MAP_UNIT;
+    return (size + MAP_UNIT - 1) / MAP_UNIT * MAP_UNIT;
 }
 
 kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
@@ -215,6 +245,7 @@ kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t ma
     kv_t *self = calloc (1, sizeof *self);
     assert (self);
     self->n = n;
+    self->fixed_map = map_size != KV_MAP_DISK;
     if (!(flags & KV_READONLY) && mkdir (dir, 0700) < 0 && errno != EEXIST) {
         fail_errno (err, "make directory %s", dir);
         free (self);
@@ -226,8 +257,7 @@ kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t ma
     if (rc == 0)
         rc = mdb_env_set_maxreaders (self->env, MAX_READERS);
     if (rc == 0)
-        rc = mdb_env_set_mapsize (
-            self->env, map_size == KV_MAP_DISK ? disk_map_size (dir) : map_size);
+        rc = mdb_env_set_mapsize (self->env, choose_map_size (dir, map_size));
     unsigned env_flags = MDB_NOTLS | MDB_NORDAHEAD;
     if (flags & KV_NOSYNC)
         env_flags |= MDB_NOSYNC;

@@ -24,7 +24,12 @@ enum kv_flags {
 
 /* Opens or makes the environment in directory DIR with TABLES (n names, each at most 32
  * bytes) and a sparse map of MAP_SIZE bytes. Table i is addressed by its number. Read
- * only, a table that an older program did not make is missing (kv_has). */
+ * only, a table that an older program did not make is missing (kv_has).
+ *
+ * The map is smaller if address space is scarce, but has at least twice the size of the
+ * file, so it grows when the database is opened again. A full map fails a write with
+ * DFS_ENOSPC for KV_MAP_DISK, whose users then reopen it, and otherwise with DFS_EROFS.
+ */
 kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
                int flags, dfs_error_t *err);
 void kv_close (kv_t **self_p);

@@ -51,6 +51,9 @@ static int read_file (MDB_env *env, const char *path, uint64_t *index, uint8_t i
     MDB_dbi dbi;
     MDB_val key = {5, (void *)"state"}, seed = {4, (void *)"seed"}, value;
     int rc = mdb_env_set_maxdbs (env, T_COUNT);
+    /* LMDB raises this to the size of the data. Its default is the writer's map. */
+    if (rc == 0)
+        rc = mdb_env_set_mapsize (env, 1);
     if (rc == 0)
         rc = mdb_env_open (env, path, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, 0600);
     if (rc == 0)

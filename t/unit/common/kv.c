@@ -259,6 +259,24 @@ static void keys_sort_as_lmdb_sorts_them (void **state)
     assert_int_equal (rmdir (dir), 0);
 }
 
+static void a_full_map_is_reported_and_grows_on_reopening (void **state)
+{
+    char dir[] = "/tmp/dfs-kv-XXXXXX";
+    dfs_error_t err = {0};
+    (void)state;
+    assert_non_null (mkdtemp (dir));
+    kv_t *kv = kv_open (dir, tables, 1, 4 * MIB, 0, &err);
+    assert_int_equal (write_some (kv, 1, 3 * MIB, 1, &err), DFS_OK);
+    assert_int_equal (write_some (kv, 1, 2 * MIB, 2, &err), DFS_EROFS);
+    assert_non_null (strstr (err.text, "restart the node"));
+    kv_close (&kv);
+    kv = kv_open (dir, tables, 1, 4 * MIB, 0, &err);
+    assert_int_equal (write_some (kv, 1, 2 * MIB, 2, &err), DFS_OK);
+    kv_close (&kv);
+    clean (dir);
+    assert_int_equal (rmdir (dir), 0);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -266,6 +284,7 @@ int main (void)
         cmocka_unit_test (a_killed_reader_keeps_nothing),
         cmocka_unit_test (a_full_disk_is_no_broken_one),
         cmocka_unit_test (room_ahead_is_kept),
+        cmocka_unit_test (a_full_map_is_reported_and_grows_on_reopening),
         cmocka_unit_test (keys_sort_as_lmdb_sorts_them),
     };
     /* In a private mount namespace, our mounts disappear with the process. */

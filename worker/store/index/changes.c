@@ -117,7 +117,7 @@ static int prune (kv_t *kv, MDB_txn *txn, uint64_t first, size_t max, dfs_error_
     }
     mdb_cursor_close (cur);
     if (rc != 0 && rc != MDB_NOTFOUND)
-        return kv_fail (err, rc, "prune the change records of the index");
+        return kv_fail_write (kv, err, rc, "prune the change records of the index");
     return DFS_OK;
 }
 
