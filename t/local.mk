@@ -18,6 +18,7 @@ EXTRA_DIST += t/data/release-1.tar.xz t/data/release-1.list t/data/release-1-roo
 EXTRA_DIST += t/data/release-2.tar.xz t/data/release-2.json t/data/release-2-replies.json t/data/release-2-root.tar.xz
 EXTRA_DIST += t/data/release-3.tar.xz t/data/release-3.json t/data/release-3-replies.json t/data/release-3-root.tar.xz
 EXTRA_DIST += t/data/release-4.tar.xz t/data/release-4.json t/data/release-4-replies.json t/data/release-4-root.tar.xz
+EXTRA_DIST += t/data/release-1-killed.tar.xz t/data/release-2-killed.tar.xz t/data/release-3-killed.tar.xz t/data/release-4-killed.tar.xz
 EXTRA_DIST += t/s3/version_model.py t/s3/version_programs.py t/upgrade t/hosts t/lib/debian-root t/lib/oracle.sh t/lib/restore_race.py
 EXTRA_DIST += t/containers
 

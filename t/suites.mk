@@ -96,7 +96,8 @@ EXTENDED_TESTS += t/5450-vault.t t/5460-key-safety.t t/5465-markers.t t/5505-mas
 	t/5600-copy-across-keys.t t/5610-encrypted-mirrors.t
 
 # Deployment and configuration
-SHELL_TESTS += t/3005-start.t t/4036-replace-node.t t/6050-grow.t t/6060-reload.t t/6100-apply.t
+SHELL_TESTS += t/3005-start.t t/4036-replace-node.t t/6050-grow.t t/6060-reload.t t/6100-apply.t \
+	t/8031-address-space.t
 EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t t/6075-fetch.t
 
 # Several clusters and mirrors
@@ -110,7 +111,7 @@ SHELL_TESTS += t/6500-past.t t/6510-restore.t t/6520-snapshots.t t/6540-erase.t
 EXTENDED_TESTS += t/6515-restore-access.t t/6545-locks.t t/6550-room.t
 
 # Upgrades
-SHELL_TESTS += t/7003-release-4.t
+SHELL_TESTS += t/7003-release-4.t t/7005-replay.t
 EXTENDED_TESTS += t/7000-release-1.t t/7001-release-2.t t/7002-release-3.t t/7010-upgrade-1.t \
 	t/7011-upgrade-2.t t/7012-upgrade-3.t t/7013-upgrade-4.t t/7020-stored-texts.t
 
