@@ -17,18 +17,41 @@
 #error "dfs needs its assertions: remove -DNDEBUG from CPPFLAGS and CFLAGS"
 #endif
 
-void *memory_zalloc (size_t size)
+static void *checked (void *data)
 {
-    void *data = calloc (1, size > 0 ? size : 1);
-
     if (!data)
         abort ();
     return data;
 }
 
+void *memory_alloc (size_t size)
+{
+    return checked (malloc (size > 0 ? size : 1));
+}
+
+void *memory_realloc (void *data, size_t size)
+{
+    return checked (realloc (data, size > 0 ? size : 1));
+}
+
+void *memory_zalloc (size_t size)
+{
+    return memory_calloc (1, size);
+}
+
+void *memory_calloc (size_t n, size_t size)
+{
+    return checked (n > 0 && size > 0 ? calloc (n, size) : calloc (1, 1));
+}
+
 char *memory_strdup (const char *text)
 {
-    return memory_printf ("%s", text);
+    return checked (strdup (text));
+}
+
+char *memory_strndup (const char *text, size_t max)
+{
+    return checked (strndup (text, max));
 }
 
 char *memory_printf (const char *format, ...)
@@ -50,9 +73,7 @@ void *memory_grow (void *data, size_t *cap, size_t n, size_t size)
     assert (n <= *cap);
     if (n < *cap)
         return data;
-    data = realloc (data, want * size);
-    if (!data)
-        abort ();
+    data = memory_realloc (data, want * size);
     memset ((char *)data + *cap * size, 0, (want - *cap) * size);
     *cap = want;
     return data;

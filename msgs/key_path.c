@@ -2,10 +2,11 @@
 /* Implements the escape prefixes that key_path.h describes. */
 #include "msgs/key_path.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 #define NAME_MAX_LEN 255
 #define LONG_PART    (NAME_MAX_LEN - 2)
@@ -22,8 +23,7 @@ char *key_path_encode (const char *key, bool *directory)
     size_t len = strlen (key);
     /* A part grows by at most two bytes, plus a prefix and a slash for each 253 bytes
      * of a long part. */
-    char *path = malloc (3 * len + 8), *to = path;
-    assert (path);
+    char *path = memory_alloc (3 * len + 8), *to = path;
     *to = 0;
     *directory = len > 0 && key[len - 1] == '/';
     if (len == 0)
@@ -108,8 +108,7 @@ char *key_path_decode (const char *path)
 char *key_path_concat (const char *a, const char *b, const char *c)
 {
     size_t n = strlen (a), m = strlen (b);
-    char *text = malloc (n + m + strlen (c) + 1);
-    assert (text);
+    char *text = memory_alloc (n + m + strlen (c) + 1);
     memcpy (text, a, n);
     memcpy (text + n, b, m);
     strcpy (text + n + m, c);

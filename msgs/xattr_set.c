@@ -2,10 +2,10 @@
 /* A set is an unsorted array, which is searched linearly. */
 #include "msgs/xattr_set.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "msgs/path.h"
 
 bool xattr_has_prefix (const Dfs__Xattr *xattr, const char *prefix)
@@ -37,17 +37,15 @@ bool xattr_is_privileged (const Dfs__Xattr *xattr)
 
 static xattr_set_t with_capacity (size_t n)
 {
-    xattr_set_t self = {.list = calloc (n + 1, sizeof *self.list)};
+    xattr_set_t self = {.list = memory_calloc (n + 1, sizeof *self.list)};
 
-    assert (self.list);
     return self;
 }
 
 static ProtobufCBinaryData data_copy (const ProtobufCBinaryData *data)
 {
-    ProtobufCBinaryData copy = {.len = data->len, .data = malloc (data->len + 1)};
+    ProtobufCBinaryData copy = {.len = data->len, .data = memory_alloc (data->len + 1)};
 
-    assert (copy.data);
     if (data->len > 0)
         memcpy (copy.data, data->data, data->len);
     copy.data[data->len] = 0;
@@ -58,9 +56,8 @@ static ProtobufCBinaryData data_copy (const ProtobufCBinaryData *data)
 static void add (xattr_set_t *self, const ProtobufCBinaryData *name,
                  const ProtobufCBinaryData *value)
 {
-    Dfs__Xattr *xattr = malloc (sizeof *xattr);
+    Dfs__Xattr *xattr = memory_alloc (sizeof *xattr);
 
-    assert (xattr);
     dfs__xattr__init (xattr);
     xattr->name = data_copy (name);
     xattr->has_value = value != NULL;
@@ -89,8 +86,7 @@ static void xattr_free (Dfs__Xattr *xattr)
 
 void xattr_set_add (xattr_set_t *self, const Dfs__Xattr *xattr)
 {
-    self->list = realloc (self->list, (self->n + 1) * sizeof *self->list);
-    assert (self->list);
+    self->list = memory_realloc (self->list, (self->n + 1) * sizeof *self->list);
     add (self, &xattr->name, xattr->has_value ? &xattr->value : NULL);
 }
 

@@ -183,9 +183,7 @@ static void pack_entry (const journal_entry_t *entry, void *arg)
 
     if (need > p->cap) {
         p->cap = need > 2 * p->cap ? need : 2 * p->cap;
-        p->data = realloc (p->data, p->cap);
-        if (!p->data)
-            abort ();
+        p->data = memory_realloc (p->data, p->cap);
     }
     backup_entry_put (p->data + p->len, &e);
     p->len = need;

@@ -19,6 +19,7 @@
 #include "common/config/zpl.h"
 #include "common/hash/digest.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "msgs/auth/invitation.h"
 #include "msgs/auth/keys.h"
 
@@ -29,20 +30,15 @@
 
 static char *join_path (const char *dir, const char *name)
 {
-    char *path = NULL;
-
-    if (asprintf (&path, "%s/%s", dir, name) < 0)
-        abort ();
-    return path;
+    return memory_printf ("%s/%s", dir, name);
 }
 
 /* Works like mkdir -p, and gives only the owner access to new directories. */
 static int make_path (const char *path, dfs_error_t *err)
 {
-    char *dir = strdup (path);
+    char *dir = memory_strdup (path);
     int rc = 0;
 
-    assert (dir);
     for (char *p = dir + 1;; p++) {
         char c = *p;
         if (c && c != '/')
@@ -181,12 +177,10 @@ int join_as_remote_user (const Dfs__Invitation *card, const char *config,
                          const char *user, const keypair_t *pair, char **name,
                          dfs_error_t *err)
 {
-    char *dir = strndup (config, (size_t)(strrchr (config, '/') - config));
+    char *dir = memory_strndup (config, (size_t)(strrchr (config, '/') - config));
     Dfs__Invitation own = *card;
 
-    assert (dir);
-    if (asprintf (&own.user, "%s@%s", user, card->guests) < 0)
-        abort ();
+    own.user = memory_printf ("%s@%s", user, card->guests);
     int rc = keys_validate_guest (own.user, err);
     dfs_t *dfs = rc == 0 ? configure_and_open (&own, dir, pair, err) : NULL;
     if (rc == 0 && !dfs) {
@@ -307,9 +301,8 @@ static char *choose_keys_dir (const char *dir, const Dfs__Invitation *invitation
 static int check_existing_config (const char *path, const Dfs__Invitation *invitation,
                                   char **keys_dir, bool *exists, dfs_error_t *err)
 {
-    char *dir = strdup (path);
+    char *dir = memory_strdup (path);
 
-    assert (dir);
     dir[strrchr (dir, '/') - dir] = 0;
     *exists = access (path, F_OK) == 0;
     cluster_t *cluster = *exists ? cluster_load_client (path, err) : NULL;

@@ -4,7 +4,6 @@
  * calling thread. */
 #include "client/link/apply_private.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -95,9 +94,8 @@ static int make_special (const meta_op_t *self, dfs_error_t *err)
 
 static int make_parents (dfs_t *dfs, const char *path, dfs_error_t *err)
 {
-    char *parent = strndup (path, (size_t)(strrchr (path, '/') - path));
+    char *parent = memory_strndup (path, (size_t)(strrchr (path, '/') - path));
 
-    assert (parent);
     int rc = *parent ? dfs_mkdir (dfs, parent, 0755, true, err) : 0;
     free (parent);
     return rc;
@@ -247,9 +245,8 @@ static void start_op (apply_t *self, const link_change_t *change,
                       const link_removal_t *removal)
 {
     const char *path = change ? apply_dest_of (change) : removal->path;
-    meta_op_t *op = calloc (1, sizeof *op);
+    meta_op_t *op = memory_zalloc (sizeof *op);
 
-    assert (op);
     *op = (meta_op_t){self, change, removal, link_path_join (self->to->path, path)};
     apply_wait_for_calls (self, CALLS_MAX);
     apply_start (self, op_run, op, op_done);

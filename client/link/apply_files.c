@@ -2,12 +2,12 @@
 /* The phase of link_apply that copies regular files, in parallel batches. */
 #include "client/link/apply_private.h"
 
-#include <assert.h>
 #include <stdlib.h>
 
 #include "client/link/planner/list_stream.h"
 #include "client/link/precondition.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define BATCHES_MAX 8          /* concurrent batches of files */
@@ -83,8 +83,7 @@ static void batch_send (batch_t **self_p)
 static void batch_add (batch_t **self_p, apply_t *apply, const link_change_t *change)
 {
     if (!*self_p) {
-        *self_p = calloc (1, sizeof **self_p);
-        assert (*self_p);
+        *self_p = memory_zalloc (sizeof **self_p);
         (*self_p)->apply = apply;
         (*self_p)->options = (remote_copy_options_t){
             .flags = DFS_PUT_CREATE |

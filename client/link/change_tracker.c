@@ -13,6 +13,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/lib/internal.h"
 #include "common/map.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
@@ -61,8 +62,8 @@ static int on_changes (const uint64_t *inodes, size_t n, bool live, void *arg)
     else {
         if (self->n + n > self->cap) {
             self->cap = 2 * (self->n + n);
-            self->inodes = realloc (self->inodes, self->cap * sizeof *self->inodes);
-            assert (self->inodes);
+            self->inodes =
+                memory_realloc (self->inodes, self->cap * sizeof *self->inodes);
         }
         memcpy (self->inodes + self->n, inodes, n * sizeof *inodes);
         self->n += n;
@@ -98,9 +99,8 @@ static void *run (void *arg)
 
 change_tracker_t *change_tracker_new (dfs_t *dfs)
 {
-    change_tracker_t *self = calloc (1, sizeof *self);
+    change_tracker_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->dfs = dfs;
     self->invalid = true;
     self->dirs = map_new (0);
@@ -139,8 +139,7 @@ bool change_tracker_note_directory (const char *path, uint64_t inode, void *arg)
 
     if (same)
         return true;
-    char *copy = strdup (path);
-    assert (copy);
+    char *copy = memory_strdup (path);
     map_put (self->dirs, inode, copy);
     free (before);
     return false;
@@ -218,8 +217,7 @@ static bool collect_events (change_tracker_t *self, size_t mark, uint64_t **inod
     pthread_mutex_lock (&self->lock);
     bool complete = self->live && !self->invalid;
     *n = complete ? self->n : 0;
-    *inodes = calloc (*n + 1, sizeof **inodes);
-    assert (*inodes);
+    *inodes = memory_calloc (*n + 1, sizeof **inodes);
     if (*n > 0)
         memcpy (*inodes, self->inodes, *n * sizeof **inodes);
     if (complete && mark > 0) {
@@ -255,11 +253,10 @@ static int by_path (const void *a, const void *b)
 static int find_dirs (change_tracker_t *self, uint64_t *inodes, size_t n, found_t *rows,
                       size_t *found, dfs_error_t *err)
 {
-    uint64_t *parents = calloc (n + 1, sizeof *parents);
+    uint64_t *parents = memory_calloc (n + 1, sizeof *parents);
     size_t others = 0, all = 0;
     int rc = 0;
 
-    assert (parents);
     for (size_t i = 0; i < n; i++) {
         const char *path = map_get (self->dirs, inodes[i]);
         if (path)
@@ -299,10 +296,9 @@ static bool has_inode (const changed_dir_t *dir, uint64_t inode)
  * a file that was changed through its inode may not be among the names. */
 static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 {
-    link_dir_t dir = {.path = strdup (rows->path)};
+    link_dir_t dir = {.path = memory_strdup (rows->path)};
     bool all = changed->complete;
 
-    assert (dir.path);
     if (changed->n_inodes > 1)
         qsort (changed->inodes, changed->n_inodes, sizeof *changed->inodes, by_inode);
     for (size_t i = 0; i < n && all; i++)
@@ -321,10 +317,9 @@ static link_dir_t dir_of (const found_t *rows, size_t n, changed_dir_t *changed)
 static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
                          link_dir_t *dirs, size_t found, dfs_error_t *err)
 {
-    changed_dir_t *changed = calloc (found + 1, sizeof *changed);
-    size_t *first = calloc (found + 1, sizeof *first), dir = 0;
+    changed_dir_t *changed = memory_calloc (found + 1, sizeof *changed);
+    size_t *first = memory_calloc (found + 1, sizeof *first), dir = 0;
 
-    assert (changed && first);
     for (size_t i = 0; i < n; i++)
         if (i == 0 || rows[i].inode != rows[i - 1].inode) {
             first[dir] = i;
@@ -347,17 +342,15 @@ static int name_changes (change_tracker_t *self, const found_t *rows, size_t n,
 static int list_dirs (change_tracker_t *self, uint64_t *inodes, size_t n_events,
                       link_dir_t **dirs, size_t *n, dfs_error_t *err)
 {
-    found_t *rows = calloc (n_events + 1, sizeof *rows);
+    found_t *rows = memory_calloc (n_events + 1, sizeof *rows);
     size_t n_rows = 0;
 
-    assert (rows);
     int rc = find_dirs (self, inodes, n_events, rows, &n_rows, err);
     for (size_t i = 0; i < n_rows; i++)
         *n += i == 0 || rows[i].inode != rows[i - 1].inode;
     bool few = rc == 0 && *n <= DIRS_MAX;
     if (few) {
-        *dirs = calloc (*n + 1, sizeof **dirs);
-        assert (*dirs);
+        *dirs = memory_calloc (*n + 1, sizeof **dirs);
         rc = name_changes (self, rows, n_rows, *dirs, *n, err);
     }
     free (rows);

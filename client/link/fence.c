@@ -12,6 +12,7 @@
 #include "common/error.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 /* Marks the old primary as a mirror of this cluster. The fenced flag in its record
@@ -22,8 +23,7 @@ static int demote (dfs_t *remote, mirror_record_t *remote_record,
 {
     char *primary = NULL, id[33];
 
-    if (asprintf (&primary, "%s:%s", local_cluster->name, record->path) < 0)
-        abort ();
+    primary = memory_printf ("%s:%s", local_cluster->name, record->path);
     int rc = remote_path_set_primary (remote, record->source, primary, err);
     free (primary);
     if (rc < 0)

@@ -3,7 +3,6 @@
  * date. A supervisor thread polls the mirror records, and starts one thread
  * (mirror_sync.h) for each record that needs work. Only the supervisor creates and
  * destroys those threads. One more thread runs broker_refresh.h. */
-#include <assert.h>
 #include <malloc.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -107,8 +106,7 @@ static void scan_records (supervisor_t *self, dfs_t **dfs)
         if ((record->is_primary && !record->must_fence) || record->fenced ||
             find_thread (self, record->path))
             continue;
-        self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
-        assert (self->all);
+        self->all = memory_realloc (self->all, (self->n + 1) * sizeof *self->all);
         self->all[self->n] =
             mirror_sync_new (self->cluster->path, self->user, record->path, &err);
         if (self->all[self->n])
@@ -249,8 +247,7 @@ static int serve (const cluster_t *cluster, const daemon_options_t *options,
         return rc < 0 ? rc : check_key (cluster, err);
     log_setup (options->node,
                options->level < 0 ? cluster->log_level : (unsigned)options->level);
-    if (asprintf (&ready, "%s/%s.ready", cluster->run_dir, options->node) < 0)
-        abort ();
+    ready = memory_printf ("%s/%s.ready", cluster->run_dir, options->node);
     recheck_set (recheck, &self);
     rc = io_mkdir (cluster->run_dir, 0755, err);
     if (rc == 0 || rc == DFS_EEXIST)

@@ -3,12 +3,12 @@
  * same path by binary search. */
 #include "client/link/merge.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
@@ -40,10 +40,7 @@ static bool is_within (const char *path, const char *top)
 
 static char *copy (const char *text)
 {
-    char *out = text ? strdup (text) : NULL;
-
-    assert (out || !text);
-    return out;
+    return text ? memory_strdup (text) : NULL;
 }
 
 /* --- the changes of one side --- */
@@ -63,9 +60,8 @@ static bool is_directory_only (const link_change_t *change)
  * other changes. */
 static sorted_t sort_plan (const link_plan_t *plan, bool directories)
 {
-    sorted_t out = {.all = calloc (plan->n_changes + 1, sizeof *out.all)};
+    sorted_t out = {.all = memory_calloc (plan->n_changes + 1, sizeof *out.all)};
 
-    assert (out.all);
     for (size_t i = 0; i < plan->n_changes; i++)
         if (is_directory_only (&plan->changes[i]) == directories)
             out.all[out.n++] = &plan->changes[i];
@@ -181,8 +177,7 @@ static bool is_in_base (const merge_t *self, const char *path)
 static void *grow (void *list, size_t n, size_t size)
 {
     if ((n & (n - 1)) == 0) /* the list is full at each power of two */
-        list = realloc (list, (n ? 2 * n : 1) * size);
-    assert (list);
+        list = memory_realloc (list, (n ? 2 * n : 1) * size);
     return list;
 }
 
@@ -234,9 +229,8 @@ static char *conflict_name (const merge_t *self, const link_change_t *change,
     if (stem > stem_max)
         for (stem = stem_max; stem > 0 && ((unsigned char)name[stem] & 0xc0) == 0x80;)
             stem--; /* do not split a UTF-8 character */
-    if (asprintf (&out, "%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
-                  suffix, dot) < 0)
-        abort ();
+    out = memory_printf ("%.*s%.*s%s%s", (int)(name - path), path, (int)stem, name,
+                         suffix, dot);
     return out;
 }
 
@@ -281,9 +275,7 @@ static char *relocated_path (merge_t *self, const link_change_t *change)
         self->moved = copy (blocker->path);
         self->moved_to = conflict_name (self, &directory, 1);
     }
-    if (asprintf (&out, "%s%s", self->moved_to, change->path + strlen (self->moved)) <
-        0)
-        abort ();
+    out = memory_printf ("%s%s", self->moved_to, change->path + strlen (self->moved));
     return out;
 }
 
@@ -457,11 +449,9 @@ static int add_name (const char *path, const dfs_stat_t *st, void *arg)
     link_names_t *names = arg;
 
     (void)st;
-    if ((names->n & (names->n - 1)) == 0) {
-        names->paths = realloc (names->paths,
-                                (names->n ? 2 * names->n : 1) * sizeof *names->paths);
-        assert (names->paths);
-    }
+    if ((names->n & (names->n - 1)) == 0)
+        names->paths = memory_realloc (names->paths, (names->n ? 2 * names->n : 1) *
+                                                         sizeof *names->paths);
     names->paths[names->n++] = copy (path);
     return 0;
 }

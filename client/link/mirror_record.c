@@ -86,9 +86,8 @@ static bool *flag_at (mirror_record_t *record, size_t i)
 
 void mirror_record_set_text (char **field, const char *text)
 {
-    char *copy = text ? strdup (text) : NULL;
+    char *copy = text ? memory_strdup (text) : NULL;
 
-    assert (copy || !text);
     free (*field);
     *field = copy;
 }
@@ -109,8 +108,7 @@ static json_t *text_json (const char *text)
 
     if (value)
         return value;
-    char *hex = malloc (2 * strlen (text) + 1);
-    assert (hex);
+    char *hex = memory_alloc (2 * strlen (text) + 1);
     digest_hex ((const uint8_t *)text, strlen (text), hex);
     value = json_pack ("{s:s}", "hex", hex);
     assert (value);
@@ -127,8 +125,7 @@ static void parse_text (char **field, const json_t *value)
     if (!hex)
         return;
     size_t len = strlen (hex) / 2;
-    char *text = calloc (1, len + 1);
-    assert (text);
+    char *text = memory_zalloc (len + 1);
     if (digest_unhex (hex, (uint8_t *)text, len) == 0)
         mirror_record_set_text (field, text);
     free (text);
@@ -182,8 +179,7 @@ char *mirror_record_file (const char *path)
 
     digest_sha256 (path, strlen (path), digest);
     digest_hex (digest, 16, hex);
-    if (asprintf (&file, MIRROR_RECORD_DIR "/%s", hex) < 0)
-        abort ();
+    file = memory_printf (MIRROR_RECORD_DIR "/%s", hex);
     return file;
 }
 
@@ -312,10 +308,8 @@ static int add_file (const char *name, const dfs_stat_t *st, void *arg)
 
     if (st->type != DFS_FILE)
         return 0;
-    names->all = realloc (names->all, (names->n + 1) * sizeof *names->all);
-    assert (names->all);
-    if (asprintf (&names->all[names->n++], MIRROR_RECORD_DIR "/%s", name) < 0)
-        abort ();
+    names->all = memory_realloc (names->all, (names->n + 1) * sizeof *names->all);
+    names->all[names->n++] = memory_printf (MIRROR_RECORD_DIR "/%s", name);
     return 0;
 }
 
@@ -333,8 +327,7 @@ int mirror_records_load (dfs_t *dfs, mirror_records_t *records, dfs_error_t *err
     *records = (mirror_records_t){0};
     if (rc == DFS_ENOENT) /* no record has ever been created */
         return 0;
-    records->all = calloc (names.n + 1, sizeof *records->all);
-    assert (records->all);
+    records->all = memory_calloc (names.n + 1, sizeof *records->all);
     for (size_t i = 0; i < names.n; i++) {
         if (rc == 0)
             rc = load_file (dfs, names.all[i], &records->all[records->n], err);

@@ -3,7 +3,6 @@
  * that is due, and runs one round. */
 #include "client/link/mirror_sync.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,6 +17,7 @@
 #include "client/link/remote_users.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 
 #define POLL_INTERVAL (1 * SEC) /* between checks for changes at the primary */
 #define POLL_OVERDUE  (5 * SEC)
@@ -108,8 +108,7 @@ static int activate (mirror_sync_t *self, dfs_error_t *err)
         rc = dfs_stat (self->local, self->path, false, &st, err);
     if (rc == 0)
         rc = check_directory (self, st.inode, err);
-    if (asprintf (&primary, "%s:%s", self->record.cluster, self->record.source) < 0)
-        abort ();
+    primary = memory_printf ("%s:%s", self->record.cluster, self->record.source);
     /* Mark the mirror first. Otherwise the lock would count as a change by another
      * user. */
     if (rc == 0)
@@ -248,13 +247,11 @@ static void *run (void *arg)
 mirror_sync_t *mirror_sync_new (const char *config, const char *user, const char *path,
                                 dfs_error_t *err)
 {
-    mirror_sync_t *self = calloc (1, sizeof *self);
+    mirror_sync_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->config = config;
     self->user = user;
-    self->path = strdup (path);
-    assert (self->path);
+    self->path = memory_strdup (path);
     log_quote (self->quoted_path, sizeof self->quoted_path, path);
     pthread_mutex_init (&self->throttle.lock, NULL);
     if (pthread_create (&self->thread, NULL, run, self) == 0)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Manages the memory of the plans and scopes of compare.h. The functions keep no
  * state. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -41,11 +40,9 @@ void link_paths_add (link_paths_t *list, const char *path)
 {
     if (list->n == list->cap) {
         list->cap = 2 * list->cap + 16;
-        list->paths = realloc (list->paths, list->cap * sizeof *list->paths);
-        assert (list->paths);
+        list->paths = memory_realloc (list->paths, list->cap * sizeof *list->paths);
     }
-    list->paths[list->n] = strdup (path);
-    assert (list->paths[list->n]);
+    list->paths[list->n] = memory_strdup (path);
     list->n++;
 }
 

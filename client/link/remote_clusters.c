@@ -2,7 +2,6 @@
 /* Nothing is cached, so each call sees the current directory of clusters. */
 #include "client/link/remote_clusters.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "common/error.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 const char *remote_clusters_split_path (const char *operand, char **name)
@@ -20,8 +20,7 @@ const char *remote_clusters_split_path (const char *operand, char **name)
     *name = NULL;
     if (!colon || colon == operand || memchr (operand, '/', (size_t)(colon - operand)))
         return NULL;
-    *name = strndup (operand, (size_t)(colon - operand));
-    assert (*name);
+    *name = memory_strndup (operand, (size_t)(colon - operand));
     return colon + 1;
 }
 
@@ -42,17 +41,14 @@ static int by_name (const void *a, const void *b)
 char **remote_clusters_names (const char *config)
 {
     char *path = cluster_known (config, NULL);
-    char **names = calloc (1, sizeof *names);
+    char **names = memory_zalloc (sizeof *names);
     size_t n = 0;
     DIR *dir = opendir (path);
 
-    assert (names);
     for (struct dirent *e; dir && (e = readdir (dir));)
         if (is_known (config, e->d_name)) {
-            names = realloc (names, (n + 2) * sizeof *names);
-            assert (names);
-            names[n] = strdup (e->d_name);
-            assert (names[n]);
+            names = memory_realloc (names, (n + 2) * sizeof *names);
+            names[n] = memory_strdup (e->d_name);
             names[++n] = NULL;
         }
     if (dir)

@@ -3,7 +3,6 @@
  * them. */
 #include "client/link/remote_users.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include "client/lib/internal.h"
 #include "client/link/remote_clusters.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 #define KEYS_MAX 64 /* for each user */
@@ -40,8 +40,7 @@ static key_index_t index_keys (const user_list_t *persons)
 
     for (size_t i = 0; i < persons->n; i++)
         n += persons->all[i].n_keys;
-    out.all = calloc (n + 1, sizeof *out.all);
-    assert (out.all);
+    out.all = memory_calloc (n + 1, sizeof *out.all);
     for (size_t i = 0; i < persons->n; i++)
         for (size_t k = 0; k < persons->all[i].n_keys; k++)
             out.all[out.n++] = (key_entry_t){persons->all[i].keys[k], &persons->all[i]};
@@ -166,8 +165,7 @@ static int fetch_users (const char *config, const char *cluster, char **own_name
         rc = user_list_fetch (remote, remote_users, err);
     if (rc == 0) {
         const user_keys_t *own = user_list_find (remote_users, remote_config->user);
-        *own_name = strdup (remote_config->user);
-        assert (*own_name);
+        *own_name = memory_strdup (remote_config->user);
         if (!own || own->n_keys == 0)
             rc = fail (err, DFS_EVERSION,
                        "cluster %s does not report the public keys of its users: its "

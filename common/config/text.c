@@ -2,12 +2,12 @@
 /* Converts UTF-16 with iconv, and looks up typographic characters in a table. */
 #include "common/config/text.h"
 
-#include <assert.h>
 #include <iconv.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/io.h"
+#include "common/memory.h"
 
 /* Detects the encoding from the first bytes, and stores the length of the byte-order
  * mark in *MARK. Without a mark, a first character with one zero byte indicates
@@ -35,9 +35,8 @@ static const char *encoding_of (const unsigned char *data, size_t len, size_t *m
 static char *convert (char *data, size_t len, const char *encoding, size_t *out_len)
 {
     size_t left = 2 * len; /* 2 bytes become at most 3 */
-    char *text = malloc (left + 1), *to = text;
+    char *text = memory_alloc (left + 1), *to = text;
     iconv_t state = iconv_open ("UTF-8", encoding);
-    assert (text);
     bool done = state != (iconv_t)-1 &&
                 iconv (state, &data, &len, &to, &left) != (size_t)-1 && len == 0;
     if (state != (iconv_t)-1)

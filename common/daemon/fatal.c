@@ -2,13 +2,13 @@
 /* A mutex guards the first error, and an eventfd wakes the main thread. */
 #include "common/daemon/fatal.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/memory.h"
 
 struct fatal {
     int fd;
@@ -18,9 +18,8 @@ struct fatal {
 
 fatal_t *fatal_new (void)
 {
-    fatal_t *self = calloc (1, sizeof *self);
+    fatal_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->fd = eventfd (0, EFD_CLOEXEC | EFD_NONBLOCK);
     pthread_mutex_init (&self->lock, NULL);
     return self;

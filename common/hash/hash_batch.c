@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define STEP_BYTES ((size_t)64 * 1024) /* bytes per step; new inputs can then join */
@@ -45,9 +46,8 @@ struct hash_batch {
 
 hash_batch_t *hash_batch_new (void)
 {
-    hash_batch_t *self = calloc (1, sizeof *self);
+    hash_batch_t *self = memory_zalloc (sizeof *self);
     long cpus = sysconf (_SC_NPROCESSORS_ONLN);
-    assert (self);
     self->max_hashing = cpus < 4 ? 1 : (unsigned)cpus / 2;
     pthread_mutex_init (&self->lock, NULL);
     return self;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/metrics/metrics.h"
 #include "common/net/listen.h"
 #include "config.h"
@@ -54,9 +55,8 @@ static enum MHD_Result handle_request (void *arg, struct MHD_Connection *connect
         *body_len = 0;
         return MHD_YES;
     }
-    char *text =
-        is_read && known ? format_metrics (arg, &len) : strdup ("See /metrics.\n");
-    assert (text);
+    char *text = is_read && known ? format_metrics (arg, &len)
+                                  : memory_strdup ("See /metrics.\n");
     struct MHD_Response *response = MHD_create_response_from_buffer (
         is_read && known ? len : strlen (text), text, MHD_RESPMEM_MUST_FREE);
     assert (response);
@@ -80,14 +80,12 @@ int metrics_server_start (metrics_server_t **self_p, const char *address,
     if (!address)
         return 0;
     const char *colon = strrchr (address, ':');
-    char *host = strndup (address, colon ? (size_t)(colon - address) : 0);
-    assert (host);
+    char *host = memory_strndup (address, colon ? (size_t)(colon - address) : 0);
     int fd = listen_on (host, (uint16_t)atoi (colon ? colon + 1 : "0"), &port, err);
     free (host);
     if (fd < 0)
         return wrap (err, "metrics");
-    metrics_server_t *self = calloc (1, sizeof *self);
-    assert (self);
+    metrics_server_t *self = memory_zalloc (sizeof *self);
     self->families = families;
     self->http = MHD_start_daemon (
         MHD_USE_AUTO | MHD_USE_INTERNAL_POLLING_THREAD, 0, NULL, NULL, handle_request,

@@ -3,7 +3,6 @@
  * secrets. */
 #include "msgs/auth/text_token.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <openssl/evp.h>
 #include <stdbool.h>
@@ -12,16 +11,16 @@
 
 #include "common/bytes.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 enum { TEXT_MAX = 8192, CRC_LEN = 4 };
 
 char *text_token_encode (const char *prefix, const ProtobufCMessage *message)
 {
     size_t len = protobuf_c_message_get_packed_size (message);
-    uint8_t *packed = malloc (len + CRC_LEN);
-    char *text = malloc (strlen (prefix) + (len + CRC_LEN + 2) / 3 * 4 + 1);
+    uint8_t *packed = memory_alloc (len + CRC_LEN);
+    char *text = memory_alloc (strlen (prefix) + (len + CRC_LEN + 2) / 3 * 4 + 1);
 
-    assert (packed && text);
     protobuf_c_message_pack (message, packed);
     put_le32 (packed + len, digest_crc32c (0, packed, len));
     strcpy (text, prefix);

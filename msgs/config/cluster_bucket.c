@@ -4,10 +4,10 @@
  * escaping, so it can be logged and signed as it is. */
 #include "msgs/config/cluster_bucket.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/usage.h"
@@ -77,8 +77,7 @@ int cluster_read_bucket (const char *dir, cluster_node_t *node, dfs_error_t *err
                      "bucket: the worker needs exactly one data directory, and no "
                      "'class'");
     if (!bucket->region)
-        bucket->region = strdup ("us-east-1");
-    assert (bucket->region);
+        bucket->region = memory_strdup ("us-east-1");
     if (!cluster_region_is_valid (bucket->region))
         return fail (err, DFS_EINVAL, "bucket-region: '%.40s' is not a region name",
                      bucket->region);

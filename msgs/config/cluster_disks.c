@@ -2,11 +2,11 @@
 /* Parses the keys of a node that have one item for each disk: data, capacity and class.
  * It also checks the key index. Any thread may call the functions. A list never fills
  * more than CLUSTER_DISKS slots. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/usage.h"
@@ -21,8 +21,7 @@ static int each_item (const char *text, int (*each) (const char *item, void *arg
         const char *to = p + len;
         while (to > from && to[-1] == ' ')
             to--;
-        char *item = strndup (from, to > from ? (size_t)(to - from) : 0);
-        assert (item);
+        char *item = memory_strndup (from, to > from ? (size_t)(to - from) : 0);
         int rc = each (item, arg);
         free (item);
         if (rc < 0)

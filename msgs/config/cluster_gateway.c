@@ -2,11 +2,11 @@
 /* Reads and prints the sections `gateways` and `links` of cluster.cfg. These nodes
  * store no data, and connect to the cluster as clients. The functions have no state of
  * their own. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "msgs/config/cluster_read.h"
 #include "msgs/config/cluster_schema.h"
 
@@ -25,8 +25,7 @@ static int read_keys (const schema_section_t *section, const zpl_t *zpl,
 {
     schema_defaults (section->keys, section->n, node);
     node->line = at->line;
-    node->name = strdup (at->name);
-    assert (node->name);
+    node->name = memory_strdup (at->name);
     if (*at->value)
         return zpl_fail (zpl, at->line, err,
                          "'%s' is a section and cannot have a value: put its keys on "
@@ -61,8 +60,7 @@ static int read_gateway (const zpl_t *zpl, const zpl_node_t *at, const char *dir
     make_absolute (dir, &g->certificate_key);
     bool hidden = !g->certificate && !g->plain;
     if (!node->bind) {
-        node->bind = strdup (hidden ? "127.0.0.1" : "*");
-        assert (node->bind);
+        node->bind = memory_strdup (hidden ? "127.0.0.1" : "*");
     } else if (hidden && !cluster_is_loopback (node->bind))
         return zpl_fail (zpl, at->line, err,
                          "gateway '%s' has no 'certificate', so file names, "
@@ -94,8 +92,7 @@ static int read_section (const zpl_t *zpl, const char *section, const char *dir,
         n++;
     if (n == 0)
         return 0;
-    *all = calloc (n, sizeof **all);
-    assert (*all);
+    *all = memory_calloc (n, sizeof **all);
     for (const zpl_node_t *at = top->child; at; at = at->next) {
         int rc = read_one (zpl, at, dir, &(*all)[(*n_all)++], err);
         if (rc < 0)

@@ -7,6 +7,7 @@
 
 #include "common/bytes.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 #include "msgs/frames/cells.h"
 
 #define CHUNK_CONTEXT "dfs chunk"
@@ -14,15 +15,6 @@
 static uint64_t min_u64 (uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
-}
-
-static uint8_t *allocate (size_t len)
-{
-    uint8_t *buffer = malloc (len);
-
-    if (!buffer)
-        abort ();
-    return buffer;
 }
 
 void content_keys_derive (const uint8_t secret[SECRET_LEN], content_keys_t *out)
@@ -56,7 +48,7 @@ void chunk_crypto_encrypt (const content_keys_t *keys, uint32_t generation,
                            const void *data, size_t len, chunk_cipher_t *cipher,
                            uint8_t *out)
 {
-    uint8_t *copy = allocate (len), sha256[32];
+    uint8_t *copy = memory_alloc (len), sha256[32];
 
     *cipher = (chunk_cipher_t){.generation = generation, .plain_length = (uint32_t)len};
     digest_sha256 (memcpy (copy, data, len), len, sha256);
@@ -103,7 +95,7 @@ static int decrypt_payload (const chunk_cipher_t *cipher, const content_keys_t *
 {
     const uint64_t length = chunk_cipher_payload_length (cipher);
     segments_t *segments = open_segments (cipher, keys);
-    uint8_t *spare = allocate (min_u64 (SEGMENT_SIZE, length + SEGMENT_TAG));
+    uint8_t *spare = memory_alloc (min_u64 (SEGMENT_SIZE, length + SEGMENT_TAG));
     int rc = 0;
 
     for (uint64_t i = lo / SEGMENT_PLAIN; rc == 0 && i * SEGMENT_PLAIN < hi; i++) {
@@ -133,7 +125,7 @@ static int expand_part (const uint8_t *stored, uint64_t stored_len, uint64_t pla
     cells_table_t table;
     int rc = cells_table_parse (&table, stored, stored_len, plain_len, stored_len, err);
     cells_decoder_t *decoder = cells_decoder_new ();
-    uint8_t *cell = allocate (min_u64 (CELL_SIZE, plain_len));
+    uint8_t *cell = memory_alloc (min_u64 (CELL_SIZE, plain_len));
 
     for (size_t i = lo / CELL_SIZE; rc == 0 && i * CELL_SIZE < hi; i++) {
         uint64_t start = i * CELL_SIZE, end = start + cells_true_length (&table, i);
@@ -180,7 +172,7 @@ int chunk_crypto_decrypt (const chunk_cipher_t *cipher, const content_keys_t *ke
     if (cipher->n_parts == 0)
         return decrypt_payload (cipher, keys, lo, hi, &input, out, err);
     chunk_cipher_payload_range (cipher, lo, hi, &begin, &end);
-    uint8_t *payload = allocate (end - begin);
+    uint8_t *payload = memory_alloc (end - begin);
     int rc = decrypt_payload (cipher, keys, begin, end, &input, payload, err);
     if (rc == 0)
         rc = expand (cipher, payload, lo, hi, out, err);

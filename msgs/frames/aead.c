@@ -12,6 +12,7 @@
 #include <sys/auxv.h>
 
 #include "common/bytes.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/keys.h"
 #include "msgs/ciphers.h"
@@ -174,8 +175,7 @@ aead_t *aead_new (const aead_key_t *key)
 
     if (!is_supported (key->cipher))
         return NULL;
-    aead_t *self = calloc (1, sizeof *self);
-    assert (self);
+    aead_t *self = memory_zalloc (sizeof *self);
     self->key.cipher = key->cipher;
     keys_derive (key->secret, "bulk frames", self->key.secret);
     aead_token (key, token);

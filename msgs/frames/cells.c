@@ -63,9 +63,9 @@ uint8_t *cells_compress (const struct iovec *parts, size_t n_parts, size_t *stor
             true_len += cells[n++].length;
         }
     size_t total = table_length (n), limit = true_len - (true_len + 7) / 8;
-    uint8_t *out = malloc (true_len + 1);
+    uint8_t *out = memory_alloc (true_len + 1);
     ZSTD_CCtx *context = ZSTD_createCCtx ();
-    if (!out || !context)
+    if (!context)
         abort ();
     for (packed_cell_t *cell = cells; cell < cells + n && total <= limit; cell++) {
         size_t length = ZSTD_compressCCtx (context, out + packed, cell->length - 1,
@@ -233,8 +233,8 @@ static const uint8_t *next_stored (cells_stream_t *self, size_t length)
 
     if (available == length)
         return consume (self, length);
-    if (!self->partial && !(self->partial = malloc (CELL_SIZE)))
-        abort ();
+    if (!self->partial)
+        self->partial = memory_alloc (CELL_SIZE);
     memcpy (self->partial + self->partial_len, consume (self, available), available);
     self->partial_len = available == missing ? 0 : self->partial_len + available;
     return available == missing ? self->partial : NULL;
@@ -271,11 +271,9 @@ int cells_stream_hash (cells_stream_t *self, const void *data, size_t len,
                        digest_t *digest, dfs_error_t *err)
 {
     uint8_t *cell =
-        malloc (self->true_len < CELL_SIZE ? self->true_len + 1 : CELL_SIZE);
+        memory_alloc (self->true_len < CELL_SIZE ? self->true_len + 1 : CELL_SIZE);
     int length;
 
-    if (!cell)
-        abort ();
     cells_stream_feed (self, data, len);
     while ((length = cells_stream_next (self, cell, err)) > 0)
         digest_update (digest, cell, (size_t)length);

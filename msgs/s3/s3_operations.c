@@ -7,17 +7,14 @@
 
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "msgs/s3/s3_private.h"
 
 enum { VERSIONS_MAX = 2 * ATTEMPTS }; /* each attempt of an upload may create one */
 
 static char *object_url (const s3_client_t *self, const char *name)
 {
-    char *url;
-
-    if (asprintf (&url, "%s%s", self->folder, name) < 0)
-        abort ();
-    return url;
+    return memory_printf ("%s%s", self->folder, name);
 }
 
 /* Only for a read does a missing object mean something other than a failure. */
@@ -80,8 +77,7 @@ static request_t version_deletion (const s3_client_t *self, const char *name,
     request_t request = {.method = "DELETE"};
     char *id = s3_escape (version, false);
 
-    if (asprintf (&request.url, "%s%s?versionId=%s", self->folder, name, id) < 0)
-        abort ();
+    request.url = memory_printf ("%s%s?versionId=%s", self->folder, name, id);
     free (id);
     return request;
 }
@@ -166,12 +162,11 @@ static request_t listing (const s3_client_t *self, const char *prefix,
     char *folder = s3_escape (prefix, false);
     char *token = s3_escape (*from->after ? "" : from->token, false);
 
-    if (asprintf (&request.url, "%.*s?%s%s%slist-type=2&max-keys=%u&prefix=%s%s%s%s",
-                  (int)(prefix - self->folder) - (prefix != self->path), self->folder,
-                  *token ? "continuation-token=" : "", token, *token ? "&" : "", max,
-                  folder, *from->after ? "&start-after=" : "",
-                  *from->after ? folder : "", from->after) < 0)
-        abort ();
+    request.url = memory_printf (
+        "%.*s?%s%s%slist-type=2&max-keys=%u&prefix=%s%s%s%s",
+        (int)(prefix - self->folder) - (prefix != self->path), self->folder,
+        *token ? "continuation-token=" : "", token, *token ? "&" : "", max, folder,
+        *from->after ? "&start-after=" : "", *from->after ? folder : "", from->after);
     free (folder);
     free (token);
     return request;

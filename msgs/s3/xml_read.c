@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "msgs/s3/xml_read.h"
 
 #define PATH_SIZE 256
@@ -113,8 +114,8 @@ static void on_doctype (void *arg, const char *name, const char *system,
 int xml_read (const char *text, size_t len,
               int (*each) (const char *path, const char *text, void *arg), void *arg)
 {
-    reader_t *self = calloc (1, sizeof *self);
-    assert (self && len <= INT32_MAX);
+    reader_t *self = memory_zalloc (sizeof *self);
+    assert (len <= INT32_MAX);
     self->each = each;
     self->arg = arg;
     self->parser = XML_ParserCreate (NULL);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/frames/bundle.h"
 
@@ -65,10 +66,9 @@ static void *open_socket (frame_link_t *self, enum sock_kind kind, void **monito
 frame_link_t *frame_link_new (void *ctx, enum sock_kind kind, const sock_identity_t *id,
                               const frame_peer_t *peer, dfs_error_t *err)
 {
-    frame_link_t *self = calloc (1, sizeof *self);
+    frame_link_t *self = memory_zalloc (sizeof *self);
     enum aead_cipher cipher = AEAD_NONE;
 
-    assert (self);
     self->ctx = ctx;
     self->id = id;
     self->sealed_port = peer->sealed_port;
@@ -244,8 +244,8 @@ int frame_link_send (frame_link_t *self, const frame_t *frame, zmq_msg_t *body,
     if (frame->length > BUNDLE_FRAME_MAX)
         return frame_send (self->sealed, self->aead, frame, body, shared);
     if (!self->bundle.data)
-        self->bundle = (bundle_t){.data = malloc (BUNDLE_BYTES), .cap = BUNDLE_BYTES};
-    assert (self->bundle.data);
+        self->bundle =
+            (bundle_t){.data = memory_alloc (BUNDLE_BYTES), .cap = BUNDLE_BYTES};
     bundle_add (&self->bundle, frame, zmq_msg_data (body));
     zmq_msg_close (body);
     zmq_msg_init (body);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Each check samples the byte counters of a bounded number of connections, in
  * rotation. */
-#include <assert.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,8 +73,8 @@ static tracked_conn_t *add (message_limit_t *self, int fd)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 4;
-        self->conns = realloc (self->conns, self->cap * sizeof (tracked_conn_t *));
-        assert (self->conns);
+        self->conns =
+            memory_realloc (self->conns, self->cap * sizeof (tracked_conn_t *));
     }
     tracked_conn_t *conn = memory_zalloc (sizeof *conn);
     conn->index = self->n;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements sock_poll with ppoll on the notification descriptors of the ZeroMQ
  * sockets. The calling thread must own all the sockets. */
-#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/transport/sock.h"
 
@@ -91,8 +91,7 @@ int sock_poll_ns (zmq_pollitem_t *items, int n, int64_t timeout_ns)
     struct pollfd on_stack[STACK_ITEMS];
     if (n <= STACK_ITEMS)
         return wait_for (items, on_stack, n, timeout_ns);
-    struct pollfd *on_heap = calloc ((size_t)n, sizeof *on_heap);
-    assert (on_heap);
+    struct pollfd *on_heap = memory_calloc ((size_t)n, sizeof *on_heap);
     int rc = wait_for (items, on_heap, n, timeout_ns), code = errno;
     free (on_heap);
     errno = code;

@@ -41,9 +41,9 @@ struct hasher {
 
 hasher_t *hasher_new (size_t lanes, hasher_done_f *done, void *arg)
 {
-    hasher_t *self = calloc (1, sizeof *self);
+    hasher_t *self = memory_zalloc (sizeof *self);
 
-    assert (self && lanes > 0 && lanes <= DIGEST_LANES);
+    assert (lanes > 0 && lanes <= DIGEST_LANES);
     self->lanes = lanes;
     self->done = done;
     self->arg = arg;
@@ -62,9 +62,8 @@ void hasher_destroy (hasher_t **self_p)
 
 hasher_chunk_t *hasher_chunk_new (hasher_t *owner, uint64_t length, void *cookie)
 {
-    hasher_chunk_t *self = calloc (1, sizeof *self);
+    hasher_chunk_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     STAILQ_INIT (&self->frames);
     self->owner = owner;
     self->digest = digest_new ();
@@ -94,9 +93,8 @@ const dfs_error_t *hasher_chunk_error (const hasher_chunk_t *self)
 void hasher_chunk_add (hasher_chunk_t *self, zmq_msg_t *body, bool more, uint64_t now)
 {
     hasher_t *owner = self->owner;
-    unhashed_t *frame = malloc (sizeof *frame);
+    unhashed_t *frame = memory_alloc (sizeof *frame);
 
-    assert (frame);
     zmq_msg_init (&frame->body);
     int rc = zmq_msg_copy (&frame->body, body);
     assert (rc == 0);

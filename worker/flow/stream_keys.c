@@ -2,11 +2,11 @@
 /* The keys are indexed by stream ID and by descriptor. Both maps have secret seeds. */
 #include "worker/flow/stream_keys.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/map.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/transport/sock.h"
@@ -34,9 +34,8 @@ struct stream_keys {
 
 stream_keys_t *stream_keys_new (zap_t *zap)
 {
-    stream_keys_t *self = calloc (1, sizeof *self);
+    stream_keys_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->zap = zap;
     self->by_stream = map_new (rng_secret_u64 ());
     self->by_fd = map_new (rng_secret_u64 ());
@@ -92,8 +91,7 @@ int stream_keys_add (stream_keys_t *self, const void *message, size_t len,
                      "received a stream key from an unauthenticated sender");
     if (map_count (self->by_stream) >= KEYS_MAX)
         return fail (err, DFS_EAGAIN, "too many stream keys are registered");
-    sender_key_t *key = calloc (1, sizeof *key);
-    assert (key);
+    sender_key_t *key = memory_zalloc (sizeof *key);
     key->aead = aead_new (&received);
     key->sender = *sender;
     aead_token (&received, key->token);

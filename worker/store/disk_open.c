@@ -10,6 +10,7 @@
 
 #include "common/io.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/mark.h"
 #include "msgs/node.h"
@@ -57,8 +58,7 @@ static int open_all (disk_t *self, dfs_error_t *err)
 
 disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache)
 {
-    disk_t *self = calloc (1, sizeof *self);
-    assert (self);
+    disk_t *self = memory_zalloc (sizeof *self);
     self->config = config;
     self->number = number;
     self->staging = buf_pool_new (STAGING_SIZE, STAGING_COUNT);

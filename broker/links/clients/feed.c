@@ -2,7 +2,6 @@
 /* Implements the change feed. */
 #include "broker/links/clients/feed.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -170,8 +169,7 @@ void feed_applied (links_t *links, const mail_applied_t *mail)
         return;
     if (n > self->cap) {
         self->cap = 2 * n;
-        self->rows = realloc (self->rows, self->cap * sizeof *self->rows);
-        assert (self->rows);
+        self->rows = memory_realloc (self->rows, self->cap * sizeof *self->rows);
     }
     memcpy (self->rows + self->n, mail->touched, mail->n_touched * sizeof *self->rows);
     self->n = n;

@@ -4,7 +4,6 @@
 #include "broker/links/proposals/pending_private.h"
 #include "msgs/features.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -172,8 +171,7 @@ static uint8_t *reserve_bytes (pending_t *self, size_t len)
 {
     if (self->n_bytes + len > self->cap_bytes) {
         self->cap_bytes = 2 * (self->n_bytes + len);
-        self->bytes = realloc (self->bytes, self->cap_bytes);
-        assert (self->bytes);
+        self->bytes = memory_realloc (self->bytes, self->cap_bytes);
     }
     return self->bytes + self->n_bytes;
 }

@@ -3,10 +3,11 @@
  * while it has queued messages. */
 #include "broker/links/transport/outbox.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <zmq.h>
+
+#include "common/memory.h"
 
 struct out_message {
     list_t node;
@@ -44,8 +45,7 @@ static int enqueue (link_t *link, conn_t *conn, Dfs__Envelope *env)
         return DFS_ETOOBIG;
     if (conn->n_queued >= OUTBOX_MESSAGES || conn->queued_bytes + len > OUTBOX_BYTES)
         return DFS_EAGAIN;
-    struct out_message *message = malloc (sizeof *message + len);
-    assert (message);
+    struct out_message *message = memory_alloc (sizeof *message + len);
     message->len = len;
     env->version = ENVELOPE_VERSION;
     dfs__envelope__pack (env, message->data);

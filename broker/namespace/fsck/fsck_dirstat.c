@@ -15,6 +15,7 @@
 #include "broker/namespace/records/inode.h"
 #include "broker/namespace/records/usage.h"
 #include "broker/namespace/versions/bucket.h"
+#include "common/memory.h"
 #include "msgs/features.h"
 
 typedef struct level {
@@ -36,9 +37,7 @@ static void descend (count_t *c, uint64_t dir, bool hidden)
 
     if (c->n == c->cap) {
         c->cap = c->cap ? 2 * c->cap : 64;
-        level_t *more = realloc (c->levels, c->cap * sizeof *more);
-        if (!more)
-            abort ();
+        level_t *more = memory_realloc (c->levels, c->cap * sizeof *more);
         c->levels = more;
     }
     level_t *level = &c->levels[c->n++];

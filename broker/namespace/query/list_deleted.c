@@ -3,7 +3,6 @@
  * enters only the directories that still exist. */
 #include "broker/namespace/query/list_deleted.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +13,7 @@
 #include "broker/namespace/query/attributes.h"
 #include "broker/namespace/records/history_names.h"
 #include "broker/namespace/records/inode.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 enum {
@@ -182,8 +182,7 @@ int list_deleted (view_t *view, uint64_t dir, const Dfs__List *asked, arena_t *a
     out->entries = arena_alloc (arena, (REPLY_ENTRIES + 1) * sizeof *out->entries);
     if (!r || !out->entries)
         return refuse (err, DFS_ENOMEM);
-    dir_cursor_t *levels = malloc ((DEPTH + 1) * sizeof *levels);
-    assert (levels);
+    dir_cursor_t *levels = memory_alloc ((DEPTH + 1) * sizeof *levels);
     r->view = view;
     r->scratch = arena_new (SCRATCH);
     r->arena = arena;

@@ -2,7 +2,6 @@
 /* A mutex ensures that only one thread at a time tries to open the shared handle. */
 #include "client/gateway/cluster/backend.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
@@ -10,6 +9,7 @@
 
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define VERIFY_INTERVAL   (5 * SEC)
@@ -27,8 +27,7 @@ struct backend {
 
 backend_t *backend_new (const char *config, const char *user, const char *as)
 {
-    backend_t *self = calloc (1, sizeof *self);
-    assert (self);
+    backend_t *self = memory_zalloc (sizeof *self);
     self->config = config;
     self->user = user;
     self->as = as;

@@ -3,12 +3,12 @@
  * idle backend. */
 #include "client/gateway/cluster/backend_pool.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define IDLE_TIMEOUT (60 * SEC) /* a backend may be closed after this idle time */
@@ -33,8 +33,7 @@ struct backend_pool {
 
 backend_pool_t *backend_pool_new (const char *config, const char *user)
 {
-    backend_pool_t *self = calloc (1, sizeof *self);
-    assert (self);
+    backend_pool_t *self = memory_zalloc (sizeof *self);
     self->config = config;
     self->user = user;
     pthread_mutex_init (&self->lock, NULL);
@@ -102,12 +101,11 @@ backend_t *backend_pool_acquire (backend_pool_t *self, const char *as)
     if (i == self->n) {
         if (self->n == self->cap) {
             self->cap = self->cap ? 2 * self->cap : 16;
-            self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
-            assert (self->entries);
+            self->entries =
+                memory_realloc (self->entries, self->cap * sizeof *self->entries);
         }
         pool_entry_t *entry = &self->entries[self->n++];
-        *entry = (pool_entry_t){.as = strdup (as)};
-        assert (entry->as);
+        *entry = (pool_entry_t){.as = memory_strdup (as)};
         entry->backend = backend_new (self->config, self->user, entry->as);
     }
     backend_t *backend = self->entries[i].backend;

@@ -3,13 +3,13 @@
  * the lock during a request to the brokers. */
 #include "client/gateway/cluster/keyring.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/auth/token.h"
 
@@ -34,8 +34,7 @@ struct keyring {
 
 keyring_t *keyring_new (backend_t *backend, const uint8_t master[32])
 {
-    keyring_t *self = calloc (1, sizeof *self);
-    assert (self);
+    keyring_t *self = memory_zalloc (sizeof *self);
     self->backend = backend;
     self->master = master;
     pthread_mutex_init (&self->lock, NULL);
@@ -109,8 +108,7 @@ static bool find_legacy (keyring_t *self, const char *id, uint64_t began,
         if (strcmp (self->keys.all[i].id, id) == 0 && self->fetched + MAX_AGE > began)
             found = &self->keys.all[i];
     if (found) {
-        key->dir = strdup (found->dir);
-        assert (key->dir);
+        key->dir = memory_strdup (found->dir);
         key->read_only = found->most < DFS_RIGHT_WRITE;
         token_secret (self->master, id, key->secret);
         strcpy (key->acl_secret, key->secret);
@@ -127,8 +125,8 @@ static cached_key_t *cache_slot (keyring_t *self, const char *id)
     for (size_t i = 0; i < self->n_known; i++)
         if (strcmp (self->known[i].id, id) == 0)
             return &self->known[i];
-    self->known = realloc (self->known, (self->n_known + 1) * sizeof *self->known);
-    assert (self->known);
+    self->known =
+        memory_realloc (self->known, (self->n_known + 1) * sizeof *self->known);
     self->known[self->n_known] = (cached_key_t){0};
     return &self->known[self->n_known++];
 }
@@ -171,8 +169,7 @@ static bool find_cached (keyring_t *self, const char *id, uint64_t began,
             continue;
         strcpy (key->secret, known->credential.secret);
         strcpy (key->acl_secret, known->credential.acl_secret);
-        key->dir = strdup (known->access.dir);
-        assert (key->dir);
+        key->dir = memory_strdup (known->access.dir);
         key->read_only = known->access.dir_right < DFS_RIGHT_ADD;
         key->owner = (uint32_t)known->access.owner;
         strcpy (key->identity, known->credential.identity);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define INTERVAL    (1 * SEC) /* between two status requests */
@@ -72,9 +73,8 @@ static counter_t *find_counter (status_cache_t *self, const dfs_worker_info_t *w
             return &self->counters[i];
     if (self->n_counters == MAX_WORKERS)
         return NULL;
-    self->counters =
-        realloc (self->counters, (self->n_counters + 1) * sizeof *self->counters);
-    assert (self->counters);
+    self->counters = memory_realloc (self->counters,
+                                     (self->n_counters + 1) * sizeof *self->counters);
     self->counters[self->n_counters] =
         (counter_t){worker->id, worker->bytes_in, worker->bytes_out};
     return &self->counters[self->n_counters++];
@@ -134,8 +134,7 @@ static void *run_thread (void *arg)
 
 status_cache_t *status_cache_new (const char *cluster)
 {
-    status_cache_t *self = calloc (1, sizeof *self);
-    assert (self);
+    status_cache_t *self = memory_zalloc (sizeof *self);
     pthread_mutex_init (&self->lock, NULL);
     self->cluster = cluster;
     self->started = clock_wall ();

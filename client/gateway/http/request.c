@@ -36,12 +36,10 @@ static uint64_t new_request_id (void)
 
 request_t *exchange_new (const char *target)
 {
-    request_t *self = calloc (1, sizeof *self);
+    request_t *self = memory_zalloc (sizeof *self);
     size_t path = strcspn (target, "?");
-    assert (self);
-    self->head.path = strndup (target, path);
-    self->head.query = strdup (target[path] ? target + path + 1 : "");
-    assert (self->head.path && self->head.query);
+    self->head.path = memory_strndup (target, path);
+    self->head.query = memory_strdup (target[path] ? target + path + 1 : "");
     self->start_ns = clock_mono ();
     snprintf (self->id, sizeof self->id, "%016" PRIX64, new_request_id ());
     self->in.cap = BODY_BUFFER;
@@ -179,8 +177,7 @@ char *request_read_all (request_t *self, size_t max, size_t *len)
 {
     uint64_t declared = head_length (&self->head);
     size_t capacity = declared < max ? (size_t)declared + 2 : max + 2;
-    char *text = malloc (capacity);
-    assert (text);
+    char *text = memory_alloc (capacity);
     ssize_t n = 1;
     for (*len = 0; n > 0 && *len < capacity - 1;) {
         uint8_t *piece;
@@ -216,9 +213,8 @@ void reply_field (request_t *self, const char *name, const char *fmt, ...)
         if ((unsigned char)*p < 0x20 || *p == 0x7f)
             *p = ' ';
     field_t *field = &self->fields[self->n_fields++];
-    field->name = strdup (name);
+    field->name = memory_strdup (name);
     field->value = value;
-    assert (field->name);
 }
 
 void reply_replace_field (request_t *self, const char *name, const char *value)
@@ -293,8 +289,7 @@ void reply_send_owned (request_t *self, unsigned status, const char *type, void 
 void reply_send (request_t *self, unsigned status, const char *type, const void *data,
                  size_t len)
 {
-    void *copy = malloc (len ? len : 1);
-    assert (copy);
+    void *copy = memory_alloc (len);
     memcpy (copy, data, len);
     reply_send_owned (self, status, type, copy, len);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The buffer holds LEN bytes from offset AT, and wraps around at CAP. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/http/ring.h"
+#include "common/memory.h"
 
 static size_t min_size (size_t a, size_t b)
 {
@@ -13,10 +13,8 @@ static size_t min_size (size_t a, size_t b)
 
 size_t ring_put (ring_t *self, const void *data, size_t len)
 {
-    if (!self->bytes) {
-        self->bytes = malloc (self->cap);
-        assert (self->bytes);
-    }
+    if (!self->bytes)
+        self->bytes = memory_alloc (self->cap);
     len = min_size (len, self->cap - self->len);
     size_t end = (self->at + self->len) % self->cap;
     size_t first = min_size (len, self->cap - end);

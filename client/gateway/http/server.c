@@ -14,6 +14,7 @@
 #include "client/gateway/http/tls.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/net/listen.h"
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
@@ -101,9 +102,8 @@ static enum MHD_Result add_field (void *arg, enum MHD_ValueKind kind, const char
     if (head->n_fields == FIELDS_MAX)
         return MHD_NO;
     field_t *field = &head->fields[head->n_fields++];
-    field->name = strdup (name);
-    field->value = strdup (value ? value : "");
-    assert (field->name && field->value);
+    field->name = memory_strdup (name);
+    field->value = memory_strdup (value ? value : "");
     for (char *p = field->name; *p; p++)
         *p = (char)tolower ((unsigned char)*p);
     return MHD_YES;
@@ -181,9 +181,8 @@ static bool admit (server_t *self, request_t *request,
     memcpy (&request->address, client,
             client->sa_family == AF_INET6 ? sizeof (struct sockaddr_in6)
                                           : sizeof (struct sockaddr_in));
-    head->method = strdup (method);
-    head->fields = calloc (FIELDS_MAX, sizeof *head->fields);
-    assert (head->method && head->fields);
+    head->method = memory_strdup (method);
+    head->fields = memory_calloc (FIELDS_MAX, sizeof *head->fields);
     int n = MHD_get_connection_values (connection, MHD_HEADER_KIND, add_field, head);
     if (n > FIELDS_MAX || head->n_fields < (size_t)n) {
         *rc = refuse (connection, 431, "too many request headers\n");
@@ -209,8 +208,7 @@ static void end_prefetch (server_t *self, request_t *request)
         return;
     request->status = 503; /* the rest of the body is discarded */
     request->length = strlen (EXCHANGE_BUSY);
-    request->buffer = strdup (EXCHANGE_BUSY);
-    assert (request->buffer);
+    request->buffer = memory_strdup (EXCHANGE_BUSY);
 }
 
 /* Handles a callback without body data, which comes before the body or after its
@@ -314,8 +312,7 @@ static void on_log (void *arg, const char *fmt, va_list args)
 
 server_t *server_new (const server_options_t *options, dfs_error_t *err)
 {
-    server_t *self = calloc (1, sizeof *self);
-    assert (self);
+    server_t *self = memory_zalloc (sizeof *self);
     self->options = *options;
     pthread_mutex_init (&self->lock, NULL);
     pthread_mutex_init (&self->slots.lock, NULL);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the percent-encoding of RFC 3986. */
-#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/http/url.h"
+#include "common/memory.h"
 
 static int digit (char c)
 {
@@ -17,8 +17,7 @@ static int digit (char c)
 
 char *url_decode (const char *text, size_t len, bool plus)
 {
-    char *out = malloc (len + 1), *to = out;
-    assert (out);
+    char *out = memory_alloc (len + 1), *to = out;
     for (size_t i = 0; i < len; i++) {
         char c = text[i];
         if (c == '%') {
@@ -41,8 +40,7 @@ char *url_decode (const char *text, size_t len, bool plus)
 char *url_encode (const char *text, bool slash)
 {
     static const char hex[] = "0123456789ABCDEF";
-    char *out = malloc (3 * strlen (text) + 1), *to = out;
-    assert (out);
+    char *out = memory_alloc (3 * strlen (text) + 1), *to = out;
     for (const char *p = text; *p; p++) {
         unsigned char c = (unsigned char)*p;
         if ((c < 128 && isalnum (c)) || strchr ("-_.~", c) || (slash && c == '/')) {
@@ -60,8 +58,7 @@ char *url_encode (const char *text, bool slash)
 int url_parse_query (const char *query, size_t max, bool plus, field_t **fields)
 {
     size_t n = 0;
-    *fields = calloc (max ? max : 1, sizeof **fields);
-    assert (*fields);
+    *fields = memory_calloc (max ? max : 1, sizeof **fields);
     for (const char *p = query; *p;) {
         size_t len = strcspn (p, "&");
         const char *equals = memchr (p, '=', len);

@@ -2,11 +2,11 @@
 /* One mutex guards a small table that has a row for each combination of labels. */
 #include "client/gateway/metrics/request_stats.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/metrics/histogram.h"
 #include "common/metrics/metrics.h"
 
@@ -27,8 +27,7 @@ struct request_stats {
 
 request_stats_t *request_stats_new (void)
 {
-    request_stats_t *self = calloc (1, sizeof *self);
-    assert (self);
+    request_stats_t *self = memory_zalloc (sizeof *self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }

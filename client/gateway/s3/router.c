@@ -3,7 +3,6 @@
  * check the permission, and run the operation. */
 #include "client/gateway/s3/router.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +15,7 @@
 #include "client/gateway/s3/routes.h"
 #include "client/gateway/s3/storage/encryption.h"
 #include "client/gateway/s3/subresources/cors.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 
 #define QUERY_MAX 64
@@ -169,8 +169,7 @@ void s3_serve (void *arg, request_t *request)
                .head = &head};
 
     head.fields =
-        calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);
-    assert (head.fields);
+        memory_calloc (sent->n_fields + QUERY_MAX + FORM_FIELDS, sizeof *head.fields);
     memcpy (head.fields, sent->fields, sent->n_fields * sizeof *head.fields);
     reply_field (request, "x-amz-request-id", "%s", request_id (request));
     const failure_t *failure = serve (&s3);

@@ -8,6 +8,7 @@
 
 #include "client/gateway/http/errors.h"
 #include "client/tool/output.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 #define QUERY_MAX 16
@@ -39,8 +40,7 @@ char *api_query (request_t *request, const char *name)
     field_t *fields;
     int n = url_parse_query (request_head (request)->query, QUERY_MAX, true, &fields);
     const char *value = n > 0 ? field_find (fields, (size_t)n, name) : NULL;
-    char *copy = strdup (value ? value : "");
-    assert (copy);
+    char *copy = memory_strdup (value ? value : "");
     if (n >= 0)
         fields_free (fields, (size_t)n);
     return copy;
@@ -49,8 +49,7 @@ char *api_query (request_t *request, const char *name)
 char *api_path (request_t *request, const char *name)
 {
     dfs_error_t err = {0};
-    char *path = malloc (PATH_MAX_LEN + 1), *value = api_query (request, name);
-    assert (path);
+    char *path = memory_alloc (PATH_MAX_LEN + 1), *value = api_query (request, name);
     if (!*value)
         fail (&err, DFS_EINVAL, "the query parameter '%s' is missing", name);
     else

@@ -12,6 +12,7 @@
 #include "client/tool/output.h"
 #include "client/tool/output_health.h"
 #include "client/tool/output_storage.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define WHAT_IF_CHUNKS 500000 /* in a larger cluster, a prediction uses a sample */
@@ -67,8 +68,8 @@ static json_t *milliseconds (uint64_t ns)
 
 void dashboard_throughput (const gateway_t *gateway, request_t *request)
 {
-    status_cache_sample_t *speeds = calloc (STATUS_CACHE_SAMPLES, sizeof *speeds);
-    assert (speeds);
+    status_cache_sample_t *speeds =
+        memory_calloc (STATUS_CACHE_SAMPLES, sizeof *speeds);
     size_t n = status_cache_samples (gateway->status_cache, speeds);
     json_t *array = json_array ();
     for (size_t i = 0; i < n; i++)
@@ -115,11 +116,10 @@ static void read_status (const dfs_status_t *status, bool fresh, void *arg)
 static int predict (const gateway_t *gateway, char *names, dfs_census_t *census,
                     dfs_error_t *err)
 {
-    const char **failures = calloc (strlen (names) + 1, sizeof *failures);
+    const char **failures = memory_calloc (strlen (names) + 1, sizeof *failures);
     dfs_t *dfs = backend_dfs (gateway->backend, err);
     size_t n = 0;
 
-    assert (failures);
     while (names)
         failures[n++] = strsep (&names, ",");
     int rc =

@@ -2,7 +2,6 @@
 /* The handlers that download, upload, rename and remove files. */
 #include "client/gateway/web/files.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "client/gateway/web/api.h"
 #include "client/tool/bucket_remove.h"
 #include "client/tool/output.h"
+#include "common/memory.h"
 #include "msgs/reason.h"
 
 #define PIECE  (256 * 1024)
@@ -53,10 +53,7 @@ locale_t files_use_utf8 (void)
 
 char *files_path_in (const char *directory, const char *name)
 {
-    char *path = NULL;
-    if (asprintf (&path, "%s/%s", directory[1] ? directory : "", name) < 0)
-        abort ();
-    return path;
+    return memory_printf ("%s/%s", directory[1] ? directory : "", name);
 }
 
 bool files_is_hidden (const char *directory, const char *name)

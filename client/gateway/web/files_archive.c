@@ -68,16 +68,12 @@ static int add_path (names_t *names, const char *name, const dfs_stat_t *st)
     }
     if (names->n == names->cap) {
         names->cap = names->cap ? 2 * names->cap : 64;
-        names->all = realloc (names->all, names->cap * sizeof *names->all);
-        assert (names->all);
+        names->all = memory_realloc (names->all, names->cap * sizeof *names->all);
     }
-    member_t *member = malloc (sizeof *member + len);
-    assert (member);
+    member_t *member = memory_alloc (sizeof *member + len);
     *member = (member_t){st->type, st->mode, st->mtime_ns, NULL, false};
-    if (st->target) {
-        member->target = strdup (st->target);
-        assert (member->target);
-    }
+    if (st->target)
+        member->target = memory_strdup (st->target);
     memcpy (member->name, name, len);
     names->all[names->n++] = member;
     return 0;
@@ -118,8 +114,7 @@ static int omit_unreadable (dfs_t *dfs, const char *top, names_t *names,
             (!names->all[i]->denied && strncmp (next, name, len) == 0 &&
              next[len] == '/'))
             continue;
-        if (asprintf (&path, "%s/%s", top[1] ? top : "", name) < 0)
-            abort ();
+        path = memory_printf ("%s/%s", top[1] ? top : "", name);
         const int rc = names->all[i]->denied
                            ? DFS_EPERM
                            : dfs_list (dfs, path, NULL, ignore_name, NULL, &why);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Sets and queries permissions, edits groups, and reads the audit log. Any thread may
  * call these functions, and the callbacks run in that thread. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -227,8 +226,7 @@ int dfs_group_edit (dfs_t *dfs, const char *group, const char *const *members, s
     Dfs__Op op = DFS__OP__INIT;
 
     body.name = (char *)(uintptr_t)group;
-    body.members = calloc (n + 1, sizeof *body.members);
-    assert (body.members);
+    body.members = memory_calloc (n + 1, sizeof *body.members);
     for (size_t i = 0; i < n; i++)
         body.members[i] = (char *)(uintptr_t)members[i];
     body.n_members = n;

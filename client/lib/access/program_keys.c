@@ -3,7 +3,6 @@
  * A program gets either a key file in the key directory of the handle, or an access key
  * for S3. A new key file is saved before the cluster learns the key. Any thread may
  * call these functions. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "client/lib/access/users.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "msgs/auth/access_secret.h"
 #include "msgs/auth/keys.h"
@@ -218,13 +218,12 @@ int dfs_access_lookup (dfs_t *dfs, const char *id, dfs_access_t *access,
         snprintf (credential->acl_secret, sizeof credential->acl_secret, "%s",
                   result->acl_secret ? result->acl_secret : result->secret);
         access->dir =
-            strndup ((const char *)result->paths[0].data, result->paths[0].len);
+            memory_strndup ((const char *)result->paths[0].data, result->paths[0].len);
         access->right =
             result->has_right ? (enum dfs_right)result->right : DFS_RIGHT_NONE;
         const Dfs__User *key = result->n_users == 1 ? result->users[0] : NULL;
         access->dir_right = key && key->has_most ? (uint64_t)key->most : access->right;
         access->owner = key ? key->owner : 0;
-        assert (access->dir);
         explicit_bzero (result->secret, strlen (result->secret));
     }
     if (reply)
@@ -268,8 +267,7 @@ int dfs_setting_get (dfs_t *dfs, const char *path, const char *name, char **valu
         const Dfs__Xattr *xattr = reply->users_reply->settings[i];
         if (xattr->value.len > 0 && xattr->name.len == strlen (name) &&
             memcmp (xattr->name.data, name, xattr->name.len) == 0) {
-            *value = strndup ((const char *)xattr->value.data, xattr->value.len);
-            assert (*value);
+            *value = memory_strndup ((const char *)xattr->value.data, xattr->value.len);
         }
     }
     if (reply)

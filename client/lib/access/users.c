@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Lists, adds, invites, disables and removes users, and sets their quotas. Any thread
  * may call these functions, and the callbacks run in that thread. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/auth/broker_list.h"
 #include "msgs/auth/invitation.h"
@@ -55,10 +55,9 @@ static int report_user (const Dfs__User *from, const char *dir,
                         const dfs_usage_t *usage,
                         int (*each) (const dfs_user_t *user, void *arg), void *arg)
 {
-    dfs_key_t *keys = calloc (from->n_keys + 1, sizeof *keys);
+    dfs_key_t *keys = memory_calloc (from->n_keys + 1, sizeof *keys);
     size_t n = 0;
 
-    assert (keys);
     if (from->has_key)
         keys[n++] = (dfs_key_t){.label = ""};
     for (size_t i = 0; i < from->n_keys; i++)
@@ -191,12 +190,11 @@ int invitation_make_token (const cluster_t *cluster, Dfs__Invitation *invitation
     broker_list_load (&known, cluster);
     while (n < known.n && !known.all[n].retired)
         n++;
-    Dfs__InvitedBroker *brokers = calloc (n + 1, sizeof *brokers);
-    Dfs__InvitedBroker **list = calloc (n + 1, sizeof *list);
-    keypair_t *keys = calloc (n + 1, sizeof *keys);
+    Dfs__InvitedBroker *brokers = memory_calloc (n + 1, sizeof *brokers);
+    Dfs__InvitedBroker **list = memory_calloc (n + 1, sizeof *list);
+    keypair_t *keys = memory_calloc (n + 1, sizeof *keys);
     int rc = 0;
 
-    assert (brokers && list && keys);
     for (size_t i = 0; rc == 0 && i < n; i++) {
         const cluster_node_t node = broker_list_node (&known.all[i]), *from = &node;
         uint16_t port = 0;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reports the software versions of the nodes, and reads and raises the format level.
  * Any thread may call these functions, and the callback runs in that thread. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 #include "msgs/frames/aead.h"
 #include "msgs/level.h"
 
@@ -49,8 +49,8 @@ static int copy_programs (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
         return fail (err, DFS_EPROTO, "unexpected reply type from broker");
     self->level.now = reply->has_level ? reply->level : LEVEL_FIRST;
     self->level.next = reply->has_level_next ? reply->level_next : 0;
-    self->all = calloc (reply->n_brokers + reply->n_workers + 1, sizeof *self->all);
-    assert (self->all);
+    self->all =
+        memory_calloc (reply->n_brokers + reply->n_workers + 1, sizeof *self->all);
     for (size_t i = 0; i < reply->n_brokers; i++) {
         const Dfs__BrokerStatus *b = reply->brokers[i];
         if (!reply->has_level && strcmp (b->role, "leader") == 0)

@@ -7,13 +7,13 @@
  * A commit runs in the calling thread, and a file has at most one commit at a time. An
  * entry whose result is unknown is awaited again instead of being rebuilt, so that an
  * append is not applied twice. */
-#include <assert.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/file/file_entry.h"
 #include "client/lib/session/at.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
@@ -233,9 +233,8 @@ static int run_commit (dfs_file_t *self, file_commit_t *commit, overlay_t *fallb
 int file_commit_sending (dfs_file_t *self, overlay_t *fallback, uint64_t if_version,
                          dfs_error_t *err)
 {
-    file_commit_t *commit = malloc (sizeof *commit);
+    file_commit_t *commit = memory_alloc (sizeof *commit);
 
-    assert (commit);
     memset (commit, 0, offsetof (file_commit_t, entry.ranges));
     commit->file = self;
     commit->runs = &self->sending;

@@ -3,12 +3,12 @@
  * chunks of the source. If the cluster refuses these references, or if the files have
  * different keys, the data is read and written instead. One call copies from a single
  * version of another file. Any thread may call these functions. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/file/file.h"
 #include "client/lib/session/at.h"
+#include "common/memory.h"
 
 #define RELOADS_MAX 8         /* retries after the source version has expired */
 
@@ -82,8 +82,7 @@ static overlay_t copy_holes (const overlay_t *from)
 {
     overlay_t copy = *from;
 
-    copy.runs = calloc (from->cap + 1, sizeof *from->runs);
-    assert (copy.runs);
+    copy.runs = memory_calloc (from->cap + 1, sizeof *from->runs);
     copy.cap = from->cap + 1;
     for (size_t i = 0; i < from->n; i++)
         copy.runs[i] = from->runs[i];
@@ -147,8 +146,7 @@ static int64_t copy_bytes (dfs_file_t *from, const file_version_t *version,
     size_t len = length < available ? length : available;
 
     len = len < step ? len : step;
-    void *buf = malloc (len);
-    assert (buf);
+    void *buf = memory_alloc (len);
     int rc = file_fetch (from, version, (file_sink_t){.buf = buf}, len, offset, err);
     if (rc == 0)
         rc = dfs_file_write (to, buf, len, to_offset, err);

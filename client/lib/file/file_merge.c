@@ -4,12 +4,12 @@
  * one request. The content does not change. Each commit is conditional on the version
  * that was read, so a concurrent writer always wins. Any thread may call these
  * functions. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/file/file.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define SMALL_EXTENT (64 * KIB) /* a span with a smaller average extent is merged */
@@ -48,10 +48,9 @@ static bool span_add (const dfs_file_t *self, span_t *span, const extent_t *exte
 static int merge_span (dfs_file_t *self, const file_version_t *version,
                        const span_t *span, dfs_error_t *err)
 {
-    uint8_t *buf = malloc (span->length);
+    uint8_t *buf = memory_alloc (span->length);
     overlay_t empty = {0};
 
-    assert (buf);
     int rc = file_fetch (self, version, (file_sink_t){.buf = buf}, span->length,
                          span->offset, err);
     if (rc == 0) {

@@ -2,10 +2,10 @@
 /* Streams a range of an open file to a callback. It uses the download engine, which
  * keeps many pieces in flight and verifies whole chunks. All data comes from one
  * committed version. Any thread may call dfs_file_pass. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "client/lib/file/file.h"
+#include "common/memory.h"
 
 #define SHORT_READ (256 * 1024) /* a range up to this size is read into one buffer */
 
@@ -27,12 +27,11 @@ static int pass_range (dfs_file_t *self, call_t *call, const file_version_t *ver
                        uint64_t len, uint64_t offset, dfs_take_f *take, void *arg,
                        dfs_error_t *err)
 {
-    void *data = len <= SHORT_READ ? malloc (len) : NULL;
+    void *data = len <= SHORT_READ ? memory_alloc (len) : NULL;
     const file_sink_t to = {
         .buf = data, .take = len <= SHORT_READ ? NULL : take, .arg = arg};
     extents_t cached = {0};
 
-    assert (data || len > SHORT_READ);
     pthread_mutex_lock (&self->lock);
     if (version->layout == self->attr.layout)
         extents_copy (&self->extents, offset, offset + len, &cached);

@@ -5,13 +5,13 @@
  *
  * Any thread may call these functions. A read sees the file at one instant, and does
  * not hold the lock while it waits for the network. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/file/file.h"
 #include "client/lib/file/read_ahead.h"
 #include "client/lib/get/get.h"
+#include "common/memory.h"
 
 #define CACHED_EXTENTS_MAX 4096
 #define RELOADS_MAX        8  /* retries of a read whose version has expired */
@@ -41,8 +41,7 @@ typedef struct view {
 static void add_part (view_t *view, const dfs_file_t *self, size_t at, size_t len,
                       uint64_t offset)
 {
-    view->parts = realloc (view->parts, (view->n + 1) * sizeof *view->parts);
-    assert (view->parts);
+    view->parts = memory_realloc (view->parts, (view->n + 1) * sizeof *view->parts);
     part_t *part = &view->parts[view->n++];
     *part = (part_t){.at = at, .len = len};
     extents_copy (&self->extents, offset, offset + len, &part->extents);
@@ -143,9 +142,8 @@ static int fetch (dfs_file_t *self, call_t *call, const file_version_t *version,
  * small part of the frame that carried it. */
 static get_frame_t *new_contiguous_frame (size_t len)
 {
-    get_frame_t *frame = calloc (1, sizeof *frame);
+    get_frame_t *frame = memory_zalloc (sizeof *frame);
 
-    assert (frame);
     if (zmq_msg_init_size (&frame->bytes, len) != 0)
         abort ();
     frame->data = zmq_msg_data (&frame->bytes);
@@ -351,8 +349,7 @@ ssize_t dfs_file_lend (dfs_file_t *self, size_t len, uint64_t offset, dfs_lend_f
     ssize_t got = (ssize_t)lend_read_ahead (self, len, offset, use, arg);
     pthread_mutex_unlock (&self->lock);
     if (got == 0) {
-        struct iovec copy = {.iov_base = malloc (len + 1)};
-        assert (copy.iov_base);
+        struct iovec copy = {.iov_base = memory_alloc (len + 1)};
         got = dfs_file_read (self, copy.iov_base, len, offset, err);
         copy.iov_len = got > 0 ? (size_t)got : 0;
         if (got >= 0)

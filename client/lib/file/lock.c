@@ -3,7 +3,6 @@
  * waiters, so a waiting client polls with exponential backoff. */
 #include "client/lib/file/lock.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -65,9 +64,8 @@ void lock_table_destroy (struct lock_table **self_p)
 
 static void add_range (dfs_t *dfs, range_t value)
 {
-    range_t *range = malloc (sizeof *range);
+    range_t *range = memory_alloc (sizeof *range);
 
-    assert (range);
     *range = value;
     TAILQ_INSERT_TAIL (&dfs->locks->ranges, range, link);
 }
@@ -254,8 +252,7 @@ static void start_undo (dfs_t *dfs, uint64_t inode, const dfs_lock_t *lock)
 {
     if (lock->type == DFS_LOCK_NONE || owner_holds_any (dfs, inode, lock))
         return;
-    undo_t *undo = malloc (sizeof *undo);
-    assert (undo);
+    undo_t *undo = memory_alloc (sizeof *undo);
     *undo = (undo_t){inode, *lock};
     undo->lock.type = DFS_LOCK_NONE;
     dfs->locks->undoing++;

@@ -3,10 +3,11 @@
  * copied on write. */
 #include "client/lib/file/overlay.h"
 
-#include <assert.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 #define INITIAL_CAPACITY  4096
 #define CACHED_BUFFER_MIN MIB /* a run of this size is likely to keep growing */
@@ -68,8 +69,7 @@ static void make_exclusive (run_t *run, size_t capacity, buffer_cache_t *spares)
         capacity = BUFFER_CACHE_PAYLOAD;
         exclusive = !run->data;
     } else
-        buffer = realloc (old, sizeof *buffer + capacity);
-    assert (buffer);
+        buffer = memory_realloc (old, sizeof *buffer + capacity);
     atomic_store (&buffer->refs, 1);
     buffer->spares = capacity == BUFFER_CACHE_PAYLOAD ? spares : NULL;
     if (!exclusive) {
@@ -151,8 +151,7 @@ static run_t *insert (overlay_t *self, size_t at)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 4;
-        self->runs = realloc (self->runs, self->cap * sizeof *self->runs);
-        assert (self->runs);
+        self->runs = memory_realloc (self->runs, self->cap * sizeof *self->runs);
     }
     run_t *run = &self->runs[at];
     memmove (run + 1, run, (self->n - at) * sizeof *run);

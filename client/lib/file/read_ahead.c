@@ -3,7 +3,6 @@
  * call. The window grows with the length of the sequential read. */
 #include "client/lib/file/read_ahead.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +10,7 @@
 #include "client/lib/get/get.h"
 #include "client/lib/session/async.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
@@ -108,8 +108,7 @@ static bool start_fetch (dfs_file_t *file, uint64_t offset, size_t len)
         atomic_fetch_sub (&dfs->files->ahead, len);
         return false;
     }
-    piece_t *piece = malloc (sizeof *piece);
-    assert (piece);
+    piece_t *piece = memory_alloc (sizeof *piece);
     *piece = (piece_t){
         .file = file, .layout = file->attr.layout, .offset = offset, .len = len};
     file_ref (file);

@@ -3,10 +3,10 @@
  * Frames are processed in the order of their offsets, and early frames are held back.
  * Large whole chunks are hashed in batches, one in each SIMD lane. A piece has at most
  * one job at a time. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "client/lib/get/get.h"
+#include "common/memory.h"
 
 /* Less data than this is not worth hashing in a batch. */
 #define BATCH_BYTES_MIN (256 * 1024)
@@ -14,8 +14,7 @@
 void get_piece_remember (get_piece_t *piece, int code, bool local, const char *text)
 {
     if (!piece->why)
-        piece->why = malloc (sizeof *piece->why);
-    assert (piece->why);
+        piece->why = memory_alloc (sizeof *piece->why);
     fail (piece->why, code, "%s", text);
     piece->code = code;
     piece->local = local;

@@ -2,7 +2,6 @@
 /* Lists the changes to a path (dfs_history), and the names that were removed from a
  * directory (dfs_removed). Any thread may call these functions, and the callbacks run
  * in that thread. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,12 +9,12 @@
 #include "client/lib/route/routes.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
+#include "common/memory.h"
 
 static char *text_of (const ProtobufCBinaryData *bytes)
 {
-    char *text = malloc (bytes->len + 1);
+    char *text = memory_alloc (bytes->len + 1);
 
-    assert (text);
     memcpy (text, bytes->data, bytes->len);
     text[bytes->len] = 0;
     return text;
@@ -107,11 +106,10 @@ int dfs_removed (dfs_t *dfs, const char *path, bool recursive,
                  int (*each) (const dfs_removed_t *removed, void *arg), void *arg,
                  dfs_error_t *err)
 {
-    page_t *at = calloc (1, sizeof *at);
+    page_t *at = memory_zalloc (sizeof *at);
     bool more = true;
     int rc = 0;
 
-    assert (at);
     while (rc == 0 && more) {
         Dfs__Envelope env = DFS__ENVELOPE__INIT;
         Dfs__List body = DFS__LIST__INIT;

@@ -3,7 +3,6 @@
  * in pages, and each page continues after the last name of the previous one. A
  * dfs_dir_t has no lock, so only one thread may use it at a time. At most one request
  * is in flight. */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/key_path.h"
 #include "msgs/listing_entry.h"
@@ -55,10 +55,7 @@ struct dfs_dir {
 
 static char *copy_of (const char *text)
 {
-    char *copy = text ? strdup (text) : NULL;
-
-    assert (copy || !text);
-    return copy;
+    return text ? memory_strdup (text) : NULL;
 }
 
 static int on_page (void *arg, const Dfs__Envelope *env, dfs_error_t *err)
@@ -138,8 +135,7 @@ dfs_dir_t *dfs_dir_open (dfs_t *dfs, dfs_at_t at, const dfs_dir_options_t *optio
 {
     if (at_check (dfs, err) < 0)
         return NULL;
-    dfs_dir_t *self = calloc (1, sizeof *self);
-    assert (self);
+    dfs_dir_t *self = memory_zalloc (sizeof *self);
     self->dfs = dfs;
     self->at = (dfs_at_t){at.inode, copy_of (at.path)};
     if (options)
@@ -268,8 +264,7 @@ static int next_page (dfs_dir_t *self, dfs_error_t *err)
     self->ended = !page->has_cursor || page->cursor.len == 0;
     free (self->cursor);
     self->cursor_len = page->cursor.len;
-    self->cursor = calloc (1, self->cursor_len + 1);
-    assert (self->cursor);
+    self->cursor = memory_zalloc (self->cursor_len + 1);
     if (self->cursor_len > 0)
         memcpy (self->cursor, page->cursor.data, self->cursor_len);
     return 0;

@@ -3,13 +3,13 @@
  * quotas. The queries are Stat requests that also ask for quotas. */
 #include "client/lib/namespace/quota.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "client/lib/route/routes.h"
 #include "client/lib/session/at.h"
+#include "common/memory.h"
 #include "msgs/features.h"
 #include "msgs/version_id.h"
 
@@ -92,11 +92,10 @@ static void compare (size_t i, int code, const Dfs__Attr *attr, void *arg)
 
 char *quota_directory (dfs_t *dfs, const char *path, uint64_t inode)
 {
-    char **ancestors = calloc (DEPTH_MAX, sizeof *ancestors), *found = NULL;
+    char **ancestors = memory_calloc (DEPTH_MAX, sizeof *ancestors), *found = NULL;
     search_t search = {.inode = inode};
     size_t n = 0;
 
-    assert (ancestors);
     ancestors[n++] = strdup ("/");
     for (const char *p = path + strspn (path, "/"); *p && n < DEPTH_MAX;) {
         p += strcspn (p, "/");
@@ -196,8 +195,7 @@ static void use_quotas (size_t i, int code, const Dfs__Attr *attr, void *arg)
     quotas->code = code;
     if (!attr || attr->n_quotas == 0)
         return;
-    quotas->list = calloc (attr->n_quotas, sizeof *quotas->list);
-    assert (quotas->list);
+    quotas->list = memory_calloc (attr->n_quotas, sizeof *quotas->list);
     for (; quotas->n < attr->n_quotas; quotas->n++) {
         const Dfs__Quota *from = attr->quotas[quotas->n];
         quotas->list[quotas->n].inode = from->inode;

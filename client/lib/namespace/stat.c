@@ -2,7 +2,6 @@
 /* Implements dfs_stat and its batch forms. One operation in the I/O thread sends the
  * paths in batches, and keeps several batches in flight. The calling thread then
  * repeats the paths that belong to other clusters. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +11,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "client/lib/util/attr.h"
+#include "common/memory.h"
 
 #define STAT_BATCH     512 /* paths in one request */
 #define STAT_BYTES     (512 * 1024)
@@ -112,8 +112,7 @@ static bool stat_send (stats_t *stats)
             return false;
         bytes += paths[n++].len;
     }
-    stat_batch_t *batch = calloc (1, sizeof *batch);
-    assert (batch);
+    stat_batch_t *batch = memory_zalloc (sizeof *batch);
     *batch = (stat_batch_t){.stats = stats, .first = stats->next, .n = n};
     body.paths = paths;
     body.n_paths = n;
@@ -199,12 +198,11 @@ static void stat_remote (dfs_t *dfs, const size_t *which, const char *const *pat
                          size_t n, void *arg)
 {
     stats_t *stats = arg;
-    dfs_stat_t *st = calloc (n, sizeof *st);
-    list_extra_t *extra = calloc (n, sizeof *extra);
-    int *codes = calloc (n, sizeof *codes);
+    dfs_stat_t *st = memory_calloc (n, sizeof *st);
+    list_extra_t *extra = memory_calloc (n, sizeof *extra);
+    int *codes = memory_calloc (n, sizeof *codes);
     dfs_error_t err = {0};
 
-    assert (st && extra && codes);
     for (size_t i = 0; i < n; i++)
         codes[i] = DFS_EUNAVAIL;
     if (stat_with_extra (dfs, paths, n, stats->follow, st, extra, codes, &err) < 0)

@@ -4,11 +4,11 @@
  * The I/O thread queues the changed inodes, and the calling thread passes them to the
  * callback. After an overflow or a lost connection, the callback is told that anything
  * may have changed. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session/at.h"
+#include "common/memory.h"
 
 #define INODES_MAX 65536 /* queued for the application */
 #define FOREVER    (UINT64_C (1) << 62)
@@ -161,9 +161,8 @@ static int run_watch (dfs_t *dfs, bool seen, dfs_changed_f *changed, void *arg,
     if (rc < 0)
         return rc;
     watch_t self = {.op.patience_ns = FOREVER, .seen = seen};
-    uint64_t *inodes = malloc (INODES_MAX * sizeof *inodes);
-    self.inodes = malloc (INODES_MAX * sizeof *inodes);
-    assert (inodes && self.inodes);
+    uint64_t *inodes = memory_alloc (INODES_MAX * sizeof *inodes);
+    self.inodes = memory_alloc (INODES_MAX * sizeof *inodes);
     op_start (&self.op, &kind, dfs, &call);
     rc = deliver_events (&self, &call, changed, arg, inodes);
     if (rc == 0)

@@ -2,7 +2,6 @@
 /* Reads, lists, sets and removes extended attributes. A read fetches all attributes of
  * the file in one lookup, and the I/O thread copies out the requested ones. Any thread
  * may call these functions. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
@@ -16,6 +15,7 @@
 #include "client/lib/util/attr.h"
 #include "client/lib/util/version_info.h"
 #include "client/lib/util/xattr_cache.h"
+#include "common/memory.h"
 #include "msgs/features.h"
 #include "msgs/path.h"
 #include "msgs/posix_acl.h"
@@ -214,8 +214,7 @@ static int copy_xattrs (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
         if (!from)
             continue;
         to->size = from->value.len;
-        to->value = malloc (to->size + 1);
-        assert (to->value);
+        to->value = memory_alloc (to->size + 1);
         if (to->size > 0)
             memcpy (to->value, from->value.data, to->size);
         to->value[to->size] = 0;

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "client/lib/put/put.h"
+#include "common/memory.h"
 #include "msgs/frames/cells.h"
 
 void put_encode_slice (put_chunk_t *chunk, const slice_t *slice, uint64_t offset)
@@ -36,9 +37,7 @@ static void overwrite (slice_t **slice, const uint8_t *data, uint32_t len)
         return;
     }
     slice_pool_t *pool = (*slice)->pool;
-    uint8_t *copy = malloc (len);
-    if (!copy)
-        abort ();
+    uint8_t *copy = memory_alloc (len);
     memcpy (copy, data, len);
     slice_unref (slice);
     *slice = slice_borrow (pool, copy, len, free_copy, copy);

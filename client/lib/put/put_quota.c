@@ -2,13 +2,13 @@
 /* Refuses an upload before its source is read, if it would exceed a quota or if its
  * destination is in another cluster. This runs in the calling thread. The check only
  * saves work, because the brokers decide again at the commit. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/namespace/quota.h"
 #include "client/lib/put/put.h"
 #include "client/lib/route/routes.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 /* A quota, and the bytes that the earlier tasks have left of it. */
@@ -43,8 +43,7 @@ static size_t budget_index (plan_t *plan, const Dfs__Quota *quota)
         if (plan->budgets[i].inode == quota->inode)
             return i;
     plan->budgets =
-        realloc (plan->budgets, (plan->n_budgets + 1) * sizeof *plan->budgets);
-    assert (plan->budgets);
+        memory_realloc (plan->budgets, (plan->n_budgets + 1) * sizeof *plan->budgets);
     plan->budgets[plan->n_budgets] = (budget_t){
         .inode = quota->inode,
         .limit = limit,
@@ -80,11 +79,10 @@ bool put_cut_to_parent (char *path)
  * ancestor that exists. */
 static int query_quotas (plan_t *plan, dfs_error_t *err)
 {
-    const char **paths = calloc (plan->n_dirs + 1, sizeof *paths);
+    const char **paths = memory_calloc (plan->n_dirs + 1, sizeof *paths);
     int rc = 0;
 
-    plan->queried = calloc (plan->n_dirs + 1, sizeof *plan->queried);
-    assert (paths && plan->queried);
+    plan->queried = memory_calloc (plan->n_dirs + 1, sizeof *plan->queried);
     for (size_t n = 1; rc == 0 && n > 0;) {
         n = 0;
         for (size_t i = 0; i < plan->n_dirs; i++)
@@ -106,9 +104,8 @@ static int query_quotas (plan_t *plan, dfs_error_t *err)
  * because the files of a directory usually come together. */
 static size_t dir_index (plan_t *plan, const char *dest)
 {
-    char *path = strdup (dest);
+    char *path = memory_strdup (dest);
 
-    assert (path);
     put_cut_to_parent (path);
     if (plan->n_dirs > 0 && strcmp (plan->dirs[plan->n_dirs - 1].path, path) == 0) {
         free (path);
@@ -127,9 +124,8 @@ static dfs_error_t *quota_error (plan_t *plan, const char *dest, const budget_t 
                        : budget->inode ? "a parent directory"
                                        /* Inode 0 stands for the user. */
                                        : "your user account";
-    dfs_error_t *err = calloc (1, sizeof *err);
+    dfs_error_t *err = memory_zalloc (sizeof *err);
 
-    assert (err);
     if (budget->left < size)
         fail (err, DFS_EQUOTA,
               "%.300s has a quota of %s with %s left, but this upload needs %s", name,
@@ -166,8 +162,7 @@ static void check_task (plan_t *plan, const dir_t *dir, put_task_t *task, bool a
     dfs_stat_t st = {0};
 
     if (dir->elsewhere || route_redirects_write (plan->dfs, DFS_EROFS, task->dest)) {
-        task->refused = calloc (1, sizeof *task->refused);
-        assert (task->refused);
+        task->refused = memory_zalloc (sizeof *task->refused);
         fail (task->refused, DFS_EELSEWHERE, "%s", dfs_error_text (DFS_EELSEWHERE));
         return;
     }
@@ -195,9 +190,8 @@ static void check_tasks (dfs_t *dfs, put_task_t *const *tasks, size_t n, bool ap
     if (client_check (dfs, NULL) < 0 ||
         !(client_facts (dfs).quotas || client_facts (dfs).leads))
         return;
-    plan.dirs = calloc (n + 1, sizeof *plan.dirs);
-    dir = calloc (n + 1, sizeof *dir);
-    assert (plan.dirs && dir);
+    plan.dirs = memory_calloc (n + 1, sizeof *plan.dirs);
+    dir = memory_calloc (n + 1, sizeof *dir);
     for (size_t i = 0; i < n; i++)
         dir[i] = dir_index (&plan, tasks[i]->dest);
     int rc = query_quotas (&plan, NULL); /* the upload itself will report any error */

@@ -3,11 +3,11 @@
  * chunks are hashed in batches, one in each SIMD lane. A chunk that is read a second
  * time must have the same digest, or it fails with DFS_ECHANGED. Only put_read_job runs
  * in the I/O thread. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/put/put.h"
+#include "common/memory.h"
 
 _Static_assert(SLICE_MAX == STREAM_PIPE_BLOCK,
                "a slice has what a block of a stream has");
@@ -67,10 +67,9 @@ static void alloc_slices (reading_t *self)
     uint64_t size = put_encrypted_size (chunk->file, chunk->length);
     size_t max_slices = (size + SLICE_MAX - 1) / SLICE_MAX;
 
-    chunk->slices = calloc (max_slices ? max_slices : 1, sizeof *chunk->slices);
+    chunk->slices = memory_calloc (max_slices ? max_slices : 1, sizeof *chunk->slices);
     chunk->crcs =
-        realloc (chunk->crcs, (size / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
-    assert (chunk->slices && chunk->crcs);
+        memory_realloc (chunk->crcs, (size / DIGEST_BLOCK + 1) * sizeof *chunk->crcs);
 }
 
 /* Returns the next slice to hash, and reads it if necessary. Returns NULL at the end of

@@ -4,11 +4,11 @@
  * these functions, and their callbacks run in the I/O thread. */
 #include "client/lib/internal.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session/at.h"
+#include "common/memory.h"
 
 #define INODES_PER_REQUEST 512
 
@@ -103,15 +103,13 @@ static void save_changed_names (size_t i, const Dfs__StatResult *result, void *a
     size_t n = result->n_changed;
 
     dir->complete = result->all_changed;
-    dir->names = calloc (n + 1, sizeof *dir->names);
-    dir->inodes = calloc (n + 1, sizeof *dir->inodes);
-    assert (dir->names && dir->inodes);
+    dir->names = memory_calloc (n + 1, sizeof *dir->names);
+    dir->inodes = memory_calloc (n + 1, sizeof *dir->inodes);
     for (; dir->n_inodes < n; dir->n_inodes++) {
         const Dfs__ChangedName *name = result->changed[dir->n_inodes];
         dir->inodes[dir->n_inodes] = name->inode;
         dir->names[dir->n_inodes] =
-            strndup ((const char *)name->name.data, name->name.len);
-        assert (dir->names[dir->n_inodes]);
+            memory_strndup ((const char *)name->name.data, name->name.len);
     }
     if (n > 1)
         qsort (dir->names, n, sizeof *dir->names, by_name);
@@ -125,14 +123,13 @@ static void save_changed_names (size_t i, const Dfs__StatResult *result, void *a
 int changed_dirs_query (dfs_t *dfs, changed_dir_t *dirs, size_t n, uint64_t version,
                         dfs_error_t *err)
 {
-    uint64_t *inodes = calloc (n + 1, sizeof *inodes);
+    uint64_t *inodes = memory_calloc (n + 1, sizeof *inodes);
     query_t query = {.inodes = inodes,
                      .n = n,
                      .changed_after = version,
                      .on_result = save_changed_names,
                      .arg = dirs};
 
-    assert (inodes);
     for (size_t i = 0; i < n; i++)
         inodes[i] = dirs[i].inode;
     int rc = version ? run_query (dfs, &query, err) : 0;

@@ -230,12 +230,11 @@ static void reconcile (transfer_t *file, version_t *dest, version_t *base)
 static int compare_with_dest (dfs_t *to, dfs_t *base, transfer_t *files, size_t n,
                               dfs_error_t *err)
 {
-    version_t *dests = calloc (n + 1, sizeof *dests),
-              *bases = calloc (n + 1, sizeof *bases);
-    transfer_t **selected = calloc (n + 1, sizeof *selected);
+    version_t *dests = memory_calloc (n + 1, sizeof *dests),
+              *bases = memory_calloc (n + 1, sizeof *bases);
+    transfer_t **selected = memory_calloc (n + 1, sizeof *selected);
     size_t n_selected = 0;
 
-    assert (dests && bases && selected);
     for (size_t i = 0; i < n; i++) {
         const remote_copy_item_t *item = files[i].item;
 
@@ -411,13 +410,12 @@ static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace
     dfs_put_options_t put = {.flags = no_replace ? flags & ~DFS_PUT_REPLACE : flags,
                              .progress = on_progress,
                              .progress_arg = (void *)(uintptr_t)options->cancel};
-    dfs_put_item_t *items = calloc (n + 1, sizeof *items);
-    put_request_t *requests = calloc (n + 1, sizeof *requests);
-    transfer_t **selected = calloc (n + 1, sizeof *selected);
+    dfs_put_item_t *items = memory_calloc (n + 1, sizeof *items);
+    put_request_t *requests = memory_calloc (n + 1, sizeof *requests);
+    transfer_t **selected = memory_calloc (n + 1, sizeof *selected);
     dfs_error_t err = {0};
     size_t n_selected = 0;
 
-    assert (items && requests && selected);
     for (size_t i = 0; i < n; i++)
         if (files[i].item->code == 0 && !files[i].item->same &&
             files[i].item->no_replace == no_replace) {
@@ -441,10 +439,10 @@ static void store_files (dfs_t *to, transfer_t *files, size_t n, bool no_replace
 int remote_copy_files (dfs_t *from, dfs_t *to, remote_copy_item_t *items, size_t n,
                        const remote_copy_options_t *options, dfs_error_t *err)
 {
-    version_t *versions = calloc (n + 1, sizeof *versions);
-    transfer_t *files = calloc (n + 1, sizeof *files);
+    version_t *versions = memory_calloc (n + 1, sizeof *versions);
+    transfer_t *files = memory_calloc (n + 1, sizeof *files);
 
-    assert (n <= REMOTE_COPY_MAX_FILES && versions && files);
+    assert (n <= REMOTE_COPY_MAX_FILES);
     for (size_t i = 0; i < n; i++)
         versions[i] = (version_t){.path = items[i].source, .object = items[i].object};
     get_expect_slow_network (from);

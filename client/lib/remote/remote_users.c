@@ -4,13 +4,13 @@
 #include "client/lib/access/users.h"
 #include "client/lib/internal.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/access/invitation.h"
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 
 /* --- listing users --- */
 
@@ -27,13 +27,11 @@ static void add_key (user_keys_t *to, const ProtobufCBinaryData *key)
 
 static void add_user (user_list_t *self, const Dfs__User *user)
 {
-    self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
-    assert (self->all);
+    self->all = memory_realloc (self->all, (self->n + 1) * sizeof *self->all);
     user_keys_t *to = &self->all[self->n++];
     *to = (user_keys_t){.id = user->id, .origin = user->origin};
     snprintf (to->name, sizeof to->name, "%s", user->name);
-    to->keys = calloc (user->n_keys + 1, sizeof *to->keys);
-    assert (to->keys);
+    to->keys = memory_calloc (user->n_keys + 1, sizeof *to->keys);
     if (user->has_key && !user->disabled)
         add_key (to, &user->key);
     for (size_t i = 0; i < user->n_keys && !user->disabled; i++)
@@ -85,13 +83,12 @@ const user_keys_t *user_list_find (const user_list_t *self, const char *name)
 
 int remote_user_set (dfs_t *dfs, const user_keys_t *user, dfs_error_t *err)
 {
-    ProtobufCBinaryData *keys = calloc (user->n_keys + 1, sizeof *keys);
+    ProtobufCBinaryData *keys = memory_calloc (user->n_keys + 1, sizeof *keys);
     Dfs__OpUserEdit body = DFS__OP_USER_EDIT__INIT;
     Dfs__Op op = DFS__OP__INIT;
     call_t call;
     int rc = call_begin (&call, dfs, err);
 
-    assert (keys);
     for (size_t i = 0; i < user->n_keys; i++)
         keys[i] = (ProtobufCBinaryData){sizeof *user->keys, user->keys[i]};
     body.name = (char *)(uintptr_t)user->name;

@@ -3,7 +3,6 @@
  * entries are replaced in turn. */
 #include "client/lib/route/remote_links.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define CACHE_TTL    (60 * SEC)
@@ -31,9 +31,8 @@ struct remote_links {
 
 remote_links_t *remote_links_new (void)
 {
-    remote_links_t *self = calloc (1, sizeof *self);
+    remote_links_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }
@@ -59,14 +58,6 @@ void remote_links_destroy (remote_links_t **self_p)
     free (self);
 }
 
-static char *copy_of (const char *text)
-{
-    char *copy = strdup (text);
-
-    assert (copy);
-    return copy;
-}
-
 /* Joins "/docs/" and "/a" to "/docs/a", and "/" and "" to "/". The caller frees the
  * result. */
 static char *join_path (const char *top, const char *rest)
@@ -76,8 +67,7 @@ static char *join_path (const char *top, const char *rest)
 
     while (len > 0 && top[len - 1] == '/')
         len--;
-    if (asprintf (&path, "%.*s%s", (int)len, top, len || *rest ? rest : "/") < 0)
-        abort ();
+    path = memory_printf ("%.*s%s", (int)len, top, len || *rest ? rest : "/");
     return path;
 }
 
@@ -92,8 +82,9 @@ void remote_links_cache (remote_links_t *self, const char *prefix, const char *n
     if (i == self->n)
         i = self->n < CACHE_MAX ? self->n++ : self->next++ % CACHE_MAX;
     entry_clear (&self->all[i]);
-    self->all[i] = (cache_entry_t){copy_of (prefix), copy_of (name),
-                                   copy_of (remote_path), clock_mono () + CACHE_TTL};
+    self->all[i] =
+        (cache_entry_t){memory_strdup (prefix), memory_strdup (name),
+                        memory_strdup (remote_path), clock_mono () + CACHE_TTL};
     pthread_mutex_unlock (&self->lock);
 }
 
@@ -116,7 +107,7 @@ bool remote_links_find_cached (remote_links_t *self, const char *path, char **na
         }
     }
     if (best) {
-        *name = copy_of (best->name);
+        *name = memory_strdup (best->name);
         *remote_path = join_path (best->remote_path, path + longest);
     }
     pthread_mutex_unlock (&self->lock);
@@ -135,8 +126,7 @@ static int use_symlink (void *arg, const Dfs__Attr *attr, dfs_error_t *err)
     (void)err;
     if (attr->type != DFS__FILE_TYPE__FILE_SYMLINK || !attr->has_target)
         return 0;
-    out->target = strndup ((const char *)attr->target.data, attr->target.len);
-    assert (out->target);
+    out->target = memory_strndup ((const char *)attr->target.data, attr->target.len);
     out->elsewhere = attr->elsewhere;
     return 0;
 }
@@ -162,9 +152,8 @@ static void append (char *path, const char *text)
  * appending REST. The caller frees it. */
 static char *expand_symlink (const char *prefix, const char *target, const char *rest)
 {
-    char *path = malloc (strlen (prefix) + strlen (target) + strlen (rest) + 4);
+    char *path = memory_alloc (strlen (prefix) + strlen (target) + strlen (rest) + 4);
 
-    assert (path);
     *path = 0;
     if (*target != '/') {
         append (path, prefix);
@@ -185,14 +174,13 @@ static int follow (remote_links_t *self, dfs_t *dfs, const char *path, bool last
         p += strcspn (p, "/");
         if (!last && !p[strspn (p, "/")])
             return 0;
-        char *prefix = strndup (path, (size_t)(p - path));
-        assert (prefix);
+        char *prefix = memory_strndup (path, (size_t)(p - path));
         int rc = at_lookup (dfs, (dfs_at_t){0, prefix}, false, false, use_symlink,
                             &found, err);
         char *colon = rc == 0 && found.elsewhere ? strchr (found.target, ':') : NULL;
         if (colon) {
             *colon = 0;
-            *name = copy_of (found.target);
+            *name = memory_strdup (found.target);
             *remote_path = join_path (colon + 1, p);
             remote_links_cache (self, prefix, *name, colon + 1);
             rc = 1;

@@ -3,7 +3,6 @@
  * is closed. If a cluster is unreachable, a read falls back to a mirror once. */
 #include "client/lib/route/routes.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,6 +11,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/session/client.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
 
@@ -43,9 +43,8 @@ struct routes {
 
 routes_t *routes_new (route_open_f *open, route_close_f *close)
 {
-    routes_t *self = calloc (1, sizeof *self);
+    routes_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->open = open;
     self->close = close;
     self->links = remote_links_new ();
@@ -99,14 +98,6 @@ int route_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
                : rc;
 }
 
-static char *copy_of (const char *text)
-{
-    char *copy = strdup (text);
-
-    assert (copy);
-    return copy;
-}
-
 /* --- other clusters --- */
 
 /* Returns the entry for the cluster NAME, and creates it if necessary. The caller holds
@@ -116,9 +107,8 @@ static remote_cluster_t *remote_cluster (routes_t *self, const char *name)
     for (size_t i = 0; i < self->n; i++)
         if (strcmp (self->all[i].name, name) == 0)
             return &self->all[i];
-    self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
-    assert (self->all);
-    self->all[self->n] = (remote_cluster_t){.name = copy_of (name)};
+    self->all = memory_realloc (self->all, (self->n + 1) * sizeof *self->all);
+    self->all[self->n] = (remote_cluster_t){.name = memory_strdup (name)};
     return &self->all[self->n++];
 }
 
@@ -229,7 +219,7 @@ static bool fall_back_to_mirror (route_call_t *self, const char *name, const cha
     *there++ = 0;
     dfs_t *dfs = remote_handle (self->origin, copy, &err);
     if (dfs)
-        set_target (self, dfs, copy_of (there), copy_of (copy));
+        set_target (self, dfs, memory_strdup (there), memory_strdup (copy));
     free (copy);
     return dfs != NULL;
 }
@@ -344,7 +334,7 @@ bool route_retry (route_call_t *self, int *rc, dfs_error_t *err)
     } else if (is_unreachable (*rc) && self->name) {
         fail (&why, *rc, "%s", err ? err->text : dfs_error_text (*rc));
         mark_unreachable (self->origin->routes, self->name, &why);
-        char *cluster = copy_of (self->name), *path = copy_of (self->path);
+        char *cluster = memory_strdup (self->name), *path = memory_strdup (self->path);
         again = fall_back_to_mirror (self, cluster, path);
         free (cluster);
         free (path);
@@ -434,9 +424,8 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
         if (!path)
             continue;
         if (!routes) {
-            routes = calloc (items->n, sizeof *routes);
-            numbers = calloc (items->n, sizeof *numbers);
-            assert (routes && numbers);
+            routes = memory_calloc (items->n, sizeof *routes);
+            numbers = memory_calloc (items->n, sizeof *numbers);
         }
         route_begin (&routes[n], dfs, path, items->reads);
         numbers[n] = i;
@@ -444,9 +433,8 @@ size_t route_items (dfs_t *dfs, const route_items_t *items)
             items->failed (i, &err, items->arg);
         n++;
     }
-    size_t *which = calloc (n + 1, sizeof *which);
-    const char **paths = calloc (n + 1, sizeof *paths);
-    assert (which && paths);
+    size_t *which = memory_calloc (n + 1, sizeof *which);
+    const char **paths = memory_calloc (n + 1, sizeof *paths);
     while ((group_size = next_group (routes, numbers, n, &there, which, paths)) > 0)
         items->run (there, which, paths, group_size, items->arg);
     for (size_t i = 0; i < n; i++)

@@ -4,13 +4,13 @@
  * functions, and the lock of the async_t guards the state of all its calls. */
 #include "client/lib/session/async.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/lib/session/client.h"
+#include "common/memory.h"
 #include "common/thread/mailbox.h"
 #include "common/thread/thread_pool.h"
 
@@ -79,8 +79,7 @@ static async_t *async_of (dfs_t *dfs)
 {
     pthread_mutex_lock (&dfs->lock);
     if (!dfs->async) {
-        async_t *self = calloc (1, sizeof *self);
-        assert (self);
+        async_t *self = memory_zalloc (sizeof *self);
         self->dfs = dfs;
         self->ended = mailbox_new ();
         const thread_pool_config_t config = {
@@ -116,9 +115,8 @@ static dfs_op_t *start (dfs_t *dfs, dfs_call_f *run, void *arg, dfs_done_f *done
     if (client_check (dfs, err) < 0)
         return NULL;
     async_t *self = async_of (dfs);
-    dfs_op_t *op = calloc (1, sizeof *op);
+    dfs_op_t *op = memory_zalloc (sizeof *op);
 
-    assert (op);
     op->async = self;
     op->run = run;
     op->arg = arg;

@@ -2,7 +2,6 @@
 /* The application's side of a call: a thread starts an operation and waits for the I/O
  * thread to finish it. The application's log, progress and trace callbacks run only
  * here, in a calling thread and without the lock of the handle. */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -112,8 +111,7 @@ void client_log (dfs_t *dfs, int level, const char *fmt, ...)
     vsnprintf (text, sizeof text, fmt, args);
     va_end (args);
     size_t len = strlen (text) + 1;
-    log_line_t *line = malloc (sizeof *line + len), *dropped = NULL;
-    assert (line);
+    log_line_t *line = memory_alloc (sizeof *line + len), *dropped = NULL;
     line->next = NULL;
     line->level = level;
     memcpy (line->text, text, len);
@@ -373,9 +371,8 @@ static int copy_reply (void *arg, const Dfs__Envelope *reply, dfs_error_t *err)
 {
     Dfs__Envelope **kept = arg;
     size_t len = dfs__envelope__get_packed_size (reply);
-    uint8_t *packed = malloc (len + 1);
+    uint8_t *packed = memory_alloc (len + 1);
 
-    assert (packed);
     dfs__envelope__pack (reply, packed);
     *kept = dfs__envelope__unpack (NULL, len, packed);
     free (packed);

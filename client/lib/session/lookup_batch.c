@@ -9,6 +9,7 @@
 
 #include "client/lib/session/coalesce.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 #define LOOKUPS_MAX   64         /* in one message */
@@ -56,9 +57,8 @@ struct lookup_batch {
 
 lookup_batch_t *lookup_batch_new (void)
 {
-    lookup_batch_t *self = calloc (1, sizeof *self);
+    lookup_batch_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     TAILQ_INIT (&self->wait);
     return self;
 }
@@ -197,10 +197,9 @@ static bool can_share_message (const lookup_t *lookup, const lookup_t *first)
  * message. */
 static bundle_t *bundle_new (lookup_batch_t *self, dfs_t *dfs)
 {
-    bundle_t *bundle = calloc (1, sizeof *bundle);
+    bundle_t *bundle = memory_zalloc (sizeof *bundle);
     lookup_t *lookup;
 
-    assert (bundle);
     bundle->op.dfs = dfs;
     while (bundle->n < LOOKUPS_MAX && (lookup = TAILQ_FIRST (&self->wait)) &&
            (bundle->n == 0 || can_share_message (lookup, bundle->lookups[0]))) {

@@ -2,7 +2,6 @@
 /* Composes a file from other files without moving data. The extents of the parts are
  * staged in sequence, and the commit makes them the content of the new file. Staged
  * pages protect their chunks from reclaim. This runs in the calling thread. */
-#include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
 #include "common/io.h"
+#include "common/memory.h"
 #include "common/rng.h"
 
 /* The page of extents that is being filled. */
@@ -139,8 +139,7 @@ int dfs_compose (dfs_upload_t *self, const dfs_at_t *parts, size_t n, dfs_error_
                    "cannot compose an upload that already contains written data");
     if (rc < 0)
         return rc;
-    page_t *page = calloc (1, sizeof *page);
-    assert (page);
+    page_t *page = memory_zalloc (sizeof *page);
     if (!self->compose)
         rc = find_target (self, &local);
     self->compose = true;

@@ -2,7 +2,6 @@
 /* Implements streaming uploads. A short upload is buffered in memory, and is stored by
  * its commit. A longer upload starts a thread that stores the data as it arrives, so
  * that hashing and sending overlap with the program's writes. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,6 +9,7 @@
 #include "client/lib/session/at.h"
 #include "client/lib/upload/upload.h"
 #include "client/lib/util/version_info.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "msgs/version_id.h"
 
@@ -20,13 +20,11 @@ dfs_upload_t *dfs_upload_start (dfs_t *dfs, const dfs_put_item_t *item,
 {
     if (client_check (dfs, err) < 0)
         return NULL;
-    dfs_upload_t *self = calloc (1, sizeof *self);
-    assert (self);
+    dfs_upload_t *self = memory_zalloc (sizeof *self);
     self->dfs = dfs;
     self->item = *item;
     self->item.source = NULL;
-    self->item.dest = strdup (item->dest);
-    assert (self->item.dest);
+    self->item.dest = memory_strdup (item->dest);
     self->item.code = 0;
     if (options)
         self->options = *options;
@@ -84,8 +82,7 @@ int dfs_upload_write (dfs_upload_t *self, const void *data, size_t len,
         return fail_from (err, self->item.code, &self->item.error);
     if (!self->stream && len <= BUFFER_SIZE - self->buffered) {
         if (!self->buffer)
-            self->buffer = malloc (BUFFER_SIZE);
-        assert (self->buffer);
+            self->buffer = memory_alloc (BUFFER_SIZE);
         memcpy (self->buffer + self->buffered, data, len);
         self->buffered += len;
         return 0;
@@ -104,20 +101,18 @@ int dfs_upload_xattr (dfs_upload_t *self, const char *name, const void *value,
 
     if (rc < 0)
         return rc;
-    Dfs__Xattr *xattr = malloc (sizeof *xattr);
+    Dfs__Xattr *xattr = memory_alloc (sizeof *xattr);
     Dfs__OpSetattr *set = &self->set;
-    set->xattrs = realloc (set->xattrs, (set->n_xattrs + 1) * sizeof *set->xattrs);
-    assert (xattr && set->xattrs);
+    set->xattrs =
+        memory_realloc (set->xattrs, (set->n_xattrs + 1) * sizeof *set->xattrs);
     dfs__xattr__init (xattr);
     xattr->name.len = strlen (name);
-    xattr->name.data = malloc (xattr->name.len + 1);
-    assert (xattr->name.data);
+    xattr->name.data = memory_alloc (xattr->name.len + 1);
     memcpy (xattr->name.data, name, xattr->name.len);
     if (value) {
         xattr->has_value = true;
         xattr->value.len = size;
-        xattr->value.data = malloc (size + 1);
-        assert (xattr->value.data);
+        xattr->value.data = memory_alloc (size + 1);
         memcpy (xattr->value.data, value, size);
     }
     set->xattrs[set->n_xattrs++] = xattr;

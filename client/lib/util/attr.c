@@ -5,10 +5,11 @@
 #include "client/lib/dfs_fs.h"
 #include "msgs/path.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+
+#include "common/memory.h"
 
 static bool is_implicit (const Dfs__Attr *attr)
 {
@@ -56,8 +57,7 @@ void attr_target (const Dfs__Attr *attr, dfs_stat_t *st)
 {
     if (!attr->has_target)
         return;
-    st->target = malloc (attr->target.len + 1);
-    assert (st->target);
+    st->target = memory_alloc (attr->target.len + 1);
     memcpy (st->target, attr->target.data, attr->target.len);
     st->target[attr->target.len] = 0;
 }

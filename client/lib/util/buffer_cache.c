@@ -2,9 +2,10 @@
 /* Implements the buffer cache as a small stack. */
 #include "client/lib/util/buffer_cache.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
+
+#include "common/memory.h"
 
 #define BUFFERS_MAX 8
 
@@ -18,9 +19,8 @@ struct buffer_cache {
 
 buffer_cache_t *buffer_cache_new (void)
 {
-    buffer_cache_t *self = calloc (1, sizeof *self);
+    buffer_cache_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
@@ -28,9 +29,9 @@ struct stream_pipe {
 
 stream_pipe_t *stream_pipe_new (uint8_t *first, size_t n)
 {
-    stream_pipe_t *self = calloc (1, sizeof *self);
+    stream_pipe_t *self = memory_zalloc (sizeof *self);
 
-    assert (self && n <= STREAM_PIPE_BLOCK);
+    assert (n <= STREAM_PIPE_BLOCK);
     self->blocks[0] = first;
     self->write_pos = n;
     pthread_mutex_init (&self->lock, NULL);
@@ -71,9 +72,7 @@ static uint8_t *new_block (stream_pipe_t *self)
 {
     if (self->n_unused > 0)
         return self->unused[--self->n_unused];
-    uint8_t *block = malloc (STREAM_PIPE_BLOCK);
-    assert (block);
-    return block;
+    return memory_alloc (STREAM_PIPE_BLOCK);
 }
 
 bool stream_pipe_write (stream_pipe_t *self, const void *data, size_t len)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/error.h"
+#include "common/memory.h"
 
 #define BUFFER_ENTRIES 4096
 #define STOP_LISTING   1    /* the reader has closed the stream */
@@ -32,23 +33,19 @@ struct list_stream {
 char *link_path_join (const char *dir, const char *name)
 {
     bool slash = *dir && *name && strcmp (dir, "/") != 0;
-    char *path = NULL;
-
-    if (asprintf (&path, "%s%s%s", dir, slash ? "/" : "", name) < 0)
-        abort ();
-    return path;
+    return memory_printf ("%s%s%s", dir, slash ? "/" : "", name);
 }
 
 /* Calls EACH for those of the N NAMES that exist in the directory PATH. */
 static int stat_names (dfs_t *dfs, const char *path, char *const *names, size_t n,
                        list_with_extra_f *each, void *arg, dfs_error_t *err)
 {
-    dfs_stat_t *st = calloc (n, sizeof *st);
+    dfs_stat_t *st = memory_calloc (n, sizeof *st);
     const char *paths[STAT_BATCH] = {NULL};
-    list_extra_t *extra = calloc (n, sizeof *extra);
+    list_extra_t *extra = memory_calloc (n, sizeof *extra);
     int codes[STAT_BATCH], rc = 0;
 
-    assert (st && extra && n <= STAT_BATCH);
+    assert (n <= STAT_BATCH);
     for (size_t i = 0; i < n; i++) {
         paths[i] = link_path_join (path, names[i]);
         codes[i] = DFS_EUNAVAIL;
@@ -94,8 +91,7 @@ int link_parent_key (dfs_t *dfs, const char *path, bool is_top, uint64_t *key,
     *key = 0;
     if (!slash || !slash[1])
         return 0;
-    char *parent = strndup (path, slash == path ? 1 : (size_t)(slash - path));
-    assert (parent);
+    char *parent = memory_strndup (path, slash == path ? 1 : (size_t)(slash - path));
     const int rc = stat_with_extra (dfs, &(const char *){parent}, 1, true, &st, &extra,
                                     &code, err);
     dfs_stat_clear (&st);
@@ -150,9 +146,8 @@ list_stream_t *list_stream_open (dfs_t *dfs, const char *path, const char *top,
                                  const list_stream_query_t *query, const dfs_stat_t *st,
                                  const list_extra_t *extra)
 {
-    list_stream_t *self = calloc (1, sizeof *self);
+    list_stream_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->dfs = dfs;
     self->path = path;
     self->top = top;

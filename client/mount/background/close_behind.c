@@ -2,9 +2,10 @@
 /* The pending commits form a queue, and waiting threads remove them from its head. */
 #include "client/mount/background/close_behind.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
+
+#include "common/memory.h"
 
 #define FILES_MAX 256
 
@@ -28,8 +29,7 @@ struct close_behind {
 
 close_behind_t *close_behind_new (dfs_t *dfs, open_files_t *open_files)
 {
-    close_behind_t *self = calloc (1, sizeof *self);
-    assert (self);
+    close_behind_t *self = memory_zalloc (sizeof *self);
     self->dfs = dfs;
     self->open_files = open_files;
     self->tail = &self->head;
@@ -83,10 +83,9 @@ static bool wait_one (close_behind_t *self)
 
 void close_behind_add (close_behind_t *self, open_file_t *file)
 {
-    pending_t *pending = calloc (1, sizeof *pending);
+    pending_t *pending = memory_zalloc (sizeof *pending);
     dfs_error_t err = {0};
 
-    assert (pending);
     pending->close_behind = self;
     pending->file = file;
     open_files_ref (self->open_files, file);

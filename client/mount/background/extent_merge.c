@@ -3,7 +3,6 @@
  * the file with the fewest fragments leaves it. */
 #include "client/mount/background/extent_merge.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 #include "client/mount/background/periodic_task.h"
 #include "common/clock.h"
 #include "common/map.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 
@@ -157,8 +157,7 @@ static void drain (extent_merge_t *self)
 extent_merge_t *extent_merge_new (dfs_t *dfs, node_table_t *nodes,
                                   open_files_t *open_files, uint64_t idle_ns)
 {
-    extent_merge_t *self = calloc (1, sizeof *self);
-    assert (self);
+    extent_merge_t *self = memory_zalloc (sizeof *self);
     self->dfs = dfs;
     self->nodes = nodes;
     self->open_files = open_files;

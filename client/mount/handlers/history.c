@@ -4,7 +4,6 @@
  * These handlers wrap those of the live tree, and run in the FUSE threads. */
 #include "client/mount/handlers/history_private.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -19,6 +18,7 @@
 #include "client/mount/request/history_reader.h"
 #include "client/mount/request/request.h"
 #include "client/mount/request/vaults.h"
+#include "common/memory.h"
 
 #define OPEN_FOR_EXEC 040 /* the kernel's flag for the open of execve(2) */
 
@@ -150,8 +150,7 @@ static void history_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info
         return;
     }
     request_begin (&request, req, node);
-    history_file_t *self = calloc (1, sizeof *self);
-    assert (self);
+    history_file_t *self = memory_zalloc (sizeof *self);
     int rc = (fi->flags & O_ACCMODE) != O_RDONLY || fi->flags & O_TRUNC
                  ? DFS_EROFS
                  : history_access_check (&request,
@@ -194,8 +193,7 @@ static void history_read (fuse_req_t req, fuse_ino_t node, size_t size, off_t of
         return;
     }
     const history_file_t *self = (const history_file_t *)(uintptr_t)fi->fh;
-    char *buf = malloc (size);
-    assert (buf);
+    char *buf = memory_alloc (size);
     request_begin (&request, req, node);
     ssize_t n = dfs_file_read (self->file, buf, size, (uint64_t)offset, &request.err);
     /* If the old version is no longer readable, do not return a newer version

@@ -6,7 +6,6 @@
  *
  * The upper bits of an offset hold the tag of the name (state/offset_names.h). Another
  * descriptor, even on another machine, can therefore continue after that name. */
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -400,10 +399,9 @@ static void read_dir (fuse_req_t req, fuse_ino_t id, size_t size, off_t offset,
 {
     request_t request;
     dir_t *self = (dir_t *)(uintptr_t)fi->fh;
-    reply_t reply = {.plus = plus, .buf = malloc (size), .size = size};
+    reply_t reply = {.plus = plus, .buf = memory_alloc (size), .size = size};
     dfs_t *dfs;
 
-    assert (reply.buf);
     request_begin (&request, req, id);
     pthread_mutex_lock (&self->lock);
     if (offset == 0) /* rewinddir starts a new listing */

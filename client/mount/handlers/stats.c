@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "client/mount/request/entry.h"
+#include "common/memory.h"
 #include "common/metrics/metrics.h"
 #include "common/units.h"
 
@@ -95,8 +96,7 @@ static void stats_open (fuse_req_t req, fuse_ino_t node, struct fuse_file_info *
         fuse_reply_err (req, EROFS);
         return;
     }
-    text_t *text = calloc (1, sizeof *text);
-    assert (text);
+    text_t *text = memory_zalloc (sizeof *text);
     write_text (fuse_req_userdata (req), text);
     fi->fh = (uintptr_t)text;
     fi->direct_io = 1; /* the size is not known in advance */

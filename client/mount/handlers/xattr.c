@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Handles the requests for extended attributes in the FUSE threads. */
-#include <assert.h>
 #include <errno.h>
 #include <linux/capability.h>
 #include <linux/limits.h>
@@ -16,6 +15,7 @@
 #include "client/mount/request/history_access.h"
 #include "client/mount/request/node_xattrs.h"
 #include "client/mount/request/request.h"
+#include "common/memory.h"
 #include "msgs/reason.h"
 
 /* The other names, such as "content." and "setting.", belong to dfs itself. */
@@ -66,8 +66,7 @@ static void do_getxattr (fuse_req_t req, fuse_ino_t id, const char *name, size_t
         fuse_reply_err (req, EOPNOTSUPP);
         return;
     }
-    char *buf = malloc (size + 1);
-    assert (buf);
+    char *buf = memory_alloc (size + 1);
     request_begin (&request, req, id);
     ssize_t n = read_xattr (&request, name, buf, size);
     /* After EOPNOTSUPP, "ls -l" stops asking for the label of each file. */
@@ -108,9 +107,8 @@ static ssize_t filter_names (const request_t *request, char *names, ssize_t n)
 static void do_listxattr (fuse_req_t req, fuse_ino_t id, size_t size)
 {
     request_t request;
-    char *buf = malloc (XATTR_LIST_MAX);
+    char *buf = memory_alloc (XATTR_LIST_MAX);
 
-    assert (buf);
     request_begin (&request, req, id);
     ssize_t n = node_xattrs_read (&request, NULL, buf, XATTR_LIST_MAX);
     if (n > 0)

@@ -2,7 +2,6 @@
 /* A time ID stands for a version, and is short enough to be part of an inode number. */
 #include "client/mount/request/history_reader.h"
 
-#include <assert.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,8 +33,7 @@ struct history_reader {
 
 history_reader_t *history_reader_new (const dfs_options_t *options)
 {
-    history_reader_t *self = calloc (1, sizeof *self);
-    assert (self);
+    history_reader_t *self = memory_zalloc (sizeof *self);
     self->options = options;
     pthread_mutex_init (&self->lock, NULL);
     return self;

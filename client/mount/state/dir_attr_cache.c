@@ -3,11 +3,11 @@
  * its slot. */
 #include "client/mount/state/dir_attr_cache.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/memory.h"
 
 #define SLOTS 1024
 
@@ -30,8 +30,7 @@ struct dir_attr_cache {
 
 dir_attr_cache_t *dir_attr_cache_new (void)
 {
-    dir_attr_cache_t *self = calloc (1, sizeof *self);
-    assert (self);
+    dir_attr_cache_t *self = memory_zalloc (sizeof *self);
     pthread_mutex_init (&self->lock, NULL);
     return self;
 }

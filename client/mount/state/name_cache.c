@@ -5,7 +5,6 @@
  * invalidate each other's entries. */
 #include "client/mount/state/name_cache.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +12,7 @@
 
 #include "common/clock.h"
 #include "common/map.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define SLOTS       32768
@@ -71,8 +71,7 @@ void name_cache_apply_changes (name_cache_t *self, const uint64_t *inodes, size_
 
 name_cache_t *name_cache_new (uint64_t cache_ns)
 {
-    name_cache_t *self = calloc (1, sizeof *self);
-    assert (self);
+    name_cache_t *self = memory_zalloc (sizeof *self);
     self->cache_ns = cache_ns;
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -156,8 +155,7 @@ void name_cache_add (name_cache_t *self, const name_cache_stamp_t *stamp, dfs_at
         self->current_at = stamp->at - EVENT_DELAY;
     if (self->live && attr && has_one_name (attr) && stamp->changes >= slot->changed) {
         free (slot->name);
-        slot->name = strdup (at.path);
-        assert (slot->name);
+        slot->name = memory_strdup (at.path);
         slot->parent = at.inode;
         slot->stamp = *stamp;
         slot->attr = *attr;

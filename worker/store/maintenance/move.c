@@ -9,6 +9,7 @@
 #include <time.h>
 
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "worker/store/write/append.h"
 
@@ -45,8 +46,7 @@ struct moves {
 
 moves_t *moves_new (store_t *store)
 {
-    moves_t *self = calloc (1, sizeof *self);
-    assert (self);
+    moves_t *self = memory_zalloc (sizeof *self);
     self->store = store;
     pthread_mutex_init (&self->lock, NULL);
     return self;
@@ -159,10 +159,9 @@ static int seal_copy (moves_t *self, move_t *move, const record_t *rec,
 static int copy_packed (moves_t *self, move_t *move, store_chunk_t *chunk,
                         const record_t *rec, dfs_error_t *err)
 {
-    uint8_t *data = malloc (rec->stored_len + 1);
+    uint8_t *data = memory_alloc (rec->stored_len + 1);
     uint32_t crc = 0;
 
-    assert (data);
     int rc = disk_read_chunk (chunk, 0, data, rec->stored_len, &crc, true, err);
     if (rc == DFS_OK)
         rc = seal_copy (self, move, rec, &crc, data, NULL, err);

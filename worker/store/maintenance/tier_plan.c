@@ -14,10 +14,10 @@
  * The mover thread owns all state. */
 #include "worker/store/maintenance/tier_plan.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
 #include "common/units.h"
 #include "worker/store/maintenance/move.h"
 #include "worker/store/maintenance/unfinished.h"
@@ -315,8 +315,7 @@ static void begin_cold_scan (tier_plan_t *self)
         self->sampled = 0;
         self->cold_sorted = self->cold_moved = false;
         self->n_candidates = self->next_candidate = 0;
-        self->candidates = malloc (sizeof *self->candidates * 2 * CANDIDATES);
-        assert (self->candidates);
+        self->candidates = memory_alloc (sizeof *self->candidates * 2 * CANDIDATES);
     }
 }
 
@@ -456,9 +455,8 @@ void tier_plan_end_delays (tier_plan_t *self)
 
 tier_plan_t *tier_plan_new (store_t *store)
 {
-    tier_plan_t *self = calloc (1, sizeof *self);
+    tier_plan_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->store = store;
     self->moves = store->moves;
     tier_plan_rescan (self);

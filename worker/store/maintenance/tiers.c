@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/thread/thread.h"
 #include "common/units.h"
 #include "worker/store/maintenance/move.h"
@@ -91,9 +92,8 @@ static void *mover_main (void *arg)
 
 tiers_t *tiers_new (store_t *store)
 {
-    tiers_t *self = calloc (1, sizeof *self);
+    tiers_t *self = memory_zalloc (sizeof *self);
 
-    assert (self);
     self->store = store;
     self->moves = store->moves;
     self->plan = tier_plan_new (store);

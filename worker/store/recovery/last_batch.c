@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Reads the data of the last batch to verify it, and rewrites the data before syncing
  * it. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "common/io.h"
+#include "common/memory.h"
 #include "worker/store/recovery/last_batch.h"
 
 #define REWRITE_STEP (1024 * 1024)
@@ -65,8 +65,7 @@ int last_batch_is_intact (disk_t *disk, scan_batch_t *batch, const batch_head_t 
 static int rewrite (const volume_t *vol, uint64_t offset, uint64_t len,
                     dfs_error_t *err)
 {
-    uint8_t *piece = malloc (REWRITE_STEP);
-    assert (piece);
+    uint8_t *piece = memory_alloc (REWRITE_STEP);
     int rc = DFS_OK;
     for (uint64_t done = 0; rc == 0 && done < len;) {
         size_t n = len - done < REWRITE_STEP ? (size_t)(len - done) : REWRITE_STEP;

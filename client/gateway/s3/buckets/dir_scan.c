@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "client/gateway/s3/storage/object.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 
@@ -75,8 +76,8 @@ static void add (dir_scan_t *self, const char *key, const char *name,
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 64;
-        self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
-        assert (self->entries);
+        self->entries =
+            memory_realloc (self->entries, self->cap * sizeof *self->entries);
     }
     entry.key = copy_text (self, key);
     entry.part = entry.key + strlen (self->base);
@@ -118,10 +119,9 @@ static int add_name (sink_t *sink, const char *name, bool is_file,
         return 0;
     if (!*sink->part_prefix && !sink->only_escaped && is_enough (sink, name)) {
         /* The last pending directory has the lowest key. */
-        sink->cut_at = strdup (
+        sink->cut_at = memory_strdup (
             sink->n_pending ? to->entries[sink->pending[sink->n_pending - 1]].part
                             : name);
-        assert (sink->cut_at);
         to->truncated = true;
         return TRUNCATED;
     }
@@ -131,8 +131,7 @@ static int add_name (sink_t *sink, const char *name, bool is_file,
         return 0;
     if (continues) {
         sink->longer =
-            realloc (sink->longer, (sink->n_longer + 1) * sizeof *sink->longer);
-        assert (sink->longer);
+            memory_realloc (sink->longer, (sink->n_longer + 1) * sizeof *sink->longer);
         sink->longer[sink->n_longer++] = strdup (name);
         return 0;
     }
@@ -193,8 +192,7 @@ static int read_skipped_dirs (dfs_t *dfs, const char *path, const char *part,
     for (size_t i = 1; i <= len && i <= NAME_BYTES; i++)
         if ((i == len || (unsigned char)part[i] < '/') &&
             !(part[0] == '.' && (i == 1 || (i == 2 && part[1] == '.')))) {
-            if (asprintf (&paths[n], "%s/%.*s", path, (int)i, part) < 0)
-                abort ();
+            paths[n] = memory_printf ("%s/%.*s", path, (int)i, part);
             ends[n++] = i;
         }
     if (n > 0)
@@ -259,8 +257,7 @@ static int read_page (dfs_t *dfs, const char *path, sink_t *sink, dfs_error_t *e
 static int list (dfs_t *dfs, const char *dir, dir_scan_t *to, const char *subdir,
                  const char *part_prefix, char **cut_at, dfs_error_t *err)
 {
-    sink_t *sink = calloc (1, sizeof *sink);
-    assert (sink);
+    sink_t *sink = memory_zalloc (sizeof *sink);
     *sink = (sink_t){.to = to, .subdir = subdir, .part_prefix = part_prefix};
     char *path = key_path_concat (dir, *subdir ? "/" : "", subdir);
     if (*subdir)
@@ -306,8 +303,7 @@ static int add_one_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, size_t 
     free (path);
     if (rc < 0 || !S_ISREG (attr.mode))
         return rc == DFS_ENOENT ? 0 : rc;
-    char *key = strdup (self->entries[in].key);
-    assert (key);
+    char *key = memory_strdup (self->entries[in].key);
     key[strlen (key) - 1] = 0;
     size_t known = len < 0 ? 0 : (size_t)len < sizeof text ? (size_t)len : sizeof text;
     /* Skip the key if an earlier page covered it. */
@@ -327,12 +323,11 @@ static int add_plain (dfs_t *dfs, const char *dir, dir_scan_t *self, dfs_error_t
         folders += self->entries[i].directory;
     if (folders == 0)
         return 0;
-    char **names = calloc (folders, sizeof *names),
-         **paths = calloc (folders, sizeof *paths);
-    size_t *of = calloc (folders, sizeof *of);
-    dfs_stat_t *st = calloc (folders, sizeof *st);
-    int *codes = calloc (folders, sizeof *codes), rc = 0;
-    assert (names && paths && of && st && codes);
+    char **names = memory_calloc (folders, sizeof *names),
+         **paths = memory_calloc (folders, sizeof *paths);
+    size_t *of = memory_calloc (folders, sizeof *of);
+    dfs_stat_t *st = memory_calloc (folders, sizeof *st);
+    int *codes = memory_calloc (folders, sizeof *codes), rc = 0;
     for (size_t i = 0; i < all; i++)
         if (self->entries[i].directory) {
             of[n] = i;

@@ -3,13 +3,13 @@
  * is depth-first, and reads each directory in pages through dir_scan. */
 #include "client/gateway/s3/buckets/key_walk.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/s3/buckets/dir_scan.h"
 #include "client/gateway/s3/request/path.h"
 #include "client/gateway/s3/storage/object.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 
 #define ENTRIES_MIN 100 /* the smallest page that is requested from a directory */
@@ -131,8 +131,7 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top)
             rc = visit (w, dir, &scan);
         if (scan.n > 0) {
             free (resume_after);
-            resume_after = strdup (scan.entries[scan.n - 1].part);
-            assert (resume_after);
+            resume_after = memory_strdup (scan.entries[scan.n - 1].part);
         }
         dir_scan_clear (&scan);
         first = false;
@@ -144,8 +143,7 @@ static int walk (walk_t *w, const char *dir, const char *base, bool top)
 int dir_walk (const s3_t *s3, dfs_t *dfs, const key_walk_query_t *query, bool *more,
               dfs_error_t *err)
 {
-    walk_t *w = calloc (1, sizeof *w);
-    assert (w);
+    walk_t *w = memory_zalloc (sizeof *w);
     *w = (walk_t){.s3 = s3, .dfs = dfs, .query = query, .err = err};
     /* Start in the deepest directory that the prefix names completely. */
     const char *slash = strrchr (query->prefix, '/');

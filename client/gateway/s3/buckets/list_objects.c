@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements ListObjects, ListObjectsV2 and ListObjectVersions, which run on the
  * request's thread. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +12,7 @@
 #include "client/gateway/s3/storage/metadata.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 
 #define PAGE_MAX 1000 /* keys in one reply */
@@ -96,8 +96,7 @@ static void add_item (const key_walk_item_t *object, void *arg)
     strcpy (self->last, object->key);
     self->n++;
     if (object->common) {
-        self->commons[self->n_commons] = strdup (object->key);
-        assert (self->commons[self->n_commons]);
+        self->commons[self->n_commons] = memory_strdup (object->key);
         self->n_commons++;
         *self->position = 0;
     } else if (self->query.versions)
@@ -131,8 +130,7 @@ static const failure_t *begin (list_t *self, s3_t *s3, const char *element)
         return &FAILURE_INVALID_ARGUMENT;
     if (!s3_prefix_in_scope (s3, s3->bucket, self->query.prefix))
         return &FAILURE_ACCESS_DENIED;
-    self->commons = calloc (PAGE_MAX, sizeof *self->commons);
-    assert (self->commons);
+    self->commons = memory_calloc (PAGE_MAX, sizeof *self->commons);
     self->xml = xml_new ();
     xml_open (self->xml, element, XML_S3_NAMESPACE);
     xml_text (self->xml, "Name", s3->bucket);

@@ -3,7 +3,6 @@
  * AbortMultipartUpload, and the removal of abandoned uploads. */
 #include "client/gateway/s3/multipart/multipart.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -26,6 +25,7 @@
 #include "common/clock.h"
 #include "common/hash/digest.h"
 #include "common/log.h"
+#include "common/memory.h"
 #include "common/rng.h"
 #include "common/units.h"
 #include "msgs/key_path.h"
@@ -45,11 +45,8 @@ void multipart_id_prefix (const char *bucket, char prefix[UPLOAD_ID_SIZE])
 
 static char *path_of (const char *id, const char *name)
 {
-    char *path = NULL;
-    if (asprintf (&path, MULTIPART_DIR "/%s%s%s", id, name ? "/" : "",
-                  name ? name : "") < 0)
-        abort ();
-    return path;
+    return memory_printf (MULTIPART_DIR "/%s%s%s", id, name ? "/" : "",
+                          name ? name : "");
 }
 
 char *multipart_find (const s3_t *s3, dfs_t *dfs, multipart_target_t *out,
@@ -99,9 +96,8 @@ int multipart_each_part (dfs_t *dfs, const char *dir, unsigned after,
         if (strlen (entry->path) != 5 || strspn (entry->path, "0123456789") != 5 ||
             number < 1 || number > PARTS_MAX || !S_ISREG (entry->attr.mode))
             continue;
-        char *copy = strndup (text ? text : "", len);
+        char *copy = memory_strndup (text ? text : "", len);
         content_t content;
-        assert (copy);
         content_parse (copy, entry->attr.size, entry->attr.version, &content);
         rc = each (number, &entry->attr, &content, arg) == 0;
         content_clear (&content);
@@ -123,8 +119,7 @@ static int collect_stale (const char *name, const dfs_stat_t *st, void *arg)
     stale_list_t *stale = arg;
     if (st->type != DFS_DIRECTORY || st->ctime_ns + WEEK > clock_wall ())
         return 0;
-    stale->paths = realloc (stale->paths, (stale->n + 1) * sizeof *stale->paths);
-    assert (stale->paths);
+    stale->paths = memory_realloc (stale->paths, (stale->n + 1) * sizeof *stale->paths);
     stale->paths[stale->n++] = path_of (name, NULL);
     return 0;
 }
@@ -272,8 +267,8 @@ static char *find_part (s3_t *s3, multipart_target_t *target, const failure_t **
     long number = s3_query_number (s3, "partNumber", -1, PARTS_MAX);
     *failure = number < 1 ? &FAILURE_PART_NUMBER : NULL;
     char *dir = *failure ? NULL : multipart_find (s3, s3->dfs, target, failure);
-    if (dir && asprintf (&path, "%s//%05ld", dir, number) < 0)
-        abort ();
+    if (dir)
+        path = memory_printf ("%s//%05ld", dir, number);
     free (dir);
     return path;
 }
@@ -350,9 +345,7 @@ static const failure_t *copy_source_range (dfs_t *dfs, const object_t *from,
     const failure_t *failure = read_range (range, from->st.size, &offset, &length);
     if (failure)
         return failure;
-    char *temporary = NULL;
-    if (asprintf (&temporary, "%s.%016" PRIx64, path, rng_secret_u64 ()) < 0)
-        abort ();
+    char *temporary = memory_printf ("%s.%016" PRIx64, path, rng_secret_u64 ());
     *rc = copy_range (dfs, source, offset, length, temporary, err);
     dfs_error_t stat_err = {0};
     if (dfs_at_stat (dfs, source, false, &attr, &stat_err) < 0)

@@ -17,6 +17,7 @@
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define BODY_MAX           (4 * 1024 * 1024)
@@ -98,8 +99,7 @@ static const failure_t *read_request (completion_t *self)
     if (!text)
         return failure;
     /* The extra entry holds the element that is being parsed. */
-    self->parts = calloc (PARTS_MAX + 1, sizeof *self->parts);
-    assert (self->parts);
+    self->parts = memory_calloc (PARTS_MAX + 1, sizeof *self->parts);
     int rc = xml_read (text, len, read_part, self);
     free (text);
     if (rc < 0 || self->n == 0 || self->n > PARTS_MAX)
@@ -190,8 +190,7 @@ static const failure_t *check_parts (completion_t *self, dfs_t *dfs)
 {
     dfs_error_t err = {0};
     const failure_t *failure = NULL;
-    self->found = calloc (PARTS_MAX + 1, sizeof *self->found);
-    assert (self->found);
+    self->found = memory_calloc (PARTS_MAX + 1, sizeof *self->found);
     if (multipart_each_part (dfs, self->dir, 0, collect_part, self, &err) < 0)
         return failure_from_error (&err, &FAILURE_NO_UPLOAD);
     self->content.kind = self->target.kind;
@@ -295,7 +294,7 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
 {
     char (*paths)[sizeof MULTIPART_DIR + UPLOAD_ID_SIZE + 8] =
         calloc (self->n, sizeof *paths);
-    dfs_at_t *sources = calloc (self->n, sizeof *sources);
+    dfs_at_t *sources = memory_calloc (self->n, sizeof *sources);
     metadata_t metadata;
     dfs_attr_t attr;
     assembly_t assembly = {self->path,
@@ -308,7 +307,7 @@ static int join_parts (completion_t *self, const backend_put_options_t *options,
                            .before_commit = check_unchanged,
                            .arg = self};
 
-    assert (paths && sources);
+    assert (paths);
     for (size_t i = 0; i < self->n; i++) {
         snprintf (paths[i], sizeof *paths, "%s/%05u", self->dir, self->parts[i].number);
         sources[i] = (dfs_at_t){0, paths[i]};
@@ -349,8 +348,7 @@ static const failure_t *create_object (completion_t *self, dfs_t *dfs)
 static void reply_result (s3_t *s3, const content_t *content)
 {
     char *path = url_encode (s3->key, true), *location = NULL;
-    if (asprintf (&location, "/%s/%s", s3->bucket, path) < 0)
-        abort ();
+    location = memory_printf ("/%s/%s", s3->bucket, path);
     xml_t *xml = xml_new ();
     xml_open (xml, "CompleteMultipartUploadResult", XML_S3_NAMESPACE);
     xml_text (xml, "Location", location);

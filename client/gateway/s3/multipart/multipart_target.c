@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Encodes the target of a multipart upload as the text of its symlink. The brokers read
  * the fields `dir`, `key` and `id`, to abort the upload under a lifecycle rule. */
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -65,14 +64,13 @@ bool multipart_parse_target (const char *link_text, multipart_target_t *target)
     bool good = bucket && key && mtime && (!lock_text || parse_lock (lock_text, &lock));
     if (good) {
         *target = (multipart_target_t){
-            .bucket = strdup (bucket),
-            .key = strdup (key),
+            .bucket = memory_strdup (bucket),
+            .key = memory_strdup (key),
             .mtime_ns = strtoull (mtime, NULL, 10),
             .kind = checksum ? checksum_from_algorithm (checksum) : CHECKSUM_NONE,
             .reduced = field_find (fields, (size_t)n, "reduced"),
             .composite = field_find (fields, (size_t)n, "composite"),
             .lock = lock};
-        assert (target->bucket && target->key);
     }
     if (n >= 0)
         fields_free (fields, (size_t)n);

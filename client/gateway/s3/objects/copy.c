@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements CopyObject, and the lookup of a copy source. A copy is retried if its
  * source or target changes concurrently. */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +16,7 @@
 #include "client/gateway/s3/storage/object.h"
 #include "client/gateway/s3/storage/versions.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 
 /* Parses x-amz-copy-source, which is "/bucket/key" in percent-encoding. */
@@ -30,9 +30,8 @@ static bool read_source (const s3_t *s3, char **bucket, char **key)
     bool good =
         slash && slash > from && slash[1] && strlen (slash + 1) <= OBJECT_KEY_MAX;
     if (good) {
-        *bucket = strndup (from, (size_t)(slash - from));
-        *key = strdup (slash + 1);
-        assert (*bucket && *key);
+        *bucket = memory_strndup (from, (size_t)(slash - from));
+        *key = memory_strdup (slash + 1);
     }
     free (path);
     return good;

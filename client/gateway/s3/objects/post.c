@@ -15,6 +15,7 @@
 #include "client/gateway/s3/signature/form_policy.h"
 #include "client/gateway/s3/storage/ingest.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/key_path.h"
 
@@ -98,12 +99,10 @@ static void reply_stored (s3_t *s3, const char *key, const content_t *content)
     const head_t *sent = request_head (s3->request);
     const char *status = form_field (s3->form, "success_action_status");
     const char *host = head_field (sent, "host");
-    char *location = NULL;
+    char *location = memory_printf (
+        "%s://%s%s%s%s", sent->tls ? "https" : "http", host ? host : "", sent->path,
+        sent->path[strlen (sent->path) - 1] == '/' ? "" : "/", key);
 
-    if (asprintf (&location, "%s://%s%s%s%s", sent->tls ? "https" : "http",
-                  host ? host : "", sent->path,
-                  sent->path[strlen (sent->path) - 1] == '/' ? "" : "/", key) < 0)
-        abort ();
     reply_field (s3->request, "Location", "%s", location);
     if (status && strcmp (status, "201") == 0) {
         xml_t *xml = xml_new ();

@@ -14,6 +14,7 @@
 #include "common/bytes.h"
 #include "common/hash/digest.h"
 #include "common/hash/hash_batch.h"
+#include "common/memory.h"
 
 #define BATCH_MIN 4096 /* smaller updates are not worth batching */
 
@@ -173,8 +174,7 @@ static void hash (checksum_t *self, const uint8_t *data, size_t len)
 
 checksum_t *checksum_new (enum checksum_kind kind)
 {
-    checksum_t *self = calloc (1, sizeof *self);
-    assert (self);
+    checksum_t *self = memory_zalloc (sizeof *self);
     self->kind = kind;
     if (kind == CHECKSUM_MD5)
         self->md5 = md5_new ();

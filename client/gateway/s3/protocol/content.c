@@ -11,6 +11,7 @@
 
 #include "client/gateway/http/url.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 #define FIELDS_MAX 8
 #define MD5_LEN    16
@@ -53,9 +54,8 @@ static void read_sizes (const char *text, content_t *self)
             repeats = strtoull (text = end + 1, &end, 10);
         if (end == text || repeats < 1 || repeats > PARTS_MAX - self->n_parts)
             break;
-        self->parts =
-            realloc (self->parts, (self->n_parts + repeats) * sizeof *self->parts);
-        assert (self->parts);
+        self->parts = memory_realloc (self->parts,
+                                      (self->n_parts + repeats) * sizeof *self->parts);
         while (repeats-- > 0)
             self->parts[self->n_parts++] = (content_part_t){.size = size};
         text = end + (*end == ',');
@@ -190,8 +190,7 @@ struct content_join {
 
 content_join_t *content_join_new (content_t *to)
 {
-    content_join_t *self = calloc (1, sizeof *self);
-    assert (self);
+    content_join_t *self = memory_zalloc (sizeof *self);
     self->to = to;
     self->md5 = checksum_new (CHECKSUM_MD5);
     if (to->composite)
@@ -208,8 +207,7 @@ void content_join_add (content_join_t *self, const char *etag,
     snprintf (digits, sizeof digits, "%s", etag + 1);
     digest_unhex (digits, raw, MD5_LEN);
     checksum_update (self->md5, raw, MD5_LEN);
-    to->parts = realloc (to->parts, (to->n_parts + 1) * sizeof *to->parts);
-    assert (to->parts);
+    to->parts = memory_realloc (to->parts, (to->n_parts + 1) * sizeof *to->parts);
     to->parts[to->n_parts++] = *part;
     if (to->kind == CHECKSUM_NONE)
         return;

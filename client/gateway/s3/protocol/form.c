@@ -4,11 +4,12 @@
 #include "client/gateway/s3/protocol/form.h"
 #include "msgs/key_path.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 enum { BOUNDARY_MAX = 70, BUFFER = 256 * 1024, NAME_BYTES = OBJECT_KEY_MAX + 1 };
 
@@ -154,8 +155,8 @@ static const failure_t *read_fields (form_t *self)
         if (memchr (value, 0, (size_t)len) || form_field (self, part.name))
             return &FAILURE_MALFORMED_FORM;
         field_t *field = &self->fields[self->n_fields++];
-        *field = (field_t){strdup (part.name), strndup (value, (size_t)len)};
-        assert (field->name && field->value);
+        *field =
+            (field_t){memory_strdup (part.name), memory_strndup (value, (size_t)len)};
     }
     return &FAILURE_FORM_FILES;
 }
@@ -168,8 +169,7 @@ form_t *form_new (const char *type, form_source_f *source, void *arg,
     *failure = &FAILURE_MALFORMED_FORM;
     if (!read_parameter (type, "boundary", boundary, sizeof boundary) || !*boundary)
         return NULL;
-    form_t *self = calloc (1, sizeof *self);
-    assert (self);
+    form_t *self = memory_zalloc (sizeof *self);
     self->source = source;
     self->arg = arg;
     self->max = UINT64_MAX;

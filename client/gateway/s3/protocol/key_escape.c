@@ -3,11 +3,11 @@
  * mapping one-to-one. */
 #include "client/gateway/s3/protocol/key_escape.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/gateway/s3/protocol/xml.h"
+#include "common/memory.h"
 
 /* Returns the byte that the character at P stands for, or 0 if it is no escape. */
 static unsigned char escaped_byte (const char *p)
@@ -44,9 +44,8 @@ static bool is_representable (const char *name, bool for_xml)
 
 static char *escape (const char *name, bool for_xml)
 {
-    char *text = malloc (3 * strlen (name) + 1), *to = text;
+    char *text = memory_alloc (3 * strlen (name) + 1), *to = text;
 
-    assert (text);
     while (*name) {
         const size_t len = escaped_byte (name) ? 0 : character (name, for_xml);
         const unsigned char byte = (unsigned char)*name;
@@ -72,9 +71,8 @@ static bool escapes_to (const char *name, bool for_xml, const char *text)
  * itself. Each level of the recursion removes escapes, so it ends. */
 static char *unescape (const char *text)
 {
-    char *name = malloc (strlen (text) + 1), *to = name, *deeper = NULL;
+    char *name = memory_alloc (strlen (text) + 1), *to = name, *deeper = NULL;
 
-    assert (name);
     for (const char *p = text; *p; p += escaped_byte (p) ? 3 : 1)
         *to++ = escaped_byte (p) ? (char)escaped_byte (p) : *p;
     *to = 0;
@@ -101,8 +99,8 @@ char *key_escape_encode (const char *key, bool for_xml)
 {
     if (is_ascii (key))
         return NULL;
-    char *copy = strdup (key), *text = malloc (3 * strlen (key) + 1), *to = text;
-    assert (copy && text);
+    char *copy = memory_strdup (key), *text = memory_alloc (3 * strlen (key) + 1),
+         *to = text;
     for (char *rest = copy, *part; (part = strsep (&rest, "/"));) {
         char *other = unescape (part);
         char *escaped =
@@ -119,8 +117,7 @@ void key_escape_decode (char *text)
 {
     if (!text || !strchr (text, '\xee'))
         return;
-    char *copy = strdup (text);
-    assert (copy);
+    char *copy = memory_strdup (text);
     for (char *rest = copy, *part; (part = strsep (&rest, "/"));) {
         char *name = unescape (part);
         text = stpcpy (stpcpy (text, name ? name : part), rest ? "/" : "");

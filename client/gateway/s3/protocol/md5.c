@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "common/bytes.h"
+#include "common/memory.h"
 
 struct md5 {
     MD5_CTX ctx;
@@ -16,8 +17,7 @@ struct md5 {
 
 md5_t *md5_new (void)
 {
-    md5_t *self = calloc (1, sizeof *self);
-    assert (self);
+    md5_t *self = memory_zalloc (sizeof *self);
     int rc = MD5_Init (&self->ctx);
     assert (rc == 1);
     (void)rc;

@@ -3,12 +3,13 @@
  * converted. */
 #include "client/gateway/s3/protocol/mime.h"
 
-#include <assert.h>
 #include <openssl/evp.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 #define LATIN "ISO-8859-1" /* the label for text that is not UTF-8 */
 
@@ -74,8 +75,7 @@ static char *decode_word (const char *text, const char **end)
     if (!(*end = strstr (body, "?=")))
         return NULL;
     size_t len = (size_t)(*end - body);
-    char *out = malloc (len + 4);
-    assert (out);
+    char *out = memory_alloc (len + 4);
     bool good = strchr ("Bb", text[prefix_len]) ? decode_b (body, len, out)
                                                 : decode_q (body, len, out);
     *end += 2;
@@ -87,10 +87,9 @@ static char *decode_word (const char *text, const char **end)
 
 char *mime_decode (const char *text)
 {
-    char *decoded = malloc (strlen (text) + 1), *out = decoded;
+    char *decoded = memory_alloc (strlen (text) + 1), *out = decoded;
     /* end of the last word, if only whitespace has followed it */
     char *word_end = NULL;
-    assert (decoded);
     while (*text) {
         const char *end;
         char *word = decode_word (text, &end);
@@ -112,8 +111,7 @@ char *mime_encode (const char *text)
     size_t len = strlen (text), plain = 0;
     while (text[plain] >= ' ' && text[plain] <= '~')
         plain++;
-    char *out = malloc (4 * (len / 3 + 1) + 32);
-    assert (out);
+    char *out = memory_alloc (4 * (len / 3 + 1) + 32);
     if (plain == len)
         return strcpy (out, text);
     int start = sprintf (out, "=?%s?B?", is_utf8 (text) ? "UTF-8" : LATIN);

@@ -11,6 +11,7 @@
 
 #include "client/gateway/s3/protocol/mime.h"
 #include "common/filetime.h"
+#include "common/memory.h"
 
 #define USER_PREFIX "x-amz-meta-"
 #define BYTES_MAX   (8 * 1024) /* Amazon's limit for names plus values */
@@ -54,8 +55,7 @@ bool stored_headers_is_user (const char *name)
  * request. The caller frees the result. */
 static char *stored_encodings (const char *list)
 {
-    char *out = calloc (1, strlen (list) + 1);
-    assert (out);
+    char *out = memory_zalloc (strlen (list) + 1);
     for (const char *p = list; *p;) {
         p += strspn (p, ", ");
         size_t n = strcspn (p, ",");
@@ -94,8 +94,7 @@ char *stored_headers_encode (const field_t *fields, size_t n_fields, const char 
         char *decoded = coding ? stored_encodings (field->value)
                         : stored_headers_is_user (field->name)
                             ? mime_decode (field->value)
-                            : strdup (field->value);
-        assert (decoded);
+                            : memory_strdup (field->value);
         char *name = url_encode (field->name, true),
              *value = url_encode (decoded, true);
         if (*decoded || !coding)

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "client/gateway/s3/protocol/xml.h"
+#include "common/memory.h"
 
 enum { KEY_CHARACTERS = 128, VALUE_CHARACTERS = 256 };
 
@@ -101,9 +102,8 @@ static int read_tag (const char *path, const char *text, void *arg)
 char *tags_from_document (const char *text, size_t len, const char *tag, size_t max,
                           const failure_t **failure)
 {
-    tag_reader_t reader = {tag, calloc (max + 1, sizeof (field_t)), .max = max};
+    tag_reader_t reader = {tag, memory_calloc (max + 1, sizeof (field_t)), .max = max};
 
-    assert (reader.tags);
     if (xml_read (text, len, read_tag, &reader) == 0)
         return encode (reader.tags, reader.n, failure);
     fields_free (reader.tags, reader.n + 1);

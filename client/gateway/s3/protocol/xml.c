@@ -9,6 +9,7 @@
 
 #include "client/gateway/s3/protocol/key_escape.h"
 #include "common/filetime.h"
+#include "common/memory.h"
 
 #define DEPTH_MAX    8
 #define INITIAL_SIZE 4096
@@ -30,8 +31,7 @@ static void reserve (xml_t *self, size_t len)
     if (len <= self->cap - self->len)
         return;
     self->cap = 2 * (self->cap + len);
-    self->text = realloc (self->text, self->cap);
-    assert (self->text);
+    self->text = memory_realloc (self->text, self->cap);
 }
 
 void xml_put (xml_t *self, const char *xml, size_t len)
@@ -50,11 +50,9 @@ static void put_tag (xml_t *self, const char *begin, const char *name)
 
 xml_t *xml_new (void)
 {
-    xml_t *self = calloc (1, sizeof *self);
-    assert (self);
+    xml_t *self = memory_zalloc (sizeof *self);
     self->cap = INITIAL_SIZE;
-    self->text = malloc (self->cap);
-    assert (self->text);
+    self->text = memory_alloc (self->cap);
     XML_PUT (self, XML_DECLARATION);
     return self;
 }

@@ -3,7 +3,6 @@
  * and an x-amz-checksum-* algorithm. */
 #include "client/gateway/s3/request/body.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "client/gateway/s3/request/chunked.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 struct body {
     request_t *request;
@@ -87,8 +87,7 @@ static const failure_t *read_head (body_t *self, s3_t *s3)
 
 body_t *body_new (s3_t *s3, const failure_t **failure)
 {
-    body_t *self = calloc (1, sizeof *self);
-    assert (self);
+    body_t *self = memory_zalloc (sizeof *self);
     self->request = s3->request;
     if ((*failure = read_head (self, s3))) {
         body_destroy (&self);
@@ -216,12 +215,11 @@ void body_content (const body_t *self, content_t *content)
 char *body_read_all (s3_t *s3, size_t max, size_t *len, const failure_t **failure)
 {
     body_t *body = body_new (s3, failure);
-    char *text = body ? malloc (max + 2) : NULL;
+    char *text = body ? memory_alloc (max + 2) : NULL;
     ssize_t n = 1;
     *len = 0;
     if (!body)
         return NULL;
-    assert (text);
     while (n > 0 && *len <= max) {
         uint8_t *piece;
         n = body_read (body, &piece, max + 1 - *len, failure);

@@ -2,13 +2,13 @@
 /* The decoder is a state machine, so the input may be split at any byte. */
 #include "client/gateway/s3/request/chunked.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 #define LINE_MAX_LEN 1024
 #define HEADERS_MAX  4096
@@ -39,8 +39,7 @@ struct chunked {
 
 chunked_t *chunked_new (signature_chain_t *chain, bool trailer)
 {
-    chunked_t *self = calloc (1, sizeof *self);
-    assert (self);
+    chunked_t *self = memory_zalloc (sizeof *self);
     self->chain = chain;
     self->trailer = trailer;
     if (chain) {

@@ -2,12 +2,13 @@
 /* Accessors for the query and the headers of an S3 request. */
 #include "client/gateway/s3/request/context.h"
 
-#include <assert.h>
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+#include "common/memory.h"
 
 const char *s3_query (const s3_t *self, const char *name)
 {
@@ -34,17 +35,15 @@ bool s3_is_read (const s3_t *self)
 
 void s3_add_header (s3_t *self, const char *name, const char *value)
 {
-    field_t field = {strdup (name), NULL};
+    field_t field = {memory_strdup (name), NULL};
 
-    assert (field.name);
     for (char *p = field.name; *p; p++)
         *p = (char)tolower ((unsigned char)*p);
     if (head_field (self->head, field.name)) {
         free (field.name);
         return;
     }
-    field.value = strdup (value);
-    assert (field.value);
+    field.value = memory_strdup (value);
     self->head->fields[self->head->n_fields++] = field;
 }
 

@@ -3,19 +3,17 @@
 #include "client/gateway/s3/request/path.h"
 #include "msgs/key_path.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
+
 char *s3_path_join (const s3_t *self, const char *bucket, const char *name)
 {
     const char *root = self->gateway->node->gateway.s3_root;
-    char *path = NULL;
-    if (asprintf (&path, "%s%s%s%s%s", root, root[1] ? "/" : "", bucket,
-                  name && *name ? "/" : "", name ? name : "") < 0)
-        abort ();
-    return path;
+    return memory_printf ("%s%s%s%s%s", root, root[1] ? "/" : "", bucket,
+                          name && *name ? "/" : "", name ? name : "");
 }
 
 char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
@@ -23,9 +21,7 @@ char *s3_object_path (const s3_t *self, const char *bucket, const char *key)
     bool folder;
     char *dir = s3_path_join (self, bucket, NULL),
          *name = key_path_encode (key, &folder);
-    char *path = NULL;
-    if (asprintf (&path, "%s//%s%s", dir, name, folder ? "/" : "") < 0)
-        abort ();
+    char *path = memory_printf ("%s//%s%s", dir, name, folder ? "/" : "");
     free (dir);
     free (name);
     return path;
@@ -60,8 +56,7 @@ bool s3_key_in_scope (const s3_t *self, const char *bucket, const char *key)
 bool s3_prefix_in_scope (const s3_t *self, const char *bucket, const char *prefix)
 {
     const char *slash = strrchr (prefix, '/');
-    char *dir = strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
-    assert (dir);
+    char *dir = memory_strndup (prefix, slash ? (size_t)(slash - prefix) : 0);
     bool in_scope = s3_key_in_scope (self, bucket, dir);
     free (dir);
     return in_scope;

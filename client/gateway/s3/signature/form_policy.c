@@ -10,6 +10,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/memory.h"
+
 typedef struct policy_check {
     const field_t *fields;
     size_t n;
@@ -22,10 +24,10 @@ typedef struct policy_check {
 static json_t *decode (const char *text)
 {
     EVP_ENCODE_CTX *ctx = EVP_ENCODE_CTX_new ();
-    uint8_t *raw = malloc (strlen (text) + 80);
+    uint8_t *raw = memory_alloc (strlen (text) + 80);
     int len = 0, last = 0;
 
-    assert (ctx && raw);
+    assert (ctx);
     EVP_DecodeInit (ctx);
     const bool good = EVP_DecodeUpdate (ctx, raw, &len, (const uint8_t *)text,
                                         (int)strlen (text)) >= 0 &&

@@ -9,6 +9,7 @@
 
 #include "client/gateway/s3/request/path.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 
 int acl_canned_level (const s3_t *s3)
@@ -50,8 +51,7 @@ static char *make_grant (int level, const char *id, const char *secret,
 
     digest_hmac (secret, strlen (secret), text, strlen (text), mac);
     digest_hex (mac, sizeof mac, hex);
-    if (asprintf (&grant, "%d %s %s", level, id, hex) < 0)
-        abort ();
+    grant = memory_printf ("%d %s %s", level, id, hex);
     free (text);
     return grant;
 }

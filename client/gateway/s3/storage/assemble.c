@@ -3,11 +3,11 @@
  * second attempt copies the data. */
 #include "client/gateway/s3/storage/assemble.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 
 #include "client/lib/dfs_encryption.h"
+#include "common/memory.h"
 
 enum { PIECE = 1024 * 1024, BATCH = 64 /* sources between two progress calls */ };
 
@@ -17,10 +17,9 @@ int assemble_read (dfs_t *dfs, dfs_at_t source,
                    void *arg, dfs_error_t *err)
 {
     dfs_file_t *file = dfs_file_open_at (dfs, source, O_RDONLY, NULL, err);
-    char *piece = malloc (PIECE);
+    char *piece = memory_alloc (PIECE);
     int rc = file ? 0 : err->code;
 
-    assert (piece);
     for (uint64_t at = 0; rc == 0;) {
         const ssize_t n = dfs_file_read (file, piece, PIECE, at, err);
         rc = n > 0 ? consume (piece, (size_t)n, arg, err) : n == 0 ? 1 : (int)n;

@@ -2,7 +2,6 @@
 /* Converts between HTTP headers and the extended attributes that store them. */
 #include "client/gateway/s3/storage/metadata.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -47,9 +46,8 @@ const failure_t *metadata_from_request (const s3_t *s3, metadata_t *self)
 
 static char *take_text (const dfs_xattr_t *xattr)
 {
-    char *text = xattr->value ? xattr->value : strdup ("");
+    char *text = xattr->value ? xattr->value : memory_strdup ("");
 
-    assert (text);
     return text;
 }
 
@@ -147,8 +145,7 @@ char *metadata_mtime (const metadata_t *self)
     field_t *fields = NULL;
     int n = url_parse_query (text, STORED_FIELDS_MAX, false, &fields);
     const char *value = n > 0 ? field_find (fields, (size_t)n, STORED_MTIME) : NULL;
-    char *copy = value ? strdup (value) : NULL;
-    assert (copy || !value);
+    char *copy = value ? memory_strdup (value) : NULL;
     if (n >= 0)
         fields_free (fields, (size_t)n);
     return copy;

@@ -3,7 +3,6 @@
  * changes in between. */
 #include "client/gateway/s3/storage/object.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "client/lib/dfs_encryption.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/folders.h"
+#include "common/memory.h"
 #include "msgs/key_path.h"
 #include "msgs/path.h"
 
@@ -138,9 +138,8 @@ void object_init (const s3_t *self, const char *bucket, const char *key,
 {
     char *path = s3_object_path (self, bucket, key);
     *object = (object_t){.path = path, .folder = path[strlen (path) - 1] == '/'};
-    if (asprintf (&object->data_path, "%s%s", path,
-                  object->folder ? OBJECT_SLASH : "") < 0)
-        abort ();
+    object->data_path =
+        memory_printf ("%s%s", path, object->folder ? OBJECT_SLASH : "");
 }
 
 int object_find (const s3_t *self, dfs_t *dfs, const char *bucket, const char *key,
