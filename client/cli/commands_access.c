@@ -8,6 +8,7 @@ static const tool_verb_t key_commands[] = {
      .args = "NAME",
      .help = "create a program key or an S3 access key",
      .options = key_add_options,
+     .run = verb_key_add,
      .description =
          "Create a key for a program. The key never has more permissions than its "
          "owner has at the time of use, and the options restrict it further.\n\n"
@@ -32,6 +33,7 @@ static const tool_verb_t key_commands[] = {
     {.name = "list",
      .args = "",
      .help = "list program keys and access keys",
+     .run = verb_key_list,
      .description = "List your program keys and access keys. Administrators see the "
                     "keys of all users.",
      .examples = "dfs-client key list\n"},
@@ -39,6 +41,7 @@ static const tool_verb_t key_commands[] = {
      .args = "NAME",
      .help = "change the expiry or the owner of a key",
      .options = key_set_options,
+     .run = verb_key_set,
      .description = "Change the key NAME without changing its secret. A later expiry "
                     "makes an expired key work again.",
      .examples = "dfs-client key set --expires 1y nightly\n"},
@@ -46,6 +49,7 @@ static const tool_verb_t key_commands[] = {
      .args = "NAME",
      .help = "revoke a key",
      .options = key_remove_options,
+     .run = verb_key_remove,
      .description = "Revoke the program key or access key NAME. A program that uses "
                     "the key loses access within a second.",
      .examples = "dfs-client key remove nightly\n"},
@@ -64,6 +68,7 @@ const tool_verb_t access_verbs[] = {
      .options = share_options,
      .json = true,
      .run = verb_share,
+     .checks_operands = true,
      .description =
          "Grant each WHO a permission on the directory PATH and everything below it. "
          "WHO is a user, a group or 'everyone'. The permissions are read (the "
@@ -88,6 +93,7 @@ const tool_verb_t access_verbs[] = {
      .options = unshare_options,
      .json = true,
      .run = verb_unshare,
+     .checks_operands = true,
      .description = "Revoke the permission that was granted to each WHO on the "
                     "directory PATH. The command warns if WHO still has access through "
                     "a group or a parent directory. With --private, --enforce-modes or "
@@ -156,6 +162,7 @@ const tool_verb_t access_verbs[] = {
      .args = "TOKEN",
      .help = "join a cluster with an invitation token",
      .run = verb_join,
+     .checks_operands = true,
      .description =
          "Set up this machine as a client of a cluster. TOKEN is the single-use "
          "invitation token that an administrator created with 'dfs-client admin user "
@@ -171,7 +178,6 @@ const tool_verb_t access_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "manage program keys and S3 access keys",
      .json = true,
-     .run = verb_key,
      .description =
          "Manage the keys that programs use to act on your behalf. A key can be "
          "restricted to one directory, and to reading or adding files.",

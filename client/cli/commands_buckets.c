@@ -7,6 +7,7 @@ static const tool_verb_t bucket_commands[] = {
     {.name = "show",
      .args = "PATH",
      .help = "show the settings of a bucket",
+     .run = verb_bucket_show,
      .description = "Show the versioning, the object lock and the lifecycle rules of "
                     "the bucket that is or contains PATH.",
      .examples = "dfs-client bucket show /backups\n"},
@@ -14,6 +15,7 @@ static const tool_verb_t bucket_commands[] = {
      .args = "PATH",
      .help = "enable versioning or object lock",
      .options = bucket_set_options,
+     .run = verb_bucket_set,
      .description =
          "Change the settings of the directory PATH. This requires the manage "
          "permission. Versioning can be suspended later, unless the bucket has object "
@@ -30,6 +32,7 @@ static const tool_verb_t bucket_commands[] = {
      .args = "PATH NAME",
      .help = "add or replace a lifecycle rule",
      .options = bucket_rule_options,
+     .run = verb_bucket_rule_add,
      .description =
          "Add the lifecycle rule NAME to the directory PATH, or replace the rule of "
          "that name. The rule also applies to existing files, so it can delete them at "
@@ -43,6 +46,7 @@ static const tool_verb_t bucket_commands[] = {
     {.name = "rule remove",
      .args = "PATH NAME",
      .help = "remove a lifecycle rule",
+     .run = verb_bucket_rule_remove,
      .description = "Remove the lifecycle rule NAME from the directory PATH. This "
                     "requires the manage permission.",
      .examples = "dfs-client bucket rule remove /docs tmp\n"},
@@ -58,6 +62,7 @@ static const tool_verb_t version_commands[] = {
     {.name = "list",
      .args = "PATH",
      .help = "list the versions of a file or a tree",
+     .run = verb_version_list,
      .description = "List the versions and delete markers at and below PATH, which may "
                     "have been deleted. The versions of each file appear newest first.",
      .details = "A file that was written without versioning has the ID 'null'.",
@@ -65,11 +70,13 @@ static const tool_verb_t version_commands[] = {
     {.name = "cat",
      .args = "PATH ID",
      .help = "write a version to standard output",
+     .run = verb_version_cat,
      .description = "Write the content of the version ID of PATH to standard output.",
      .examples = "dfs-client version cat /docs/report.pdf null >old.pdf\n"},
     {.name = "restore",
      .args = "PATH ID",
      .help = "make a copy of a version the current file",
+     .run = verb_version_restore,
      .description = "Copy the version ID of PATH to a new current version. No data is "
                     "transferred, and the lock of the old version is not copied.",
      .examples = "dfs-client version restore /docs/report.pdf null\n"},
@@ -77,6 +84,7 @@ static const tool_verb_t version_commands[] = {
      .args = "PATH [ID]",
      .help = "set the retention or the legal hold of a version",
      .options = version_lock_options,
+     .run = verb_version_lock,
      .description =
          "Change the lock of the version ID of PATH, by default of the current one. "
          "The bucket must have object lock. A retention can always be extended. Only "
@@ -89,6 +97,7 @@ static const tool_verb_t version_commands[] = {
      .args = "PATH [ID…]",
      .help = "delete versions permanently",
      .options = version_remove_options,
+     .run = verb_version_remove,
      .description =
          "Delete each version or delete marker ID of PATH. If it was the newest one, "
          "the next older version becomes the current file. A locked version stays, and "
@@ -110,7 +119,6 @@ const tool_verb_t bucket_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "configure versioning, object lock and lifecycle rules",
      .json = true,
-     .run = verb_bucket,
      .description = "Show and change the settings of a bucket. Any directory can be a "
                     "bucket. Its settings apply to S3, to the mount and to every "
                     "command.",
@@ -121,7 +129,6 @@ const tool_verb_t bucket_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "list, read, restore, lock or delete the versions of files",
      .json = true,
-     .run = verb_version,
      .description = "Manage the versions in a bucket with versioning. Unlike history, "
                     "a version stays until it is deleted. To show the version of this "
                     "program, use --version.",

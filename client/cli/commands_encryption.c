@@ -7,6 +7,7 @@ static const tool_verb_t vault_commands[] = {
     {.name = "export",
      .args = "PATH",
      .help = "print the token of a vault",
+     .run = verb_vault_export,
      .description =
          "Print the token of the vault that contains PATH. The token holds "
          "the key, so pass it on as you would a password. Its recipient also "
@@ -15,6 +16,7 @@ static const tool_verb_t vault_commands[] = {
     {.name = "import",
      .args = "TOKEN [PATH]",
      .help = "store the key of a vault on this machine",
+     .run = verb_vault_import,
      .description = "Store the key in TOKEN with your other keys. Pass '-' as TOKEN to "
                     "read tokens from standard input, which keeps them out of the "
                     "process list and the shell's history. Name PATH if the vault has "
@@ -28,6 +30,7 @@ static const tool_verb_t vault_commands[] = {
     {.name = "list",
      .args = "",
      .help = "list the vault keys on this machine",
+     .run = verb_vault_list,
      .description = "List the vault keys that you have on this machine.",
      .details =
          "A vault in another cluster appears as CLUSTER:/PATH, which 'vault export' "
@@ -36,6 +39,7 @@ static const tool_verb_t vault_commands[] = {
     {.name = "move",
      .args = "OLD NEW",
      .help = "record that another machine has renamed a vault",
+     .run = verb_vault_move,
      .description =
          "Change the paths of your keys for all vaults at or below OLD. This machine "
          "refuses unencrypted data below the path of each of its keys, so the keys "
@@ -47,6 +51,7 @@ static const tool_verb_t vault_commands[] = {
      .args = "PATH",
      .help = "release the path of a vault, or delete its keys",
      .options = vault_forget_options,
+     .run = verb_vault_forget,
      .description =
          "Allow other data at PATH after its vault was moved or deleted. The keys stay "
          "on this machine, unless you add --force. Without another copy of the token, "
@@ -69,7 +74,6 @@ const tool_verb_t encryption_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "manage the keys of end-to-end encrypted directories",
      .json = true,
-     .run = verb_vault,
      .description =
          "Manage the keys of vaults, which are directories that were created "
          "with 'dfs-client mkdir --encrypt end-to-end'. The servers never have "

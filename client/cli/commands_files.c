@@ -5,24 +5,15 @@
 
 /* -h and -s are accepted out of habit, and change nothing. */
 static const tool_option_t du_options[] = {
-    {'h', "human-readable", NULL, NULL},
-    {'s', "summarize", NULL, NULL},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {0, NULL, NULL, NULL},
+    {'h', "human-readable", NULL, NULL, TOOL_IGNORED},
+    {'s', "summarize", NULL, NULL, TOOL_IGNORED},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0},
 };
 
 static const tool_option_t cat_options[] = {
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t find_options[] = {
-    {'l', "long", NULL,
-     "also show the mode, replica count, owner, size, modification time and version"},
-    {'0', "null", NULL, "print unescaped paths that end in NUL, for xargs -0"},
-    {'u', "owner", "USER", "list only the entries that USER owns"},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {0, NULL, NULL, NULL},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0},
 };
 
 const tool_verb_t file_verbs[] = {
@@ -118,6 +109,7 @@ const tool_verb_t file_verbs[] = {
      .options = sync_options,
      .json = true,
      .run = verb_sync,
+     .checks_operands = true,
      .description =
          "Make DEST match SRC, and copy only the files whose size or modification time "
          "differs. One side is local. Write the other as :/PATH for this cluster, "

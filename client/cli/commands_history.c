@@ -8,6 +8,7 @@ static const tool_verb_t snapshot_commands[] = {
      .args = "NAME",
      .help = "create a snapshot",
      .options = snapshot_create_options,
+     .run = verb_snapshot_create,
      .description =
          "Create a snapshot of the current state, or of an earlier point in time that "
          "history still has. No data is copied. NAME must start with a letter. Pass "
@@ -21,6 +22,7 @@ static const tool_verb_t snapshot_commands[] = {
     {.name = "list",
      .args = "",
      .help = "list the snapshots",
+     .run = verb_snapshot_list,
      .description = "List the snapshots, oldest first. Each row shows the point in "
                     "time that the snapshot preserves, the user who created it, and "
                     "the time until it expires and until its lock ends.",
@@ -31,6 +33,7 @@ static const tool_verb_t snapshot_commands[] = {
     {.name = "show",
      .args = "NAME",
      .help = "show the trees and the size of a snapshot",
+     .run = verb_snapshot_show,
      .description =
          "List the trees that the snapshot NAME covers, with the number and total size "
          "of their files. Unchanged files share their data with the current ones; "
@@ -40,6 +43,7 @@ static const tool_verb_t snapshot_commands[] = {
      .args = "NAME…",
      .help = "delete snapshots",
      .options = snapshot_remove_options,
+     .run = verb_snapshot_remove,
      .description = "Delete each snapshot NAME. Data that only this snapshot refers to "
                     "is reclaimed later. A locked snapshot cannot be deleted. Only "
                     "administrators can delete snapshots.",
@@ -78,6 +82,7 @@ const tool_verb_t history_verbs[] = {
      .help = "list the changes between two points in time",
      .json = true,
      .run = verb_diff,
+     .checks_operands = true,
      .description = "List the entries below PATH that were created, deleted, changed "
                     "or moved between two points in time. With one WHEN, compare that "
                     "point with the current state.\n\n"
@@ -116,7 +121,6 @@ const tool_verb_t history_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "create, list or remove snapshots",
      .json = true,
-     .run = verb_snapshot,
      .description = "Manage snapshots. A snapshot is a named point in time that stays "
                     "readable after the retention time of history has passed. To "
                     "schedule snapshots, use 'dfs-client admin policy set --keep'.",

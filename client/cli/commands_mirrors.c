@@ -2,46 +2,25 @@
 /* This constant table defines the dfs-client commands for mirrors and other clusters,
  * with their help text. */
 #include "client/cli/access/users.h"
-#include "client/cli/remote/mirror_admin.h"
 #include "client/cli/verbs.h"
 
 static const tool_option_t dry_run_options[] = {
-    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
 };
 
 static const tool_option_t invite_options[] = {
-    {USERS_READ, "read", "DIR", "grant the other cluster read permission on DIR"},
-    {USERS_WRITE, "write", "DIR", "grant the other cluster write permission on DIR"},
-    {USERS_ADMIN, "admin", NULL,
-     "make the other cluster an administrator, which a takeover requires"},
-    {USERS_FOR, "for", "TIME", "let the invitation expire after TIME (default: 3d)"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t add_options[] = {
-    {USERS_REMOTE, "users", NULL,
-     "let the users of that cluster authenticate here as USER@NAME; for a cluster that "
-     "is already known, give its name as INVITATION"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t create_options[] = {
-    {MIRROR_ADMIN_BANDWIDTH, "bandwidth", "SIZE",
-     "transfer at most SIZE per second (at least 64KiB, or 0 for no limit)"},
-    {MIRROR_ADMIN_HOURS, "hours", "HOURS",
-     "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
-     "of the dfs-link host"},
-    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t promote_options[] = {
-    {MIRROR_ADMIN_LOST, "lost", NULL,
-     "take over without contacting the primary; changes that were not yet mirrored are "
-     "missing until it returns"},
-    {MIRROR_ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
+    {0, "read", "DIR", "grant the other cluster read permission on DIR",
+     TOOL_TEXT (users_options_t, read)},
+    {0, "write", "DIR", "grant the other cluster write permission on DIR",
+     TOOL_TEXT (users_options_t, write)},
+    {0, "admin", NULL,
+     "make the other cluster an administrator, which a takeover requires",
+     TOOL_FLAG (users_options_t, admin)},
+    {0, "for", "TIME", "let the invitation expire after TIME (default: 3d)",
+     TOOL_DURATION (users_options_t, for_ns, 1, UINT64_MAX)},
+    {0},
 };
 
 static const tool_verb_t remote_commands[] = {
@@ -49,6 +28,7 @@ static const tool_verb_t remote_commands[] = {
      .args = "[NAME]",
      .help = "print an invitation for another cluster",
      .options = invite_options,
+     .run = verb_remote_invite,
      .description =
          "Print a cluster invitation, with which one other cluster can "
          "connect to this one. The invitation is a secret and works once.\n\n"
@@ -63,7 +43,8 @@ static const tool_verb_t remote_commands[] = {
     {.name = "add",
      .args = "INVITATION [NAME]",
      .help = "add another cluster from its invitation",
-     .options = add_options,
+     .options = remote_add_options,
+     .run = verb_remote_add,
      .description =
          "Add the cluster that issued the INVITATION, so that its paths are "
          "available as NAME:/PATH. NAME defaults to the name of that cluster. "
@@ -83,6 +64,7 @@ static const tool_verb_t remote_commands[] = {
     {.name = "list",
      .args = "",
      .help = "list the known clusters",
+     .run = verb_remote_list,
      .description =
          "List the names of the known clusters. 'dfs-client remote status' shows "
          "their health.",
@@ -90,6 +72,7 @@ static const tool_verb_t remote_commands[] = {
     {.name = "status",
      .args = "",
      .help = "show the health of this and other known clusters",
+     .run = verb_remote_status,
      .description = "Show the health, leader, load, available space and request "
                     "latency of this cluster, and of each cluster that was added with "
                     "'dfs-client remote add'.",
@@ -104,6 +87,7 @@ static const tool_verb_t remote_commands[] = {
      .args = "NAME",
      .help = "remove a known cluster",
      .options = dry_run_options,
+     .run = verb_remote_remove,
      .description =
          "Delete the key and configuration of the cluster NAME from this machine. The "
          "users of that cluster can no longer authenticate here.",
@@ -113,6 +97,7 @@ static const tool_verb_t remote_commands[] = {
     {.name = "link",
      .args = "CLUSTER:PATH [PATH]",
      .help = "create a remote link to a directory of another cluster",
+     .run = verb_remote_link,
      .description =
          "Create the remote link PATH, which leads to the directory CLUSTER:PATH. The "
          "local path defaults to the remote path. Reads and writes below the link go "
@@ -121,6 +106,7 @@ static const tool_verb_t remote_commands[] = {
     {.name = "spread",
      .args = "PATH CLUSTER…",
      .help = "distribute new subdirectories over several clusters",
+     .run = verb_remote_spread,
      .description =
          "Make dfs-client create each new subdirectory of PATH in one of the given "
          "clusters, which can include this one. It prefers a healthy cluster with the "
@@ -130,6 +116,7 @@ static const tool_verb_t remote_commands[] = {
     {.name = "unspread",
      .args = "PATH",
      .help = "stop distributing new subdirectories",
+     .run = verb_remote_unspread,
      .description = "Create new subdirectories of PATH in this cluster again. The "
                     "existing remote links stay.",
      .examples = "dfs-client remote unspread /projects\n"},
@@ -145,7 +132,8 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "create",
      .args = "CLUSTER:PATH [PATH]",
      .help = "mirror a directory of another cluster",
-     .options = create_options,
+     .options = mirror_create_options,
+     .run = verb_mirror_create,
      .description = "Make the local directory PATH a mirror of the primary "
                     "CLUSTER:PATH. The local path defaults to the path of the primary. "
                     "The mirroring daemon dfs-link(8) must be running to copy the "
@@ -166,6 +154,7 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "list",
      .args = "",
      .help = "show the state and lag of mirrors",
+     .run = verb_mirror_list,
      .description =
          "Show each directory that is a mirror of another cluster, or that became the "
          "primary through a takeover. Each row shows the point in time that the mirror "
@@ -193,6 +182,7 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "check",
      .args = "PATH",
      .help = "compare a mirror with its primary",
+     .run = verb_mirror_check,
      .description = "Compare the names, attributes and content digests in the mirror "
                     "PATH with its primary, at the last point in time that was "
                     "mirrored completely. If there are differences, the command lists "
@@ -204,7 +194,8 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "promote",
      .args = "PATH",
      .help = "make a mirror the primary (failover)",
-     .options = promote_options,
+     .options = mirror_promote_options,
+     .run = verb_mirror_promote,
      .description =
          "Make the mirror PATH the primary. The old primary stops accepting changes, "
          "the remaining changes are copied, and the old primary becomes a mirror. Each "
@@ -221,7 +212,8 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "confirm-deletes",
      .args = "PATH",
      .help = "allow a mirror to apply a mass deletion",
-     .options = dry_run_options,
+     .options = mirror_confirm_options,
+     .run = verb_mirror_confirm_deletes,
      .description =
          "Allow the mirror PATH to apply a mass deletion. dfs-link waits "
          "for this confirmation when more than 1000 entries, and more than "
@@ -233,6 +225,7 @@ static const tool_verb_t mirror_commands[] = {
     {.name = "remove",
      .args = "PATH",
      .help = "turn a mirror into an ordinary directory",
+     .run = verb_mirror_remove,
      .description = "Stop mirroring the directory PATH. It keeps its "
                     "contents and becomes an ordinary directory. On an old primary, "
                     "the command also cancels an interrupted takeover.",
@@ -249,6 +242,7 @@ static const tool_verb_t conflict_commands[] = {
     {.name = "list",
      .args = "[PATH]",
      .help = "list the conflicts below a directory",
+     .run = verb_conflict_list,
      .description = "List the files below PATH (default: /) that two clusters changed "
                     "in different ways while they were disconnected. Both versions are "
                     "kept, and one has '(from CLUSTER, DATE)' in its name.",
@@ -256,6 +250,7 @@ static const tool_verb_t conflict_commands[] = {
     {.name = "resolve",
      .args = "PATH this|that|both",
      .help = "resolve one conflict",
+     .run = verb_conflict_resolve,
      .description =
          "Resolve a conflict. PATH is the file with '(from CLUSTER, DATE)' in its "
          "name. A file that is replaced or deleted stays in history.\n\n"
@@ -277,7 +272,7 @@ const tool_verb_t mirror_verbs[] = {
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "connect to other clusters, and link to their directories",
      .json = true,
-     .run = verb_remote,
+     .run = verb_remote_list,
      .description = "Manage the other clusters that this cluster can connect to. Paths "
                     "in a known cluster are written as NAME:/PATH. Without a "
                     "subcommand, list the known clusters.",
@@ -290,7 +285,6 @@ const tool_verb_t mirror_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "manage the mirrors of directories in other clusters",
      .json = true,
-     .run = verb_mirror,
      .description =
          "Manage mirrors. A mirror is a local copy of a primary directory in "
          "another cluster.",
@@ -301,7 +295,6 @@ const tool_verb_t mirror_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "list or resolve conflicts after a takeover",
      .json = true,
-     .run = verb_conflict,
      .description = "List or resolve the conflicts that arise when two clusters change "
                     "the same file while they are disconnected.",
      .examples = "dfs-client conflict list /docs\n",

@@ -5,27 +5,14 @@
 
 /* -h and -s are accepted out of habit, and change nothing. */
 static const tool_option_t df_options[] = {
-    {'h', "human-readable", NULL, NULL},
-    {'s', "summarize", NULL, NULL},
-    {0, NULL, NULL, NULL},
+    {'h', "human-readable", NULL, NULL, TOOL_IGNORED},
+    {'s', "summarize", NULL, NULL, TOOL_IGNORED},
+    {0},
 };
 
 static const tool_option_t at_options[] = {
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t status_options[] = {
-    {256, "check", NULL,
-     "print one line, and exit as a monitoring plugin does: 0 (OK), 1 (WARNING), 2 "
-     "(CRITICAL) or 3 (UNKNOWN)"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t doctor_options[] = {
-    {256, "report", "FILE",
-     "also save a report for a bug in the local FILE, without secrets or file names"},
-    {0, NULL, NULL, NULL},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0},
 };
 
 const tool_verb_t status_verbs[] = {

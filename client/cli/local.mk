@@ -21,17 +21,17 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/buckets/bucket.c \
 	client/cli/buckets/lock_options.c client/cli/buckets/lock_options.h \
 	client/cli/buckets/version.c \
-	client/cli/access/audit.c client/cli/access/audit.h \
+	client/cli/access/audit.c \
 	client/cli/access/gateways.c client/cli/access/gateways.h \
 	client/cli/access/share_modes.c client/cli/access/share_modes.h \
-	client/cli/access/ids.c client/cli/access/ids.h \
+	client/cli/access/ids.c \
 	client/cli/access/encryption.c client/cli/access/encryption.h \
 	client/cli/access/join.c \
 	client/cli/access/key.c \
 	client/cli/access/users_web.c client/cli/access/login.c \
 	client/cli/access/losses.c client/cli/access/losses.h \
 	client/cli/access/quota.c client/cli/access/quota.h \
-	client/cli/access/rate_limit.c client/cli/access/rate_limit.h \
+	client/cli/access/rate_limit.c \
 	client/cli/access/share.c \
 	client/cli/access/vault.c \
 	client/cli/access/users.c client/cli/access/users.h \
@@ -40,7 +40,6 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/remote/clusters_health.c \
 	client/cli/remote/clusters_users.c client/cli/remote/clusters_users.h \
 	client/cli/remote/conflicts.c \
-	client/cli/remote/dispatch.c \
 	client/cli/remote/copy_remote.c client/cli/remote/copy_remote.h \
 	client/cli/remote/mirror_admin.c client/cli/remote/mirror_admin.h \
 	client/cli/remote/mirror_check.c client/cli/remote/mirror_check.h \
@@ -126,22 +125,23 @@ client_cli_libverbs_a_SOURCES = \
 	client/cli/doctor/nodes.c \
 	client/cli/doctor/output.c \
 	client/cli/doctor/transfers.c \
-	client/cli/admin/admin.c \
 	client/cli/admin/admin_assign.c \
-	client/cli/admin/admin_backup.c client/cli/admin/admin_backup.h \
+	client/cli/admin/admin_backup.c \
 	client/cli/admin/admin_brokers.c \
 	client/cli/admin/admin_commands.c client/cli/admin/admin_commands.h \
 	client/cli/admin/admin_commands_access.c \
 	client/cli/admin/admin_commands_policy.c \
 	client/cli/admin/admin_encryption.c \
-	client/cli/admin/admin_health.c client/cli/admin/admin_health.h \
-	client/cli/admin/admin_maintenance.c client/cli/admin/admin_maintenance.h \
+	client/cli/admin/admin_health.c \
+	client/cli/admin/admin_maintenance.c \
 	client/cli/admin/policy_space.c client/cli/admin/policy_space.h \
 	client/cli/admin/admin_shred.c client/cli/admin/admin_shred.h \
-	client/cli/admin/admin_reclaim.c client/cli/admin/admin_reclaim.h \
+	client/cli/admin/admin_reclaim.c \
 	client/cli/admin/policy_storage.c client/cli/admin/policy_storage.h \
 	client/cli/admin/preview.c client/cli/admin/preview.h \
 	client/cli/util/code_tolerance.c client/cli/util/code_tolerance.h \
+	client/cli/admin/admin_policy.c \
+	client/cli/admin/admin_workers.c \
 	client/cli/admin/admin_upgrade.c \
 	client/cli/commands_access.c \
 	client/cli/commands_buckets.c \
@@ -165,6 +165,10 @@ UNIT_TESTS += t/unit/client/cli/cli_grammar
 t_unit_client_cli_cli_grammar_SOURCES = t/unit/client/cli/cli_grammar.c $(cli_client)
 t_unit_client_cli_cli_grammar_LDFLAGS = $(cli_client_flags)
 t_unit_client_cli_cli_grammar_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/client/cli/cli_options
+t_unit_client_cli_cli_options_SOURCES = t/unit/client/options.c
+t_unit_client_cli_cli_options_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info
+t_unit_client_cli_cli_options_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cli/cli_abbreviations
 t_unit_client_cli_cli_abbreviations_SOURCES = t/unit/client/abbreviations.c
 t_unit_client_cli_cli_abbreviations_CPPFLAGS = $(AM_CPPFLAGS) -DPROGRAM_INFO=client_info

@@ -11,7 +11,6 @@ static const tool_verb_t admin_verbs[] = {
      .args = TOOL_SUBCOMMAND,
      .help = "manage workers, brokers, policies and users",
      .json = true,
-     .run = verb_admin,
      .description = "Administer a running cluster. Most subcommands require an "
                     "administrator. To create, start or stop nodes, use dfs-cluster.",
      .examples = "dfs-client admin user add --write /projects anna\n"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* start, stop, restart, kill and env. */
 #include <ctype.h>
-#include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,108 +14,95 @@
 #include "client/cluster/shutdown/mounts.h"
 #include "client/cluster/verbs.h"
 
-enum { KEY_WAIT = 256, KEY_NAMED, KEY_ROLLING, KEY_DRY_RUN };
-
 #define WAIT_OPTIONS                                                                   \
-    {KEY_WAIT, "wait", "TIME",                                                         \
-     "wait at most this long (default: 2m to start, 1m to stop)"},                     \
-        {NODE_HERE, "here", NULL, NODE_HERE_HELP},                                     \
+    {0, "wait", "TIME", "wait at most this long (default: 2m to start, 1m to stop)",   \
+     TOOL_TIMEOUT (control_t, wait_ms, NODE_WAIT_MAX_MS)},                             \
+        {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (control_t, here)},                \
     {                                                                                  \
-        KEY_NAMED, "named", NULL,                                                      \
-            "with --here: treat the nodes as explicitly named (for internal use)"      \
+        0, "named", NULL,                                                              \
+            "with --here: treat the nodes as explicitly named (for internal use)",     \
+            TOOL_FLAG (control_t, named)                                               \
     }
+
+const tool_option_t here_options[] = {
+    {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (here_args_t, here)},
+    {0},
+};
+
+typedef struct control {
+    unsigned wait_ms; /* 0: the default */
+    bool here, named, rolling, dry_run;
+} control_t;
 
 const tool_option_t start_options[] = {
     WAIT_OPTIONS,
-    {0, NULL, NULL, NULL},
+    {0},
 };
 
 const tool_option_t restart_options[] = {
-    {KEY_ROLLING, "rolling", NULL,
-     "restart one node at a time, and wait for a healthy cluster after each"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only check the hosts, and list the nodes"},
+    {0, "rolling", NULL,
+     "restart one node at a time, and wait for a healthy cluster after each",
+     TOOL_FLAG (control_t, rolling)},
+    {0, "dry-run", NULL, "only check the hosts, and list the nodes",
+     TOOL_FLAG (control_t, dry_run)},
     WAIT_OPTIONS,
-    {0, NULL, NULL, NULL},
+    {0},
 };
 
-const tool_option_t here_options[] = {
-    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-typedef struct call {
-    nodes_t *nodes;
-    unsigned wait_ms; /* 0: the default */
-    bool rolling, dry_run;
-} call_t;
-
-/* Reads the options of start, stop and restart. */
-static call_t read_call (int argc, char **argv)
+static nodes_t *choose_nodes (tool_call_t *call)
 {
-    const char *value;
-    call_t call = {0};
-    bool here = false, named = false;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_WAIT)
-            call.wait_ms = tool_timeout ("--wait", value, 100000);
-        else if (key == NODE_HERE)
-            here = true;
-        else if (key == KEY_NAMED)
-            named = true;
-        else if (key == KEY_DRY_RUN)
-            call.dry_run = true;
-        else
-            call.rolling = true;
-    if (optind >= argc)
-        tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
-    call.nodes = nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
-    if (here)
-        call.nodes->named = named;
-    return call;
+    const control_t *args = TOOL_ARGS (call, control_t);
+    nodes_t *nodes =
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
+
+    if (args->here)
+        nodes->named = args->named;
+    return nodes;
 }
 
-int verb_start (int argc, char **argv)
+int verb_start (tool_call_t *call)
 {
-    call_t call = read_call (argc, argv);
+    const control_t *args = TOOL_ARGS (call, control_t);
+    nodes_t *nodes = choose_nodes (call);
     int status =
-        lifecycle_start (call.nodes, call.wait_ms ? call.wait_ms : LIFECYCLE_START_MS);
-    if (!call.nodes->named)
-        mounts_resume (call.nodes->cluster);
-    nodes_destroy (&call.nodes);
+        lifecycle_start (nodes, args->wait_ms ? args->wait_ms : LIFECYCLE_START_MS);
+    if (!nodes->named)
+        mounts_resume (nodes->cluster);
+    nodes_destroy (&nodes);
     return status;
 }
 
-int verb_stop (int argc, char **argv)
+int verb_stop (tool_call_t *call)
 {
-    call_t call = read_call (argc, argv);
+    const control_t *args = TOOL_ARGS (call, control_t);
+    nodes_t *nodes = choose_nodes (call);
     int status =
-        lifecycle_stop (call.nodes, call.wait_ms ? call.wait_ms : LIFECYCLE_STOP_MS);
-    nodes_destroy (&call.nodes);
+        lifecycle_stop (nodes, args->wait_ms ? args->wait_ms : LIFECYCLE_STOP_MS);
+    nodes_destroy (&nodes);
     return status;
 }
 
-int verb_restart (int argc, char **argv)
+int verb_restart (tool_call_t *call)
 {
-    call_t call = read_call (argc, argv);
-    unsigned stop_ms = call.wait_ms ? call.wait_ms : LIFECYCLE_STOP_MS;
-    unsigned start_ms = call.wait_ms ? call.wait_ms : LIFECYCLE_START_MS;
+    const control_t *args = TOOL_ARGS (call, control_t);
+    nodes_t *nodes = choose_nodes (call);
+    unsigned stop_ms = args->wait_ms ? args->wait_ms : LIFECYCLE_STOP_MS;
+    unsigned start_ms = args->wait_ms ? args->wait_ms : LIFECYCLE_START_MS;
     int status = 0;
-    if (call.rolling || call.dry_run)
-        status =
-            preflight_hosts (call.nodes, PREFLIGHT_ANY_VERSION | PREFLIGHT_SERVING);
-    if (status || call.dry_run) {
-        for (size_t i = 0; status == 0 && i < call.nodes->n; i++)
-            if (call.nodes->all[i].chosen)
-                printf ("%s on %s: would restart\n", call.nodes->all[i].config->name,
-                        call.nodes->all[i].config->host);
-    } else if (call.rolling)
-        status = lifecycle_roll (call.nodes, stop_ms, start_ms);
+    if (args->rolling || args->dry_run)
+        status = preflight_hosts (nodes, PREFLIGHT_ANY_VERSION | PREFLIGHT_SERVING);
+    if (status || args->dry_run) {
+        for (size_t i = 0; status == 0 && i < nodes->n; i++)
+            if (nodes->all[i].chosen)
+                printf ("%s on %s: would restart\n", nodes->all[i].config->name,
+                        nodes->all[i].config->host);
+    } else if (args->rolling)
+        status = lifecycle_roll (nodes, stop_ms, start_ms);
     else {
-        status = lifecycle_stop (call.nodes, stop_ms);
-        tool_worst (&status, lifecycle_start (call.nodes, start_ms));
+        status = lifecycle_stop (nodes, stop_ms);
+        tool_worst (&status, lifecycle_start (nodes, start_ms));
     }
-    nodes_destroy (&call.nodes);
+    nodes_destroy (&nodes);
     return status;
 }
 
@@ -166,13 +152,12 @@ static int kill_here (const nodes_t *nodes, const node_t *node, int number)
     return status;
 }
 
-int verb_kill (int argc, char **argv)
+int verb_kill (tool_call_t *call)
 {
-    bool here = node_read_here (argc, argv);
-    tool_operands (argc, 2, 3);
-    const char *signal_name = optind + 2 < argc ? argv[optind + 2] : "KILL";
+    const bool here = TOOL_ARGS (call, here_args_t)->here;
+    const char *signal_name = call->n > 2 ? call->operands[2] : "KILL";
     int number = signal_number (signal_name);
-    nodes_t *nodes = nodes_new (argv[optind], argv + optind + 1, 1, here);
+    nodes_t *nodes = nodes_new (call->operands[0], call->operands + 1, 1, here);
     const node_t *node = nodes->all;
     while (!node->chosen)
         node++;
@@ -183,11 +168,9 @@ int verb_kill (int argc, char **argv)
     return status;
 }
 
-int verb_env (int argc, char **argv)
+int verb_env (tool_call_t *call)
 {
-    tool_next (argc, argv, NULL);
-    tool_operands (argc, 1, 1);
-    cluster_t *cluster = node_cluster (argv[optind]);
+    cluster_t *cluster = node_cluster (call->operands[0]);
     char *path = tool_quoted (cluster->path);
     printf ("export DFS_CONFIG=%s\n", path);
     free (path);

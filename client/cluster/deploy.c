@@ -6,7 +6,6 @@
  * ssh; the config comes last, by rename. */
 #include <assert.h>
 #include <dirent.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,19 +25,21 @@
 #define COPY_MS 600000
 #define LIST_MS 60000
 
-enum { KEY_PREFIX = 256, KEY_FROM, KEY_FORCE, KEY_DRY_RUN };
-
 const tool_option_t deploy_options[] = {
-    {KEY_PREFIX, "prefix", "P",
-     "also copy the dfs installation under P to the same path on each host"},
-    {KEY_FROM, "from", "TREE",
+    {0, "prefix", "P",
+     "also copy the dfs installation under P to the same path on each host",
+     TOOL_TEXT (deploy_plan_t, prefix)},
+    {0, "from", "TREE",
      "with --prefix: read the installation from TREE/P, as written by 'make install "
-     "DESTDIR=TREE' (default: /)"},
-    {KEY_DRY_RUN, "dry-run", NULL,
-     "only show which configurations and keys would be replaced or deleted"},
-    {KEY_FORCE, "force", NULL,
-     "replace newer files too, except for a master key that is not retired"},
-    {0, NULL, NULL, NULL},
+     "DESTDIR=TREE' (default: /)",
+     TOOL_TEXT (deploy_plan_t, tree)},
+    {0, "dry-run", NULL,
+     "only show which configurations and keys would be replaced or deleted",
+     TOOL_FLAG (deploy_plan_t, dry_run)},
+    {0, "force", NULL,
+     "replace newer files too, except for a master key that is not retired",
+     TOOL_FLAG (deploy_plan_t, force)},
+    {0},
 };
 
 /* The directory of the keys, relative to that of the config; NULL when it lies
@@ -446,28 +447,16 @@ int deploy_hosts (nodes_t *nodes, const deploy_plan_t *plan)
     return status;
 }
 
-int verb_deploy (int argc, char **argv)
+int verb_deploy (tool_call_t *call)
 {
-    deploy_plan_t plan = {0};
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_PREFIX)
-            plan.prefix = value;
-        else if (key == KEY_FROM)
-            plan.tree = value;
-        else if (key == KEY_FORCE)
-            plan.force = true;
-        else
-            plan.dry_run = true;
-    if (optind >= argc)
-        tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
+    deploy_plan_t plan = *TOOL_ARGS (call, deploy_plan_t);
+
     if (plan.prefix && *plan.prefix != '/')
         tool_usage ("--prefix: '%s' is not an absolute path", plan.prefix);
     if (plan.tree && !plan.prefix)
         tool_usage ("--from requires --prefix");
-    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
-    choose (nodes, argv + optind + 1, argc - optind - 1);
+    nodes_t *nodes = nodes_new (call->operands[0], NULL, 0, false);
+    choose (nodes, call->operands + 1, call->n - 1);
     int status = deploy_hosts (nodes, &plan);
     nodes_destroy (&nodes);
     return status;

@@ -3,7 +3,6 @@
  * directory, for a container or a sandbox. The export contains no secret key that these
  * nodes do not need. The command runs on the main thread. */
 #include <dirent.h>
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -114,19 +113,12 @@ static int make_directory (const char *path, dfs_error_t *err)
     return rc == DFS_EEXIST ? 0 : rc;
 }
 
-int verb_export (int argc, char **argv)
+int verb_export (tool_call_t *call)
 {
     dfs_error_t err = {0};
-    const char *value;
-
-    while (tool_next (argc, argv, &value) != -1)
-        ;
-    if (argc - optind < 3)
-        tool_usage (
-            "export needs a cluster directory, a destination and at least one node");
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 2, argc - optind - 2, true);
-    const char *dest = argv[optind + 1];
+        nodes_new (call->operands[0], call->operands + 2, call->n - 2, true);
+    const char *dest = call->operands[1];
     char *keys = node_path (dest, "keys", "");
     int rc = check_same_cluster (nodes->cluster, dest, &err);
     if (rc == 0)

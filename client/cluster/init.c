@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
-#include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,80 +26,6 @@
 #define WORKERS_MAX     1000
 #define WORKERS_DEFAULT (WORKERS_MAX + 1)
 
-enum {
-    KEY_NAME = 256,
-    KEY_HOST,
-    KEY_BROKERS,
-    KEY_WORKERS,
-    KEY_REPLICAS,
-    KEY_CHUNK_SIZE,
-    KEY_SECURITY,
-    KEY_BASE_PORT,
-    KEY_INLINE_MAX,
-    KEY_HISTORY,
-    KEY_WORKERS_ON,
-    KEY_BROKERS_ON,
-    KEY_GATEWAYS,
-    KEY_GATEWAYS_ON,
-    KEY_HOSTS,
-    KEY_DISKS,
-    KEY_SERVICE_DIR,
-    KEY_DRY_RUN,
-    KEY_FROM,
-    KEY_ENCRYPT,
-    KEY_MASTER_KEY
-};
-
-const tool_option_t init_options[] = {
-    {KEY_NAME, "name", "NAME",
-     "name the cluster NAME (default: the last component of DIR)"},
-    {KEY_FROM, "from", "FILE",
-     "copy the configuration from FILE with a new cluster ID, ignoring the other "
-     "options except for those of encryption"},
-    {KEY_HOSTS, "hosts", "HOST,…",
-     "run a worker on each of these hosts, and a broker on the first three"},
-    {KEY_DISKS, "disks", "PATH,…",
-     "store each worker's chunks below these mount points (default: data)"},
-    {KEY_SERVICE_DIR, "service-directory", "PATH",
-     "run the nodes from PATH on hosts with systemd, or never use systemd with 'none' "
-     "(default: " HOST_SERVICE_DIR ", or DIR if a service can use it)"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only print the configuration"},
-    {KEY_HOST, "host", "HOST", "run all nodes on HOST (default: 127.0.0.1)"},
-    {KEY_WORKERS_ON, "workers-on", "HOST,…",
-     "assign the workers to these hosts, round-robin (default: --host)"},
-    {KEY_BROKERS_ON, "brokers-on", "HOST,…",
-     "assign the brokers to these hosts, round-robin (default: --host)"},
-    {KEY_GATEWAYS_ON, "gateways-on", "HOST,…",
-     "assign the gateways to these hosts, round-robin (default: --host, or the hosts "
-     "of the brokers)"},
-    {KEY_BROKERS, "brokers", "N",
-     "create 1, 3 or 5 brokers (default: 1, or one per --brokers-on host)"},
-    {KEY_WORKERS, "workers", "N",
-     "create N workers (default: 3, or one per --workers-on host); with 0, the cluster "
-     "holds only small files and remote links"},
-    {KEY_GATEWAYS, "gateways", "N",
-     "create N gateways for the web interface, S3 and metrics (default: 0)"},
-    {KEY_REPLICAS, "replicas", "R",
-     "keep R replicas of each chunk (default: 2, or 1 with a single worker)"},
-    {KEY_CHUNK_SIZE, "chunk-size", "SIZE",
-     "split files into chunks of SIZE, from 64KiB to 64MiB (default: 4MiB)"},
-    {KEY_SECURITY, "security", "MODE",
-     "authenticate and encrypt traffic with 'curve' (default), or disable both with "
-     "'none' on an isolated test network"},
-    {KEY_BASE_PORT, "base-port", "P",
-     "assign ports starting at P (default: 9000); with 0, the kernel assigns them"},
-    {KEY_INLINE_MAX, "inline-max", "SIZE",
-     "store files up to SIZE inline on the brokers (default: 4KiB)"},
-    {KEY_HISTORY, "history", "TIME",
-     "retain overwritten and deleted versions for TIME (default: 24h)"},
-    {KEY_ENCRYPT, "encrypt", NULL,
-     "encrypt all file content and metadata backups, and print the recovery key"},
-    {KEY_MASTER_KEY, "master-key", NULL,
-     "create the master key and the recovery key, but leave the root directory "
-     "unencrypted"},
-    {0, NULL, NULL, NULL},
-};
-
 typedef struct plan {
     const char *from, *name, *host, *workers_on, *brokers_on, *chunk_size, *security,
         *inline_max, *history, *gateways_on, *hosts, *disks, *service_dir;
@@ -108,80 +33,79 @@ typedef struct plan {
     bool master_key, encrypt, dry_run;
 } plan_t;
 
-static void read_options (plan_t *plan, int argc, char **argv)
+const tool_option_t init_options[] = {
+    {0, "name", "NAME", "name the cluster NAME (default: the last component of DIR)",
+     TOOL_TEXT (plan_t, name)},
+    {0, "from", "FILE",
+     "copy the configuration from FILE with a new cluster ID, ignoring the other "
+     "options except for those of encryption",
+     TOOL_TEXT (plan_t, from)},
+    {0, "hosts", "HOST,…",
+     "run a worker on each of these hosts, and a broker on the first three",
+     TOOL_TEXT (plan_t, hosts)},
+    {0, "disks", "PATH,…",
+     "store each worker's chunks below these mount points (default: data)",
+     TOOL_TEXT (plan_t, disks)},
+    {0, "service-directory", "PATH",
+     "run the nodes from PATH on hosts with systemd, or never use systemd with 'none' "
+     "(default: " HOST_SERVICE_DIR ", or DIR if a service can use it)",
+     TOOL_TEXT (plan_t, service_dir)},
+    {0, "dry-run", NULL, "only print the configuration", TOOL_FLAG (plan_t, dry_run)},
+    {0, "host", "HOST", "run all nodes on HOST (default: 127.0.0.1)",
+     TOOL_TEXT (plan_t, host)},
+    {0, "workers-on", "HOST,…",
+     "assign the workers to these hosts, round-robin (default: --host)",
+     TOOL_TEXT (plan_t, workers_on)},
+    {0, "brokers-on", "HOST,…",
+     "assign the brokers to these hosts, round-robin (default: --host)",
+     TOOL_TEXT (plan_t, brokers_on)},
+    {0, "gateways-on", "HOST,…",
+     "assign the gateways to these hosts, round-robin (default: --host, or the hosts "
+     "of the brokers)",
+     TOOL_TEXT (plan_t, gateways_on)},
+    {0, "brokers", "N",
+     "create 1, 3 or 5 brokers (default: 1, or one per --brokers-on host)",
+     TOOL_NUMBER (plan_t, brokers, 0, BROKERS_MAX)},
+    {0, "workers", "N",
+     "create N workers (default: 3, or one per --workers-on host); with 0, the cluster "
+     "holds only small files and remote links",
+     TOOL_NUMBER (plan_t, workers, 0, WORKERS_MAX)},
+    {0, "gateways", "N",
+     "create N gateways for the web interface, S3 and metrics (default: 0)",
+     TOOL_NUMBER (plan_t, gateways, 0, WORKERS_MAX)},
+    {0, "replicas", "R",
+     "keep R replicas of each chunk (default: 2, or 1 with a single worker)",
+     TOOL_NUMBER (plan_t, replicas, 1, REPLICAS_MAX)},
+    {0, "chunk-size", "SIZE",
+     "split files into chunks of SIZE, from 64KiB to 64MiB (default: 4MiB)",
+     TOOL_TEXT (plan_t, chunk_size)},
+    {0, "security", "MODE",
+     "authenticate and encrypt traffic with 'curve' (default), or disable both with "
+     "'none' on an isolated test network",
+     TOOL_TEXT (plan_t, security)},
+    {0, "base-port", "P",
+     "assign ports starting at P (default: 9000); with 0, the kernel assigns them",
+     TOOL_NUMBER (plan_t, base_port, 0, UINT16_MAX)},
+    {0, "inline-max", "SIZE",
+     "store files up to SIZE inline on the brokers (default: 4KiB)",
+     TOOL_TEXT (plan_t, inline_max)},
+    {0, "history", "TIME",
+     "retain overwritten and deleted versions for TIME (default: 24h)",
+     TOOL_TEXT (plan_t, history)},
+    {0, "encrypt", NULL,
+     "encrypt all file content and metadata backups, and print the recovery key",
+     TOOL_FLAG (plan_t, encrypt), TOOL_ALSO (plan_t, master_key)},
+    {0, "master-key", NULL,
+     "create the master key and the recovery key, but leave the root directory "
+     "unencrypted",
+     TOOL_FLAG (plan_t, master_key)},
+    {TOOL_DEFAULTS (plan_t, .chunk_size = "4MiB", .security = "curve",
+                    .inline_max = "4KiB", .history = "24h", .brokers = BROKERS_DEFAULT,
+                    .workers = WORKERS_DEFAULT, .base_port = LAYOUT_BASE_PORT)},
+};
+
+static void complete_plan (plan_t *plan)
 {
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        switch (key) {
-        case KEY_NAME:
-            plan->name = value;
-            break;
-        case KEY_HOST:
-            plan->host = value;
-            break;
-        case KEY_BROKERS:
-            plan->brokers = (unsigned)tool_number ("--brokers", value, BROKERS_MAX);
-            break;
-        case KEY_WORKERS:
-            plan->workers = (unsigned)tool_number ("--workers", value, WORKERS_MAX);
-            break;
-        case KEY_GATEWAYS:
-            plan->gateways = (unsigned)tool_number ("--gateways", value, WORKERS_MAX);
-            break;
-        case KEY_REPLICAS:
-            plan->replicas = (unsigned)tool_number ("--replicas", value, REPLICAS_MAX);
-            if (!plan->replicas)
-                tool_usage ("--replicas: must be at least 1");
-            break;
-        case KEY_CHUNK_SIZE:
-            plan->chunk_size = value;
-            break;
-        case KEY_SECURITY:
-            plan->security = value;
-            break;
-        case KEY_BASE_PORT:
-            plan->base_port = (unsigned)tool_number ("--base-port", value, 65535);
-            break;
-        case KEY_INLINE_MAX:
-            plan->inline_max = value;
-            break;
-        case KEY_FROM:
-            plan->from = value;
-            break;
-        case KEY_WORKERS_ON:
-            plan->workers_on = value;
-            break;
-        case KEY_BROKERS_ON:
-            plan->brokers_on = value;
-            break;
-        case KEY_GATEWAYS_ON:
-            plan->gateways_on = value;
-            break;
-        case KEY_HOSTS:
-            plan->hosts = value;
-            break;
-        case KEY_DISKS:
-            plan->disks = value;
-            break;
-        case KEY_SERVICE_DIR:
-            plan->service_dir = value;
-            break;
-        case KEY_DRY_RUN:
-            plan->dry_run = true;
-            break;
-        case KEY_HISTORY:
-            plan->history = value;
-            break;
-        case KEY_ENCRYPT:
-        case KEY_MASTER_KEY:
-            plan->master_key = true;
-            plan->encrypt |= key == KEY_ENCRYPT;
-            break;
-        default:
-            break;
-        }
-    tool_operands (argc, 1, 1);
     if (plan->hosts && !plan->workers_on)
         plan->workers_on = plan->hosts;
     if (plan->hosts && !plan->brokers_on) {
@@ -436,19 +360,13 @@ static void say_made (const cluster_t *cluster, const char *dir)
     free (quoted);
 }
 
-int verb_init (int argc, char **argv)
+int verb_init (tool_call_t *call)
 {
-    plan_t plan = {.chunk_size = "4MiB",
-                   .security = "curve",
-                   .inline_max = "4KiB",
-                   .history = "24h",
-                   .brokers = BROKERS_DEFAULT,
-                   .workers = WORKERS_DEFAULT,
-                   .base_port = LAYOUT_BASE_PORT};
+    plan_t plan = *TOOL_ARGS (call, plan_t);
     dfs_error_t err = {0};
     char dir[PATH_MAX];
-    read_options (&plan, argc, argv);
-    const char *given = argv[optind];
+    complete_plan (&plan);
+    const char *given = call->operands[0];
     const bool existed = access (given, F_OK) == 0;
     if (make_path (given, &err) < 0)
         return tool_fail (given, &err);

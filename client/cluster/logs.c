@@ -3,7 +3,6 @@
  * that come. */
 #include <assert.h>
 #include <errno.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,17 +17,6 @@
 
 #define FOLLOW_MS 200
 #define HOST_MS   60000
-
-enum { KEY_REQUEST = 256 };
-
-const tool_option_t log_options[] = {
-    {'f', "follow", NULL, "keep printing new lines as they are logged"},
-    {'n', "lines", "N", "print only the last N lines"},
-    {KEY_REQUEST, "request", "ID",
-     "print only the lines of one request (those with req=ID)"},
-    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct call {
     bool follow, here;
@@ -138,28 +126,15 @@ static void print_last (source_t *all, size_t n, size_t max)
     fflush (stdout);
 }
 
-static call_t read_call (int argc, char **argv)
+static void parse_request (const tool_value_t *value)
 {
-    call_t call = {.lines = -1};
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == 'f')
-            call.follow = true;
-        else if (key == 'n')
-            call.lines = (long)tool_number ("--lines", value, 10000000);
-        else if (key == NODE_HERE)
-            call.here = true;
-        else {
-            char *end;
-            unsigned long long id = strtoull (value, &end, 16);
-            if (*end || end == value || *value == '-')
-                tool_usage ("--request: '%s' is not a hexadecimal number", value);
-            snprintf (call.request, sizeof call.request, "req=%016llx", id);
-        }
-    if (optind >= argc)
-        tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
-    return call;
+    call_t *args = value->args;
+    char *end;
+    unsigned long long id = strtoull (value->text, &end, 16);
+
+    if (*end || end == value->text || *value->text == '-')
+        tool_usage ("--request: '%s' is not a hexadecimal number", value->text);
+    snprintf (args->request, sizeof args->request, "req=%016llx", id);
 }
 
 /* Options for the same on another host. Returns BUF. */
@@ -264,13 +239,24 @@ static int print_logs (const nodes_t *nodes, const call_t *call)
     return status;
 }
 
-int verb_logs (int argc, char **argv)
+const tool_option_t log_options[] = {
+    {'f', "follow", NULL, "keep printing new lines as they are logged",
+     TOOL_FLAG (call_t, follow)},
+    {'n', "lines", "N", "print only the last N lines",
+     TOOL_NUMBER (call_t, lines, 0, 10000000)},
+    {0, "request", "ID", "print only the lines of one request (those with req=ID)",
+     TOOL_CALL (call_t, parse_request)},
+    {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (call_t, here)},
+    {TOOL_DEFAULTS (call_t, .lines = -1)},
+};
+
+int verb_logs (tool_call_t *call)
 {
-    call_t call = read_call (argc, argv);
+    call_t args = *TOOL_ARGS (call, call_t);
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, call.here);
-    int status = call.follow && hosts_any (nodes) ? follow_all (nodes, &call)
-                                                  : print_logs (nodes, &call);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, args.here);
+    int status = args.follow && hosts_any (nodes) ? follow_all (nodes, &args)
+                                                  : print_logs (nodes, &args);
     nodes_destroy (&nodes);
     return status;
 }

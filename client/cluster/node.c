@@ -12,14 +12,6 @@
 #include "client/tool/tool.h"
 #include "common/net/resolve.h"
 
-bool node_read_here (int argc, char **argv)
-{
-    bool here = false;
-    while (tool_next (argc, argv, NULL) != -1)
-        here = true;
-    return here;
-}
-
 char *node_path (const char *dir, const char *name, const char *suffix)
 {
     char *path = NULL;

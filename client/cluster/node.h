@@ -30,12 +30,15 @@ typedef struct nodes {
 } nodes_t;
 
 /* The option with which a dfs-cluster is run by that of another host. */
-enum { NODE_HERE = 512 };
 #define NODE_HERE_HELP                                                                 \
     "treat the nodes as local, regardless of their host in cluster.cfg"
 
-/* Reads the options of a verb that has no other; whether it was there. */
-bool node_read_here (int argc, char **argv);
+/* The structure of a command whose only option is --here. */
+typedef struct here_args {
+    bool here;
+} here_args_t;
+
+enum { NODE_WAIT_MAX_MS = 100000000 }; /* the limit of --wait */
 
 /* DIR/cluster.cfg, or the file itself. Ends the program with a message on failure. */
 cluster_t *node_cluster (const char *dir);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "serve", which creates an ordinary cluster on one machine and runs it in
  * the foreground. It runs on the main thread, and may be process 1 of a container. */
-#include <getopt.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -24,18 +23,9 @@
 #define KEY_NAME        "serve"
 #define HOST            "127.0.0.1"
 
-enum { OPTION_PLAIN = 256, OPTION_PORT };
 enum {
     DEFAULT_PORT = LAYOUT_BASE_PORT + LAYOUT_GATEWAY_OFFSET,
     NODES_OFFSET = 100, /* from the S3 port to the base port of the other nodes */
-};
-
-const tool_option_t serve_options[] = {
-    {OPTION_PLAIN, "plain", NULL, "serve unencrypted HTTP to other machines"},
-    {OPTION_PORT, "port", "P",
-     "serve S3 on port P and the web interface on P+1 (default: 9080); the other nodes "
-     "use P+100 to P+110"},
-    {0, NULL, NULL, NULL},
 };
 
 typedef struct server {
@@ -259,23 +249,25 @@ static int serve (const server_t *self)
     return status;
 }
 
-int verb_serve (int argc, char **argv)
-{
-    server_t self = {.port = DEFAULT_PORT};
-    const char *value;
+const tool_option_t serve_options[] = {
+    {0, "plain", NULL, "serve unencrypted HTTP to other machines",
+     TOOL_FLAG (server_t, plain)},
+    {0, "port", "P",
+     "serve S3 on port P and the web interface on P+1 (default: 9080); the other nodes "
+     "use P+100 to P+110",
+     TOOL_NUMBER (server_t, port, 0, UINT16_MAX - 2 * NODES_OFFSET),
+     TOOL_ALSO (server_t, has_port)},
+    {TOOL_DEFAULTS (server_t, .port = DEFAULT_PORT)},
+};
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == OPTION_PORT) {
-            self.port =
-                (unsigned)tool_number ("--port", value, UINT16_MAX - 2 * NODES_OFFSET);
-            self.has_port = true;
-        } else
-            self.plain = true;
-    tool_operands (argc, 1, 1);
+int verb_serve (tool_call_t *call)
+{
+    server_t self = *TOOL_ARGS (call, server_t);
+
     if (!getenv (ID_VARIABLE) || !getenv (SECRET_VARIABLE))
         tool_usage ("set the environment variables " ID_VARIABLE " and " SECRET_VARIABLE
                     " to the credentials that S3 clients will use");
-    self.dir = argv[optind];
+    self.dir = call->operands[0];
     self.id = take_variable (ID_VARIABLE);
     self.secret = take_variable (SECRET_VARIABLE);
     const int status = serve (&self);

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,12 +104,12 @@ static bool ask (const nodes_t *nodes, const node_view_t *views, dfs_status_t *s
     return answered;
 }
 
-int verb_cluster_status (int argc, char **argv)
+int verb_cluster_status (tool_call_t *call)
 {
-    bool here = node_read_here (argc, argv);
-    tool_operands (argc, 1, here ? INT_MAX : 1);
+    const bool here = TOOL_ARGS (call, here_args_t)->here;
+    tool_operands (call, 1, here ? INT_MAX : 1);
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, here);
     dfs_error_t err = {0};
     dfs_status_t status;
     node_versions_t programs = {0};

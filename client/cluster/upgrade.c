@@ -4,7 +4,6 @@
  * a healthy cluster after each. Brokers and workers that already run this version are
  * skipped, so repeating the command resumes a failed upgrade. */
 #include <assert.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,15 +21,6 @@
 #define WAIT_MS   600000 /* for a node to start, and then for a healthy cluster */
 #define REPORT_MS 15000  /* for a running node to report its version */
 #define POLL_MS   200
-
-enum { KEY_WAIT = 256, KEY_DRY_RUN };
-
-const tool_option_t upgrade_options[] = {
-    {KEY_WAIT, "wait", "TIME",
-     "wait at most this long for a healthy cluster after each node (default: 10m)"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only check the hosts, and list the nodes in order"},
-    {0, NULL, NULL, NULL},
-};
 
 /* The node versions that the brokers know, and the name of the leader. */
 typedef struct state {
@@ -223,24 +213,30 @@ static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
     return status;
 }
 
-int verb_upgrade (int argc, char **argv)
-{
-    unsigned wait_ms = WAIT_MS;
-    const char *value;
-    bool dry_run = false;
+typedef struct upgrade_args {
+    unsigned wait_ms;
+    bool dry_run;
+} upgrade_args_t;
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == KEY_DRY_RUN)
-            dry_run = true;
-        else
-            wait_ms = tool_timeout ("--wait", value, 100000);
-    tool_operands (argc, 1, 1);
-    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+const tool_option_t upgrade_options[] = {
+    {0, "wait", "TIME",
+     "wait at most this long for a healthy cluster after each node (default: 10m)",
+     TOOL_TIMEOUT (upgrade_args_t, wait_ms, NODE_WAIT_MAX_MS)},
+    {0, "dry-run", NULL, "only check the hosts, and list the nodes in order",
+     TOOL_FLAG (upgrade_args_t, dry_run)},
+    {TOOL_DEFAULTS (upgrade_args_t, .wait_ms = WAIT_MS)},
+};
+
+int verb_upgrade (tool_call_t *call)
+{
+    const upgrade_args_t *args = TOOL_ARGS (call, upgrade_args_t);
+    nodes_t *nodes = nodes_new (call->operands[0], NULL, 0, false);
     int status = preflight_hosts (nodes, PREFLIGHT_SERVING);
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen = false;
     if (status == 0)
-        status = dry_run ? print_plan (nodes) : upgrade_all (nodes, wait_ms);
+        status =
+            args->dry_run ? print_plan (nodes) : upgrade_all (nodes, args->wait_ms);
     nodes_destroy (&nodes);
     return status;
 }

@@ -206,6 +206,7 @@ static const tool_verb_t monitor_verbs[] = {
      .options = here_options,
      .json = true,
      .run = verb_cluster_status,
+     .checks_operands = true,
      .description =
          "Show the process of each node, followed by the output of 'dfs-client "
          "status'. The command exits with status 6 if no broker responds.\n\n"

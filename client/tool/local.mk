@@ -12,12 +12,14 @@ client_tool_libdfstool_a_SOURCES = \
 	client/tool/command/lookup.c \
 	client/tool/command/options.c \
 	client/tool/command/suggest.c \
+	client/tool/command/values.c \
 	client/tool/folders.c client/tool/folders.h \
 	client/tool/look.c client/tool/look.h \
 	client/tool/node_versions.c client/tool/node_versions.h \
 	client/tool/master_key.c client/tool/master_key.h \
 	client/tool/master_key_file.c client/tool/master_key_file.h \
 	client/tool/master_key_rotate.c \
+	client/tool/option.h \
 	client/tool/output.c client/tool/output.h \
 	client/tool/output_health.c client/tool/output_health.h \
 	client/tool/output_status.c \

@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <errno.h>
 #include <getopt.h>
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,16 +12,14 @@
 #include "client/tool/command/command.h"
 #include "common/io.h"
 #include "common/memory.h"
-#include "common/units.h"
 #include "msgs/path.h"
 
 #define STARTED 256 /* calls under way or waiting */
 
 tool_common_t tool_common;
 static tool_choice_t choice;
-static int verb_argc; /* the arguments of the command, starting with its name */
-static char **verb_argv;
-static tool_scan_t scan; /* of a command with subcommands */
+static tool_call_t parsed;
+static char **verb_argv; /* keeps the arguments of a rewritten alias reachable */
 
 /* --- usage --- */
 
@@ -51,58 +48,25 @@ void tool_usage (const char *fmt, ...)
 
 /* --- options --- */
 
-/* Handles what every verb takes; false for the verb's own. */
-static bool common_option (int key)
-{
-    switch (key) {
-    case 'q':
-        tool_common.quiet = true;
-        return true;
-    case 'v':
-        tool_common.verbose = true;
-        return true;
-    case 'h':
-    case TOOL_HELP:
-        tool_help ();
-    case TOOL_VERSION:
-        printf ("%s %s\n", choice.info->name, dfs_version ());
-        exit (0);
-    case TOOL_CONFIG:
-        tool_common.config = optarg;
-        return true;
-    case TOOL_USER:
-        if (!*optarg)
-            tool_usage ("--user: the user name is empty");
-        tool_common.user = optarg;
-        return true;
-    case TOOL_TIMEOUT:
-        tool_common.timeout_ms = tool_timeout ("--timeout", optarg, 1000000);
-        return true;
-    case TOOL_TRACE:
-        tool_common.trace = true;
-        return true;
-    case TOOL_JSON:
-        tool_common.json = true;
-        return true;
-    default:
-        return false;
-    }
-}
-
 /* Finds the subcommand before the options are handled, so that --help and usage errors
  * refer to it. */
-static void choose_subcommand (void)
+static void choose_subcommand (int argc, char **argv)
 {
-    scan = tool_scan (&choice, verb_argc, verb_argv);
-    choice.sub =
-        tool_find_sub (choice.verb, scan.argv + scan.first, verb_argc - scan.first);
+    tool_scan_t scan = tool_scan (&choice, argc, argv);
+
+    choice.sub = tool_find_sub (choice.verb, scan.argv + scan.first, argc - scan.first);
+    free (scan.argv);
 }
 
-static int next_option (int argc, char **argv, const char **value)
+/* Applies the options. Returns the first that belongs to another subcommand, or NULL.
+ */
+static const tool_option_t *read_options (int argc, char **argv)
 {
+    const tool_option_t *misplaced = NULL;
     tool_getopt_t t;
+
     tool_getopt_init (&t, &choice);
-    opterr = 0;
+    optind = opterr = 0;
     for (;;) {
         int at = optind ? optind : 1, index = -1;
         int key = getopt_long (argc, argv, t.shorts, t.longs, &index);
@@ -118,90 +82,38 @@ static int next_option (int argc, char **argv, const char **value)
             tool_usage ("option '%s' needs an argument", argv[optind - 1]);
         if (index >= 0)
             optarg = tool_alias_value (&choice, t.names[index], optarg);
-        if (key >= 0 && !tool_is_own (choice.verb, key) && common_option (key))
-            continue;
-        if (value)
-            *value = optarg;
-        return key;
+        if (key < 0)
+            return misplaced;
+        const char *name = key < TOOL_LONG_KEY ? NULL : t.names[key - TOOL_LONG_KEY];
+        const tool_option_t *option = tool_accepted_option (&choice, key, name);
+        if (option)
+            tool_apply (&parsed, option, optarg);
+        else if (!misplaced)
+            misplaced = tool_sub_option (choice.verb, key, name);
     }
 }
 
-int tool_next (int argc, char **argv, const char **value)
+void tool_operands (const tool_call_t *call, int min, int max)
 {
-    int key;
-
-    assert (choice.verb);
-    while ((key = next_option (argc, argv, value)) == TOOL_STALE || key == TOOL_AT)
-        if (key == TOOL_STALE)
-            tool_common.stale = true;
-        else
-            tool_common.at = optarg;
-    return key;
-}
-
-void tool_check (int argc, char **argv)
-{
-    tool_check_words (&choice, argv + optind, argc - optind);
-    for (size_t i = 0; i < scan.n_given; i++)
-        tool_check_option (&choice, scan.given[i]);
-}
-
-void tool_operands (int argc, int min, int max)
-{
-    int n = argc - optind;
-    if (n < min)
+    if (call->n < min)
         tool_usage ("missing operand");
-    if (n > max)
+    if (call->n > max)
         tool_usage ("too many operands");
 }
 
-uint64_t tool_size (const char *option, const char *text)
+dfs_t *tool_cluster (tool_call_t *call)
 {
-    dfs_error_t err;
-    uint64_t size = 0;
-    if (units_parse_size (text, &size, &err) < 0)
-        tool_usage ("%s: %s", option, err.text);
-    return size;
-}
-
-uint64_t tool_number (const char *option, const char *text, uint64_t max)
-{
-    char *end;
-    errno = 0;
-    unsigned long long number = strtoull (text, &end, 10);
-    if (*text < '0' || *text > '9' || *end)
-        tool_usage ("%s: '%s' is not a number", option, text);
-    if (errno || number > max)
-        tool_usage ("%s: '%s' exceeds the maximum of %" PRIu64, option, text, max);
-    return number;
-}
-
-uint64_t tool_duration (const char *option, const char *text, uint64_t unit,
-                        uint64_t max)
-{
-    dfs_error_t err;
-    uint64_t ns = 0;
-    char limit[32];
-
-    if (*text && !text[strspn (text, "0123456789")])
-        return tool_number (option, text, max) * unit;
-    if (units_parse_duration (text, &ns, &err) < 0)
-        tool_usage ("%s: %s", option, err.text);
-    if (ns > max * unit)
-        tool_usage ("%s: '%s' exceeds the maximum of %s", option, text,
-                    units_format_duration (limit, sizeof limit, max * unit));
-    return ns;
-}
-
-uint32_t tool_timeout (const char *option, const char *text, uint32_t max_seconds)
-{
-    return (uint32_t)((tool_duration (option, text, SEC, max_seconds) + MS - 1) / MS);
+    if (!call->dfs)
+        call->dfs = tool_open ();
+    return call->dfs;
 }
 
 static int run_verb (void)
 {
-    optind = 0; /* starts over, with the verb as argv[0] */
-    int status = choice.verb->run (verb_argc, verb_argv);
+    int status = (choice.sub ? choice.sub : choice.verb)->run (&parsed);
+
+    if (parsed.dfs)
+        dfs_close (&parsed.dfs);
     if (fflush (stdout) || ferror (stdout)) {
         tool_error (NULL, "cannot write to standard output: %s", strerror (errno));
         tool_worst (&status, TOOL_EXIT_FAILED);
@@ -209,16 +121,14 @@ static int run_verb (void)
     return status;
 }
 
-int tool_main (const tool_info_t *own, int argc, char **argv)
+tool_call_t *tool_parse (const tool_info_t *own, int argc, char **argv)
 {
-    io_standard ();
     choice.info = own;
-    if (next_option (argc, argv, NULL) != -1)
-        tool_usage ("invalid option");
+    read_options (argc, argv);
     if (optind >= argc)
         tool_usage ("missing command");
     const bool help = strcmp (argv[optind], "help") == 0;
-    verb_argc = argc - optind - help;
+    int verb_argc = argc - optind - help;
     verb_argv = argv + optind + help;
     if (verb_argc > 0) {
         tool_resolve_alias (own, &verb_argc, &verb_argv);
@@ -226,14 +136,27 @@ int tool_main (const tool_info_t *own, int argc, char **argv)
             choice.verb = tool_find_verb (own, *verb_argv);
     }
     if (choice.verb && choice.verb->subcommands)
-        choose_subcommand ();
-    if (help) {
-        tool_print_help (&choice);
-        return 0;
-    }
+        choose_subcommand (verb_argc, verb_argv);
+    if (help)
+        tool_help ();
     if (!choice.verb)
         tool_usage ("unknown command '%s'%s", *verb_argv,
                     tool_suggest_command (&choice, *verb_argv));
+    tool_apply_defaults (&parsed, (choice.sub ? choice.sub : choice.verb)->options);
+    const tool_option_t *misplaced = read_options (verb_argc, verb_argv);
+    const int first =
+        optind + tool_check_words (&choice, verb_argv + optind, verb_argc - optind);
+    if (misplaced)
+        tool_refuse_option (&choice, misplaced);
+    parsed.operands = verb_argv + first;
+    parsed.n = verb_argc - first;
+    return &parsed;
+}
+
+int tool_main (const tool_info_t *info, int argc, char **argv)
+{
+    io_standard ();
+    tool_parse (info, argc, argv);
     return run_verb ();
 }
 
@@ -245,9 +168,9 @@ const tool_info_t *tool_program (void)
 void tool_instead (const dfs_error_t *err)
 {
     static bool tried;
-    bool found = choice.verb && choice.info->instead && !tried &&
-                 choice.info->instead (choice.verb->name, verb_argv + optind,
-                                       verb_argc - optind, err);
+    bool found =
+        choice.verb && choice.info->instead && !tried &&
+        choice.info->instead (choice.verb->name, parsed.operands, parsed.n, err);
 
     tried = true;
     if (found)

@@ -11,33 +11,50 @@
 
 #include "client/lib/dfs.h"
 #include "client/lib/dfs_past.h"
+#include "client/tool/option.h"
 #include "common/error.h"
 
 enum { TOOL_EXIT_FAILED = 1, TOOL_EXIT_USAGE = 2 };
 
-typedef struct tool_option {
-    int key;           /* a letter is a short option as well; others from 256 up */
-    const char *name;  /* long option; "": it has none */
-    const char *value; /* name of its argument in the usage; NULL: takes none */
-    const char *help;  /* NULL: taken because fingers know it, and not told of */
-} tool_option_t;
+/* A parsed command line. The framework owns all members. */
+typedef struct tool_call {
+    char **operands; /* those after the subcommand, followed by NULL */
+    int n;
+    void *args; /* see TOOL_ARGS */
+    const char *args_type;
+    dfs_t *dfs; /* see tool_cluster */
+} tool_call_t;
+
+/* Runs a command or a subcommand, and returns its exit status. */
+typedef int (tool_run_f) (tool_call_t *call);
+
+/* Returns the structure that holds the options. T must be the type that the rows name.
+ * A command without such rows gets zeros. */
+#define TOOL_ARGS(call, T) ((T *)tool_args (call, #T, sizeof (T)))
+void *tool_args (tool_call_t *call, const char *type, size_t size);
+
+/* The structure of a command whose only option is --dry-run. */
+typedef struct tool_preview {
+    bool dry_run;
+} tool_preview_t;
 
 /* In the ARGS of an entry that only groups subcommands. In brackets if the entry has a
  * default subcommand. */
 #define TOOL_SUBCOMMAND "SUBCOMMAND"
 
 /* A command or a subcommand. The name of a subcommand can have two words ("user add").
- * Its OPTIONS and ARGS are both its help and the rule that tool_check enforces. It has
- * no RUN and no JSON, because its command runs it. After a change, "make update-docs"
- * rewrites the man pages and the completions. */
+ * Its OPTIONS and ARGS are both its help and the rule that is enforced before RUN.
+ * A group has a RUN only if it has a default subcommand. A subcommand inherits JSON.
+ * After a change, "make update-docs" rewrites the man pages and the completions. */
 typedef struct tool_verb {
     const char *name;
     const char *args;             /* of the usage: "SRC… [DEST]" */
     const char *help;             /* one line */
     const tool_option_t *options; /* ended by name NULL; NULL: none */
     bool json;                    /* takes --json */
-    int (*run) (int argc, char **argv);
+    tool_run_f *run;
     /* Optional: */
+    bool checks_operands; /* RUN calls tool_operands, because ARGS is not the rule */
     const char *description;              /* full sentences; wrapped when printed */
     /* Further paragraphs, which only the man page shows. The lines of a paragraph can
      * form a list, if each has the form "- TEXT" or "TERM\tTEXT". */
@@ -78,8 +95,7 @@ typedef struct tool_common {
 } tool_common_t;
 extern tool_common_t tool_common;
 
-/* The options --stale and --at in a verb's table; tool_next keeps them to itself. */
-enum { TOOL_STALE = 900, TOOL_AT };
+/* The help of --stale and --at, whose rows store in tool_common_t. */
 #define TOOL_STALE_HELP                                                                \
     "read from any broker, even without a quorum; the result may be out of date"
 #define TOOL_AT_HELP                                                                   \
@@ -94,21 +110,14 @@ const tool_info_t *tool_program (void);
  * returns. */
 void tool_instead (const dfs_error_t *err);
 
-/* The next option of the running verb: its key, or -1 when only operands are left,
- * which are then argv[optind…]. --help and wrong usage end the program. A verb may have
- * an option -h of its own, as ls(1) has. */
-int tool_next (int argc, char **argv, const char **value);
 /* The usage of the running verb, as --help prints it; ends the program with 0. */
 void tool_help (void) __attribute__ ((noreturn));
 /* Message, the verb's usage in a line and where to read more on stderr; ends the
  * program with 2. */
 void tool_usage (const char *fmt, ...)
     __attribute__ ((format (printf, 1, 2), noreturn));
-/* For a command with subcommands, after its last option: exits with 2 unless the table
- * allows the subcommand, its options and the number of its operands. */
-void tool_check (int argc, char **argv);
 /* Ends with 2 unless the number of operands is within MIN and MAX. */
-void tool_operands (int argc, int min, int max);
+void tool_operands (const tool_call_t *call, int min, int max);
 /* Argument of an option: ends with 2 when it is none. */
 uint64_t tool_size (const char *option, const char *text);
 uint64_t tool_number (const char *option, const char *text, uint64_t max);
@@ -133,6 +142,8 @@ void tool_worst (int *status, int new_status);
 /* Opens the cluster with the common options, --at as well; ends the program with a
  * message when that fails. Returns owned. */
 dfs_t *tool_open (void);
+/* Returns a handle from tool_open, which is closed when the command returns. */
+dfs_t *tool_cluster (tool_call_t *call);
 /* The version that --at has meant since then; 0: there was none. */
 uint64_t tool_moment (void);
 /* The same, as the cluster is now. */

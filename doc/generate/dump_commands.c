@@ -11,7 +11,7 @@ extern const tool_info_t PROGRAM_INFO;
 static void add_options (json_t *array, const tool_option_t *options)
 {
     for (const tool_option_t *o = options; o && o->name; o++) {
-        const char letter[] = {(char)(o->key < 128 ? o->key : 0), 0};
+        const char letter[] = {o->letter, 0};
         if (o->help)
             json_array_append_new (array, json_pack ("{s:s, s:s, s:s, s:s}", "letter",
                                                      letter, "name", o->name, "value",

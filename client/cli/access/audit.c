@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Prints the records of dfs_audit as a table or as JSON. */
-#include "client/cli/access/audit.h"
-
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
@@ -36,8 +35,20 @@ static int show (const dfs_audited_t *audited, void *arg)
     return 0;
 }
 
-int audit_show (const char *since)
+typedef struct audit_args {
+    const char *since;
+} audit_args_t;
+
+const tool_option_t audit_options[] = {
+    {0, "since", "WHEN",
+     "show only the changes since WHEN, such as 1d or '2026-12-24 18:00'",
+     TOOL_TEXT (audit_args_t, since)},
+    {0},
+};
+
+int admin_audit (tool_call_t *call)
 {
+    const char *since = TOOL_ARGS (call, audit_args_t)->since;
     dfs_t *dfs = tool_open ();
     lister_t lister = {0};
     dfs_moment_t from = {0};

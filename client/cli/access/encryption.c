@@ -4,7 +4,6 @@
 #include "client/cli/access/encryption.h"
 
 #include <fcntl.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,14 +17,7 @@
 #include "common/memory.h"
 #include "msgs/reason.h"
 
-enum { KEY_REWRITE = 256, KEY_RESUME };
 enum { REWRITE_ATTEMPTS = 3 }; /* of a file that is being written */
-
-const tool_option_t rekey_options[] = {
-    {KEY_REWRITE, "rewrite", NULL, "also encrypt all existing files with the new key"},
-    {KEY_RESUME, "resume", NULL, "finish an interrupted --rewrite, without a new key"},
-    {0, NULL, NULL, NULL},
-};
 
 const char *encryption_kind_name (enum dfs_key_kind kind)
 {
@@ -34,12 +26,12 @@ const char *encryption_kind_name (enum dfs_key_kind kind)
                                         : "none";
 }
 
-enum dfs_key_kind encryption_parse_kind (const char *text)
+uint64_t encryption_parse_kind (const char *option, const char *text)
 {
     if (strcasecmp (text, "managed") == 0)
         return DFS_KEY_MANAGED;
     if (strcasecmp (text, "end-to-end") != 0 && strcasecmp (text, "e2e") != 0)
-        tool_usage ("--encrypt: '%s' is neither 'managed' nor 'end-to-end'", text);
+        tool_usage ("%s: '%s' is neither 'managed' nor 'end-to-end'", option, text);
     return DFS_KEY_END_TO_END;
 }
 
@@ -219,19 +211,24 @@ static int rekey (dfs_t *dfs, const char *path, bool new_key, bool rewrite)
     return progress.status;
 }
 
-int verb_rekey (int argc, char **argv)
-{
-    bool rewrite = false, resume = false;
-    int key;
+typedef struct rekey_args {
+    bool rewrite, resume;
+} rekey_args_t;
 
-    while ((key = tool_next (argc, argv, NULL)) != -1) {
-        rewrite = true;
-        resume |= key == KEY_RESUME;
-    }
-    tool_operands (argc, 1, 1);
-    char *path = path_remote (argv[optind]);
+const tool_option_t rekey_options[] = {
+    {0, "rewrite", NULL, "also encrypt all existing files with the new key",
+     TOOL_FLAG (rekey_args_t, rewrite)},
+    {0, "resume", NULL, "finish an interrupted --rewrite, without a new key",
+     TOOL_FLAG (rekey_args_t, resume), TOOL_ALSO (rekey_args_t, rewrite)},
+    {0},
+};
+
+int verb_rekey (tool_call_t *call)
+{
+    const rekey_args_t *args = TOOL_ARGS (call, rekey_args_t);
+    char *path = path_remote (call->operands[0]);
     dfs_t *dfs = tool_open ();
-    int status = rekey (dfs, path, !resume, rewrite);
+    int status = rekey (dfs, path, !args->resume, args->rewrite);
     dfs_close (&dfs);
     free (path);
     return status;

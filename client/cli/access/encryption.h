@@ -9,7 +9,7 @@
 /* Returns "none", "managed" or "end-to-end". */
 const char *encryption_kind_name (enum dfs_key_kind kind);
 /* Parses the argument of --encrypt, or exits with a usage error. */
-enum dfs_key_kind encryption_parse_kind (const char *text);
+uint64_t encryption_parse_kind (const char *option, const char *text);
 /* Creates an encrypted directory, and prints the token of a vault. Returns the exit
  * status. */
 int encryption_mkdir (dfs_t *dfs, const char *path,

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Without numbers on the command line, the name service of this machine supplies them.
  */
-#include "client/cli/access/ids.h"
-
 #include <grp.h>
 #include <pwd.h>
 #include <string.h>
 
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
@@ -45,17 +44,19 @@ static int show (const dfs_ids_t *user, void *arg)
     return 0;
 }
 
-static int list (dfs_t *dfs, dfs_error_t *err)
+int admin_id_list (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
+    dfs_error_t err = {0};
     lister_t self = {.table = tool_common.json ? NULL : table_new ("llrr", stdout)};
 
     if (self.table)
         table_row (self.table, "NAME", "KIND", "UID", "GID", NULL);
-    const int rc = dfs_ids (dfs, show, &self, err);
+    const int rc = dfs_ids (dfs, show, &self, &err);
     table_destroy (&self.table);
     if (tool_common.json)
         out_array_end (&self.json);
-    return rc;
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
 typedef struct mapping {
@@ -118,20 +119,22 @@ static int set (dfs_t *dfs, mapping_t *self, bool given, dfs_error_t *err)
     return rc < 0 ? rc : dfs_map_ids (dfs, self->name, self->uid, self->gid, err);
 }
 
-int ids_run (char **operands, int n)
+int admin_id_set (tool_call_t *call)
 {
-    mapping_t mapping = {.name = n > 1 ? operands[1] : NULL};
+    mapping_t mapping = {.name = call->operands[0]};
     dfs_error_t err = {0};
 
-    if (n > 2)
-        parse_ids (&mapping, operands[2]);
-    dfs_t *dfs = tool_open ();
-    const int rc =
-        !mapping.name ? list (dfs, &err)
-        : strcmp (operands[0], "set") == 0
-            ? set (dfs, &mapping, n > 2, &err)
-            : dfs_map_ids (dfs, mapping.name, DFS_ID_NONE, DFS_ID_NONE, &err);
-    const int status = rc < 0 ? tool_fail (mapping.name, &err) : 0;
-    dfs_close (&dfs);
-    return status;
+    if (call->n > 1)
+        parse_ids (&mapping, call->operands[1]);
+    const int rc = set (tool_cluster (call), &mapping, call->n > 1, &err);
+    return rc < 0 ? tool_fail (mapping.name, &err) : 0;
+}
+
+int admin_id_remove (tool_call_t *call)
+{
+    dfs_error_t err = {0};
+    const int rc = dfs_map_ids (tool_cluster (call), call->operands[0], DFS_ID_NONE,
+                                DFS_ID_NONE, &err);
+
+    return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
 }

@@ -2,7 +2,6 @@
 /* Implements "join", which sets up this machine as a client from an invitation token.
  * The command runs on the main thread, and libdfs writes the key and the
  * configuration. */
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,17 +23,15 @@ static char *join_words (char *const *words, int n)
     return text;
 }
 
-int verb_join (int argc, char **argv)
+int verb_join (tool_call_t *call)
 {
     dfs_error_t err = {0};
     char *path = NULL, *user = NULL;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        ;
-    tool_operands (argc, 1, INT32_MAX);
-    char *token = strcmp (argv[optind], "-") == 0 && argc - optind == 1
+    tool_operands (call, 1, INT32_MAX);
+    char *token = strcmp (call->operands[0], "-") == 0 && call->n == 1
                       ? token_input_read ("-", &err)
-                      : join_words (argv + optind, argc - optind);
+                      : join_words (call->operands, call->n);
     int status = 0;
     if (!token || dfs_join (token, tool_common.config, &path, &user, &err) < 0)
         status = tool_fail (NULL, &err);

@@ -2,7 +2,6 @@
 /* Implements "key", which manages program keys and S3 access keys. A key never has more
  * permissions than its owner. The command runs on the main thread, and wipes a secret
  * from memory after printing it. */
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -22,60 +21,15 @@
 #include "common/units.h"
 #include "msgs/path.h"
 
-enum {
-    KEY_S3 = 256,
-    KEY_DIR,
-    KEY_READ,
-    KEY_ADD,
-    KEY_MANAGE,
-    KEY_ID,
-    KEY_OWNER,
-    KEY_MOUNT,
-    KEY_EXPIRES,
-    KEY_INVITE,
-    KEY_DRY_RUN
-};
-
 #define OPTION_EXPIRES                                                                 \
     {                                                                                  \
-        KEY_EXPIRES, "expires", "WHEN",                                                \
+        0, "expires", "WHEN",                                                          \
             "disable the key after a time (90d), at the start of a day (2027-06-30), " \
-            "or 'never'"                                                               \
+            "or 'never'",                                                              \
+            TOOL_PARSED (key_args_t, options.expires_ns, parse_expiry)                 \
     }
 
-const tool_option_t key_add_options[] = {
-    {KEY_S3, "s3", NULL, "create an S3 access key, and print its ID and secret"},
-    {KEY_ID, "id", "ID",
-     "with --s3: use this access key ID, and read the secret from standard input"},
-    {KEY_DIR, "dir", "DIR", "restrict the key to DIR, such as a bucket (default: /)"},
-    {KEY_READ, "read", NULL, "allow the key only to read"},
-    {KEY_ADD, "add", NULL,
-     "allow the key only to read, to create files, and to change its own files for one "
-     "day"},
-    {KEY_MANAGE, "manage", NULL, "also allow the key to share directories"},
-    {KEY_OWNER, "owner", "USER", "create the key for USER (administrators only)"},
-    {KEY_MOUNT, "mount", NULL,
-     "create a key for a mount that all users of a machine share (administrators "
-     "only)"},
-    OPTION_EXPIRES,
-    {KEY_INVITE, "invite", NULL,
-     "print an invitation token for the machine that will use the key, instead of "
-     "saving a file"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t key_set_options[] = {
-    OPTION_EXPIRES,
-    {KEY_OWNER, "owner", "USER", "give the key to USER (administrators only)"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t key_remove_options[] = {
-    {KEY_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
-
-static uint64_t parse_expiry (const char *text)
+static uint64_t parse_expiry (const char *option, const char *text)
 {
     struct tm tm = {.tm_isdst = -1};
     const char *end = strptime (text, "%Y-%m-%d", &tm);
@@ -88,9 +42,8 @@ static uint64_t parse_expiry (const char *text)
         return now + ns;
     time_t start = end && !*end ? mktime (&tm) : 0;
     if (start <= 0 || tm.tm_mday != day || (uint64_t)start > INT64_MAX / SEC)
-        tool_usage (
-            "--expires: '%s' is not a duration (90d), a date (2027-06-30) or 'never'",
-            text);
+        tool_usage ("%s: '%s' is not a duration (90d), a date (2027-06-30) or 'never'",
+                    option, text);
     return (uint64_t)start * SEC;
 }
 
@@ -234,63 +187,114 @@ static int invite (dfs_t *dfs, const char *name, const dfs_program_options_t *op
     return rc;
 }
 
-int verb_key (int argc, char **argv)
+typedef struct key_args {
+    dfs_program_options_t options;
+    const char *id;
+    bool invite;
+} key_args_t;
+
+static void set_permission (const tool_value_t *value)
 {
-    dfs_program_options_t options = {.most = DFS_RIGHT_WRITE};
+    key_args_t *args = value->args;
+
+    if (args->options.most != DFS_RIGHT_WRITE)
+        tool_usage ("give only one of --read, --add and --manage");
+    args->options.most = (enum dfs_right)value->constant;
+}
+
+const tool_option_t key_add_options[] = {
+    {0, "s3", NULL, "create an S3 access key, and print its ID and secret",
+     TOOL_FLAG (key_args_t, options.access)},
+    {0, "id", "ID",
+     "with --s3: use this access key ID, and read the secret from standard input",
+     TOOL_TEXT (key_args_t, id)},
+    {0, "dir", "DIR", "restrict the key to DIR, such as a bucket (default: /)",
+     TOOL_TEXT (key_args_t, options.dir)},
+    {0, "read", NULL, "allow the key only to read",
+     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_READ},
+    {0, "add", NULL,
+     "allow the key only to read, to create files, and to change its own files for one "
+     "day",
+     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_ADD},
+    {0, "manage", NULL, "also allow the key to share directories",
+     TOOL_CALL (key_args_t, set_permission), .constant = DFS_RIGHT_MANAGE},
+    {0, "owner", "USER", "create the key for USER (administrators only)",
+     TOOL_TEXT (key_args_t, options.owner)},
+    {0, "mount", NULL,
+     "create a key for a mount that all users of a machine share (administrators "
+     "only)",
+     TOOL_FLAG (key_args_t, options.mount)},
+    OPTION_EXPIRES,
+    {0, "invite", NULL,
+     "print an invitation token for the machine that will use the key, instead of "
+     "saving a file",
+     TOOL_FLAG (key_args_t, invite)},
+    {TOOL_DEFAULTS (key_args_t, .options = {.most = DFS_RIGHT_WRITE, .dir = "/"})},
+};
+
+const tool_option_t key_set_options[] = {
+    OPTION_EXPIRES,
+    {0, "owner", "USER", "give the key to USER (administrators only)",
+     TOOL_TEXT (key_args_t, options.owner)},
+    {TOOL_DEFAULTS (key_args_t, .options.expires_ns = UINT64_MAX)},
+};
+
+const tool_option_t key_remove_options[] = {
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
+};
+
+int verb_key_add (tool_call_t *call)
+{
+    const key_args_t *args = TOOL_ARGS (call, key_args_t);
+    dfs_program_options_t options = args->options;
+    const char *name = call->operands[0], *given = path_without_colon (options.dir);
     char dir[PATH_MAX_LEN + 1];
     dfs_error_t err = {0};
-    const char *value, *given = "/", *id = NULL;
-    bool invites = false, dry_run = false;
-    uint64_t new_expiry = UINT64_MAX;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1) {
-        if (key == KEY_S3)
-            options.access = true;
-        else if (key == KEY_INVITE)
-            invites = true;
-        else if (key == KEY_DRY_RUN)
-            dry_run = true;
-        else if (key == KEY_EXPIRES)
-            options.expires_ns = new_expiry = parse_expiry (value);
-        else if (key == KEY_MOUNT)
-            options.mount = true;
-        else if (key == KEY_ID)
-            id = value;
-        else if (key == KEY_READ || key == KEY_ADD || key == KEY_MANAGE) {
-            if (options.most != DFS_RIGHT_WRITE)
-                tool_usage ("give only one of --read, --add and --manage");
-            options.most = key == KEY_READ  ? DFS_RIGHT_READ
-                           : key == KEY_ADD ? DFS_RIGHT_ADD
-                                            : DFS_RIGHT_MANAGE;
-        } else if (key == KEY_OWNER)
-            options.owner = value;
-        else
-            given = value;
-    }
-    given = path_without_colon (given);
+
     if (path_normalise (given, strlen (given), dir, &err) < 0)
         tool_usage ("--dir: %s", err.text);
     options.dir = dir;
-    tool_check (argc, argv);
-    const char *subcommand = argv[optind], *name = argv[optind + 1];
-    bool list = strcmp (subcommand, "list") == 0,
-         adds = strcmp (subcommand, "add") == 0;
-    if (id && !options.access)
+    if (args->id && !options.access)
         tool_usage ("--id needs --s3");
     if (options.access && options.mount)
         tool_usage ("--s3 and --mount cannot be used together");
-    dfs_t *dfs = tool_open ();
-    int rc = invites ? invite (dfs, name, &options, &err)
-             : strcmp (subcommand, "set") == 0
-                 ? dfs_program_set (dfs, name, options.owner, new_expiry, &err)
-             : id      ? add_chosen (dfs, name, &options, id, &err)
-             : adds    ? add (dfs, name, &options, &err)
-             : list    ? list_keys (dfs, &err)
-             : dry_run ? losses_of_key (dfs, name, &err)
-                       : access_keys_remove (dfs, name, &err);
+    dfs_t *dfs = tool_cluster (call);
+    const int rc = args->invite ? invite (dfs, name, &options, &err)
+                   : args->id   ? add_chosen (dfs, name, &options, args->id, &err)
+                                : add (dfs, name, &options, &err);
+    return rc < 0 ? tool_fail (name, &err) : 0;
+}
+
+int verb_key_list (tool_call_t *call)
+{
+    dfs_error_t err = {0};
+    const int rc = list_keys (tool_cluster (call), &err);
+
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
+int verb_key_set (tool_call_t *call)
+{
+    const key_args_t *args = TOOL_ARGS (call, key_args_t);
+    dfs_error_t err = {0};
+    const int rc =
+        dfs_program_set (tool_cluster (call), call->operands[0], args->options.owner,
+                         args->options.expires_ns, &err);
+
+    return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
+}
+
+int verb_key_remove (tool_call_t *call)
+{
+    const bool dry_run = TOOL_ARGS (call, tool_preview_t)->dry_run;
+    dfs_error_t err = {0};
+    const int rc =
+        dry_run ? losses_of_key (tool_cluster (call), call->operands[0], &err)
+                : access_keys_remove (tool_cluster (call), call->operands[0], &err);
+
     if (dry_run)
         losses_end ();
-    int status = rc < 0 ? tool_fail (name, &err) : 0;
-    dfs_close (&dfs);
-    return status;
+    return rc < 0 ? tool_fail (call->operands[0], &err) : 0;
 }

@@ -3,7 +3,6 @@
  * the token for its metrics. A broker issues the login token, while the metrics token
  * is derived from the key of the gateway's user. The command runs on the main
  * thread. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,15 +11,6 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "msgs/auth/token.h"
-
-enum { KEY_METRICS = 256 };
-
-const tool_option_t login_options[] = {
-    {KEY_METRICS, "metrics", NULL,
-     "print the Prometheus token for /metrics instead; this requires the key of the "
-     "gateway's user"},
-    {0, NULL, NULL, NULL},
-};
 
 static int print_login_link (const cluster_t *cluster, const char *name,
                              dfs_error_t *err)
@@ -58,14 +48,23 @@ static int print_metrics (const cluster_t *cluster, const char *name, dfs_error_
     return 0;
 }
 
-int verb_login (int argc, char **argv)
+typedef struct login_args {
+    bool metrics;
+} login_args_t;
+
+const tool_option_t login_options[] = {
+    {0, "metrics", NULL,
+     "print the Prometheus token for /metrics instead; this requires the key of the "
+     "gateway's user",
+     TOOL_FLAG (login_args_t, metrics)},
+    {0},
+};
+
+int verb_login (tool_call_t *call)
 {
-    bool metrics = false;
+    const bool metrics = TOOL_ARGS (call, login_args_t)->metrics;
     dfs_error_t err = {0};
-    while (tool_next (argc, argv, NULL) != -1)
-        metrics = true;
-    tool_operands (argc, 0, 1);
-    const char *name = argv[optind];
+    const char *name = call->operands[0];
     cluster_t *cluster = gateways_load_config (&err);
     if (!cluster)
         return tool_fail (NULL, &err);

@@ -2,7 +2,6 @@
 /* Shows and sets the quotas of directories and users. A limit of 0 means no limit. */
 #include "client/cli/access/quota.h"
 
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,15 +15,6 @@
 #include "common/units.h"
 
 #define UNCHANGED UINT64_MAX /* keeps the current limit */
-
-const tool_option_t quota_options[] = {
-    {'n', "files", "N",
-     "limit the number of files, directories and symlinks to N, or remove that limit "
-     "with 'none'"},
-    {'u', "owner", "USER", "show or set the quota on all files that USER owns"},
-    {'a', "all", NULL, "list the quotas of all directories and users"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct show {
     table_t *table;
@@ -241,32 +231,42 @@ static bool is_none (const char *text)
     return strcmp (text, "none") == 0;
 }
 
-int verb_quota (int argc, char **argv)
-{
-    const char *value, *owner = NULL;
-    uint64_t bytes = UNCHANGED, files = UNCHANGED;
-    bool all = false;
-    int key;
+typedef struct quota_args {
+    const char *owner;
+    uint64_t files;
+    bool all;
+} quota_args_t;
 
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == 'u')
-            owner = value;
-        else if (key == 'a')
-            all = true;
-        else
-            files = is_none (value) ? 0 : tool_number ("--files", value, INT64_MAX);
-    if (all && (owner || files != UNCHANGED || optind < argc))
+const tool_option_t quota_options[] = {
+    {'n', "files", "N",
+     "limit the number of files, directories and symlinks to N, or remove that limit "
+     "with 'none'",
+     TOOL_NUMBER (quota_args_t, files, 0, INT64_MAX), .none = true},
+    {'u', "owner", "USER", "show or set the quota on all files that USER owns",
+     TOOL_TEXT (quota_args_t, owner)},
+    {'a', "all", NULL, "list the quotas of all directories and users",
+     TOOL_FLAG (quota_args_t, all)},
+    {TOOL_DEFAULTS (quota_args_t, .files = UNCHANGED)},
+};
+
+int verb_quota (tool_call_t *call)
+{
+    const quota_args_t *args = TOOL_ARGS (call, quota_args_t);
+    const char *owner = args->owner;
+    uint64_t bytes = UNCHANGED, files = args->files;
+
+    if (args->all && (owner || files != UNCHANGED || call->n > 0))
         tool_usage ("--all accepts no operands and no other options");
-    if (all)
+    if (args->all)
         return show_all ();
-    tool_operands (argc, 0, owner ? 1 : 2);
-    if (argc - optind == (owner ? 1 : 2)) {
-        const char *size = argv[argc - 1];
+    tool_operands (call, 0, owner ? 1 : 2);
+    if (call->n == (owner ? 1 : 2)) {
+        const char *size = call->operands[call->n - 1];
         bytes = is_none (size) ? 0 : tool_size ("SIZE", size);
         if (bytes == 0 && !is_none (size))
             tool_usage ("SIZE must be greater than 0; to remove the quota, use 'none'");
     }
-    char *path = path_remote (argc > optind && !owner ? argv[optind] : "/");
+    char *path = path_remote (call->n > 0 && !owner ? call->operands[0] : "/");
     dfs_t *dfs = tool_open ();
     int status = owner ? run_owner (dfs, owner, bytes, files)
                  : bytes == UNCHANGED && files == UNCHANGED

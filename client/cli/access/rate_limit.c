@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Parses the rates and priorities of "admin limit", and prints them as a table or as
  * JSON. */
-#include "client/cli/access/rate_limit.h"
-
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/tool/output.h"
 #include "client/tool/table.h"
@@ -81,9 +80,9 @@ static int show (const dfs_limited_t *limited, void *arg)
     return 0;
 }
 
-static int list (void)
+int admin_limit_list (tool_call_t *call)
 {
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     lister_t lister = {0};
     dfs_error_t err = {0};
     int rc = dfs_rate_limits (dfs, show, &lister, &err);
@@ -93,45 +92,17 @@ static int list (void)
     else if (rc == 0 && !lister.table)
         tool_say ("no rate limits are set\n");
     table_destroy (&lister.table);
-    dfs_close (&dfs);
     return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
 /* --- setting --- */
 
-static uint64_t parse_bytes (const char *option, const char *text)
+static uint64_t parse_priority (const char *option, const char *text)
 {
-    if (!text)
-        return DFS_RATE_KEEP;
-    if (strcmp (text, "none") == 0)
-        return 0;
-    uint64_t rate = tool_size (option, text);
-    if (rate < RATE_BYTES_MIN || rate > INT64_MAX)
-        tool_usage ("%s must be at least 1KiB; to remove the limit, use 'none'",
-                    option);
-    return rate;
-}
-
-static uint64_t parse_ops (const char *text)
-{
-    if (!text)
-        return DFS_RATE_KEEP;
-    if (strcmp (text, "none") == 0)
-        return 0;
-    uint64_t rate = tool_number ("--ops", text, INT64_MAX);
-    if (rate == 0)
-        tool_usage ("--ops must be at least 1; to remove the limit, use 'none'");
-    return rate;
-}
-
-static enum dfs_priority parse_priority (const char *text)
-{
-    if (!text)
-        return DFS_PRIORITY_KEEP;
     for (uint32_t i = DFS_PRIORITY_UNSET; i <= DFS_PRIORITY_HIGH; i++)
         if (strcmp (text, priority_name (i)) == 0)
-            return (enum dfs_priority)i;
-    tool_usage ("--priority must be low, normal, high or none");
+            return i;
+    tool_usage ("%s must be low, normal, high or none", option);
 }
 
 /* Gives each of the N NAMES the LIMIT, or removes their limits if it is NULL. */
@@ -150,21 +121,34 @@ static int set (char **names, int n, const dfs_rate_limit_t *limit)
     return status;
 }
 
-int rate_limit_run (const rate_limit_options_t *options, char **operands, int n)
-{
-    const bool any =
-        options->read || options->write || options->ops || options->priority;
+#define OR_NONE .none = true, .hint = "to remove the limit, use 'none'"
 
-    if (n == 0 || strcmp (operands[0], "list") == 0)
-        return list ();
-    if (strcmp (operands[0], "remove") == 0)
-        return set (operands + 1, n - 1, NULL);
-    if (!any)
+const tool_option_t limit_options[] = {
+    {0, "read", "SIZE", "limit reads to SIZE per second, or 'none'",
+     TOOL_SIZE (dfs_rate_limit_t, read_bytes, RATE_BYTES_MIN, INT64_MAX), OR_NONE},
+    {0, "write", "SIZE", "limit writes to SIZE per second, or 'none'",
+     TOOL_SIZE (dfs_rate_limit_t, write_bytes, RATE_BYTES_MIN, INT64_MAX), OR_NONE},
+    {0, "ops", "N", "limit operations to N per second, or 'none'",
+     TOOL_NUMBER (dfs_rate_limit_t, ops, 1, INT64_MAX), OR_NONE},
+    {0, "priority", "LEVEL",
+     "set the priority under contention: low, normal, high, or 'none' to inherit it",
+     TOOL_PARSED (dfs_rate_limit_t, priority, parse_priority)},
+    {TOOL_DEFAULTS (dfs_rate_limit_t, .read_bytes = DFS_RATE_KEEP,
+                    .write_bytes = DFS_RATE_KEEP, .ops = DFS_RATE_KEEP,
+                    .priority = DFS_PRIORITY_KEEP)},
+};
+
+int admin_limit_set (tool_call_t *call)
+{
+    const dfs_rate_limit_t *limit = TOOL_ARGS (call, dfs_rate_limit_t);
+
+    if (limit->read_bytes == DFS_RATE_KEEP && limit->write_bytes == DFS_RATE_KEEP &&
+        limit->ops == DFS_RATE_KEEP && limit->priority == DFS_PRIORITY_KEEP)
         tool_usage ("nothing to set: use --read, --write, --ops or --priority");
-    const dfs_rate_limit_t limit = {.read_bytes = parse_bytes ("--read", options->read),
-                                    .write_bytes =
-                                        parse_bytes ("--write", options->write),
-                                    .ops = parse_ops (options->ops),
-                                    .priority = parse_priority (options->priority)};
-    return set (operands + 1, n - 1, &limit);
+    return set (call->operands, call->n, limit);
+}
+
+int admin_limit_remove (tool_call_t *call)
+{
+    return set (call->operands, call->n, NULL);
 }

@@ -2,7 +2,6 @@
 /* Implements "share" and "unshare", which show, grant and revoke permissions on a
  * directory tree. The commands run on the main thread. The broker evaluates the
  * permissions, and the client only displays them. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,45 +16,6 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/memory.h"
-
-enum {
-    KEY_ADD = 256,
-    KEY_WRITE,
-    KEY_MANAGE,
-    KEY_PRIVATE,
-    KEY_MODES,
-    KEY_WHY,
-    KEY_ALL,
-    KEY_REACH,
-    KEY_ANONYMOUS
-};
-
-const tool_option_t share_options[] = {
-    {KEY_ADD, "add", NULL,
-     "also allow creating files, and changing or deleting one's own files for one day"},
-    {KEY_WRITE, "write", NULL, "also allow creating, changing and deleting any file"},
-    {KEY_MANAGE, "manage", NULL, "allow writing, and also sharing with other users"},
-    {KEY_PRIVATE, "private", NULL,
-     "make PATH private, so that it inherits no permissions from its parent "
-     "directories"},
-    {KEY_MODES, "enforce-modes", NULL,
-     "make modes and ACLs below PATH restrict users in every interface"},
-    {KEY_WHY, "why", "WHO", "show the effective permission of WHO, and its origin"},
-    {KEY_ALL, "all", NULL,
-     "list all permissions that are set at or below PATH (default: /)"},
-    {KEY_REACH, "reach", "WHO",
-     "list the trees at or below PATH (default: /) that WHO can access"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t unshare_options[] = {
-    {KEY_PRIVATE, "private", NULL,
-     "make PATH inherit permissions from its parents again"},
-    {KEY_MODES, "enforce-modes", NULL, "stop enforcing modes and ACLs below PATH"},
-    {KEY_ANONYMOUS, "anonymous", NULL, "remove the S3 bucket policy of PATH"},
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
 
 /* --- listing permissions --- */
 
@@ -362,52 +322,71 @@ static int share_privately (dfs_t *dfs, const char *path, char **names, int n,
     return rc;
 }
 
-int verb_share (int argc, char **argv)
-{
-    enum dfs_right right = DFS_RIGHT_READ;
-    const char *value, *why = NULL, *reach = NULL;
-    bool make_private = false, modes = false, right_given = false, overview = false;
-    dfs_error_t err = {0};
-    int key, rc = 0;
+typedef struct share_args {
+    const char *why, *reach;
+    bool add, write, manage, make_private, modes, overview;
+} share_args_t;
 
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_PRIVATE)
-            make_private = true;
-        else if (key == KEY_MODES)
-            modes = true;
-        else if (key == KEY_WHY)
-            why = value;
-        else if (key == KEY_ALL || key == KEY_REACH) {
-            overview = true;
-            reach = key == KEY_REACH ? value : reach;
-        } else {
-            enum dfs_right asked = key == KEY_ADD     ? DFS_RIGHT_ADD
-                                   : key == KEY_WRITE ? DFS_RIGHT_WRITE
-                                                      : DFS_RIGHT_MANAGE;
-            right = asked > right ? asked : right; /* each includes the lower ones */
-            right_given = true;
-        }
-    if (overview && (why || make_private || modes || right_given || argc - optind > 1))
+const tool_option_t share_options[] = {
+    {0, "add", NULL,
+     "also allow creating files, and changing or deleting one's own files for one day",
+     TOOL_FLAG (share_args_t, add)},
+    {0, "write", NULL, "also allow creating, changing and deleting any file",
+     TOOL_FLAG (share_args_t, write)},
+    {0, "manage", NULL, "allow writing, and also sharing with other users",
+     TOOL_FLAG (share_args_t, manage)},
+    {0, "private", NULL,
+     "make PATH private, so that it inherits no permissions from its parent "
+     "directories",
+     TOOL_FLAG (share_args_t, make_private)},
+    {0, "enforce-modes", NULL,
+     "make modes and ACLs below PATH restrict users in every interface",
+     TOOL_FLAG (share_args_t, modes)},
+    {0, "why", "WHO", "show the effective permission of WHO, and its origin",
+     TOOL_TEXT (share_args_t, why)},
+    {0, "all", NULL, "list all permissions that are set at or below PATH (default: /)",
+     TOOL_FLAG (share_args_t, overview)},
+    {0, "reach", "WHO",
+     "list the trees at or below PATH (default: /) that WHO can access",
+     TOOL_TEXT (share_args_t, reach), TOOL_ALSO (share_args_t, overview)},
+    {0},
+};
+
+int verb_share (tool_call_t *call)
+{
+    const share_args_t *args = TOOL_ARGS (call, share_args_t);
+    /* Each permission includes the lower ones. */
+    const enum dfs_right right = args->manage  ? DFS_RIGHT_MANAGE
+                                 : args->write ? DFS_RIGHT_WRITE
+                                 : args->add   ? DFS_RIGHT_ADD
+                                               : DFS_RIGHT_READ;
+    const bool right_given = right != DFS_RIGHT_READ;
+    dfs_error_t err = {0};
+    int rc = 0;
+
+    if (args->overview &&
+        (args->why || args->make_private || args->modes || right_given || call->n > 1))
         tool_usage ("--all and --reach accept only a PATH");
-    if (overview)
-        return run_overview (argv[optind], reach);
-    tool_operands (argc, 1, INT32_MAX);
-    int n = argc - optind - 1;
-    if ((right_given && n == 0) || (why && (n > 0 || make_private || modes)))
-        tool_usage (right_given && !why
+    if (args->overview)
+        return run_overview (call->operands[0], args->reach);
+    tool_operands (call, 1, INT32_MAX);
+    int n = call->n - 1;
+    if ((right_given && n == 0) ||
+        (args->why && (n > 0 || args->make_private || args->modes)))
+        tool_usage (right_given && !args->why
                         ? "missing operand WHO: name a user, a group or 'everyone'"
                         : "--why accepts only a PATH, without other operands or "
                           "permission options");
-    char *path = path_remote (argv[optind]);
+    char *path = path_remote (call->operands[0]);
     dfs_t *dfs = tool_open ();
-    if (modes)
+    if (args->modes)
         rc = dfs_enforce_modes (dfs, path, true, &err);
-    if (rc == 0 && make_private)
-        rc = share_privately (dfs, path, argv + optind + 1, n, right, &err);
-    else if (n == 0 && !modes)
-        rc = explain (dfs, path, why, &err);
-    for (int i = 0; rc == 0 && !make_private && i < n; i++)
-        rc = dfs_share (dfs, path, argv[optind + 1 + i], right, &err);
+    if (rc == 0 && args->make_private)
+        rc = share_privately (dfs, path, call->operands + 1, n, right, &err);
+    else if (n == 0 && !args->modes)
+        rc = explain (dfs, path, args->why, &err);
+    for (int i = 0; rc == 0 && !args->make_private && i < n; i++)
+        rc = dfs_share (dfs, path, call->operands[1 + i], right, &err);
     if (rc == 0 && n > 0)
         share_warn_of_private_files (dfs, path);
     int status = rc < 0 ? tool_fail (path, &err) : 0;
@@ -456,31 +435,37 @@ static int unpublish (dfs_t *dfs, const char *path, bool dry_run, dfs_error_t *e
     return dry_run ? 0 : dfs_public_set (dfs, path, NULL, err);
 }
 
-int verb_unshare (int argc, char **argv)
+typedef struct unshare_args {
+    bool inherit, anonymous, modes, dry_run;
+} unshare_args_t;
+
+const tool_option_t unshare_options[] = {
+    {0, "private", NULL, "make PATH inherit permissions from its parents again",
+     TOOL_FLAG (unshare_args_t, inherit)},
+    {0, "enforce-modes", NULL, "stop enforcing modes and ACLs below PATH",
+     TOOL_FLAG (unshare_args_t, modes)},
+    {0, "anonymous", NULL, "remove the S3 bucket policy of PATH",
+     TOOL_FLAG (unshare_args_t, anonymous)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (unshare_args_t, dry_run)},
+    {0},
+};
+
+int verb_unshare (tool_call_t *call)
 {
     dfs_error_t err = {0};
-    bool inherit = false, anonymous = false, modes = false, dry_run = false;
-    int key;
+    const unshare_args_t *args = TOOL_ARGS (call, unshare_args_t);
 
-    while ((key = tool_next (argc, argv, NULL)) != -1)
-        if (key == PREVIEW_KEY)
-            dry_run = true;
-        else if (key == KEY_MODES)
-            modes = true;
-        else if (key == KEY_ANONYMOUS)
-            anonymous = true;
-        else
-            inherit = true;
-    tool_operands (argc, inherit || anonymous || modes ? 1 : 2, INT32_MAX);
-    char *path = path_remote (argv[optind]), **names = argv + optind + 1;
+    tool_operands (call, args->inherit || args->anonymous || args->modes ? 1 : 2,
+                   INT32_MAX);
+    char *path = path_remote (call->operands[0]), **names = call->operands + 1;
     dfs_t *dfs = tool_open ();
-    int rc = anonymous ? unpublish (dfs, path, dry_run, &err) : 0;
+    int rc = args->anonymous ? unpublish (dfs, path, args->dry_run, &err) : 0;
     if (rc == 0)
-        rc = dry_run ? losses_of_unshare (dfs, path, names, inherit, &err)
-                     : revoke_all (dfs, path, names, inherit, &err);
-    if (rc == 0 && modes)
-        rc = share_stop_enforcing (dfs, path, dry_run, &err);
-    if (dry_run)
+        rc = args->dry_run ? losses_of_unshare (dfs, path, names, args->inherit, &err)
+                           : revoke_all (dfs, path, names, args->inherit, &err);
+    if (rc == 0 && args->modes)
+        rc = share_stop_enforcing (dfs, path, args->dry_run, &err);
+    if (args->dry_run)
         losses_end ();
     int status = rc < 0 ? tool_fail (path, &err) : 0;
     dfs_close (&dfs);

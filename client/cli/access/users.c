@@ -8,6 +8,7 @@
 
 #include "client/cli/access/losses.h"
 #include "client/cli/access/share_modes.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
 #include "common/units.h"
@@ -16,49 +17,6 @@
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 #include "msgs/auth/names.h"
-
-void users_parse_option (users_options_t *args, int key, const char *value)
-{
-    dfs_error_t err;
-
-    switch (key) {
-    case USERS_WRITE:
-        args->write = value;
-        break;
-    case USERS_READ:
-        args->read = value;
-        break;
-    case USERS_ADMIN:
-        args->admin = true;
-        break;
-    case USERS_GATEWAY:
-        args->gateway = true;
-        break;
-    case USERS_KEY:
-        args->key = value;
-        break;
-    case USERS_SINCE:
-        args->since = value;
-        break;
-    case USERS_HERE:
-        args->here = true;
-        break;
-    case USERS_WEB:
-        args->web = true;
-        break;
-    case USERS_KEY_FILES:
-        args->key_files = true;
-        break;
-    case USERS_REMOTE:
-        args->users = true;
-        break;
-    default:
-        if (units_parse_duration (value, &args->for_ns, &err) < 0)
-            tool_usage ("--for: %s", err.text);
-        if (args->for_ns == 0)
-            tool_usage ("--for: the duration must be greater than zero");
-    }
-}
 
 void users_resolve_paths (users_options_t *args)
 {
@@ -154,19 +112,21 @@ static int show (const dfs_user_t *user, void *arg)
     return 0;
 }
 
-static int list (dfs_t *dfs, dfs_error_t *err)
+int admin_user_list (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
+    dfs_error_t err = {0};
     lister_t lister = {0};
 
     if (!tool_common.json) {
         lister.table = table_new ("llll", stdout);
         table_row (lister.table, "USER", "ROLE", "STATE", "MACHINES", NULL);
     }
-    int rc = dfs_users (dfs, show, &lister, err);
+    int rc = dfs_users (dfs, show, &lister, &err);
     table_destroy (&lister.table);
     if (tool_common.json)
         out_array_end (&lister.json);
-    return rc;
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
 /* --- changing users --- */
@@ -301,46 +261,48 @@ static void report_revocation (dfs_t *dfs, const char *user, char *machine)
         tool_error (machine, "warning: cannot check for other keys: %s", err.text);
 }
 
-/* Revokes the keys that USER has on the N MACHINES. */
-static int revoke_machines (dfs_t *dfs, const users_options_t *args, const char *user,
-                            char **machines, int n)
+int admin_user_revoke (tool_call_t *call)
 {
+    const users_options_t *args = TOOL_ARGS (call, users_options_t);
+    const char *user = call->operands[0];
     dfs_error_t err = {0};
     int status = 0;
 
-    for (int i = 0; i < n; i++)
-        if (forget (dfs, args, user, machines[i], &err) < 0)
-            tool_worst (&status, tool_fail (machines[i], &err));
-        else if (*machines[i] && !args->dry_run)
-            report_revocation (dfs, user, machines[i]);
+    if (call->n == 1 && !args->key_files)
+        tool_usage ("missing operand MACHINE…");
+    dfs_t *dfs = tool_cluster (call);
+    for (int i = 1; i < call->n; i++)
+        if (forget (dfs, args, user, call->operands[i], &err) < 0)
+            tool_worst (&status, tool_fail (call->operands[i], &err));
+        else if (*call->operands[i] && !args->dry_run)
+            report_revocation (dfs, user, call->operands[i]);
     if (args->key_files && forget (dfs, args, user, "", &err) < 0)
         tool_worst (&status, tool_fail (user, &err));
+    if (args->dry_run)
+        losses_end ();
     return status;
 }
 
-static int run (dfs_t *dfs, const users_options_t *args, const char *subcommand,
-                const char *name, dfs_error_t *err)
+enum action { ADD, INVITE, UNINVITE, REMOVE, DISABLE, ENABLE };
+
+static int change (dfs_t *dfs, const users_options_t *args, enum action action,
+                   const char *name, dfs_error_t *err)
 {
-    if (strchr (name, '@') && strcmp (subcommand, "enable") != 0 &&
-        strcmp (subcommand, "disable") != 0)
+    if (action == DISABLE || action == ENABLE)
+        return dfs_user_disable (dfs, name, action == DISABLE, err);
+    if (strchr (name, '@'))
         return refuse_remote_user (err);
-    if (strcmp (subcommand, "add") == 0 || strcmp (subcommand, "invite") == 0)
-        return add (dfs, args, *subcommand == 'i', name, err);
-    if (strcmp (subcommand, "remove") == 0)
+    if (action == REMOVE)
         return args->dry_run ? losses_of_user (dfs, name, NULL, err)
                              : dfs_user_remove (dfs, name, err);
-    if (strcmp (subcommand, "uninvite") == 0)
-        return uninvite (dfs, args, name, err);
-    return dfs_user_disable (dfs, name, *subcommand == 'd', err);
+    return action == UNINVITE ? uninvite (dfs, args, name, err)
+                              : add (dfs, args, action == INVITE, name, err);
 }
 
-int users_run (users_options_t *args, char **operands, int n)
+static int change_all (tool_call_t *call, enum action action)
 {
-    const char *subcommand = n ? operands[0] : "list";
+    users_options_t *args = TOOL_ARGS (call, users_options_t);
     dfs_error_t err = {0};
-    int status = 0;
-    bool lists = strcmp (subcommand, "list") == 0,
-         revokes = strcmp (subcommand, "revoke") == 0;
 
     if (args->gateway && (args->admin || args->write || args->read))
         tool_usage ("--gateway cannot be used with --admin, --read or --write: a "
@@ -350,31 +312,53 @@ int users_run (users_options_t *args, char **operands, int n)
             "--for cannot be used with --key or --here, which create no invitation");
     if (args->web && (args->key || args->here || args->gateway))
         tool_usage ("--web cannot be used with --key, --here or --gateway");
-    if ((args->key || args->here) && n != 2)
+    if ((args->key || args->here) && call->n != 1)
         tool_usage ("--key and --here accept only one NAME");
-    if (revokes && n == 2 && !args->key_files)
-        tool_usage ("missing operand MACHINE…");
     users_resolve_paths (args);
-    dfs_t *dfs = tool_open ();
-    if (lists && list (dfs, &err) < 0)
-        status = tool_fail (NULL, &err);
-    if (!status)
-        status = check_directory (dfs, args->write);
+    dfs_t *dfs = tool_cluster (call);
+    int status = check_directory (dfs, args->write);
     if (!status)
         status = check_directory (dfs, args->read);
     if (!status && args->write)
         share_warn_of_private_files (dfs, args->write);
     if (!status && args->read)
         share_warn_of_private_files (dfs, args->read);
-    if (revokes)
-        status = revoke_machines (dfs, args, operands[1], operands + 2, n - 2);
-    for (int k = status || revokes ? n : 1; k < n; k++)
-        if (run (dfs, args, subcommand, operands[k], &err) < 0)
-            tool_worst (&status, tool_fail (operands[k], &err));
+    for (int k = status ? call->n : 0; k < call->n; k++)
+        if (change (dfs, args, action, call->operands[k], &err) < 0)
+            tool_worst (&status, tool_fail (call->operands[k], &err));
     if (args->dry_run)
         losses_end ();
-    dfs_close (&dfs);
     return status;
+}
+
+int admin_user_add (tool_call_t *call)
+{
+    return change_all (call, ADD);
+}
+
+int admin_user_invite (tool_call_t *call)
+{
+    return change_all (call, INVITE);
+}
+
+int admin_user_uninvite (tool_call_t *call)
+{
+    return change_all (call, UNINVITE);
+}
+
+int admin_user_remove (tool_call_t *call)
+{
+    return change_all (call, REMOVE);
+}
+
+int admin_user_disable (tool_call_t *call)
+{
+    return change_all (call, DISABLE);
+}
+
+int admin_user_enable (tool_call_t *call)
+{
+    return change_all (call, ENABLE);
 }
 
 /* --- groups --- */
@@ -422,11 +406,13 @@ static const char *name_of (const accounts_t *accounts, uint32_t id)
     return NULL;
 }
 
-static int list_groups (dfs_t *dfs, dfs_error_t *err)
+int admin_group_list (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
+    dfs_error_t err = {0};
     accounts_t accounts = {0};
     json_t *array = json_array ();
-    int rc = dfs_users (dfs, add_account, &accounts, err);
+    int rc = dfs_users (dfs, add_account, &accounts, &err);
 
     for (size_t i = 0; i < accounts.n; i++) {
         const account_t *group = &accounts.all[i];
@@ -454,26 +440,32 @@ static int list_groups (dfs_t *dfs, dfs_error_t *err)
     for (size_t i = 0; i < accounts.n; i++)
         free (accounts.all[i].members);
     free (accounts.all);
-    return rc;
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
-int users_run_group (const users_options_t *args, char **operands, int n)
+static int edit_group (tool_call_t *call, bool removes)
 {
-    const char *subcommand = n ? operands[0] : "list";
-    bool adds = strcmp (subcommand, "add") == 0,
-         lists = strcmp (subcommand, "list") == 0;
+    const users_options_t *args = TOOL_ARGS (call, users_options_t);
+    char *group = call->operands[0], **users = call->operands + 1;
+    const size_t n = (size_t)call->n - 1;
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
+    int rc = args->dry_run ? losses_of_group (dfs, group, users, n, &err)
+                           : dfs_group_edit (dfs, group, (const char *const *)users, n,
+                                             removes, &err);
+    int status = rc < 0 ? tool_fail (group, &err) : 0;
 
-    dfs_t *dfs = tool_open ();
-    int rc =
-        lists ? list_groups (dfs, &err)
-        : args->dry_run
-            ? losses_of_group (dfs, operands[1], operands + 2, (size_t)(n - 2), &err)
-            : dfs_group_edit (dfs, operands[1], (const char *const *)(operands + 2),
-                              (size_t)(n - 2), !adds, &err);
-    int status = rc < 0 ? tool_fail (lists ? NULL : operands[1], &err) : 0;
     if (args->dry_run)
         losses_end ();
-    dfs_close (&dfs);
     return status;
+}
+
+int admin_group_add (tool_call_t *call)
+{
+    return edit_group (call, false);
+}
+
+int admin_group_remove (tool_call_t *call)
+{
+    return edit_group (call, true);
 }

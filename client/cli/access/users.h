@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "admin user" and "admin group", which manage the users and groups of the
- * cluster. "admin audit" and "remote" share the options. The commands run on the
- * main thread. */
+ * cluster. "remote invite" shares the options. The commands run on the main thread. */
 #ifndef CLIENT_CLI_ACCESS_USERS_H
 #define CLIENT_CLI_ACCESS_USERS_H
 
@@ -11,28 +10,12 @@
 #include "client/lib/dfs.h"
 
 /* The parsed options. NULL or 0 means that the option was not given. */
-typedef struct users_parse_option {
-    const char *write, *read, *key, *since;
+typedef struct users_options {
+    const char *write, *read, *key;
     uint64_t for_ns;
-    bool admin, gateway, here, web, users, key_files, dry_run;
+    bool admin, gateway, here, web, key_files, dry_run;
 } users_options_t;
 
-/* These are the option keys. users_parse_option records one option, and exits with a
- * usage error if VALUE is invalid. */
-enum {
-    USERS_WRITE = 320,
-    USERS_READ,
-    USERS_ADMIN,
-    USERS_GATEWAY,
-    USERS_FOR,
-    USERS_KEY,
-    USERS_SINCE,
-    USERS_HERE,
-    USERS_WEB,
-    USERS_KEY_FILES,
-    USERS_REMOTE
-};
-void users_parse_option (users_options_t *args, int key, const char *value);
 /* Converts the values of --read and --write to paths. Call it after the last option. */
 void users_resolve_paths (users_options_t *args);
 /* Prints the command with which NAME joins, unless TOKEN is NULL. */
@@ -40,10 +23,5 @@ void users_show_invitation (const char *name, const char *token, uint64_t for_ns
 /* Prints the link with which NAME sets a password. With ADD, it first creates NAME. */
 int users_invite_to_web (dfs_t *dfs, const users_options_t *args, bool add,
                          const char *name, dfs_error_t *err);
-/* Runs "admin user" with the N OPERANDS that follow "user". Returns the exit status. */
-int users_run (users_options_t *args, char **operands, int n);
-/* Runs "admin group" with the N OPERANDS that follow "group". Returns the exit
- * status. */
-int users_run_group (const users_options_t *args, char **operands, int n);
 
 #endif

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "vault", which manages the keys of end-to-end encrypted directories on
  * this machine. The command runs on the main thread. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,14 +16,6 @@
 #include "common/memory.h"
 #include "msgs/auth/text_token.h"
 #include "msgs/config/cluster.h"
-
-enum { KEY_DRY_RUN = 256 };
-
-const tool_option_t vault_forget_options[] = {
-    {'f', "force", NULL, "delete the keys, even if the vault still exists"},
-    {KEY_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct vault_row {
     char *path;
@@ -203,9 +194,10 @@ static int import_text (dfs_t *dfs, char *text, const char *path)
     return status;
 }
 
-static int import_operand (char *operand, const char *path_operand)
+int verb_vault_import (tool_call_t *call)
 {
-    char *path = path_operand ? path_remote (path_operand) : NULL, *text;
+    char *operand = call->operands[0], *text;
+    char *path = call->n > 1 ? path_remote (call->operands[1]) : NULL;
     dfs_error_t err = {0};
 
     if (strcmp (operand, "-") == 0)
@@ -359,38 +351,62 @@ static dfs_t *open_home (const char *operand, char **path)
     return dfs;
 }
 
-int verb_vault (int argc, char **argv)
-{
-    dfs_error_t err = {0};
-    bool force = false, dry = false;
-    char *path = NULL, *second = NULL;
-    dfs_t *dfs;
-    int rc;
+typedef struct forget_args {
+    bool force, dry_run;
+} forget_args_t;
 
-    for (int key; (key = tool_next (argc, argv, NULL)) != -1;)
-        *(key == KEY_DRY_RUN ? &dry : &force) = true;
-    tool_check (argc, argv);
-    const char *command = argv[optind];
-    if (strcmp (command, "import") == 0)
-        return import_operand (argv[optind + 1],
-                               optind + 2 < argc ? argv[optind + 2] : NULL);
-    if (strcmp (command, "list") == 0) {
-        dfs = tool_open ();
-        rc = list_vaults (dfs, &err);
-    } else if (strcmp (command, "move") == 0) {
-        path = path_remote (argv[optind + 1]);
-        second = path_remote (argv[optind + 2]);
-        dfs = tool_open ();
-        rc = move_keys (dfs, path, second, &err);
-    } else {
-        dfs = open_home (argv[optind + 1], &path);
-        rc = strcmp (command, "export") == 0
-                 ? export_token (dfs, path, &err)
-                 : forget_keys (dfs, path, force, dry, &err);
-    }
-    const int status = rc < 0 ? tool_fail (path, &err) : 0;
+const tool_option_t vault_forget_options[] = {
+    {'f', "force", NULL, "delete the keys, even if the vault still exists",
+     TOOL_FLAG (forget_args_t, force)},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (forget_args_t, dry_run)},
+    {0},
+};
+
+int verb_vault_forget (tool_call_t *call)
+{
+    const forget_args_t *args = TOOL_ARGS (call, forget_args_t);
+    dfs_error_t err = {0};
+    char *path;
+    dfs_t *dfs = open_home (call->operands[0], &path);
+    const int status = forget_keys (dfs, path, args->force, args->dry_run, &err) < 0
+                           ? tool_fail (path, &err)
+                           : 0;
+
     dfs_close (&dfs);
     free (path);
-    free (second);
+    return status;
+}
+
+int verb_vault_export (tool_call_t *call)
+{
+    dfs_error_t err = {0};
+    char *path;
+    dfs_t *dfs = open_home (call->operands[0], &path);
+    const int status = export_token (dfs, path, &err) < 0 ? tool_fail (path, &err) : 0;
+
+    dfs_close (&dfs);
+    free (path);
+    return status;
+}
+
+int verb_vault_list (tool_call_t *call)
+{
+    dfs_error_t err = {0};
+    const int rc = list_vaults (tool_cluster (call), &err);
+
+    return rc < 0 ? tool_fail (NULL, &err) : 0;
+}
+
+int verb_vault_move (tool_call_t *call)
+{
+    char *from = path_remote (call->operands[0]), *to = path_remote (call->operands[1]);
+    dfs_error_t err = {0};
+    const int status = move_keys (tool_cluster (call), from, to, &err) < 0
+                           ? tool_fail (from, &err)
+                           : 0;
+
+    free (from);
+    free (to);
     return status;
 }

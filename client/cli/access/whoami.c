@@ -61,14 +61,11 @@ static void print (const identity_t *self, const cluster_t *cluster)
             cluster->name, cluster->path);
 }
 
-int verb_whoami (int argc, char **argv)
+int verb_whoami (tool_call_t *call)
 {
     dfs_error_t err = {0};
 
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 0, 0);
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     identity_t self = {
         .name = client_user (dfs), .role = "user", .groups = json_array ()};
     cluster_t *cluster = gateways_load_config (&err);
@@ -78,6 +75,5 @@ int verb_whoami (int argc, char **argv)
         print (&self, cluster);
     json_decref (self.groups);
     cluster_destroy (&cluster);
-    dfs_close (&dfs);
     return known ? 0 : tool_fail (NULL, &err);
 }

@@ -13,7 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "client/cli/admin/admin_backup.h"
+#include "client/cli/admin/admin_commands.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "common/io.h"
 #include "common/memory.h"
@@ -33,7 +34,7 @@ typedef struct writer {
     const char *file;
     char *target;     /* FILE with its symbolic links resolved */
     const char *part; /* temporary name, or NULL once the file is complete */
-    bool follow;
+    bool append, follow;
     bool reported;
     int status;
 } writer_t;
@@ -249,8 +250,11 @@ static int report_locked (const char *file, uint64_t version, uint64_t cut)
     return 0;
 }
 
-static int check (const char *file, const char *recovery_key)
+/* The check does not open the cluster, because only the backup may be left. */
+int admin_backup_check (tool_call_t *call)
 {
+    const char *file = call->operands[0];
+    const char *recovery_key = TOOL_ARGS (call, recovery_args_t)->recovery_key;
     char text[8192], when[64];
     dfs_error_t ignored;
     /* The configuration, if there is one, names the source of the master key. */
@@ -294,18 +298,28 @@ static int check (const char *file, const char *recovery_key)
     return 0;
 }
 
-/* --- the command --- */
+/* --- admin backup create --- */
 
-int admin_backup (char **operands, bool add, bool follow, const char *recovery_key)
+const tool_option_t backup_options[] = {
+    {0, "append", NULL, "append the changes since FILE was last written",
+     TOOL_FLAG (writer_t, append),
+     .hint = "to let a user add files, run 'dfs-client share DIR USER --add'"},
+    {0, "follow", NULL,
+     "append as --append does, and then keep appending new changes every second until "
+     "interrupted",
+     TOOL_FLAG (writer_t, follow)},
+    {0},
+};
+
+int admin_backup_create (tool_call_t *call)
 {
-    /* The check does not open the cluster, because only the backup may be left. */
-    if (strcmp (operands[0], "check") == 0)
-        return check (operands[1], recovery_key);
-    writer_t self = {.file = operands[1], .follow = follow};
+    writer_t self = *TOOL_ARGS (call, writer_t);
+
+    self.file = call->operands[0];
     bool pipe = strcmp (self.file, "-") == 0;
-    if (pipe && (add || tool_common.json))
+    if (pipe && (self.append || tool_common.json))
         tool_usage ("%s cannot be used when the backup goes to standard output",
-                    add ? "--append" : "--json");
+                    self.append ? "--append" : "--json");
     struct stat st;
     if (!pipe && stat (self.file, &st) == 0 && !S_ISREG (st.st_mode) &&
         !S_ISDIR (st.st_mode))
@@ -315,8 +329,8 @@ int admin_backup (char **operands, bool add, bool follow, const char *recovery_k
     self.target = realpath (self.file, NULL);
     if (!self.target)
         self.target = memory_strdup (self.file);
-    int status = (add || follow) && !pipe ? write_incremental (dfs, &self)
-                                          : write_new (dfs, &self);
+    int status = (self.append || self.follow) && !pipe ? write_incremental (dfs, &self)
+                                                       : write_new (dfs, &self);
     free (self.target);
     dfs_close (&dfs);
     return status;

@@ -11,12 +11,13 @@
 
 #define TRANSFERS 3
 
-static int list (void)
+int admin_broker_list (tool_call_t *call)
 {
     dfs_status_t status;
     dfs_error_t err = {0};
     dfs_t *dfs = status_ask (&status, &err);
 
+    (void)call;
     if (!dfs)
         return tool_fail (NULL, &err);
     if (tool_common.json)
@@ -58,11 +59,12 @@ static int try_transfer (dfs_t *dfs, const char *to, dfs_error_t *err)
     return rc;
 }
 
-static int transfer (const char *to)
+int admin_broker_transfer (tool_call_t *call)
 {
+    const char *to = call->operands[0];
     char name[64];
     dfs_error_t err = {0};
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     int status = 0;
 
     if (!to && !pick (dfs, name, sizeof name, &err)) {
@@ -77,7 +79,6 @@ static int transfer (const char *to)
         status = tool_fail (to ? to : name, &err);
     else
         tool_say ("broker %s is now the leader\n", to ? to : name);
-    dfs_close (&dfs);
     return status;
 }
 
@@ -89,25 +90,16 @@ static int show_progress (void *arg)
     return 0;
 }
 
-static int replace (char *name)
+int admin_broker_replace (tool_call_t *call)
 {
+    char *name = call->operands[0];
     dfs_error_t err = {0};
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     int status = 0;
 
     if (dfs_broker_replace (dfs, name, show_progress, name, &err) < 0)
         status = tool_fail (name, &err);
     else
         tool_say ("broker %s is up to date and is now a voter\n", name);
-    dfs_close (&dfs);
     return status;
-}
-
-int admin_brokers (char **operands, int n)
-{
-    if (n == 0 || strcmp (operands[0], "list") == 0)
-        return list ();
-    if (strcmp (operands[0], "transfer") == 0)
-        return transfer (n == 2 ? operands[1] : NULL);
-    return replace (operands[1]);
 }

@@ -3,29 +3,20 @@
  * help text. */
 #include "client/cli/admin/admin_commands.h"
 
-#include "client/cli/admin/admin_health.h"
-#include "client/cli/admin/admin_maintenance.h"
-#include "client/cli/history/retention.h"
+#include "client/cli/verbs.h"
 
 /* --- workers and brokers --- */
 
-static const tool_option_t remove_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {ADMIN_FORCE, "force", NULL,
-     "remove a dead worker even if it has the only replica of some chunks; those "
-     "chunks are lost"},
-    {0, NULL, NULL, NULL},
-};
-
 static const tool_option_t preview_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
 };
 
 static const tool_option_t upgrade_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL,
-     "show the versions, and do not raise the format level"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "show the versions, and do not raise the format level",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
 };
 
 static const tool_verb_t node_commands[] = {
@@ -37,6 +28,7 @@ static const tool_verb_t node_commands[] = {
     {.name = "worker drain",
      .args = "WORKER",
      .help = "move all replicas off a worker",
+     .run = admin_worker_drain,
      .description =
          "Move all replicas from WORKER to other workers. WORKER keeps serving reads "
          "in the meantime. The command returns immediately; 'dfs-client status' shows "
@@ -45,12 +37,14 @@ static const tool_verb_t node_commands[] = {
     {.name = "worker undrain",
      .args = "WORKER",
      .help = "return a draining worker to service",
+     .run = admin_worker_undrain,
      .description = "Stop draining WORKER, so that it receives new replicas again.",
      .examples = "dfs-client admin worker undrain w3\n"},
     {.name = "worker remove",
      .args = "WORKER",
      .help = "remove a drained or dead worker from the cluster",
-     .options = remove_options,
+     .options = worker_remove_options,
+     .run = admin_worker_remove,
      .description =
          "Remove WORKER from the membership of the cluster. The worker must be "
          "drained, or be dead with all of its chunks replicated elsewhere. Afterwards, "
@@ -60,6 +54,7 @@ static const tool_verb_t node_commands[] = {
     {.name = "worker scrub",
      .args = "[WORKER]",
      .help = "verify the checksums of all replicas on workers",
+     .run = admin_worker_scrub,
      .description = "Make WORKER (default: every worker) read and hash all of its "
                     "replicas now. The command returns immediately; 'dfs-client "
                     "status' shows a note while the scrub is running.",
@@ -74,6 +69,7 @@ static const tool_verb_t node_commands[] = {
     {.name = "repair resume",
      .args = "",
      .help = "resume repair after it was paused",
+     .run = admin_repair_resume,
      .description = "Resume repair immediately. The cluster pauses repair when many "
                     "workers become unreachable at once, and waits for workers that "
                     "were stopped cleanly. Run this command if they will not return "
@@ -82,11 +78,13 @@ static const tool_verb_t node_commands[] = {
     {.name = "broker",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "list or readmit brokers, or change the leader",
+     .run = admin_broker_list,
      .description = "Manage the brokers. Without a subcommand, list them.",
      .examples = "dfs-client admin broker list\n"},
     {.name = "broker list",
      .args = "",
      .help = "list the brokers with their roles and log positions",
+     .run = admin_broker_list,
      .description = "List the brokers with their role, voting status, position in the "
                     "metadata log and last contact. If there is no leader, any "
                     "reachable broker reports its own view.",
@@ -95,12 +93,14 @@ static const tool_verb_t node_commands[] = {
     {.name = "broker transfer",
      .args = "[BROKER]",
      .help = "make another broker the leader",
+     .run = admin_broker_transfer,
      .description = "Transfer leadership to BROKER without interrupting clients. The "
                     "default is the follower with the most complete log.",
      .examples = "dfs-client admin broker transfer b2\n"},
     {.name = "broker replace",
      .args = "BROKER",
      .help = "readmit a broker that has lost its data",
+     .run = admin_broker_replace,
      .description = "Readmit BROKER after it has lost its data. First label an empty "
                     "data directory with 'dfs-cluster label --new', and start the "
                     "broker. It receives the metadata while the cluster keeps serving, "
@@ -111,6 +111,7 @@ static const tool_verb_t node_commands[] = {
      .args = "",
      .help = "raise the format level after all nodes are upgraded",
      .options = upgrade_options,
+     .run = admin_upgrade,
      .description = "Show the dfs version of every node, and raise the format level of "
                     "the cluster to enable the features of that version. Every broker "
                     "and worker must be running and must support the new level.\n\n"
@@ -129,18 +130,11 @@ static const tool_verb_t node_commands[] = {
 
 /* --- space --- */
 
-static const tool_option_t prune_options[] = {
-    {RETENTION_OLDER, "older", "WHEN",
-     "erase only the versions that were replaced or deleted before WHEN, such as 7d or "
-     "'2026-12-24 18:00'"},
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and erase nothing"},
-    {0, NULL, NULL, NULL},
-};
-
 static const tool_verb_t space_commands[] = {
     {.name = "rebalance",
      .args = "",
      .help = "even out disk usage across the workers",
+     .run = admin_rebalance,
      .description =
          "Start moving replicas from fuller workers to emptier ones now. Rebalancing "
          "also starts automatically, at a lower rate, when a worker is more than 5 "
@@ -166,6 +160,7 @@ static const tool_verb_t space_commands[] = {
     {.name = "reclaim status",
      .args = "",
      .help = "show the progress of freeing unused chunks",
+     .run = admin_reclaim_status,
      .description =
          "Show how many chunks are unused or marked for deletion, how much was deleted "
          "since the broker started, and whether reclaim is paused.",
@@ -177,6 +172,7 @@ static const tool_verb_t space_commands[] = {
     {.name = "reclaim explain",
      .args = "PATH|CHUNK",
      .help = "show why chunks are kept, or when they will be deleted",
+     .run = admin_reclaim_explain,
      .description = "Show whether each chunk of the file PATH, or the single CHUNK, is "
                     "in use, when it will be deleted, and where its replicas are. "
                     "CHUNK is a chunk ID, or a unique prefix of at least 8 digits.",
@@ -190,6 +186,7 @@ static const tool_verb_t space_commands[] = {
     {.name = "reclaim pause",
      .args = "",
      .help = "cancel pending deletions and pause reclaim",
+     .run = admin_reclaim_pause,
      .description = "Unmark all chunks that are marked for deletion, and pause reclaim "
                     "until 'dfs-client admin reclaim resume'. Deletions that were "
                     "already sent to workers are not canceled.",
@@ -198,6 +195,7 @@ static const tool_verb_t space_commands[] = {
      .args = "",
      .help = "resume reclaim after it was paused",
      .options = preview_options,
+     .run = admin_reclaim_resume,
      .description = "Resume reclaim. Chunks that are on the workers but not in the "
                     "metadata will then be deleted. Read the reason for the pause in "
                     "'dfs-client admin reclaim status' first.",
@@ -215,6 +213,7 @@ static const tool_verb_t space_commands[] = {
      .args = "PATH",
      .help = "permanently erase the old versions below a path",
      .options = prune_options,
+     .run = admin_history_prune,
      .description = "Permanently erase the old versions and deleted files at and below "
                     "PATH, from both history and snapshots. Current files stay. The "
                     "command waits for the end. If a history lock or a locked snapshot "
@@ -234,21 +233,11 @@ static const tool_verb_t space_commands[] = {
 
 /* --- encryption --- */
 
-static const tool_option_t shred_options[] = {
-    {ADMIN_FORCE, "force", NULL, "confirm that the data is to be destroyed"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t rotate_options[] = {
-    {ADMIN_RECOVERY, "recovery", NULL, "also replace the recovery key, and print it"},
-    {ADMIN_DRY_RUN, "dry-run", NULL, "only show which keys would be retired"},
-    {0, NULL, NULL, NULL},
-};
-
 static const tool_option_t recovery_key_options[] = {
-    {ADMIN_RECOVERY_KEY, "recovery-key", "FILE",
-     "read the recovery key from FILE, or from standard input for -"},
-    {0, NULL, NULL, NULL},
+    {0, "recovery-key", "FILE",
+     "read the recovery key from FILE, or from standard input for -",
+     TOOL_TEXT (recovery_args_t, recovery_key)},
+    {0},
 };
 
 static const tool_verb_t encryption_commands[] = {
@@ -267,6 +256,7 @@ static const tool_verb_t encryption_commands[] = {
     {.name = "encryption status",
      .args = "",
      .help = "show the master key, and which brokers have it",
+     .run = admin_encryption_status,
      .description =
          "Show the IDs of the master key and the recovery key, the number of "
          "directory keys, and which brokers have the master key.",
@@ -274,6 +264,7 @@ static const tool_verb_t encryption_commands[] = {
     {.name = "encryption init",
      .args = "",
      .help = "give the cluster a master key and a recovery key",
+     .run = admin_encryption_init,
      .description =
          "Create the master key, and print the recovery key once. From then on, "
          "directories can have managed keys, and metadata backups are encrypted. "
@@ -284,6 +275,7 @@ static const tool_verb_t encryption_commands[] = {
      .args = "",
      .help = "replace the master key without rewriting data",
      .options = rotate_options,
+     .run = admin_encryption_rotate,
      .description =
          "Wrap all managed keys with a new master key, once every broker has confirmed "
          "that it has this key. The command maintains the master key file if this "
@@ -299,6 +291,7 @@ static const tool_verb_t encryption_commands[] = {
     {.name = "encryption new-key",
      .args = "",
      .help = "print a random master key for a key command",
+     .run = admin_encryption_new_key,
      .description = "Print a random key in the form that master-key-command must "
                     "print. The command changes nothing, and needs no cluster.",
      .examples = "dfs-client admin encryption new-key\n"},
@@ -306,6 +299,7 @@ static const tool_verb_t encryption_commands[] = {
      .args = "",
      .help = "replace a lost master key by using the recovery key",
      .options = recovery_key_options,
+     .run = admin_encryption_recover,
      .description =
          "Open all managed keys with the recovery key, and wrap them with a new master "
          "key, which is provided as for 'admin encryption rotate'. If the command is "
@@ -317,6 +311,7 @@ static const tool_verb_t encryption_commands[] = {
      .args = "PATH",
      .help = "destroy a directory, its history and its key",
      .options = shred_options,
+     .run = admin_encryption_shred,
      .description =
          "Destroy the key of the encrypted directory PATH, and then delete the "
          "directory and its history. PATH may already be deleted. The command "
@@ -337,14 +332,6 @@ static const tool_verb_t encryption_commands[] = {
 
 /* --- metadata backups --- */
 
-static const tool_option_t backup_options[] = {
-    {ADMIN_APPEND, "append", NULL, "append the changes since FILE was last written"},
-    {ADMIN_FOLLOW, "follow", NULL,
-     "append as --append does, and then keep appending new changes every second until "
-     "interrupted"},
-    {0, NULL, NULL, NULL},
-};
-
 static const tool_verb_t backup_commands[] = {
     {.name = "backup",
      .args = TOOL_SUBCOMMAND,
@@ -355,6 +342,7 @@ static const tool_verb_t backup_commands[] = {
      .args = "FILE",
      .help = "write the metadata of the cluster to a local file",
      .options = backup_options,
+     .run = admin_backup_create,
      .description =
          "Write the metadata of the cluster to the local FILE, or to standard output "
          "if FILE is '-'. The backup has the namespace, history, users and chunk "
@@ -375,6 +363,7 @@ static const tool_verb_t backup_commands[] = {
      .args = "FILE",
      .help = "verify a metadata backup",
      .options = recovery_key_options,
+     .run = admin_backup_check,
      .description =
          "Verify the metadata backup FILE, and show its point in time and number of "
          "files. The command needs dfs-broker on this machine and free space next to "

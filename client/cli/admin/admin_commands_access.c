@@ -1,73 +1,72 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Defines the admin subcommands for users, groups and rate limits, with their help
  * text. */
-#include "client/cli/access/rate_limit.h"
 #include "client/cli/access/users.h"
 #include "client/cli/admin/admin_commands.h"
+#include "client/cli/verbs.h"
 
 static const tool_option_t add_options[] = {
-    {USERS_READ, "read", "DIR", "grant read permission on DIR"},
-    {USERS_WRITE, "write", "DIR", "grant write permission on DIR"},
-    {USERS_ADMIN, "admin", NULL, "make the user an administrator"},
-    {USERS_WEB, "web", NULL,
+    {0, "read", "DIR", "grant read permission on DIR",
+     TOOL_TEXT (users_options_t, read)},
+    {0, "write", "DIR", "grant write permission on DIR",
+     TOOL_TEXT (users_options_t, write)},
+    {0, "admin", NULL, "make the user an administrator",
+     TOOL_FLAG (users_options_t, admin)},
+    {0, "web", NULL,
      "print a link with which the user sets a password in a browser, instead of a "
-     "token"},
-    {USERS_GATEWAY, "gateway", NULL,
+     "token",
+     TOOL_FLAG (users_options_t, web)},
+    {0, "gateway", NULL,
      "create the user of a gateway, which acts for its clients and has no permissions "
-     "of its own"},
-    {USERS_FOR, "for", "TIME",
-     "let the invitation token expire after TIME (default: 3d)"},
-    {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
-    {USERS_HERE, "here", NULL,
+     "of its own",
+     TOOL_FLAG (users_options_t, gateway)},
+    {0, "for", "TIME", "let the invitation token expire after TIME (default: 3d)",
+     TOOL_DURATION (users_options_t, for_ns, 1, UINT64_MAX)},
+    {0, "key", "KEY", "register this public key instead of printing a token",
+     TOOL_TEXT (users_options_t, key)},
+    {0, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
-     "NAME' works immediately"},
-    {0, NULL, NULL, NULL},
+     "NAME' works immediately",
+     TOOL_FLAG (users_options_t, here)},
+    {0},
 };
 
 static const tool_option_t invite_options[] = {
-    {USERS_FOR, "for", "TIME",
-     "let the invitation token expire after TIME (default: 3d)"},
-    {USERS_KEY, "key", "KEY", "register this public key instead of printing a token"},
-    {USERS_HERE, "here", NULL,
+    {0, "for", "TIME", "let the invitation token expire after TIME (default: 3d)",
+     TOOL_DURATION (users_options_t, for_ns, 1, UINT64_MAX)},
+    {0, "key", "KEY", "register this public key instead of printing a token",
+     TOOL_TEXT (users_options_t, key)},
+    {0, "here", NULL,
      "create the key on this machine instead of printing a token, so that '--user "
-     "NAME' works immediately"},
-    {USERS_WEB, "web", NULL,
+     "NAME' works immediately",
+     TOOL_FLAG (users_options_t, here)},
+    {0, "web", NULL,
      "reset the password: print a link with which the user sets a new one in a "
-     "browser"},
-    {0, NULL, NULL, NULL},
+     "browser",
+     TOOL_FLAG (users_options_t, web)},
+    {0},
 };
 
 static const tool_option_t preview_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (users_options_t, dry_run)},
+    {0},
 };
 
 static const tool_option_t revoke_options[] = {
-    {USERS_KEY_FILES, "key-files", NULL,
-     "revoke the keys without a machine name, which the list shows as 'a key file'"},
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t limit_options[] = {
-    {USERS_READ, "read", "SIZE", "limit reads to SIZE per second, or 'none'"},
-    {USERS_WRITE, "write", "SIZE", "limit writes to SIZE per second, or 'none'"},
-    {RATE_LIMIT_OPS, "ops", "N", "limit operations to N per second, or 'none'"},
-    {RATE_LIMIT_PRIORITY, "priority", "LEVEL",
-     "set the priority under contention: low, normal, high, or 'none' to inherit it"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t audit_options[] = {
-    {USERS_SINCE, "since", "WHEN",
-     "show only the changes since WHEN, such as 1d or '2026-12-24 18:00'"},
-    {0, NULL, NULL, NULL},
+    {0, "key-files", NULL,
+     "revoke the keys without a machine name, which the list shows as 'a key file'",
+     TOOL_FLAG (users_options_t, key_files)},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (users_options_t, dry_run)},
+    {0},
 };
 
 const tool_verb_t admin_access_commands[] = {
     {.name = "user",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage users",
+     .run = admin_user_list,
      .description =
          "Manage users and the machines from which they connect. Without a subcommand, "
          "list the users. To change permissions, use 'dfs-client share'.",
@@ -77,6 +76,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "user list",
      .args = "",
      .help = "list the users and their machines",
+     .run = admin_user_list,
      .description = "List the users with their role, state, registered machines and "
                     "open invitations.",
      .details =
@@ -87,6 +87,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME…",
      .help = "create users and print their invitation tokens",
      .options = add_options,
+     .run = admin_user_add,
      .description = "Create each user NAME, and print a 'dfs-client join' command for "
                     "that user to run. The command contains an invitation token, which "
                     "is a secret and works once. A new user can access only the "
@@ -99,6 +100,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME…",
      .help = "invite an existing user on another machine",
      .options = invite_options,
+     .run = admin_user_invite,
      .description = "Print a new invitation token for each existing user NAME, so that "
                     "the user can join from another machine.",
      .details = "With --web, the previous password, its sessions and any earlier link "
@@ -108,6 +110,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME…",
      .help = "revoke the unused invitation tokens of users",
      .options = preview_options,
+     .run = admin_user_uninvite,
      .description =
          "Revoke all unused invitation tokens and links of each user NAME. Machines "
          "that have already joined keep their access.",
@@ -116,6 +119,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME [MACHINE…]",
      .help = "revoke the keys of a user's lost machines",
      .options = revoke_options,
+     .run = admin_user_revoke,
      .description = "Permanently revoke the keys that the user NAME has on each "
                     "MACHINE, and end the web sessions that were started there or with "
                     "a password. "
@@ -125,6 +129,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "user disable",
      .args = "NAME…",
      .help = "suspend the access of users",
+     .run = admin_user_disable,
      .description = "Suspend the access of each user NAME immediately, including "
                     "transfers in progress. The user keeps all keys and permissions, "
                     "and 'dfs-client admin user enable' restores access.",
@@ -132,12 +137,14 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "user enable",
      .args = "NAME…",
      .help = "restore the access of disabled users",
+     .run = admin_user_enable,
      .description = "Restore the access of each disabled user NAME.",
      .examples = "dfs-client admin user enable anna\n"},
     {.name = "user transfer",
      .args = "FROM TO",
      .help = "give a user's files, keys and permissions to another user",
      .options = preview_options,
+     .run = admin_user_transfer,
      .description =
          "Make TO the owner of all files, directories and program keys of FROM, and "
          "grant TO each permission that was granted to FROM by name. Groups, quotas "
@@ -152,6 +159,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME…",
      .help = "remove users and revoke their keys permanently",
      .options = preview_options,
+     .run = admin_user_remove,
      .description =
          "Remove each user NAME, and permanently revoke all keys of that user. The "
          "files of the user stay, and files and history still show the name. A later "
@@ -162,6 +170,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "id",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "map users and groups to UIDs and GIDs",
+     .run = admin_id_list,
      .description = "Map users and groups to the numbers that they have on file "
                     "servers. A file that a mapped user saves through a shared mount "
                     "belongs to that user, and the uploads of that user have these "
@@ -170,11 +179,13 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "id list",
      .args = "",
      .help = "list the UIDs and GIDs",
+     .run = admin_id_list,
      .description = "List all users and groups with their UID and GID.",
      .examples = "dfs-client admin id list\n"},
     {.name = "id set",
      .args = "NAME [IDS]",
      .help = "set the UID and GID of a user, or the GID of a group",
+     .run = admin_id_set,
      .description =
          "Map the user or group NAME to IDS, which has the form UID:GID for a user and "
          "GID for a group. Without IDS, use the numbers that NAME has on this machine.",
@@ -186,11 +197,13 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "id remove",
      .args = "NAME",
      .help = "remove the UID and GID of a user or group",
+     .run = admin_id_remove,
      .description = "Remove the mapping of the user or group NAME.",
      .examples = "dfs-client admin id remove anna\n"},
     {.name = "group",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage groups",
+     .run = admin_group_list,
      .description =
          "Manage groups of users. You can share a directory with a group in the same "
          "way as with a user. Without a subcommand, list the groups.",
@@ -200,11 +213,13 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "group list",
      .args = "",
      .help = "list the groups and their members",
+     .run = admin_group_list,
      .description = "List each group with its members.",
      .examples = "dfs-client admin group list\n"},
     {.name = "group add",
      .args = "GROUP USER…",
      .help = "add users to a new or existing group",
+     .run = admin_group_add,
      .description =
          "Add each USER to GROUP, and create the group if it does not exist.",
      .examples = "dfs-client admin group add design anna ben\n"},
@@ -212,11 +227,13 @@ const tool_verb_t admin_access_commands[] = {
      .args = "GROUP [USER…]",
      .help = "remove users from a group, or delete the group",
      .options = preview_options,
+     .run = admin_group_remove,
      .description = "Remove each USER from GROUP. Without USER, delete the group.",
      .examples = "dfs-client admin group remove design ben\n"},
     {.name = "limit",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage rate limits and priorities",
+     .run = admin_limit_list,
      .description =
          "Manage the rate limits and priorities of users, groups and program "
          "keys. Without a subcommand, list them.",
@@ -228,6 +245,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "limit list",
      .args = "",
      .help = "list the rate limits and priorities",
+     .run = admin_limit_list,
      .description = "List each user, group and program key that has a rate limit or a "
                     "priority. A user who is not an administrator sees only the "
                     "entries that apply to that user or to that user's keys.",
@@ -236,6 +254,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "NAME…",
      .help = "set the rate limit and priority of users, groups or keys",
      .options = limit_options,
+     .run = admin_limit_set,
      .description =
          "Limit the rates of each user, group or program key NAME in the whole "
          "cluster, "
@@ -252,6 +271,7 @@ const tool_verb_t admin_access_commands[] = {
     {.name = "limit remove",
      .args = "NAME…",
      .help = "remove rate limits and priorities",
+     .run = admin_limit_remove,
      .description = "Remove all rates and the priority of each user, group or program "
                     "key NAME. The limits of its groups or of its owner still apply.",
      .examples = "dfs-client admin limit remove acme\n"},
@@ -259,6 +279,7 @@ const tool_verb_t admin_access_commands[] = {
      .args = "",
      .help = "show the log of administrative changes",
      .options = audit_options,
+     .run = admin_audit,
      .description =
          "Show the changes of the last year to users, permissions, quotas, "
          "rate limits, workers and policies, and to the pauses of repair "

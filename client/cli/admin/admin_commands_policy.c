@@ -1,85 +1,19 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Defines the admin subcommands for policies, with their help text. */
 #include "client/cli/admin/admin_commands.h"
-#include "client/cli/admin/policy_storage.h"
-#include "client/cli/history/retention.h"
+#include "client/cli/verbs.h"
 
 static const tool_option_t preview_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t create_options[] = {
-    {ADMIN_REPLICAS, "replicas", "N",
-     "keep N replicas of each chunk (1 to 8; required)"},
-    {ADMIN_MIN_REPLICAS, "min-replicas", "N",
-     "fail a write that cannot store at least N replicas (default: 2, or 1 with "
-     "--replicas 1)"},
-    {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
-     "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
-    {STORAGE_CODE, "code", "K+M|off",
-     "store cold chunks as K data and M parity shards, such as 4+2"},
-    {STORAGE_CODE_AFTER, "code-after", "TIME",
-     "code chunks that were unused for TIME (0: at once)"},
-    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
-     "decide whether the code may replace replicas that would survive more failures "
-     "(default: refuse)"},
-    {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
-     "move chunks that were unused for TIME to an S3 bucket"},
-    {RETENTION_HISTORY, "history", "TIME",
-     "keep old versions for at least TIME, such as 7d"},
-    {RETENTION_HISTORY_MAX, "history-max", "TIME",
-     "keep old versions for up to TIME if space allows"},
-    {RETENTION_KEEP, "keep", "RULES",
-     "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
-    {RETENTION_LOCK, "lock", "TIME",
-     "prevent all users, including administrators, from erasing history that is newer "
-     "than TIME; a shorter lock takes effect after the period of the old one"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t set_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {ADMIN_REPLICAS, "replicas", "N", "keep N replicas of each chunk (1 to 8)"},
-    {ADMIN_MIN_REPLICAS, "min-replicas", "N",
-     "fail a write that cannot store at least N replicas"},
-    {ADMIN_CHUNK_SIZE, "chunk-size", "SIZE",
-     "split new files into chunks of SIZE (64KiB to 64MiB)"},
-    {STORAGE_COMPRESS, "compress", "on|off", "compress new chunks with zstd"},
-    {STORAGE_CODE, "code", "K+M|off",
-     "store cold chunks as K data and M parity shards, such as 4+2"},
-    {STORAGE_CODE_AFTER, "code-after", "TIME",
-     "code chunks that were unused for TIME (0: at once)"},
-    {STORAGE_TOLERANCE, "lower-tolerance", "accept|refuse",
-     "decide whether the code may replace replicas that would survive more failures"},
-    {STORAGE_BUCKET_AFTER, "bucket-after", "TIME|off",
-     "move chunks that were unused for TIME to an S3 bucket"},
-    {RETENTION_HISTORY, "history", "TIME",
-     "keep old versions for at least TIME, such as 7d"},
-    {RETENTION_HISTORY_MAX, "history-max", "TIME",
-     "keep old versions for up to TIME if space allows"},
-    {RETENTION_KEEP, "keep", "RULES",
-     "take snapshots automatically and keep this many, as in "
-     "hourly=24,daily=14,weekly=8,monthly=12,yearly=5, or 'none'"},
-    {RETENTION_LOCK, "lock", "TIME",
-     "prevent all users, including administrators, from erasing history that is newer "
-     "than TIME; a shorter lock takes effect after the period of the old one"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t assign_options[] = {
-    {ADMIN_DRY_RUN, "dry-run", NULL, "show the effect, and change nothing"},
-    {'r', "recursive", NULL,
-     "also assign the policy to the existing contents of directories"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
 };
 
 const tool_verb_t admin_policy_commands[] = {
     {.name = "policy",
      .args = "[" TOOL_SUBCOMMAND "]",
      .help = "manage policies",
+     .run = admin_policy_list,
      .description = "Manage policies. A policy sets the replica count, chunk size, "
                     "history retention and snapshot schedule of the files that are "
                     "assigned to it. Without a subcommand, list the policies.",
@@ -90,6 +24,7 @@ const tool_verb_t admin_policy_commands[] = {
     {.name = "policy list",
      .args = "",
      .help = "list the policies",
+     .run = admin_policy_list,
      .description = "List the policies with their replica counts, chunk size, history "
                     "retention, history lock and snapshot schedule.",
      .details =
@@ -100,7 +35,8 @@ const tool_verb_t admin_policy_commands[] = {
     {.name = "policy create",
      .args = "NAME",
      .help = "create a policy",
-     .options = create_options,
+     .options = policy_create_options,
+     .run = admin_policy_create,
      .description =
          "Create the policy NAME. It applies to no files until you assign "
          "it with 'dfs-client admin policy assign'.\n\n"
@@ -111,7 +47,8 @@ const tool_verb_t admin_policy_commands[] = {
     {.name = "policy set",
      .args = "NAME",
      .help = "change the replication, retention or snapshots of a policy",
-     .options = set_options,
+     .options = policy_set_options,
+     .run = admin_policy_set,
      .description =
          "Change the given settings of the policy NAME. The cluster adds or deletes "
          "replicas of existing files in the background.\n\n"
@@ -166,7 +103,8 @@ const tool_verb_t admin_policy_commands[] = {
     {.name = "policy assign",
      .args = "NAME PATH…",
      .help = "assign a policy to files and directories",
-     .options = assign_options,
+     .options = policy_assign_options,
+     .run = admin_policy_assign,
      .description = "Assign the policy NAME to each PATH. New files inherit the policy "
                     "of their directory. Existing files in a directory keep their "
                     "policy unless you use --recursive. That option also reaches the "
@@ -181,6 +119,7 @@ const tool_verb_t admin_policy_commands[] = {
      .args = "NAME",
      .help = "delete an unused policy",
      .options = preview_options,
+     .run = admin_policy_remove,
      .description =
          "Delete the policy NAME. The command fails if any file, directory, chunk or "
          "old version still uses the policy. The default policy cannot be deleted.",

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/admin/admin_commands.h"
 #include "client/cli/admin/admin_shred.h"
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_encryption.h"
@@ -100,8 +101,9 @@ static void status_text (const Dfs__MasterKeyReply *status)
                 keys->next);
 }
 
-static int show_status (dfs_t *dfs)
+int admin_encryption_status (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
     Dfs__MasterKey request = DFS__MASTER_KEY__INIT;
     Dfs__MasterKeyReply *status;
     dfs_error_t err = {0};
@@ -119,11 +121,12 @@ static int show_status (dfs_t *dfs)
 
 /* --- changing the master key --- */
 
-static int print_new_key (void)
+int admin_encryption_new_key (tool_call_t *call)
 {
     char text[KEY_LIST_MAX * KEY_LIST_LINE];
     key_list_t keys = {0};
 
+    (void)call;
     master_key_generate (&keys);
     const int len = (int)key_list_format (&keys, text) - 1;
     printf (tool_common.json ? "{\"key\": \"%.*s\"}\n" : "%.*s\n", len, text);
@@ -153,30 +156,56 @@ static int change_key (dfs_t *dfs, enum master_key_goal goal, const char *recove
     return rc < 0 ? tool_fail (NULL, &err) : 0;
 }
 
-int admin_encryption (char **operands, int n, bool force, bool recovery,
-                      const char *recovery_key, bool dry_run)
-{
-    const char *action = operands[0];
-    int status;
+typedef struct rotate_args {
+    enum master_key_goal goal;
+    bool dry_run;
+} rotate_args_t;
 
-    if (strcmp (action, "new-key") == 0)
-        return print_new_key ();
-    if (strcmp (action, "recover") == 0 && !recovery_key)
+const tool_option_t rotate_options[] = {
+    {0, "recovery", NULL, "also replace the recovery key, and print it",
+     TOOL_SET (rotate_args_t, goal, MASTER_KEY_ROTATE_RECOVERY)},
+    {0, "dry-run", NULL, "only show which keys would be retired",
+     TOOL_FLAG (rotate_args_t, dry_run)},
+    {TOOL_DEFAULTS (rotate_args_t, .goal = MASTER_KEY_ROTATE)},
+};
+
+int admin_encryption_rotate (tool_call_t *call)
+{
+    const rotate_args_t *args = TOOL_ARGS (call, rotate_args_t);
+
+    return change_key (tool_cluster (call), args->goal, NULL, args->dry_run);
+}
+
+int admin_encryption_init (tool_call_t *call)
+{
+    return change_key (tool_cluster (call), MASTER_KEY_INIT, NULL, false);
+}
+
+int admin_encryption_recover (tool_call_t *call)
+{
+    const char *recovery_key = TOOL_ARGS (call, recovery_args_t)->recovery_key;
+
+    if (!recovery_key)
         tool_usage ("encryption recover needs --recovery-key FILE");
-    char *path = strcmp (action, "shred") == 0 ? path_remote (operands[n - 1]) : NULL;
-    dfs_t *dfs = tool_open ();
-    if (path)
-        status = admin_shred (dfs, path, force);
-    else if (strcmp (action, "status") == 0)
-        status = show_status (dfs);
-    else
-        status = change_key (dfs,
-                             recovery_key                   ? MASTER_KEY_RECOVER
-                             : strcmp (action, "init") == 0 ? MASTER_KEY_INIT
-                             : recovery                     ? MASTER_KEY_ROTATE_RECOVERY
-                                                            : MASTER_KEY_ROTATE,
-                             recovery_key, dry_run);
-    dfs_close (&dfs);
+    return change_key (tool_cluster (call), MASTER_KEY_RECOVER, recovery_key, false);
+}
+
+typedef struct shred_args {
+    bool force;
+} shred_args_t;
+
+const tool_option_t shred_options[] = {
+    {0, "force", NULL, "confirm that the data is to be destroyed",
+     TOOL_FLAG (shred_args_t, force)},
+    {0},
+};
+
+int admin_encryption_shred (tool_call_t *call)
+{
+    char *path = path_remote (call->operands[0]);
+    const int status =
+        admin_shred (tool_cluster (call), path, TOOL_ARGS (call, shred_args_t)->force);
+
     free (path);
     return status;
 }

@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The brokers know maintenance only for workers, so a host is expanded here. */
-#include "client/cli/admin/admin_maintenance.h"
-
 #include <string.h>
 #include <strings.h>
 
-#include "client/cli/access/users.h"
+#include "client/cli/admin/admin_commands.h"
 #include "client/cli/util/status_query.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_admin.h"
 #include "common/units.h"
 
 #define DEFAULT_DURATION (2 * 3600 * SEC)
 
+typedef struct start_args {
+    uint64_t for_ns;
+} start_args_t;
+
 static const tool_option_t start_options[] = {
-    {USERS_FOR, "for", "TIME",
-     "end the maintenance after TIME (default: 2h; at most 7d)"},
-    {0, NULL, NULL, NULL},
+    {0, "for", "TIME", "end the maintenance after TIME (default: 2h; at most 7d)",
+     TOOL_DURATION (start_args_t, for_ns, 1, UINT64_MAX)},
+    {TOOL_DEFAULTS (start_args_t, .for_ns = DEFAULT_DURATION)},
 };
 
 const tool_verb_t admin_maintenance_commands[] = {
@@ -30,6 +33,7 @@ const tool_verb_t admin_maintenance_commands[] = {
      .args = "HOST|WORKER",
      .help = "start or extend the maintenance of a host or a worker",
      .options = start_options,
+     .run = admin_maintenance_start,
      .description = "Make repair wait for WORKER, or for all workers on HOST, however "
                     "and however often they stop. The workers serve clients while they "
                     "run. While they are down, their chunks have less redundancy.",
@@ -40,6 +44,7 @@ const tool_verb_t admin_maintenance_commands[] = {
     {.name = "maintenance end",
      .args = "HOST|WORKER",
      .help = "end the maintenance of a host or a worker early",
+     .run = admin_maintenance_end,
      .description = "End the maintenance of WORKER, or of all workers on HOST. Repair "
                     "then treats them like any other worker.",
      .examples = "dfs-client admin maintenance end store2\n"},
@@ -76,12 +81,8 @@ static int set_worker (dfs_t *dfs, const char *name, uint64_t duration_ns)
     return 0;
 }
 
-int admin_maintenance (char **operands, int n, uint64_t for_ns)
+static int set_workers (const char *target, uint64_t duration_ns)
 {
-    const char *target = operands[n - 1];
-    const uint64_t duration_ns = strcmp (operands[0], "end") == 0 ? 0
-                                 : for_ns > 0                     ? for_ns
-                                                                  : DEFAULT_DURATION;
     dfs_status_t status;
     dfs_t *dfs = status_need (&status);
     size_t matches = 0;
@@ -102,4 +103,14 @@ int admin_maintenance (char **operands, int n, uint64_t for_ns)
         return rc;
     tool_error (target, "no worker has this name or runs on this host");
     return dfs_error_status (DFS_ENOENT);
+}
+
+int admin_maintenance_start (tool_call_t *call)
+{
+    return set_workers (call->operands[0], TOOL_ARGS (call, start_args_t)->for_ns);
+}
+
+int admin_maintenance_end (tool_call_t *call)
+{
+    return set_workers (call->operands[0], 0);
 }

@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/admin/admin_reclaim.h"
+#include "client/cli/admin/preview.h"
+#include "client/cli/verbs.h"
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -15,8 +16,9 @@
 #define LOOKS   20 /* at most, for fresh figures */
 #define LOOK_MS 100
 
-int admin_rebalance (dfs_t *dfs)
+int admin_rebalance (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
     dfs_status_t s = {0};
     uint64_t looks;
@@ -57,8 +59,9 @@ static const char *span (char *text, size_t cap, uint64_t ns)
     return text;
 }
 
-int admin_reclaim_status (dfs_t *dfs)
+int admin_reclaim_status (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
     dfs_status_t s = {0};
     dfs_error_t err = {0};
 
@@ -84,15 +87,19 @@ int admin_reclaim_status (dfs_t *dfs)
     return 0;
 }
 
-int admin_reclaim_resume (dfs_t *dfs)
+int admin_reclaim_resume (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
 
+    if (TOOL_ARGS (call, tool_preview_t)->dry_run)
+        return preview_end (preview_reclaim_resume (dfs));
     return dfs_reclaim_resume (dfs, &err) < 0 ? tool_fail (NULL, &err) : 0;
 }
 
-int admin_reclaim_undo (dfs_t *dfs)
+int admin_reclaim_pause (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
     dfs_status_t s = {0};
 
@@ -240,8 +247,10 @@ static bool is_id (const char *text)
     return n >= 8 && n <= 64 && strspn (text, "0123456789abcdefABCDEF") == n;
 }
 
-int admin_reclaim_explain (dfs_t *dfs, const char *what)
+int admin_reclaim_explain (tool_call_t *call)
 {
+    dfs_t *dfs = tool_cluster (call);
+    const char *what = call->operands[0];
     ids_t list = {0};
     dfs_status_t status = {0};
     dfs_error_t err = {0};

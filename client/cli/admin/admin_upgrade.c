@@ -3,7 +3,6 @@
  * format level of the cluster. The level rises only if all nodes support it. The
  * command runs on the main thread. */
 #include <stdio.h>
-#include <string.h>
 
 #include "client/cli/verbs.h"
 #include "client/link/mirror_record.h"
@@ -126,8 +125,10 @@ static int upgrade_mirror_records (dfs_t *dfs)
                : 0;
 }
 
-int admin_upgrade (dfs_t *dfs, bool dry_run)
+int admin_upgrade (tool_call_t *call)
 {
+    const bool dry_run = TOOL_ARGS (call, tool_preview_t)->dry_run;
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
     node_versions_t versions;
     int status = 0;

@@ -1,11 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* A change reads the current settings, applies the options, and names those that it
  * sets. */
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <strings.h>
 
 #include "client/cli/admin/policy_space.h"
 #include "client/cli/admin/policy_storage.h"
@@ -18,61 +15,6 @@
 #include "msgs/frames/stripe.h"
 
 #define DEFAULT_POLICY 1
-
-static void parse_compress (storage_options_t *options, const char *value)
-{
-    options->has_compress = true;
-    options->compress = strcasecmp (value, "on") == 0;
-    if (!options->compress && strcasecmp (value, "off") != 0)
-        tool_usage ("--compress must be on or off");
-}
-
-static void parse_code (storage_options_t *options, const char *value)
-{
-    dfs_error_t err = {0};
-
-    options->has_code = true;
-    options->data_shards = options->parity_shards = 0;
-    if (strcasecmp (value, "off") != 0 &&
-        stripe_parse_code (value, &options->data_shards, &options->parity_shards,
-                           &err) < 0)
-        tool_usage ("--code: %s, or off", err.text);
-}
-
-static uint64_t parse_delay (const char *option, const char *value)
-{
-    dfs_error_t err = {0};
-    uint64_t ns = 0;
-
-    if (strcmp (value, "0") != 0 && units_parse_duration (value, &ns, &err) < 0)
-        tool_usage ("%s: %s", option, err.text);
-    return ns;
-}
-
-void storage_parse_option (storage_options_t *options, int key, const char *value)
-{
-    assert (key >= STORAGE_COMPRESS && key <= STORAGE_BUCKET_AFTER);
-    if (key == STORAGE_COMPRESS) {
-        parse_compress (options, value);
-    } else if (key == STORAGE_CODE) {
-        parse_code (options, value);
-    } else if (key == STORAGE_TOLERANCE) {
-        bool accept = strcasecmp (value, "accept") == 0;
-
-        if (!accept && strcasecmp (value, "refuse") != 0)
-            tool_usage ("--lower-tolerance must be accept or refuse");
-        options->tolerance = accept ? DFS_POLICY_ACCEPT_LOWER_TOLERANCE
-                                    : DFS_POLICY_REFUSE_LOWER_TOLERANCE;
-    } else if (key == STORAGE_CODE_AFTER) {
-        options->has_code_after = true;
-        options->code_after_ns = parse_delay ("--code-after", value);
-    } else {
-        options->has_bucket = true;
-        options->bucket = strcasecmp (value, "off") != 0;
-        if (options->bucket)
-            options->bucket_after_ns = parse_delay ("--bucket-after", value);
-    }
-}
 
 /* Returns the flags of the settings that OPTIONS name. */
 static unsigned apply_options (dfs_policy_storage_t *storage,

@@ -20,17 +20,6 @@ typedef struct storage_options {
     unsigned tolerance; /* DFS_POLICY_ACCEPT_LOWER_TOLERANCE, its opposite, or 0 */
 } storage_options_t;
 
-/* These are the option keys. storage_parse_option records one option, and exits with a
- * usage error if VALUE is invalid. */
-enum {
-    STORAGE_COMPRESS = 360,
-    STORAGE_CODE,
-    STORAGE_CODE_AFTER,
-    STORAGE_TOLERANCE,
-    STORAGE_BUCKET_AFTER
-};
-void storage_parse_option (storage_options_t *options, int key, const char *value);
-
 /* Creates or changes POLICY. The storage settings that OPTIONS do not name stay as they
  * are, and a new policy takes them from the default policy. CHANGES names the other
  * settings, as for dfs_policy_update. A DRY_RUN prints the same warnings, and adds the

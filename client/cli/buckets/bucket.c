@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the subcommands of "bucket", on the main thread. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,56 +13,7 @@
 #include "common/memory.h"
 #include "msgs/reason.h"
 
-enum {
-    KEY_VERSIONING = 256,
-    KEY_OBJECT_LOCK,
-    KEY_RETENTION,
-    KEY_FOR,
-    KEY_SPLIT,
-    KEY_PREFIX,
-    KEY_TAG,
-    KEY_LARGER,
-    KEY_SMALLER,
-    KEY_EXPIRE_AFTER,
-    KEY_EXPIRE_ON,
-    KEY_MARKERS,
-    KEY_NONCURRENT,
-    KEY_KEEP,
-    KEY_ABORT
-};
-
 #define SPLIT_HELP "turn each hard link in the bucket into a separate file"
-
-const tool_option_t bucket_set_options[] = {
-    {KEY_VERSIONING, "versioning", "enabled|suspended",
-     "keep a version of each file that is replaced or deleted, or stop doing so"},
-    {KEY_OBJECT_LOCK, "object-lock", NULL,
-     "allow locks on versions, and enable versioning; this cannot be undone"},
-    {KEY_RETENTION, "retention", "KIND",
-     "lock each new version in the mode governance or compliance; none ends that"},
-    {KEY_FOR, "for", "DAYS", "set the duration of --retention, such as 30d or 2y"},
-    {KEY_SPLIT, "split-links", NULL, SPLIT_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t bucket_rule_options[] = {
-    {KEY_PREFIX, "prefix", "TEXT", "match only keys that begin with TEXT"},
-    {KEY_TAG, "tag", "KEY=VALUE", "match only objects with this S3 tag; repeatable"},
-    {KEY_LARGER, "larger-than", "SIZE", "match only objects that are larger than SIZE"},
-    {KEY_SMALLER, "smaller-than", "SIZE",
-     "match only objects that are smaller than SIZE"},
-    {KEY_EXPIRE_AFTER, "expire-after", "DAYS", "delete current files of this age"},
-    {KEY_EXPIRE_ON, "expire-on", "DATE",
-     "delete current files from the start of DATE in UTC"},
-    {KEY_MARKERS, "expire-markers", NULL, "delete markers that hide no version"},
-    {KEY_NONCURRENT, "noncurrent-after", "DAYS",
-     "delete a version this long after it was replaced or deleted"},
-    {KEY_KEEP, "keep-noncurrent", "N",
-     "exempt the N newest noncurrent versions from --noncurrent-after"},
-    {KEY_ABORT, "abort-uploads-after", "DAYS", "abort multipart uploads of this age"},
-    {KEY_SPLIT, "split-links", NULL, SPLIT_HELP},
-    {0, NULL, NULL, NULL},
-};
 
 /* The options of one command. The texts are borrowed from its arguments. */
 typedef struct request {
@@ -76,27 +26,28 @@ typedef struct request {
 
 /* --- options --- */
 
-static uint32_t parse_days (const char *option, const char *text)
+static uint64_t parse_days (const char *option, const char *text)
 {
     const uint64_t ns = tool_duration (option, text, DAY_NS, DAYS_MAX);
 
     if (ns == 0 || ns % DAY_NS != 0)
         tool_usage ("%s: '%s' is not a positive number of whole days", option, text);
-    return (uint32_t)(ns / DAY_NS);
+    return ns / DAY_NS;
 }
 
-static enum dfs_versioning parse_versioning (const char *text)
+static uint64_t parse_versioning (const char *option, const char *text)
 {
     if (strcmp (text, "enabled") == 0)
         return DFS_VERSIONING_ENABLED;
     if (strcmp (text, "suspended") != 0)
-        tool_usage ("--versioning: '%s' is not enabled or suspended", text);
+        tool_usage ("%s: '%s' is not enabled or suspended", option, text);
     return DFS_VERSIONING_SUSPENDED;
 }
 
-static void add_tag (request_t *self, char *text)
+static void add_tag (const tool_value_t *value)
 {
-    char *equals = strchr (text, '=');
+    request_t *self = value->args;
+    char *text = value->text, *equals = strchr (text, '=');
 
     if (!equals || equals == text)
         tool_usage ("--tag: '%s' does not have the form KEY=VALUE", text);
@@ -105,86 +56,62 @@ static void add_tag (request_t *self, char *text)
     self->rule.tags[self->rule.n_tags++] = (dfs_tag_t){text, equals + 1};
 }
 
-static uint64_t positive (const char *option, uint64_t value)
+static void parse_period (const tool_value_t *value)
 {
-    if (value == 0)
-        tool_usage ("%s must be greater than 0", option);
-    return value;
+    dfs_bucket_t *settings = &((request_t *)value->args)->settings;
+    const uint32_t days = (uint32_t)parse_days (value->option, value->text);
+    const bool years = value->text[strlen (value->text) - 1] == 'y' && days % 365 == 0;
+
+    settings->default_days = years ? 0 : days;
+    settings->default_years = years ? days / 365 : 0;
 }
 
-static void parse_rule_option (request_t *self, int key, char *value)
-{
-    dfs_rule_t *rule = &self->rule;
+const tool_option_t bucket_set_options[] = {
+    {0, "versioning", "enabled|suspended",
+     "keep a version of each file that is replaced or deleted, or stop doing so",
+     TOOL_PARSED (request_t, settings.versioning, parse_versioning)},
+    {0, "object-lock", NULL,
+     "allow locks on versions, and enable versioning; this cannot be undone",
+     TOOL_FLAG (request_t, settings.object_lock)},
+    {0, "retention", "KIND",
+     "lock each new version in the mode governance or compliance; none ends that",
+     TOOL_PARSED (request_t, settings.default_mode, lock_parse_mode),
+     TOOL_ALSO (request_t, has_mode)},
+    {0, "for", "DAYS", "set the duration of --retention, such as 30d or 2y",
+     TOOL_CALL (request_t, parse_period)},
+    {0, "split-links", NULL, SPLIT_HELP,
+     TOOL_BITS (request_t, fields, DFS_BUCKET_SPLIT_LINKS)},
+    {0},
+};
 
-    if (key == KEY_PREFIX)
-        rule->prefix = value;
-    else if (key == KEY_TAG)
-        add_tag (self, value);
-    else if (key == KEY_LARGER) {
-        rule->has_size_above = true;
-        rule->size_above = tool_size ("--larger-than", value);
-    } else if (key == KEY_SMALLER)
-        rule->size_below =
-            positive ("--smaller-than", tool_size ("--smaller-than", value));
-    else if (key == KEY_EXPIRE_AFTER)
-        rule->expire_days = parse_days ("--expire-after", value);
-    else if (key == KEY_EXPIRE_ON)
-        rule->expire_date_ns = lock_parse_date ("--expire-on", value);
-    else if (key == KEY_MARKERS)
-        rule->expire_markers = true;
-    else if (key == KEY_NONCURRENT)
-        rule->noncurrent_days = parse_days ("--noncurrent-after", value);
-    else if (key == KEY_KEEP)
-        rule->keep_noncurrent = (uint32_t)positive (
-            "--keep-noncurrent", tool_number ("--keep-noncurrent", value, 100));
-    else
-        rule->abort_upload_days = parse_days ("--abort-uploads-after", value);
-}
-
-static void parse_option (request_t *self, int key, const char *value)
-{
-    dfs_bucket_t *settings = &self->settings;
-
-    if (key == KEY_VERSIONING) {
-        settings->versioning = parse_versioning (value);
-        self->fields |= DFS_BUCKET_VERSIONING;
-    } else if (key == KEY_OBJECT_LOCK)
-        settings->object_lock = true;
-    else if (key == KEY_RETENTION) {
-        settings->default_mode = lock_parse_mode (value);
-        self->has_mode = true;
-    } else if (key == KEY_FOR) {
-        const uint32_t days = parse_days ("--for", value);
-        const bool years = value[strlen (value) - 1] == 'y' && days % 365 == 0;
-        settings->default_days = years ? 0 : days;
-        settings->default_years = years ? days / 365 : 0;
-    } else if (key == KEY_SPLIT)
-        self->fields |= DFS_BUCKET_SPLIT_LINKS;
-    else
-        parse_rule_option (self, key, (char *)(uintptr_t)value);
-}
-
-static void check_settings (const request_t *self)
-{
-    const dfs_bucket_t *settings = &self->settings;
-
-    if ((settings->default_mode != DFS_RETENTION_NONE) !=
-        (settings->default_days || settings->default_years))
-        tool_usage ("--for and '--retention governance|compliance' need each other");
-    if (!(self->fields & DFS_BUCKET_VERSIONING) && !settings->object_lock &&
-        !self->has_mode)
-        tool_usage ("give --versioning, --object-lock or --retention");
-}
-
-static void check_rule (const dfs_rule_t *rule)
-{
-    if (rule->keep_noncurrent && !rule->noncurrent_days)
-        tool_usage ("--keep-noncurrent needs --noncurrent-after");
-    if (!rule->expire_days && !rule->expire_date_ns && !rule->expire_markers &&
-        !rule->noncurrent_days && !rule->abort_upload_days)
-        tool_usage ("give --expire-after, --expire-on, --expire-markers, "
-                    "--noncurrent-after or --abort-uploads-after");
-}
+const tool_option_t bucket_rule_options[] = {
+    {0, "prefix", "TEXT", "match only keys that begin with TEXT",
+     TOOL_TEXT (request_t, rule.prefix)},
+    {0, "tag", "KEY=VALUE", "match only objects with this S3 tag; repeatable",
+     TOOL_CALL (request_t, add_tag)},
+    {0, "larger-than", "SIZE", "match only objects that are larger than SIZE",
+     TOOL_SIZE (request_t, rule.size_above, 0, UINT64_MAX),
+     TOOL_ALSO (request_t, rule.has_size_above)},
+    {0, "smaller-than", "SIZE", "match only objects that are smaller than SIZE",
+     TOOL_SIZE (request_t, rule.size_below, 1, UINT64_MAX)},
+    {0, "expire-after", "DAYS", "delete current files of this age",
+     TOOL_PARSED (request_t, rule.expire_days, parse_days)},
+    {0, "expire-on", "DATE", "delete current files from the start of DATE in UTC",
+     TOOL_PARSED (request_t, rule.expire_date_ns, lock_parse_date)},
+    {0, "expire-markers", NULL, "delete markers that hide no version",
+     TOOL_FLAG (request_t, rule.expire_markers)},
+    {0, "noncurrent-after", "DAYS",
+     "delete a version this long after it was replaced or deleted",
+     TOOL_PARSED (request_t, rule.noncurrent_days, parse_days)},
+    {0, "keep-noncurrent", "N",
+     "exempt the N newest noncurrent versions from --noncurrent-after",
+     TOOL_NUMBER (request_t, rule.keep_noncurrent, 1, 100)},
+    {0, "abort-uploads-after", "DAYS", "abort multipart uploads of this age",
+     TOOL_PARSED (request_t, rule.abort_upload_days, parse_days)},
+    {0, "split-links", NULL, SPLIT_HELP,
+     TOOL_BITS (request_t, fields, DFS_BUCKET_SPLIT_LINKS)},
+    {0},
+};
 
 /* --- output --- */
 
@@ -345,8 +272,9 @@ static int change_rule (dfs_t *dfs, char *path, const char *id, const dfs_rule_t
     return rc;
 }
 
-/* Runs "set", or "rule" with the WORDS that follow it. */
-static int change (dfs_t *dfs, char *path, request_t *self, char **words,
+enum action { SHOW, SET, ADD_RULE, REMOVE_RULE };
+
+static int change (dfs_t *dfs, char *path, request_t *self, enum action action,
                    dfs_error_t *err)
 {
     bucket_path_t old;
@@ -355,47 +283,71 @@ static int change (dfs_t *dfs, char *path, request_t *self, char **words,
     if (rc == 0 && strcmp (old.bucket, path) != 0)
         rc = fail (err, DFS_EINVAL,
                    "is inside the bucket %.300s, which has the settings", old.bucket);
-    if (rc == 0 && !words)
+    if (rc == 0 && action == SET)
         rc = set (dfs, path, self, &old.settings, err);
-    else if (rc == 0) {
-        self->rule.id = words[2];
-        rc = change_rule (dfs, path, words[2],
-                          strcmp (words[0], "add") == 0 ? &self->rule : NULL,
-                          self->fields, &old.settings, err);
-    }
+    else if (rc == 0)
+        rc = change_rule (dfs, path, self->rule.id,
+                          action == ADD_RULE ? &self->rule : NULL, self->fields,
+                          &old.settings, err);
     bucket_path_clear (&old);
     return rc;
 }
 
-int verb_bucket (int argc, char **argv)
+static int run (tool_call_t *call, enum action action)
 {
-    request_t request = {0};
+    request_t request = *TOOL_ARGS (call, request_t);
+    const bool changes = action != SHOW;
     dfs_error_t err = {0};
-    const char *value;
-    int key;
-
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        parse_option (&request, key, value);
-    tool_check (argc, argv);
-    char **words = argv + optind;
-    const bool is_rule = strcmp (words[0], "rule") == 0;
-    const bool changes = strcmp (words[0], "show") != 0;
-    if (is_rule && strcmp (words[1], "add") == 0)
-        check_rule (&request.rule);
-    else if (changes && !is_rule)
-        check_settings (&request);
-    char *path = path_remote (words[is_rule ? 2 : 1]);
-    dfs_t *dfs = tool_open ();
+    char *path = path_remote (call->operands[0]);
+    dfs_t *dfs = tool_cluster (call);
     int rc;
+    request.rule.id = call->operands[1];
     do /* each repetition follows the success of another change */
-        rc = changes ? change (dfs, path, &request, is_rule ? words + 1 : NULL, &err)
-                     : 0;
+        rc = changes ? change (dfs, path, &request, action, &err) : 0;
     while (rc == DFS_ECONFLICT && error_reason (&err) == REASON_BUCKET_CHANGED);
     if (rc == 0 && (!changes || tool_common.json || !tool_common.quiet))
         rc = show (dfs, path, &err);
     const int status = rc < 0 ? tool_fail (path, &err) : 0;
-    dfs_close (&dfs);
     free (request.rule.tags);
     free (path);
     return status;
+}
+
+int verb_bucket_show (tool_call_t *call)
+{
+    return run (call, SHOW);
+}
+
+int verb_bucket_set (tool_call_t *call)
+{
+    request_t *self = TOOL_ARGS (call, request_t);
+    const dfs_bucket_t *settings = &self->settings;
+
+    if (settings->versioning != DFS_VERSIONING_OFF)
+        self->fields |= DFS_BUCKET_VERSIONING;
+    if ((settings->default_mode != DFS_RETENTION_NONE) !=
+        (settings->default_days || settings->default_years))
+        tool_usage ("--for and '--retention governance|compliance' need each other");
+    if (!(self->fields & DFS_BUCKET_VERSIONING) && !settings->object_lock &&
+        !self->has_mode)
+        tool_usage ("give --versioning, --object-lock or --retention");
+    return run (call, SET);
+}
+
+int verb_bucket_rule_add (tool_call_t *call)
+{
+    const dfs_rule_t *rule = &TOOL_ARGS (call, request_t)->rule;
+
+    if (rule->keep_noncurrent && !rule->noncurrent_days)
+        tool_usage ("--keep-noncurrent needs --noncurrent-after");
+    if (!rule->expire_days && !rule->expire_date_ns && !rule->expire_markers &&
+        !rule->noncurrent_days && !rule->abort_upload_days)
+        tool_usage ("give --expire-after, --expire-on, --expire-markers, "
+                    "--noncurrent-after or --abort-uploads-after");
+    return run (call, ADD_RULE);
+}
+
+int verb_bucket_rule_remove (tool_call_t *call)
+{
+    return run (call, REMOVE_RULE);
 }

@@ -10,12 +10,12 @@
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 
-enum dfs_retention_mode lock_parse_mode (const char *text)
+uint64_t lock_parse_mode (const char *option, const char *text)
 {
     for (int mode = DFS_RETENTION_NONE; mode <= DFS_RETENTION_COMPLIANCE; mode++)
         if (strcmp (text, retention_mode_names[mode]) == 0)
-            return (enum dfs_retention_mode)mode;
-    tool_usage ("--retention: '%s' is not governance, compliance or none", text);
+            return (uint64_t)mode;
+    tool_usage ("%s: '%s' is not governance, compliance or none", option, text);
 }
 
 uint64_t lock_parse_date (const char *option, const char *text)

@@ -11,7 +11,7 @@
 #define DAYS_MAX 36500
 enum { LOCK_TEXT = 96 };
 
-enum dfs_retention_mode lock_parse_mode (const char *text);
+uint64_t lock_parse_mode (const char *option, const char *text);
 /* Returns the start of the day TEXT in UTC. */
 uint64_t lock_parse_date (const char *option, const char *text);
 /* Writes "governance until ..., legal hold" or "-" to BUF, and returns BUF. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the subcommands of "version", on the main thread. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,27 +14,7 @@
 #include "client/tool/table.h"
 #include "common/clock.h"
 
-enum { KEY_RETENTION = 256, KEY_FOR, KEY_UNTIL, KEY_HOLD, KEY_BYPASS, KEY_ALL };
-
 #define BYPASS_HELP "override governance retention; requires the manage permission"
-
-const tool_option_t version_lock_options[] = {
-    {KEY_RETENTION, "retention", "KIND",
-     "set the retention mode to governance, compliance or none"},
-    {KEY_FOR, "for", "DAYS", "end the retention after this time, such as 30d"},
-    {KEY_UNTIL, "until", "DATE", "end the retention at the start of DATE in UTC"},
-    {KEY_HOLD, "legal-hold", "on|off", "protect the version without an end date"},
-    {KEY_BYPASS, "bypass-governance", NULL, BYPASS_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t version_remove_options[] = {
-    {KEY_ALL, "all", NULL,
-     "delete every version at and below PATH, including the current ones"},
-    {KEY_BYPASS, "bypass-governance", NULL, BYPASS_HELP},
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct command {
     dfs_t *dfs;
@@ -45,7 +24,7 @@ typedef struct command {
     int n_ids;
     dfs_object_lock_t lock;
     int fields; /* enum dfs_object_lock_fields */
-    bool all, dry_run;
+    bool has_mode, has_hold, all, dry_run;
     int status;
     dfs_error_t err;
     table_t *table;
@@ -226,75 +205,97 @@ static int remove_versions (command_t *self)
 
 /* --- options --- */
 
-static void parse_option (command_t *self, int key, const char *value)
+static uint64_t parse_period (const char *option, const char *text)
 {
-    if (key == KEY_RETENTION) {
-        self->lock.mode = lock_parse_mode (value);
-        self->fields |= DFS_OBJECT_RETENTION;
-    } else if (key == KEY_FOR)
-        self->lock.until_ns =
-            clock_wall () + tool_duration ("--for", value, DAY_NS, DAYS_MAX);
-    else if (key == KEY_UNTIL)
-        self->lock.until_ns = lock_parse_date ("--until", value);
-    else if (key == KEY_HOLD) {
-        self->lock.legal_hold = strcmp (value, "on") == 0;
-        self->fields |= DFS_OBJECT_LEGAL_HOLD;
-        if (!self->lock.legal_hold && strcmp (value, "off") != 0)
-            tool_usage ("--legal-hold: '%s' is not on or off", value);
-    } else if (key == KEY_BYPASS)
-        self->fields |= DFS_OBJECT_BYPASS;
-    else if (key == PREVIEW_KEY)
-        self->dry_run = true;
-    else
-        self->all = true;
+    return clock_wall () + tool_duration (option, text, DAY_NS, DAYS_MAX);
 }
 
-static void check_options (const command_t *self, const char *name)
+static uint64_t parse_hold (const char *option, const char *text)
 {
-    if ((self->lock.mode != DFS_RETENTION_NONE) != (self->lock.until_ns != 0))
-        tool_usage (
-            "'--retention governance|compliance' and --for or --until need each "
-            "other");
-    if (strcmp (name, "lock") == 0 && !(self->fields & ~DFS_OBJECT_BYPASS))
-        tool_usage ("give --retention or --legal-hold");
-    if (strcmp (name, "remove") == 0 && self->all == (self->n_ids > 0))
-        tool_usage ("give either version IDs or --all");
-    if (strcmp (name, "cat") == 0 && tool_common.json)
-        tool_usage ("--json does not apply to 'version cat'");
+    if (strcmp (text, "on") != 0 && strcmp (text, "off") != 0)
+        tool_usage ("%s: '%s' is not on or off", option, text);
+    return strcmp (text, "on") == 0;
 }
 
-int verb_version (int argc, char **argv)
-{
-    static const struct {
-        const char *name;
-        int (*run) (command_t *self);
-    } subcommands[] = {{"list", list},
-                       {"cat", cat},
-                       {"restore", restore},
-                       {"lock", lock},
-                       {"remove", remove_versions}};
-    command_t self = {0};
-    const char *value;
-    size_t i = 0;
-    int key;
+const tool_option_t version_lock_options[] = {
+    {0, "retention", "KIND", "set the retention mode to governance, compliance or none",
+     TOOL_PARSED (command_t, lock.mode, lock_parse_mode),
+     TOOL_ALSO (command_t, has_mode)},
+    {0, "for", "DAYS", "end the retention after this time, such as 30d",
+     TOOL_PARSED (command_t, lock.until_ns, parse_period)},
+    {0, "until", "DATE", "end the retention at the start of DATE in UTC",
+     TOOL_PARSED (command_t, lock.until_ns, lock_parse_date)},
+    {0, "legal-hold", "on|off", "protect the version without an end date",
+     TOOL_PARSED (command_t, lock.legal_hold, parse_hold),
+     TOOL_ALSO (command_t, has_hold)},
+    {0, "bypass-governance", NULL, BYPASS_HELP,
+     TOOL_BITS (command_t, fields, DFS_OBJECT_BYPASS)},
+    {0},
+};
 
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        parse_option (&self, key, value);
-    tool_check (argc, argv);
-    while (strcmp (subcommands[i].name, argv[optind]) != 0)
-        i++;
-    self.ids = argv + optind + 2;
-    self.n_ids = argc - optind - 2;
-    check_options (&self, argv[optind]);
-    self.path = path_remote (argv[optind + 1]);
+const tool_option_t version_remove_options[] = {
+    {0, "all", NULL,
+     "delete every version at and below PATH, including the current ones",
+     TOOL_FLAG (command_t, all)},
+    {0, "bypass-governance", NULL, BYPASS_HELP,
+     TOOL_BITS (command_t, fields, DFS_OBJECT_BYPASS)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (command_t, dry_run)},
+    {0},
+};
+
+static int run (tool_call_t *call, int (*action) (command_t *self))
+{
+    command_t self = *TOOL_ARGS (call, command_t);
+
+    self.ids = call->operands + 1;
+    self.n_ids = call->n - 1;
+    self.path = path_remote (call->operands[0]);
     self.dfs = tool_open ();
     int rc = bucket_find_versioned (self.dfs, self.path, &self.at, &self.err);
-    if (rc == 0 && !*self.at.key && subcommands[i].run != list && !self.all)
+    if (rc == 0 && !*self.at.key && action != list && !self.all)
         rc = fail (&self.err, DFS_EISDIR, "is the bucket itself: name a file in it");
-    if (rc < 0 || subcommands[i].run (&self) < 0)
+    if (rc < 0 || action (&self) < 0)
         report (self.path, &self.err, &self);
     bucket_path_clear (&self.at);
     dfs_close (&self.dfs);
     free (self.path);
     return self.status;
+}
+
+int verb_version_list (tool_call_t *call)
+{
+    return run (call, list);
+}
+
+int verb_version_cat (tool_call_t *call)
+{
+    if (tool_common.json)
+        tool_usage ("--json does not apply to 'version cat'");
+    return run (call, cat);
+}
+
+int verb_version_restore (tool_call_t *call)
+{
+    return run (call, restore);
+}
+
+int verb_version_lock (tool_call_t *call)
+{
+    command_t *self = TOOL_ARGS (call, command_t);
+
+    if ((self->lock.mode != DFS_RETENTION_NONE) != (self->lock.until_ns != 0))
+        tool_usage (
+            "'--retention governance|compliance' and --for or --until need each other");
+    if (!self->has_mode && !self->has_hold)
+        tool_usage ("give --retention or --legal-hold");
+    self->fields |= (self->has_mode ? DFS_OBJECT_RETENTION : 0) |
+                    (self->has_hold ? DFS_OBJECT_LEGAL_HOLD : 0);
+    return run (call, lock);
+}
+
+int verb_version_remove (tool_call_t *call)
+{
+    if (TOOL_ARGS (call, command_t)->all == (call->n > 1))
+        tool_usage ("give either version IDs or --all");
+    return run (call, remove_versions);
 }

@@ -62,13 +62,20 @@ static bool save_report (const doctor_t *self, const char *path)
     return saved;
 }
 
-int verb_doctor (int argc, char **argv)
-{
-    const char *report = NULL, *value;
+typedef struct doctor_args {
+    const char *report;
+} doctor_args_t;
 
-    while (tool_next (argc, argv, &value) != -1)
-        report = value;
-    tool_operands (argc, 0, 0);
+const tool_option_t doctor_options[] = {
+    {0, "report", "FILE",
+     "also save a report for a bug in the local FILE, without secrets or file names",
+     TOOL_TEXT (doctor_args_t, report)},
+    {0},
+};
+
+int verb_doctor (tool_call_t *call)
+{
+    const char *report = TOOL_ARGS (call, doctor_args_t)->report;
     const uint32_t step = tool_common.timeout_ms ? tool_common.timeout_ms : STEP_MS;
     doctor_t self = {.options = tool_options (step < STEP_MAX_MS ? step : STEP_MAX_MS)};
     self.options.config = tool_common.config;

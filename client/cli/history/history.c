@@ -1,11 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the commands that show past changes: "history", "ls --deleted" and "diff".
  * They run on the main thread and only read. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/cli/history/diff.h"
 #include "client/cli/history/history.h"
@@ -15,15 +13,6 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
-
-enum { KEY_NAME = 256 };
-
-const tool_option_t history_options[] = {
-    {KEY_NAME, "name", NULL,
-     "show the changes under this path, instead of following the file through renames"},
-    {'n', "lines", "N", "show only the last N changes (default: 1000)"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct printer {
     table_t *table;
@@ -66,23 +55,29 @@ static int print_event (const dfs_event_t *event, void *arg)
     return 0;
 }
 
-int verb_history (int argc, char **argv)
+typedef struct history_args {
+    bool by_name;
+    size_t max;
+} history_args_t;
+
+const tool_option_t history_options[] = {
+    {0, "name", NULL,
+     "show the changes under this path, instead of following the file through renames",
+     TOOL_FLAG (history_args_t, by_name)},
+    {'n', "lines", "N", "show only the last N changes (default: 1000)",
+     TOOL_NUMBER (history_args_t, max, 0, 10000)},
+    {0},
+};
+
+int verb_history (tool_call_t *call)
 {
-    bool by_name = false;
-    size_t max = 0;
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_NAME)
-            by_name = true;
-        else
-            max = tool_number ("-n", value, 10000);
-    tool_operands (argc, 1, 1);
+    const history_args_t *args = TOOL_ARGS (call, history_args_t);
     dfs_t *dfs = tool_open ();
-    char *path = path_remote (argv[optind]);
+    char *path = path_remote (call->operands[0]);
     printer_t printer = {.path = path, .first = true};
     dfs_error_t err = {0};
-    int rc = dfs_history (dfs, path, by_name, max, print_event, &printer, &err);
+    int rc =
+        dfs_history (dfs, path, args->by_name, args->max, print_event, &printer, &err);
     int status = 0;
     table_destroy (&printer.table);
     if (rc == 0) {
@@ -189,14 +184,12 @@ static void print_difference (const diff_entry_t *d, const char *top,
     free (from);
 }
 
-int verb_diff (int argc, char **argv)
+int verb_diff (tool_call_t *call)
 {
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 2, 3);
-    char *path = path_remote (argv[argc - 1]);
-    dfs_t *before = open_at (argv[optind]);
-    dfs_t *after = argc - optind == 3 ? open_at (argv[optind + 1]) : tool_open_now ();
+    tool_operands (call, 2, 3);
+    char *path = path_remote (call->operands[call->n - 1]);
+    dfs_t *before = open_at (call->operands[0]);
+    dfs_t *after = call->n == 3 ? open_at (call->operands[1]) : tool_open_now ();
     diff_t found;
     out_array_t array = {0};
     dfs_error_t err = {0};

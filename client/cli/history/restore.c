@@ -4,7 +4,6 @@
  * and --missing, and for the root below format level 3, the client first compares the
  * two states. */
 #include <assert.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,20 +16,6 @@
 #include "client/tool/paths.h"
 #include "common/units.h"
 #include "msgs/path.h"
-
-enum { KEY_TO = 256, KEY_MISSING, KEY_DRY, KEY_PARTIAL };
-
-const tool_option_t restore_options[] = {
-    {TOOL_AT, "at", "WHEN",
-     "restore the state at WHEN: a time ago (10m), a time (14:00), a version or a "
-     "snapshot name (default: just before the deletion)"},
-    {KEY_TO, "to", "DEST", "restore to this path instead of in place"},
-    {KEY_MISSING, "missing", NULL, "restore only deleted files, and change no others"},
-    {KEY_PARTIAL, "partial", NULL,
-     "skip the files that cannot be restored, and exit with status 1 if there are any"},
-    {KEY_DRY, "dry-run", NULL, "show the effect, and change nothing"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct restorer {
     dfs_t *dfs, *source; /* for the current state, and for the state to restore */
@@ -408,30 +393,38 @@ static int restore_one (const restorer_t *self, const char *path)
     return status;
 }
 
-int verb_restore (int argc, char **argv)
+const tool_option_t restore_options[] = {
+    {0, "at", "WHEN",
+     "restore the state at WHEN: a time ago (10m), a time (14:00), a version or a "
+     "snapshot name (default: just before the deletion)",
+     TOOL_TEXT (tool_common_t, at)},
+    {0, "to", "DEST", "restore to this path instead of in place",
+     TOOL_TEXT (restorer_t, to)},
+    {0, "missing", NULL, "restore only deleted files, and change no others",
+     TOOL_FLAG (restorer_t, missing)},
+    {0, "partial", NULL,
+     "skip the files that cannot be restored, and exit with status 1 if there are any",
+     TOOL_FLAG (restorer_t, partial)},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (restorer_t, dry)},
+    {0},
+};
+
+int verb_restore (tool_call_t *call)
 {
-    restorer_t self = {0};
-    const char *value, *dest = NULL;
-    int key, status = 0;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_TO)
-            dest = value;
-        else if (key == KEY_MISSING)
-            self.missing = true;
-        else if (key == KEY_PARTIAL)
-            self.partial = true;
-        else
-            self.dry = true;
-    char *to = dest ? path_remote (dest) : NULL;
-    tool_operands (argc, 1, to ? 1 : INT32_MAX);
+    restorer_t self = *TOOL_ARGS (call, restorer_t);
+    int status = 0;
+
+    char *to = self.to ? path_remote (self.to) : NULL;
+    tool_operands (call, 1, to ? 1 : INT32_MAX);
     if (to && (self.missing || self.dry))
         tool_usage ("--to cannot be used with --missing or --dry-run");
     self.to = to;
     self.dfs = tool_open_now ();
     self.source = tool_open ();
     self.at = tool_moment ();
-    for (; optind < argc; optind++) {
-        char *path = path_remote (argv[optind]);
+    for (int i = 0; i < call->n; i++) {
+        char *path = path_remote (call->operands[i]);
         tool_worst (&status, restore_one (&self, path));
         free (path);
     }

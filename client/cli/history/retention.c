@@ -9,6 +9,7 @@
 
 #include "client/cli/history/erasure.h"
 #include "client/cli/history/history_lock.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_past.h"
 #include "client/tool/node_versions.h"
 #include "client/tool/output.h"
@@ -17,26 +18,18 @@
 #include "common/units.h"
 #include "msgs/features.h"
 
-static uint64_t duration (const char *option, const char *text)
-{
-    uint64_t ns = UINT64_MAX;
-    dfs_error_t err;
-    if (text && units_parse_duration (text, &ns, &err) < 0)
-        tool_usage ("%s: %s", option, err.text);
-    return ns;
-}
-
 static const char *const keep_names[] = {"hourly", "daily", "weekly", "monthly",
                                          "yearly"};
 enum { PERIODS = sizeof keep_names / sizeof *keep_names };
 
-/* Parses a snapshot schedule, such as "hourly=24,daily=14" or "none". */
-static void parse_keep (const char *text, dfs_policy_past_t *retention)
+void retention_parse_keep (const char *text, dfs_policy_past_t *retention)
 {
     uint32_t yearly = 0;
     uint32_t *const counts[] = {&retention->hourly, &retention->daily,
                                 &retention->weekly, &retention->monthly, &yearly};
     retention->keep = true;
+    retention->yearly = retention->monthly = retention->weekly = retention->daily =
+        retention->hourly = 0;
     if (strcmp (text, "none") == 0)
         return;
     while (*text) {
@@ -57,46 +50,19 @@ static void parse_keep (const char *text, dfs_policy_past_t *retention)
     retention->yearly = yearly;
 }
 
-dfs_policy_past_t retention_parse (const retention_options_t *args)
+void retention_init_policy (dfs_policy_t *policy, const dfs_policy_past_t *args)
 {
-    dfs_policy_past_t retention = {.history_ns = duration ("--history", args->history),
-                                   .history_max_ns =
-                                       duration ("--history-max", args->history_max),
-                                   .lock_ns = duration ("--lock", args->lock)};
-    if (args->keep)
-        parse_keep (args->keep, &retention);
-    return retention;
-}
-
-void retention_parse_option (retention_options_t *args, int key, const char *value)
-{
-    if (key == RETENTION_HISTORY)
-        args->history = value;
-    else if (key == RETENTION_HISTORY_MAX)
-        args->history_max = value;
-    else if (key == RETENTION_KEEP)
-        args->keep = value;
-    else if (key == RETENTION_OLDER)
-        args->older = value;
-    else
-        args->lock = value;
-    retention_parse (args);
-}
-
-void retention_init_policy (dfs_policy_t *policy, const retention_options_t *args)
-{
-    const dfs_policy_past_t retention = retention_parse (args);
-
-    if (args->history)
-        policy->history_ns = retention.history_ns;
-    if (args->lock && retention.lock_ns > policy->history_ns)
+    if (args->history_ns != UINT64_MAX)
+        policy->history_ns = args->history_ns;
+    if (args->lock_ns != UINT64_MAX && args->lock_ns > policy->history_ns)
         tool_usage ("--lock must not be longer than the history retention; set "
                     "--history to at least the same time");
 }
 
-bool retention_is_given (const retention_options_t *args)
+bool retention_is_given (const dfs_policy_past_t *args)
 {
-    return args->history || args->history_max || args->keep || args->lock;
+    return args->history_ns != UINT64_MAX || args->history_max_ns != UINT64_MAX ||
+           args->lock_ns != UINT64_MAX || args->keep;
 }
 
 /* Returns zeros on failure, because the policy may just have been removed. */
@@ -127,9 +93,9 @@ static pending_lock_t describe_pending (const dfs_policy_past_t *retention)
 }
 
 int retention_set (dfs_t *dfs, const dfs_policy_t *policy,
-                   const retention_options_t *args)
+                   const dfs_policy_past_t *args)
 {
-    dfs_policy_past_t retention = retention_parse (args);
+    dfs_policy_past_t retention = *args;
     dfs_error_t err = {0};
     if (!retention_is_given (args))
         return 0;
@@ -339,17 +305,32 @@ static int preview_prune (dfs_t *dfs, const char *path, uint64_t up_to)
     return 0;
 }
 
-int retention_prune (const char *operand, const retention_options_t *args, bool dry_run)
+typedef struct prune_args {
+    const char *older;
+    bool dry_run;
+} prune_args_t;
+
+const tool_option_t prune_options[] = {
+    {0, "older", "WHEN",
+     "erase only the versions that were replaced or deleted before WHEN, such as 7d or "
+     "'2026-12-24 18:00'",
+     TOOL_TEXT (prune_args_t, older)},
+    {0, "dry-run", NULL, "show the effect, and erase nothing",
+     TOOL_FLAG (prune_args_t, dry_run)},
+    {0},
+};
+
+int admin_history_prune (tool_call_t *call)
 {
+    const prune_args_t *args = TOOL_ARGS (call, prune_args_t);
     dfs_moment_t moment = {0};
     dfs_error_t err = {0};
-    dfs_t *dfs = tool_open ();
-    char *path = path_remote (operand);
+    dfs_t *dfs = tool_cluster (call);
+    char *path = path_remote (call->operands[0]);
     int status = args->older && dfs_moment (dfs, args->older, &moment, &err) < 0
                      ? tool_fail (args->older, &err)
-                 : dry_run ? preview_prune (dfs, path, moment.version)
-                           : prune (dfs, path, moment.version);
+                 : args->dry_run ? preview_prune (dfs, path, moment.version)
+                                 : prune (dfs, path, moment.version);
     free (path);
-    dfs_close (&dfs);
     return status;
 }

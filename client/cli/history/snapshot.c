@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "snapshot create", "snapshot list" and "snapshot remove". The commands run
  * on the main thread, and keep no state in the client. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,38 +12,6 @@
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
 #include "common/units.h"
-
-enum { KEY_FOR = 256, KEY_LOCK, KEY_TREE, KEY_DRY_RUN };
-
-const tool_option_t snapshot_create_options[] = {
-    {TOOL_AT, "at", "WHEN",
-     "take the snapshot of an earlier state: a time ago (10m), a time (14:00) or a "
-     "version"},
-    {KEY_TREE, "tree", "PATH",
-     "include only the files that have the policy of PATH, which must not be the "
-     "default policy"},
-    {KEY_FOR, "for", "TIME",
-     "delete the snapshot automatically after TIME, such as 30d"},
-    {KEY_LOCK, "lock", "TIME",
-     "prevent all users, including administrators, from deleting the snapshot for "
-     "TIME"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t snapshot_remove_options[] = {
-    {KEY_DRY_RUN, "dry-run", NULL,
-     "show the contents of each snapshot, and delete nothing"},
-    {0, NULL, NULL, NULL},
-};
-
-static uint64_t duration (const char *option, const char *text)
-{
-    dfs_error_t err;
-    uint64_t ns = 0;
-    if (units_parse_duration (text, &ns, &err) < 0)
-        tool_usage ("%s: %s", option, err.text);
-    return ns;
-}
 
 /* Returns the policy for --tree. Exits if the path has the default policy, because a
  * snapshot of that policy would not be limited to the tree. */
@@ -70,20 +37,45 @@ static uint32_t policy_of (dfs_t *dfs, const char *operand)
     return policy;
 }
 
-static int create (const char *name, dfs_snapshot_options_t *options, const char *tree)
+typedef struct create_args {
+    dfs_snapshot_options_t options;
+    const char *tree;
+} create_args_t;
+
+const tool_option_t snapshot_create_options[] = {
+    {0, "at", "WHEN",
+     "take the snapshot of an earlier state: a time ago (10m), a time (14:00) or a "
+     "version",
+     TOOL_TEXT (tool_common_t, at)},
+    {0, "tree", "PATH",
+     "include only the files that have the policy of PATH, which must not be the "
+     "default policy",
+     TOOL_TEXT (create_args_t, tree)},
+    {0, "for", "TIME", "delete the snapshot automatically after TIME, such as 30d",
+     TOOL_DURATION (create_args_t, options.for_ns, 0, UINT64_MAX)},
+    {0, "lock", "TIME",
+     "prevent all users, including administrators, from deleting the snapshot for "
+     "TIME",
+     TOOL_DURATION (create_args_t, options.lock_ns, 0, UINT64_MAX)},
+    {0},
+};
+
+int verb_snapshot_create (tool_call_t *call)
 {
-    dfs_t *dfs = tool_open ();
+    create_args_t *args = TOOL_ARGS (call, create_args_t);
+    dfs_snapshot_options_t *options = &args->options;
+    const char *name = call->operands[0];
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
     uint64_t version = 0;
     int status = 0;
     options->at = tool_moment ();
-    if (tree)
-        options->policy = policy_of (dfs, tree);
+    if (args->tree)
+        options->policy = policy_of (dfs, args->tree);
     if (dfs_snapshot_create (dfs, name, options, &version, &err) < 0)
         status = tool_fail (name, &err);
     else
         tool_say ("created snapshot %s at version %" PRIu64 "\n", name, version);
-    dfs_close (&dfs);
     return status;
 }
 
@@ -128,9 +120,9 @@ static int show (const dfs_snapshot_t *s, void *arg)
     return 0;
 }
 
-static int list (void)
+int verb_snapshot_list (tool_call_t *call)
 {
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     lister_t lister = {0};
     dfs_error_t err = {0};
     int status = 0;
@@ -144,7 +136,6 @@ static int list (void)
     table_destroy (&lister.table);
     if (tool_common.json)
         out_array_end (&lister.json);
-    dfs_close (&dfs);
     return status;
 }
 
@@ -177,45 +168,28 @@ static int preview_remove (dfs_t *dfs, const char *name)
     return snapshot_show (name);
 }
 
-static int remove_all (char **names, int n, bool dry_run)
+const tool_option_t snapshot_remove_options[] = {
+    {0, "dry-run", NULL, "show the contents of each snapshot, and delete nothing",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
+};
+
+int verb_snapshot_remove (tool_call_t *call)
 {
-    dfs_t *dfs = tool_open ();
+    const tool_preview_t *args = TOOL_ARGS (call, tool_preview_t);
+    dfs_t *dfs = tool_cluster (call);
     int status = 0;
-    for (int i = 0; i < n; i++) {
+    for (int i = 0; i < call->n; i++) {
         dfs_error_t err = {0};
-        if (dry_run)
-            tool_worst (&status, preview_remove (dfs, names[i]));
-        else if (dfs_snapshot_remove (dfs, names[i], &err) < 0)
-            tool_worst (&status, tool_fail (names[i], &err));
+        if (args->dry_run)
+            tool_worst (&status, preview_remove (dfs, call->operands[i]));
+        else if (dfs_snapshot_remove (dfs, call->operands[i], &err) < 0)
+            tool_worst (&status, tool_fail (call->operands[i], &err));
     }
-    dfs_close (&dfs);
     return status;
 }
 
-int verb_snapshot (int argc, char **argv)
+int verb_snapshot_show (tool_call_t *call)
 {
-    dfs_snapshot_options_t options = {0};
-    const char *value, *tree = NULL;
-    bool dry_run = false;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1) {
-        if (key == KEY_TREE)
-            tree = value;
-        else if (key == KEY_DRY_RUN)
-            dry_run = true;
-        else if (key == KEY_FOR)
-            options.for_ns = duration ("--for", value);
-        else
-            options.lock_ns = duration ("--lock", value);
-    }
-    tool_check (argc, argv);
-    const char *subcommand = argv[optind];
-    int n = argc - optind - 1;
-    if (strcmp (subcommand, "create") == 0)
-        return create (argv[optind + 1], &options, tree);
-    if (strcmp (subcommand, "show") == 0)
-        return snapshot_show (argv[optind + 1]);
-    return strcmp (subcommand, "list") == 0
-               ? list ()
-               : remove_all (argv + optind + 1, n, dry_run);
+    return snapshot_show (call->operands[0]);
 }

@@ -2,7 +2,6 @@
 /* Parses the command line of "dfs-client import". */
 #include "client/cli/import/command.h"
 
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,77 +14,16 @@
 #include "msgs/config/cluster_bucket.h"
 
 enum { JOBS_DEFAULT = 8, JOBS_MAX = 64, TIMEOUT_SECONDS = 120 };
-enum {
-    KEY_CREDENTIALS = 256,
-    KEY_REGION,
-    KEY_CA,
-    KEY_DELETE,
-    KEY_SIZE_ONLY,
-    KEY_ADOPT,
-    KEY_PLAINTEXT
-};
 
-const tool_option_t import_options[] = {
-    {KEY_CREDENTIALS, "credentials", "FILE",
-     "read the source's access key from FILE instead of the environment"},
-    {KEY_REGION, "region", "NAME", "sign requests for this region (default us-east-1)"},
-    {KEY_CA, "ca", "FILE", "trust only the certificate authorities in this PEM file"},
-    {'j', "jobs", "N",
-     "copy N objects in parallel (default 8); a large one needs about 16 MiB of "
-     "memory"},
-    {KEY_DELETE, "delete", NULL,
-     "delete or replace the objects and versions that the source does not have, and "
-     "release the imported locks that it has released"},
-    {KEY_ADOPT, "adopt", NULL,
-     "import into a directory that has other files or settings; the source's lifecycle "
-     "rules and policy may then delete or publish those files"},
-    {KEY_PLAINTEXT, "allow-plaintext", NULL,
-     "copy encrypted objects into a directory that is not encrypted"},
-    {KEY_SIZE_ONLY, "size-only", NULL,
-     "verify only the size, for a source whose ETags are not MD5 digests"},
-    {'n', "dry-run", NULL, "list the changes without making them"},
-    {0, NULL, NULL, NULL},
-};
-
-static void set_text (char **field, const char *value)
+static char *copy_text (const char *text)
 {
-    free (*field);
-    *field = memory_strdup (value);
+    return text ? memory_strdup (text) : NULL;
 }
 
-static void set_option (import_args_t *args, int key, const char *value)
+static void check_region (const tool_value_t *value)
 {
-    switch (key) {
-    case KEY_CREDENTIALS:
-        set_text (&args->server.credentials, value);
-        break;
-    case KEY_REGION:
-        if (!cluster_region_is_valid (value))
-            tool_usage ("--region needs a name such as us-east-1");
-        set_text (&args->server.region, value);
-        break;
-    case KEY_CA:
-        set_text (&args->server.ca, value);
-        break;
-    case 'j':
-        if ((args->jobs = (unsigned)tool_number ("--jobs", value, JOBS_MAX)) == 0)
-            tool_usage ("--jobs must be at least 1");
-        break;
-    case KEY_DELETE:
-        args->delete_extra = true;
-        break;
-    case KEY_SIZE_ONLY:
-        args->size_only = true;
-        break;
-    case KEY_ADOPT:
-        args->adopt = true;
-        break;
-    case KEY_PLAINTEXT:
-        args->allow_plaintext = true;
-        break;
-    default:
-        args->dry_run = true;
-    }
+    if (!cluster_region_is_valid (value->text))
+        tool_usage ("--region needs a name such as us-east-1");
 }
 
 /* No message repeats the URL, because it may contain a password. */
@@ -106,19 +44,50 @@ static void parse_url (import_args_t *args, const char *operand)
     }
 }
 
-int verb_import (int argc, char **argv)
-{
-    import_args_t args = {.server.region = memory_strdup ("us-east-1"),
-                          .jobs = JOBS_DEFAULT};
-    const char *value;
+const tool_option_t import_options[] = {
+    {0, "credentials", "FILE",
+     "read the source's access key from FILE instead of the environment",
+     TOOL_TEXT (import_args_t, server.credentials)},
+    {0, "region", "NAME", "sign requests for this region (default us-east-1)",
+     TOOL_TEXT (import_args_t, server.region), .callback = check_region},
+    {0, "ca", "FILE", "trust only the certificate authorities in this PEM file",
+     TOOL_TEXT (import_args_t, server.ca)},
+    {'j', "jobs", "N",
+     "copy N objects in parallel (default 8); a large one needs about 16 MiB of "
+     "memory",
+     TOOL_NUMBER (import_args_t, jobs, 1, JOBS_MAX)},
+    {0, "delete", NULL,
+     "delete or replace the objects and versions that the source does not have, and "
+     "release the imported locks that it has released",
+     TOOL_FLAG (import_args_t, delete_extra)},
+    {0, "adopt", NULL,
+     "import into a directory that has other files or settings; the source's lifecycle "
+     "rules and policy may then delete or publish those files",
+     TOOL_FLAG (import_args_t, adopt)},
+    {0, "allow-plaintext", NULL,
+     "copy encrypted objects into a directory that is not encrypted",
+     TOOL_FLAG (import_args_t, allow_plaintext)},
+    {0, "size-only", NULL,
+     "verify only the size, for a source whose ETags are not MD5 digests",
+     TOOL_FLAG (import_args_t, size_only)},
+    {'n', "dry-run", NULL, "list the changes without making them",
+     TOOL_FLAG (import_args_t, dry_run)},
+    {TOOL_DEFAULTS (import_args_t, .jobs = JOBS_DEFAULT)},
+};
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        set_option (&args, key, value);
-    tool_operands (argc, 1, 2);
-    parse_url (&args, argv[optind]);
+int verb_import (tool_call_t *call)
+{
+    import_args_t args = *TOOL_ARGS (call, import_args_t);
+
+    /* cluster_clear_bucket frees these texts. */
+    args.server.credentials = copy_text (args.server.credentials);
+    args.server.ca = copy_text (args.server.ca);
+    args.server.region =
+        copy_text (args.server.region ? args.server.region : "us-east-1");
+    parse_url (&args, call->operands[0]);
     args.server.timeout_ns =
         tool_common.timeout_ms ? tool_common.timeout_ms * MS : TIMEOUT_SECONDS * SEC;
-    char *root = path_remote (optind + 1 < argc ? argv[optind + 1] : "/");
+    char *root = path_remote (call->n > 1 ? call->operands[1] : "/");
     args.root = root;
     int status = import_run (&args);
     free (root);

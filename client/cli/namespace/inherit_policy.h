@@ -8,14 +8,10 @@
 
 #include "client/lib/dfs.h"
 
-enum { INHERIT_POLICY_KEY = 300, INHERIT_POLICY_BATCH = 256 };
+enum { INHERIT_POLICY_BATCH = 256 };
 
-#define INHERIT_POLICY_OPTION                                                          \
-    {                                                                                  \
-        INHERIT_POLICY_KEY, "inherit-policy", NULL,                                    \
-            "give the files the policy of their new directory instead of keeping "     \
-            "their own"                                                                \
-    }
+#define INHERIT_POLICY_HELP                                                            \
+    "give the files the policy of their new directory instead of keeping their own"
 
 /* The first three members need a value, and the others start as zeros. */
 typedef struct inherit_policy {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* ls and find. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,32 +13,9 @@
 #include "client/tool/table.h"
 #include "common/units.h"
 
-enum { KEY_DELETED = 256 };
-
-const tool_option_t ls_options[] = {
-    {'l', "long", NULL,
-     "also show the mode, replica count, owner, size, modification time and version"},
-    {'R', "recursive", NULL, "list subdirectories recursively"},
-    {'d', "directory", NULL, "list directories themselves, not their contents"},
-    {'h', "human-readable", NULL, "with -l, show sizes with units, such as 1.5 MiB"},
-    {'t', "", NULL, "sort by modification time, newest first"},
-    {'S', "", NULL, "sort by size, largest first"},
-    {'r', "reverse", NULL, "reverse the sort order"},
-    {'a', "all", NULL, NULL}, /* nothing is hidden */
-    {'A', "almost-all", NULL, NULL},
-    {'F', "classify", NULL, NULL}, /* directories have their slash */
-    {'1', "", NULL, NULL},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {KEY_DELETED, "deleted", NULL,
-     "list deleted entries, with the version, time and user of the deletion, and their "
-     "size"},
-    {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
-    {0, NULL, NULL, NULL},
-};
-
 typedef struct lister {
     dfs_t *dfs;
-    bool details, whole_paths, itself;
+    bool details, whole_paths, itself, deleted;
     bool human; /* sizes */
     bool raw;   /* paths for a program, each ended by a NUL */
     dfs_list_options_t options;
@@ -155,57 +131,56 @@ static int run (lister_t *lister, char **operands, int n)
     return lister->status;
 }
 
-int verb_ls (int argc, char **argv)
+const tool_option_t ls_options[] = {
+    {'l', "long", NULL,
+     "also show the mode, replica count, owner, size, modification time and version",
+     TOOL_FLAG (lister_t, details)},
+    {'R', "recursive", NULL, "list subdirectories recursively",
+     TOOL_FLAG (lister_t, options.recursive)},
+    {'d', "directory", NULL, "list directories themselves, not their contents",
+     TOOL_FLAG (lister_t, itself)},
+    {'h', "human-readable", NULL, "with -l, show sizes with units, such as 1.5 MiB",
+     TOOL_FLAG (lister_t, human)},
+    {'t', "", NULL, "sort by modification time, newest first",
+     TOOL_SET (lister_t, sorted.by, LIST_SORT_TIME)},
+    {'S', "", NULL, "sort by size, largest first",
+     TOOL_SET (lister_t, sorted.by, LIST_SORT_SIZE)},
+    {'r', "reverse", NULL, "reverse the sort order",
+     TOOL_FLAG (lister_t, sorted.reverse)},
+    {'a', "all", NULL, NULL, TOOL_IGNORED}, /* nothing is hidden */
+    {'A', "almost-all", NULL, NULL, TOOL_IGNORED},
+    {'F', "classify", NULL, NULL, TOOL_IGNORED}, /* directories have their slash */
+    {'1', "", NULL, NULL, TOOL_IGNORED},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0, "deleted", NULL,
+     "list deleted entries, with the version, time and user of the deletion, and their "
+     "size",
+     TOOL_FLAG (lister_t, deleted)},
+    {0, "stale", NULL, TOOL_STALE_HELP, TOOL_FLAG (tool_common_t, stale)},
+    {0},
+};
+
+int verb_ls (tool_call_t *call)
 {
     static char root[] = "/";
     char *nothing[] = {root};
-    lister_t lister = {0};
-    bool deleted = false;
-    int key;
-    while ((key = tool_next (argc, argv, NULL)) != -1)
-        switch (key) {
-        case KEY_DELETED:
-            deleted = true;
-            break;
-        case 'l':
-            lister.details = true;
-            break;
-        case 'R':
-            lister.options.recursive = true;
-            break;
-        case 'd':
-            lister.itself = true;
-            break;
-        case 'h':
-            lister.human = true;
-            break;
-        case 't':
-            lister.sorted.by = LIST_SORT_TIME;
-            break;
-        case 'S':
-            lister.sorted.by = LIST_SORT_SIZE;
-            break;
-        case 'r':
-            lister.sorted.reverse = true;
-            break;
-        default:
-            break;
-        }
-    int n = argc - optind;
+    lister_t lister = *TOOL_ARGS (call, lister_t);
+
+    int n = call->n;
     if (lister.human && !lister.details && n == 0)
         tool_help (); /* alone it says nothing about a list */
-    if (deleted && tool_common.at)
+    if (lister.deleted && tool_common.at)
         tool_usage ("--deleted cannot be used with --at");
-    if (deleted &&
+    if (lister.deleted &&
         (lister.itself || lister.sorted.by != LIST_SORT_NAME || lister.sorted.reverse))
         tool_usage ("--deleted cannot be used with -d, -t, -S or -r");
-    if (deleted)
-        return history_list_deleted (n ? argv + optind : nothing, n ? n : 1,
+    if (lister.deleted)
+        return history_list_deleted (n ? call->operands : nothing, n ? n : 1,
                                      lister.options.recursive);
     lister.whole_paths = n > 1;
     lister.sort = lister.sorted.by != LIST_SORT_NAME || lister.sorted.reverse;
     lister.options.brief = !lister.details && !lister.sort && !tool_common.json;
-    return n ? run (&lister, argv + optind, n) : run (&lister, nothing, 1);
+    return n ? run (&lister, call->operands, n) : run (&lister, nothing, 1);
 }
 
 /* A pattern is matched with names, so it has no '/': what begins with one is a
@@ -223,24 +198,27 @@ static int take_pattern (char **operands, int n, const char **pattern)
     return n - 1;
 }
 
-int verb_find (int argc, char **argv)
+const tool_option_t find_options[] = {
+    {'l', "long", NULL,
+     "also show the mode, replica count, owner, size, modification time and version",
+     TOOL_FLAG (lister_t, details)},
+    {'0', "null", NULL, "print unescaped paths that end in NUL, for xargs -0",
+     TOOL_FLAG (lister_t, raw)},
+    {'u', "owner", "USER", "list only the entries that USER owns",
+     TOOL_TEXT (lister_t, owner)},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {TOOL_DEFAULTS (lister_t, .whole_paths = true, .options.recursive = true)},
+};
+
+int verb_find (tool_call_t *call)
 {
     static char root[] = "/";
     char *nothing[] = {root};
-    lister_t lister = {.whole_paths = true, .options = {.recursive = true}};
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == 'l')
-            lister.details = true;
-        else if (key == 'u')
-            lister.owner = value;
-        else
-            lister.raw = true;
+    lister_t lister = *TOOL_ARGS (call, lister_t);
+
     if (lister.raw && (lister.details || tool_common.json))
         tool_usage ("-0 cannot be used with -l or --json");
-    tool_operands (argc, 1, INT32_MAX);
-    int n = take_pattern (argv + optind, argc - optind, &lister.options.pattern);
+    int n = take_pattern (call->operands, call->n, &lister.options.pattern);
     lister.options.brief = !lister.details && !tool_common.json && !lister.owner;
-    return n ? run (&lister, argv + optind, n) : run (&lister, nothing, 1);
+    return n ? run (&lister, call->operands, n) : run (&lister, nothing, 1);
 }

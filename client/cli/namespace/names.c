@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* rm, mv, mkdir and rmdir. */
-#include <assert.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,48 +26,9 @@
 #define RM_BATCH  512
 #define RM_PARTLY 1
 
-enum { KEY_PURGE = 256, KEY_ENCRYPT, KEY_COMPRESS, KEY_DECRYPT };
-
-const tool_option_t rm_options[] = {
-    {'r', "recursive", NULL, "delete directories and their contents"},
-    {'f', "force", NULL, "ignore paths that do not exist"},
-    {KEY_PURGE, "purge", NULL,
-     "also erase the history, snapshots and versions of PATH (administrators only)"},
-    PREVIEW_OPTION,
-    {'R', "", NULL, NULL},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t move_options[] = {
-    {'n', "no-clobber", NULL, "do not overwrite anything; exit with status 4 instead"},
-    {KEY_DECRYPT, "allow-plaintext", NULL,
-     "allow a move that removes or weakens encryption"},
-    INHERIT_POLICY_OPTION,
-    {'f', "force", NULL, NULL},
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t rmdir_options[] = {
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t mkdir_options[] = {
-    {'p', "parents", NULL, "create missing parents, and accept existing directories"},
-    {'m', "mode", "MODE", "set the mode bits, in octal (default: 777 minus umask)"},
-    {KEY_ENCRYPT, "encrypt", "managed|end-to-end",
-     "give the directory its own key, which the cluster manages or which stays on this "
-     "machine"},
-    {KEY_COMPRESS, "compress", NULL,
-     "allow compression in an end-to-end directory; it reveals how compressible the "
-     "files are"},
-    {0, NULL, NULL, NULL},
-};
-
 typedef struct rm {
     dfs_t *dfs;
-    bool force, dry_run, purge;
+    bool recursive, force, dry_run, purge;
     int status;
     char *paths[RM_BATCH];
     size_t n;
@@ -190,44 +149,43 @@ static int rm_now (rm_t *rm, const char *operand, const char *path, bool recursi
     return rc;
 }
 
-int verb_rm (int argc, char **argv)
+const tool_option_t rm_options[] = {
+    {'r', "recursive", NULL, "delete directories and their contents",
+     TOOL_FLAG (rm_t, recursive)},
+    {'f', "force", NULL, "ignore paths that do not exist", TOOL_FLAG (rm_t, force)},
+    {0, "purge", NULL,
+     "also erase the history, snapshots and versions of PATH (administrators only)",
+     TOOL_FLAG (rm_t, purge)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (rm_t, dry_run)},
+    {'R', "", NULL, NULL, TOOL_FLAG (rm_t, recursive)},
+    {0},
+};
+
+int verb_rm (tool_call_t *call)
 {
-    rm_t *rm = calloc (1, sizeof *rm);
-    assert (rm);
-    bool recursive = false, now = false;
-    int key;
-    while ((key = tool_next (argc, argv, NULL)) != -1)
-        if (key == 'r' || key == 'R')
-            recursive = true;
-        else if (key == KEY_PURGE)
-            now = true;
-        else if (key == PREVIEW_KEY)
-            rm->dry_run = true;
-        else
-            rm->force = true;
-    tool_operands (argc, 1, INT32_MAX);
-    const bool erases = now && !rm->dry_run;
+    rm_t *rm = TOOL_ARGS (call, rm_t);
+    const bool erases = rm->purge && !rm->dry_run;
     if (tool_common.json && !erases)
         tool_usage ("--json applies only with --purge, and not with --dry-run");
     rm->dfs = rm->erasures.dfs = tool_open ();
     rm->erasures.status = &rm->status;
-    rm->purge = now;
     if (erases)
         erasure_note_interrupts ();
-    if (now) /* the erase would not reach the history of another cluster */
+    if (rm->purge) /* the erase would not reach the history of another cluster */
         dfs_confine (rm->dfs);
-    for (; optind < argc; optind++) {
-        char *path = path_remote (argv[optind]);
+    for (int i = 0; i < call->n; i++) {
+        char *path = path_remote (call->operands[i]);
         dfs_error_t err = {0};
         if (strcmp (path, "/") == 0) {
             tool_error (path, "cannot delete the root directory");
             tool_worst (&rm->status, TOOL_EXIT_FAILED);
-        } else if (now) {
-            int rc = rm_now (rm, argv[optind], path, recursive, &err);
+        } else if (rm->purge) {
+            int rc = rm_now (rm, call->operands[i], path, rm->recursive, &err);
             rm_report (rm, path, rc, err.text);
-        } else if (recursive || rm->dry_run || path_means_directory (argv[optind])) {
-            int rc = rm_one (rm, argv[optind], path, recursive, &err);
-            if (rc == 0 && recursive && !rm->dry_run)
+        } else if (rm->recursive || rm->dry_run ||
+                   path_means_directory (call->operands[i])) {
+            int rc = rm_one (rm, call->operands[i], path, rm->recursive, &err);
+            if (rc == 0 && rm->recursive && !rm->dry_run)
                 rm_hint (path);
             rm_report (rm, path, rc, err.text);
         } else {
@@ -242,7 +200,6 @@ int verb_rm (int argc, char **argv)
     erasures_finish (&rm->erasures);
     int status = rm->status;
     dfs_close (&rm->dfs);
-    free (rm);
     return status;
 }
 
@@ -313,34 +270,41 @@ static int detect_repetition (dfs_t *dfs, const char *operand, target_t *target,
     return rc;
 }
 
-int verb_mv (int argc, char **argv)
+typedef struct move_args {
+    bool no_replace; /* the last of -n and -f counts, as with mv(1) */
+    bool decrypt, dry_run, inherit;
+} move_args_t;
+
+const tool_option_t move_options[] = {
+    {'n', "no-clobber", NULL, "do not overwrite anything; exit with status 4 instead",
+     TOOL_FLAG (move_args_t, no_replace)},
+    {0, "allow-plaintext", NULL, "allow a move that removes or weakens encryption",
+     TOOL_FLAG (move_args_t, decrypt)},
+    {0, "inherit-policy", NULL, INHERIT_POLICY_HELP, TOOL_FLAG (move_args_t, inherit)},
+    {'f', "force", NULL, NULL, TOOL_SET (move_args_t, no_replace, false)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (move_args_t, dry_run)},
+    {0},
+};
+
+int verb_mv (tool_call_t *call)
 {
-    bool no_replace = false, decrypt = false, dry_run = false, inherit = false;
+    const move_args_t *args = TOOL_ARGS (call, move_args_t);
     target_t target = {0};
     dfs_error_t err = {0};
-    int key;
-    while ((key = tool_next (argc, argv, NULL)) != -1)
-        if (key == KEY_DECRYPT)
-            decrypt = true;
-        else if (key == INHERIT_POLICY_KEY)
-            inherit = true;
-        else if (key == PREVIEW_KEY)
-            dry_run = true;
-        else
-            no_replace = key == 'n'; /* the last one counts, as with mv(1) */
-    tool_operands (argc, 2, INT32_MAX);
-    int n = argc - optind - 1;
-    run_t move = {.dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = dry_run};
-    move.across = (move_across_t){.decrypt = decrypt, .inherit = inherit};
-    move.inherit =
-        (inherit_policy_t){.dfs = move.dfs, .assign = inherit, .status = &move.status};
+
+    int n = call->n - 1;
+    run_t move = {
+        .dfs = tool_open (), .claims = {.many = n > 1}, .dry_run = args->dry_run};
+    move.across = (move_across_t){.decrypt = args->decrypt, .inherit = args->inherit};
+    move.inherit = (inherit_policy_t){
+        .dfs = move.dfs, .assign = args->inherit, .status = &move.status};
     change_batch_t batch = {.dfs = move.dfs, .done = move_done, .arg = &move};
-    const char *dest = argv[argc - 1];
+    const char *dest = call->operands[call->n - 1];
     /* `mv DIR NEW/` names a directory that is about to be. */
     int rc = target_remote (move.dfs, dest, n > 1, &target, &err);
     if (rc == DFS_ENOENT && n == 1 && !target.exists) {
         dfs_stat_t st = {0};
-        char *from = path_remote (argv[optind]);
+        char *from = path_remote (call->operands[0]);
         if (dfs_stat (move.dfs, from, false, &st, NULL) == 0 &&
             st.type == DFS_DIRECTORY)
             rc = 0;
@@ -348,13 +312,13 @@ int verb_mv (int argc, char **argv)
         free (from);
     }
     if (rc == 0 && n == 1 && target.into)
-        rc = detect_repetition (move.dfs, argv[optind], &target, &err);
+        rc = detect_repetition (move.dfs, call->operands[0], &target, &err);
     if (rc < 0)
         move.status = tool_fail (dest, &err);
     for (int i = 0; i < n && rc == 0; i++) {
-        char *from = path_remote (argv[optind + i]);
+        char *from = path_remote (call->operands[i]);
         char *to = target_for (&target, path_last (from));
-        move_one (&move, &batch, argv[optind + i], from, to, no_replace);
+        move_one (&move, &batch, call->operands[i], from, to, args->no_replace);
         free (from);
         free (to);
     }
@@ -375,47 +339,55 @@ static void make_done (const dfs_change_t *change, void *arg)
                     error_path_report (run->dfs, NULL, change->path, &change->err));
 }
 
-int verb_mkdir (int argc, char **argv)
+static uint64_t parse_mode (const char *option, const char *text)
 {
-    bool parents = false;
-    uint32_t mode = DFS_MODE_UMASK (0777, io_umask ());
-    dfs_encrypt_options_t encrypt = {.kind = DFS_KEY_NONE};
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == 'p')
-            parents = true;
-        else if (key == KEY_ENCRYPT)
-            encrypt.kind = encryption_parse_kind (value);
-        else if (key == KEY_COMPRESS)
-            encrypt.compress = true;
-        else {
-            char *end;
-            unsigned long number = strtoul (value, &end, 8);
-            if (!*value || *end || number > 07777)
-                tool_usage ("--mode: '%s' is not an octal mode", value);
-            mode = (uint32_t)number;
-        }
-    tool_operands (argc, 1, INT32_MAX);
+    char *end;
+    unsigned long mode = strtoul (text, &end, 8);
+
+    if (!*text || *end || mode > 07777)
+        tool_usage ("%s: '%s' is not an octal mode", option, text);
+    return mode;
+}
+
+const tool_option_t mkdir_options[] = {
+    {'p', "parents", NULL, "create missing parents, and accept existing directories",
+     TOOL_FLAG (dfs_encrypt_options_t, parents)},
+    {'m', "mode", "MODE", "set the mode bits, in octal (default: 777 minus umask)",
+     TOOL_PARSED (dfs_encrypt_options_t, mode, parse_mode)},
+    {0, "encrypt", "managed|end-to-end",
+     "give the directory its own key, which the cluster manages or which stays on this "
+     "machine",
+     TOOL_PARSED (dfs_encrypt_options_t, kind, encryption_parse_kind)},
+    {0, "compress", NULL,
+     "allow compression in an end-to-end directory; it reveals how compressible the "
+     "files are",
+     TOOL_FLAG (dfs_encrypt_options_t, compress)},
+    {TOOL_DEFAULTS (dfs_encrypt_options_t, .kind = DFS_KEY_NONE, .mode = UINT32_MAX)},
+};
+
+int verb_mkdir (tool_call_t *call)
+{
+    dfs_encrypt_options_t encrypt = *TOOL_ARGS (call, dfs_encrypt_options_t);
+
+    if (encrypt.mode == UINT32_MAX)
+        encrypt.mode = DFS_MODE_UMASK (0777, io_umask ());
     if (encrypt.compress && encrypt.kind != DFS_KEY_END_TO_END)
         tool_usage (
             "--compress applies only with '--encrypt end-to-end'; elsewhere the "
             "policy decides");
-    encrypt.mode = mode;
-    encrypt.parents = parents;
-    int n = argc - optind;
-    char **paths = path_remotes (argv + optind, n);
+    int n = call->n;
+    char **paths = path_remotes (call->operands, n);
     run_t make = {.dfs = tool_open ()};
     change_batch_t batch = {.dfs = make.dfs, .done = make_done, .arg = &make};
     for (int i = 0; i < n; i++) {
         dfs_error_t err = {0};
         if (encrypt.kind != DFS_KEY_NONE)
             tool_worst (&make.status, encryption_mkdir (make.dfs, paths[i], &encrypt));
-        else if (!parents)
+        else if (!encrypt.parents)
             change_batch_add (&batch, &(dfs_change_t){.kind = DFS_CHANGE_MKDIR,
                                                       .path = paths[i],
-                                                      .mode = mode});
-        else if (path_make (make.dfs, paths[i], mode, &err) < 0)
+                                                      .mode = encrypt.mode});
+        else if (path_make (make.dfs, paths[i], encrypt.mode, &err) < 0)
             tool_worst (&make.status,
                         error_path_report (make.dfs, NULL, paths[i], &err));
     }
@@ -432,18 +404,20 @@ static void rmdir_done (const dfs_change_t *change, void *arg)
         tool_worst (&run->status, tool_fail (change->path, &change->err));
 }
 
-int verb_rmdir (int argc, char **argv)
+const tool_option_t rmdir_options[] = {
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
+};
+
+int verb_rmdir (tool_call_t *call)
 {
-    bool dry_run = false;
-    while (tool_next (argc, argv, NULL) != -1)
-        dry_run = true;
-    tool_operands (argc, 1, INT32_MAX);
+    const tool_preview_t *args = TOOL_ARGS (call, tool_preview_t);
     run_t run = {.dfs = tool_open ()};
     change_batch_t batch = {.dfs = run.dfs, .done = rmdir_done, .arg = &run};
-    for (; optind < argc; optind++) {
-        char *path = path_remote (argv[optind]);
+    for (int i = 0; i < call->n; i++) {
+        char *path = path_remote (call->operands[i]);
         dfs_change_t change = {.kind = DFS_CHANGE_RMDIR, .path = path};
-        if (!dry_run)
+        if (!args->dry_run)
             change_batch_add (&batch, &change);
         else if (preview_rmdir (run.dfs, path, &change.err) < 0)
             rmdir_done (&change, &run);

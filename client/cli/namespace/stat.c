@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* stat and du. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/cli/buckets/lock_options.h"
 #include "client/cli/util/stat_batch.h"
@@ -17,13 +15,6 @@
 #include "common/hash/digest.h"
 #include "common/memory.h"
 #include "common/units.h"
-
-const tool_option_t stat_options[] = {
-    {'L', "dereference", NULL, "show the target of a symlink instead of the link"},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct key_kinds {
     uint64_t last_id; /* the operands of one command usually share a key */
@@ -163,24 +154,33 @@ static void stat_text (const char *path, const dfs_stat_t *st, const char *encry
     }
 }
 
-int verb_stat (int argc, char **argv)
+typedef struct stat_args {
+    bool follow;
+} stat_args_t;
+
+const tool_option_t stat_options[] = {
+    {'L', "dereference", NULL, "show the target of a symlink instead of the link",
+     TOOL_FLAG (stat_args_t, follow)},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0, "stale", NULL, TOOL_STALE_HELP, TOOL_FLAG (tool_common_t, stale)},
+    {0},
+};
+
+int verb_stat (tool_call_t *call)
 {
-    bool follow = false;
+    const stat_args_t *args = TOOL_ARGS (call, stat_args_t);
     int status = 0;
     out_array_t array = {0};
     key_kinds_t kinds = {0};
     policy_names_t policies = {0};
-    while (tool_next (argc, argv, NULL) != -1)
-        follow = true;
-    tool_operands (argc, 1, INT32_MAX);
-    int n = argc - optind;
-    char **paths = path_remotes (argv + optind, n);
+    int n = call->n;
+    char **paths = path_remotes (call->operands, n);
     dfs_t *dfs = tool_open ();
     stat_batch_t lookups = {.dfs = dfs,
-                            .operands = argv + optind,
+                            .operands = call->operands,
                             .paths = paths,
                             .n = (size_t)n,
-                            .follow = follow};
+                            .follow = args->follow};
     for (int i = 0; i < n; i++) {
         const char *path = paths[i];
         dfs_stat_t st = {0};
@@ -302,15 +302,13 @@ static void du_show (const char *path, const sums_t *sums, table_t *table,
     free (shown);
 }
 
-int verb_du (int argc, char **argv)
+int verb_du (tool_call_t *call)
 {
     static char root[] = "/";
     char *nothing[] = {root};
     int status = 0;
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    int n = argc - optind;
-    char **operands = n ? argv + optind : nothing;
+    int n = call->n;
+    char **operands = n ? call->operands : nothing;
     out_array_t array = {0};
     dfs_t *dfs = tool_open ();
     table_t *table = NULL;

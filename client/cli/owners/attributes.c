@@ -4,7 +4,6 @@
  * affected. */
 #include "client/cli/owners/attributes.h"
 
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -20,24 +19,26 @@
 #include "msgs/auth/names.h"
 #include "msgs/features.h"
 
-enum { KEY_FROM = 256 };
-
 #define OPTIONS_RECURSIVE                                                              \
     {                                                                                  \
-        'R', "recursive", NULL, "change directories and their contents"                \
+        'R', "recursive", NULL, "change directories and their contents",               \
+            TOOL_FLAG (attribute_change_t, recursive)                                  \
     }
 
 const tool_option_t chmod_options[] = {
     OPTIONS_RECURSIVE,
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (attribute_change_t, dry_run),
+     TOOL_ALSO (attribute_change_t, list)},
+    {0},
 };
 
 const tool_option_t chown_options[] = {
     OPTIONS_RECURSIVE,
-    PREVIEW_OPTION,
-    {KEY_FROM, "from", "USER", "change only the entries that USER owns"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (attribute_change_t, dry_run),
+     TOOL_ALSO (attribute_change_t, list)},
+    {0, "from", "USER", "change only the entries that USER owns",
+     TOOL_TEXT (attribute_change_t, from)},
+    {0},
 };
 
 typedef struct selection {
@@ -183,22 +184,6 @@ void attributes_need_user (dfs_t *dfs, const char *name, bool removed)
 
 /* --- commands --- */
 
-static attribute_change_t read_options (int argc, char **argv)
-{
-    attribute_change_t change = {0};
-    const char *value;
-
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == KEY_FROM)
-            change.from = value;
-        else if (key == PREVIEW_KEY)
-            change.dry_run = change.list = true;
-        else
-            change.recursive = true;
-    tool_operands (argc, 2, INT32_MAX);
-    return change;
-}
-
 static int run (attribute_change_t *change, char **operands, int n)
 {
     char **paths = path_remotes (operands, n);
@@ -215,20 +200,20 @@ static int run (attribute_change_t *change, char **operands, int n)
     return change->status;
 }
 
-int verb_chmod (int argc, char **argv)
+int verb_chmod (tool_call_t *call)
 {
-    attribute_change_t change = read_options (argc, argv);
+    attribute_change_t change = *TOOL_ARGS (call, attribute_change_t);
 
-    change.mode = argv[optind];
+    change.mode = call->operands[0];
     if (!mode_apply (change.mode, false, 0, &(uint32_t){0}))
         tool_usage ("'%s' is not a mode such as 644 or u=rwX,go-w", change.mode);
-    return run (&change, argv + optind + 1, argc - optind - 1);
+    return run (&change, call->operands + 1, call->n - 1);
 }
 
-int verb_chown (int argc, char **argv)
+int verb_chown (tool_call_t *call)
 {
-    attribute_change_t change = read_options (argc, argv);
-    char *group = argv[optind];
+    attribute_change_t change = *TOOL_ARGS (call, attribute_change_t);
+    char *group = call->operands[0];
     const char *user = strsep (&group, ":");
 
     if (!group)
@@ -241,5 +226,5 @@ int verb_chown (int argc, char **argv)
         if (change.fields & DFS_ATTR_GID)
             change.ids.gid = (uint32_t)tool_number ("GID", group, UINT32_MAX - 1);
     }
-    return run (&change, argv + optind + 1, argc - optind - 1);
+    return run (&change, call->operands + 1, call->n - 1);
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "client/cli/access/users.h"
 #include "client/cli/owners/attributes.h"
 #include "client/cli/util/settings_scan.h"
 #include "client/cli/verbs.h"
@@ -115,8 +116,10 @@ static void report (const handover_t *self, uint64_t entries)
                   self->from);
 }
 
-int admin_user_transfer (const char *from, const char *to, bool dry_run)
+int admin_user_transfer (tool_call_t *call)
 {
+    const char *from = call->operands[0], *to = call->operands[1];
+    const bool dry_run = TOOL_ARGS (call, users_options_t)->dry_run;
     attribute_change_t files = {
         .recursive = true, .from = from, .owner = to, .dry_run = dry_run};
     handover_t self = {.from = from, .to = to, .dry_run = dry_run};

@@ -12,6 +12,7 @@
 #include "client/cli/remote/clusters_users.h"
 #include "client/cli/remote/mirror_admin.h"
 #include "client/cli/util/preview.h"
+#include "client/cli/verbs.h"
 #include "client/tool/token_input.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
@@ -176,8 +177,12 @@ static int invite (dfs_t *dfs, const users_options_t *args, const char *name,
     return rc;
 }
 
-static int card (const users_options_t *args, const char *name)
+int verb_remote_invite (tool_call_t *call)
 {
+    users_options_t *args = TOOL_ARGS (call, users_options_t);
+    const char *name = call->n ? call->operands[0] : CARD_USER;
+
+    users_resolve_paths (args);
     dfs_t *dfs = tool_open ();
     dfs_error_t err = {0};
     char *token = NULL;
@@ -369,9 +374,23 @@ static int add_card (const char *operand, const char *as, bool users)
     return status;
 }
 
+typedef struct add_args {
+    bool users;
+} add_args_t;
+
+const tool_option_t remote_add_options[] = {
+    {0, "users", NULL,
+     "let the users of that cluster authenticate here as USER@NAME; for a cluster that "
+     "is already known, give its name as INVITATION",
+     TOOL_FLAG (add_args_t, users)},
+    {0},
+};
+
 /* The users of a known cluster can be admitted without an invitation. */
-static int add (const users_options_t *args, const char *operand, const char *as)
+int verb_remote_add (tool_call_t *call)
 {
+    const add_args_t *args = TOOL_ARGS (call, add_args_t);
+    const char *operand = call->operands[0], *as = call->operands[1];
     char *config = own_config ();
     bool known = args->users && remote_clusters_check (config, operand, NULL) == 0;
 
@@ -381,11 +400,12 @@ static int add (const users_options_t *args, const char *operand, const char *as
 
 /* --- known clusters --- */
 
-static int list (void)
+int verb_remote_list (tool_call_t *call)
 {
     char *config = own_config (), **names = remote_clusters_names (config);
     json_t *array = json_array ();
 
+    (void)call;
     for (char **name = names; *name; name++)
         if (tool_common.json)
             json_array_append_new (array,
@@ -421,15 +441,17 @@ static int remove_files (const char *path, dfs_error_t *err)
     return rc;
 }
 
-static int remove_cluster (const char *name, bool dry_run)
+int verb_remote_remove (tool_call_t *call)
 {
+    const tool_preview_t *args = TOOL_ARGS (call, tool_preview_t);
+    const char *name = call->operands[0];
     char *config = own_config (), *path = cluster_known (config, name);
     dfs_error_t err = {0};
     int status = 0;
 
     if (remote_clusters_check (config, name, &err) < 0)
         status = tool_fail (NULL, &err);
-    else if (dry_run) {
+    else if (args->dry_run) {
         char *dir = dirname_of (path);
         preview_line ("delete -r", dir);
         free (dir);
@@ -447,17 +469,4 @@ static int remove_cluster (const char *name, bool dry_run)
     free (path);
     free (config);
     return status;
-}
-
-int clusters_run (const users_options_t *args, char **operands, int n)
-{
-    const char *subcommand = n ? operands[0] : "list";
-
-    if (strcmp (subcommand, "list") == 0)
-        return list ();
-    if (strcmp (subcommand, "invite") == 0)
-        return card (args, n > 1 ? operands[1] : CARD_USER);
-    if (strcmp (subcommand, "add") == 0)
-        return add (args, operands[1], n > 2 ? operands[2] : NULL);
-    return remove_cluster (operands[1], args->dry_run);
 }

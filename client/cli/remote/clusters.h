@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Gives access to the other clusters that this machine knows, and implements
  * "remote". The configuration and keys of a known cluster are stored next to the local
- * cluster.cfg. clusters_run belongs to the main thread. The other functions keep no
+ * cluster.cfg. The commands belong to the main thread. The other functions keep no
  * state, and helper threads call them too. */
 #ifndef CLIENT_CLI_REMOTE_CLUSTERS_H
 #define CLIENT_CLI_REMOTE_CLUSTERS_H
@@ -30,11 +30,5 @@ char *clusters_choose (const char *names);
 
 /* Fails unless NAME still stands for the cluster with the hexadecimal ID. */
 int clusters_check_id (const char *name, const char *id, dfs_error_t *err);
-
-/* Runs "remote status", and returns the exit status. */
-int clusters_show_status (void);
-/* Runs "remote invite", "add", "list" or "remove" with the N OPERANDS that follow
- * "remote". Returns the exit status. */
-int clusters_run (const users_options_t *args, char **operands, int n);
 
 #endif

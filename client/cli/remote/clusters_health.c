@@ -262,11 +262,12 @@ char *clusters_choose (const char *names)
     return name;
 }
 
-int clusters_show_status (void)
+int verb_remote_status (tool_call_t *call)
 {
     size_t n;
 
     row_t *rows = find_all (&n);
+    (void)call;
     query_all (rows, n, tool_common.timeout_ms);
     if (tool_common.json)
         print_json (rows, n);

@@ -5,7 +5,6 @@
  * marker is the only record of a conflict. The command runs on the main thread. */
 #include <assert.h>
 #include <fnmatch.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -144,27 +143,27 @@ static int keep (dfs_t *dfs, const char *path, const char *which, dfs_error_t *e
     return rc;
 }
 
-int verb_conflict (int argc, char **argv)
+int verb_conflict_resolve (tool_call_t *call)
 {
+    const char *which = call->operands[1];
     dfs_error_t err = {0};
 
-    while (tool_next (argc, argv, NULL) != -1)
-        ;
-    tool_check (argc, argv);
-    int n = argc - optind;
-    bool keeps = strcmp (argv[optind], "resolve") == 0;
-    if (keeps && strcmp (argv[optind + 2], "this") != 0 &&
-        strcmp (argv[optind + 2], "that") != 0 &&
-        strcmp (argv[optind + 2], "both") != 0)
+    if (strcmp (which, "this") != 0 && strcmp (which, "that") != 0 &&
+        strcmp (which, "both") != 0)
         tool_usage ("the last operand must be 'this' (keep PATH), 'that' (keep the "
                     "other file) or 'both'");
-    char *path = path_remote (n > 1 ? argv[optind + 1] : "/");
-    dfs_t *dfs = tool_open ();
-    int status =
-        keeps ? (keep (dfs, path, argv[optind + 2], &err) < 0 ? tool_fail (path, &err)
-                                                              : 0)
-              : list (dfs, path);
-    dfs_close (&dfs);
+    char *path = path_remote (call->operands[0]);
+    dfs_t *dfs = tool_cluster (call);
+    int status = keep (dfs, path, which, &err) < 0 ? tool_fail (path, &err) : 0;
+    free (path);
+    return status;
+}
+
+int verb_conflict_list (tool_call_t *call)
+{
+    char *path = path_remote (call->n ? call->operands[0] : "/");
+    const int status = list (tool_cluster (call), path);
+
     free (path);
     return status;
 }

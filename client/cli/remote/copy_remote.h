@@ -14,8 +14,6 @@
     "change nothing if --delete would delete more than N entries (default: 1000 or a " \
     "third of DEST, whichever is more)"
 
-enum { COPY_DELETE = 256, COPY_DELETE_MAX };
-
 typedef struct copy_remote {
     bool recursive, no_clobber, dry_run;
     bool remove; /* delete the entries that the source lacks */

@@ -2,7 +2,6 @@
 /* Dispatches the subcommands, and implements "follow", "mount", "forget" and "go". */
 #include "client/cli/remote/mirror_admin.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include "client/cli/remote/mirror_check.h"
 #include "client/cli/remote/spread.h"
 #include "client/cli/remote/takeover.h"
+#include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "client/lib/internal.h"
 #include "client/link/check.h"
@@ -27,28 +27,29 @@
 #include "common/error.h"
 #include "msgs/config/cluster.h"
 
-void mirror_admin_parse_option (mirror_admin_options_t *args, int key,
-                                const char *value)
+typedef struct mirror_admin_options {
+    uint64_t bandwidth;
+    const char *hours; /* NULL if not given */
+    bool has_bandwidth, lost, dry_run;
+} mirror_admin_options_t;
+
+static void check_bandwidth (const tool_value_t *value)
+{
+    const mirror_admin_options_t *args = value->args;
+
+    if (args->bandwidth > 0 && args->bandwidth < THROTTLE_MIN_BANDWIDTH)
+        tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
+                    "or 0 for no limit",
+                    value->text);
+}
+
+static void check_hours (const tool_value_t *value)
 {
     dfs_error_t err;
     int from, to;
 
-    if (key == MIRROR_ADMIN_LOST || key == MIRROR_ADMIN_DRY_RUN) {
-        *(key == MIRROR_ADMIN_LOST ? &args->lost : &args->dry_run) = true;
-        return;
-    }
-    if (key == MIRROR_ADMIN_BANDWIDTH) {
-        uint64_t bandwidth = tool_size ("--bandwidth", value);
-        if (bandwidth > 0 && bandwidth < THROTTLE_MIN_BANDWIDTH)
-            tool_usage ("--bandwidth: '%s' per second is too low; use at least 64KiB, "
-                        "or 0 for no limit",
-                        value);
-        args->bandwidth = value;
-        return;
-    }
-    if (throttle_parse_hours (value, &from, &to, &err) < 0)
+    if (throttle_parse_hours (value->text, &from, &to, &err) < 0)
         tool_usage ("--hours: %s", err.text);
-    args->hours = value;
 }
 
 /* --- creating mirrors and remote links --- */
@@ -145,8 +146,7 @@ static int follow_once (dfs_t *dfs, const mirror_admin_options_t *args,
     bool other =
         rc == 0 && !late &&
         (strcmp (tree.cluster, name) != 0 || strcmp (tree.source, source) != 0);
-    uint64_t bandwidth =
-        args->bandwidth ? tool_size ("--bandwidth", args->bandwidth) : tree.bandwidth;
+    uint64_t bandwidth = args->has_bandwidth ? args->bandwidth : tree.bandwidth;
 
     if (args->hours && bandwidth == 0)
         tool_usage ("--hours requires a bandwidth limit; set one with --bandwidth");
@@ -236,18 +236,19 @@ typedef int (pair_f) (dfs_t *dfs, const mirror_admin_options_t *args, const char
                       const char *source, const char *path, dfs_error_t *err);
 
 /* Runs a subcommand whose operands are a remote path and an optional local path. */
-static int run_pair (dfs_t *dfs, const mirror_admin_options_t *args,
-                     const char *subcommand, pair_f *run, char **operands, int n)
+static int run_pair (tool_call_t *call, const char *subcommand, pair_f *run)
 {
+    const mirror_admin_options_t *args = TOOL_ARGS (call, mirror_admin_options_t);
+    dfs_t *dfs = tool_cluster (call);
     dfs_error_t err = {0};
     char *name, *source = NULL, *path;
-    const char *remote = remote_clusters_split_path (operands[0], &name);
+    const char *remote = remote_clusters_split_path (call->operands[0], &name);
 
     if (!remote)
         tool_usage ("%s: '%s' is not of the form CLUSTER:PATH", subcommand,
-                    operands[0]);
+                    call->operands[0]);
     source = path_remote (remote);
-    path = path_remote (n > 1 ? operands[1] : remote);
+    path = path_remote (call->n > 1 ? call->operands[1] : remote);
     int status = clusters_check (name, &err) < 0 ? tool_fail (NULL, &err) : 0;
     if (status == 0 && run (dfs, args, name, source, path, &err) < 0)
         status = tool_fail (path, &err);
@@ -370,54 +371,95 @@ static int check (dfs_t *dfs, const mirror_admin_options_t *args, const char *pa
     return mirror_check_run (dfs, path, err);
 }
 
-/* OPERANDS are a path, followed by cluster names. */
-static int spread (dfs_t *dfs, char **operands, int n)
+int verb_remote_spread (tool_call_t *call)
 {
-    char *path = path_remote (operands[0]);
+    dfs_t *dfs = tool_cluster (call);
+    char *path = path_remote (call->operands[0]);
     dfs_error_t err = {0};
     int status = 0;
 
-    if (spread_configure (dfs, path, operands + 1, n - 1, &err) < 0)
+    if (spread_configure (dfs, path, call->operands + 1, call->n - 1, &err) < 0)
         status = tool_fail (path, &err);
     free (path);
     return status;
 }
 
-int mirror_admin_run (const mirror_admin_options_t *args, char **operands, int n)
-{
-    static const struct {
-        const char *name;
-        int (*run) (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
-                    dfs_error_t *err);
-    } actions[] = {{"promote", take_over},
-                   {"check", check},
-                   {"unspread", unspread},
-                   {"remove", forget},
-                   {"confirm-deletes", confirm_deletion}};
-    const char *subcommand = operands[0];
-    pair_f *pair = strcmp (subcommand, "create") == 0 ? follow
-                   : strcmp (subcommand, "link") == 0 ? mount
-                                                      : NULL;
-    bool spreads = strcmp (subcommand, "spread") == 0;
-    dfs_error_t err = {0};
-    int status = -1;
-    size_t i = 0;
+typedef int (path_f) (dfs_t *dfs, const mirror_admin_options_t *args, const char *path,
+                      dfs_error_t *err);
 
-    while (i < sizeof actions / sizeof *actions &&
-           strcmp (subcommand, actions[i].name) != 0)
-        i++;
-    assert (spreads || pair || i < sizeof actions / sizeof *actions);
-    dfs_t *dfs = tool_open ();
-    if (spreads)
-        status = spread (dfs, operands + 1, n - 1);
-    else if (pair)
-        status = run_pair (dfs, args, subcommand, pair, operands + 1, n - 1);
-    else {
-        char *path = path_remote (operands[1]);
-        status =
-            actions[i].run (dfs, args, path, &err) < 0 ? tool_fail (path, &err) : 0;
-        free (path);
-    }
-    dfs_close (&dfs);
+static int run_path (tool_call_t *call, path_f *run)
+{
+    const mirror_admin_options_t *args = TOOL_ARGS (call, mirror_admin_options_t);
+    dfs_t *dfs = tool_cluster (call);
+    char *path = path_remote (call->operands[0]);
+    dfs_error_t err = {0};
+    const int status = run (dfs, args, path, &err) < 0 ? tool_fail (path, &err) : 0;
+
+    free (path);
     return status;
+}
+
+const tool_option_t mirror_create_options[] = {
+    {0, "bandwidth", "SIZE",
+     "transfer at most SIZE per second (at least 64KiB, or 0 for no limit)",
+     TOOL_SIZE (mirror_admin_options_t, bandwidth, 0, UINT64_MAX),
+     TOOL_ALSO (mirror_admin_options_t, has_bandwidth), .callback = check_bandwidth},
+    {0, "hours", "HOURS",
+     "apply the bandwidth limit only in these hours, such as 08:00-18:00, by the clock "
+     "of the dfs-link host",
+     TOOL_TEXT (mirror_admin_options_t, hours), .callback = check_hours},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (mirror_admin_options_t, dry_run)},
+    {0},
+};
+
+int verb_mirror_create (tool_call_t *call)
+{
+    return run_pair (call, "create", follow);
+}
+
+int verb_remote_link (tool_call_t *call)
+{
+    return run_pair (call, "link", mount);
+}
+
+const tool_option_t mirror_promote_options[] = {
+    {0, "lost", NULL,
+     "take over without contacting the primary; changes that were not yet mirrored are "
+     "missing until it returns",
+     TOOL_FLAG (mirror_admin_options_t, lost)},
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (mirror_admin_options_t, dry_run)},
+    {0},
+};
+
+int verb_mirror_promote (tool_call_t *call)
+{
+    return run_path (call, take_over);
+}
+
+int verb_mirror_check (tool_call_t *call)
+{
+    return run_path (call, check);
+}
+
+const tool_option_t mirror_confirm_options[] = {
+    {0, "dry-run", NULL, "show the effect, and change nothing",
+     TOOL_FLAG (mirror_admin_options_t, dry_run)},
+    {0},
+};
+
+int verb_mirror_confirm_deletes (tool_call_t *call)
+{
+    return run_path (call, confirm_deletion);
+}
+
+int verb_mirror_remove (tool_call_t *call)
+{
+    return run_path (call, forget);
+}
+
+int verb_remote_unspread (tool_call_t *call)
+{
+    return run_path (call, unspread);
 }

@@ -4,7 +4,6 @@
 #include "client/cli/remote/mirror_status.h"
 
 #include <assert.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -321,12 +320,12 @@ json_t *mirror_status_stuck_records (dfs_t *dfs)
 
 /* --- the command --- */
 
-int mirror_status_list (void)
+int verb_mirror_list (tool_call_t *call)
 {
     dfs_error_t err = {0};
     mirror_records_t trees;
 
-    dfs_t *dfs = tool_open ();
+    dfs_t *dfs = tool_cluster (call);
     int status =
         mirror_records_load (dfs, &trees, &err) < 0 ? tool_fail (NULL, &err) : 0;
     row_t *rows = query_all (&trees);
@@ -341,6 +340,5 @@ int mirror_status_list (void)
         mirror_record_clear (&rows[i].mirror);
     free (rows);
     mirror_records_clear (&trees);
-    dfs_close (&dfs);
     return status;
 }

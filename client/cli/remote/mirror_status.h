@@ -16,7 +16,4 @@ json_t *mirror_status_stuck (const dfs_status_t *status);
  * check mirrors. */
 json_t *mirror_status_stuck_records (dfs_t *dfs);
 
-/* Runs "mirror list", and returns the exit status. */
-int mirror_status_list (void);
-
 #endif

@@ -2,10 +2,8 @@
 /* Implements "where", which shows the cluster that stores a path and, for a path in a
  * mirror, the mirror's point in time. The command runs on the main thread and only
  * reads. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "client/cli/remote/mirror_routing.h"
 #include "client/cli/verbs.h"
@@ -79,21 +77,18 @@ static json_t *as_json (const location_t *location)
     return o;
 }
 
-int verb_where (int argc, char **argv)
+int verb_where (tool_call_t *call)
 {
     json_t *array = json_array ();
     mirror_records_t trees = {0};
     int status = 0;
 
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 1, INT32_MAX);
     dfs_t *dfs = tool_open ();
     table_t *table = tool_common.json ? NULL : table_new ("ll", stdout);
     /* A user who may not read the records gets no information about mirrors. */
     mirror_records_load (dfs, &trees, NULL);
-    for (int i = optind; i < argc; i++) {
-        location_t location = {.path = path_remote (argv[i])};
+    for (int i = 0; i < call->n; i++) {
+        location_t location = {.path = path_remote (call->operands[i])};
         dfs_error_t err = {0};
         if (locate (dfs, &trees, &location, &err) < 0)
             tool_worst (&status, tool_fail (location.path, &err));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* analyze: chunks, copies, where they are, and how often contents are the same. */
 #include <assert.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,19 +16,8 @@
 #include "client/tool/output_storage.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "common/memory.h"
 #include "common/units.h"
-
-enum { KEY_FAIL = 256 };
-
-const tool_option_t analyze_options[] = {
-    {'n', "files", "N",
-     "list the N largest files (default: 20); JSON output lists all files"},
-    {KEY_FAIL, "fail", "NAME",
-     "predict the effect of losing a worker, a disk (WORKER:N) or a failure domain; "
-     "may be repeated"},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct file_row {
     char *path;
@@ -382,13 +370,11 @@ static void analyze_text (const dfs_status_t *status, const survey_t *s)
         printf ("… and %" PRIu64 " more files\n", s->files - s->n);
 }
 
-static int survey (int argc, char **argv, size_t max)
+static int survey (const char *operand, size_t max)
 {
     survey_t s = {.max = max};
     dfs_list_options_t options = {.recursive = true};
     dfs_error_t err = {0};
-    tool_operands (argc, 0, 1);
-    const char *operand = optind < argc ? argv[optind] : "/";
     char *top = path_remote (operand);
     dfs_status_t status;
     dfs_stat_t st = {0};
@@ -442,21 +428,39 @@ static int survey (int argc, char **argv, size_t max)
     return result;
 }
 
-int verb_analyze (int argc, char **argv)
-{
-    const char **failures = calloc ((size_t)argc + 1, sizeof *failures), *value;
-    size_t n = 0, max = 20;
-    int key;
+typedef struct analyze_args {
+    const char **failures;
+    size_t n, cap, max;
+} analyze_args_t;
 
-    assert (failures);
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_FAIL)
-            failures[n++] = value;
-        else
-            max = (size_t)tool_number ("--files", value, 100000);
-    if (n > 0 && optind < argc)
+static void add_failure (const tool_value_t *value)
+{
+    analyze_args_t *args = value->args;
+
+    ARRAY_GROW (args->failures, args->cap, args->n);
+    args->failures[args->n++] = value->text;
+}
+
+const tool_option_t analyze_options[] = {
+    {'n', "files", "N",
+     "list the N largest files (default: 20); JSON output lists all files",
+     TOOL_NUMBER (analyze_args_t, max, 0, 100000)},
+    {0, "fail", "NAME",
+     "predict the effect of losing a worker, a disk (WORKER:N) or a failure domain; "
+     "may be repeated",
+     TOOL_CALL (analyze_args_t, add_failure)},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {TOOL_DEFAULTS (analyze_args_t, .max = 20)},
+};
+
+int verb_analyze (tool_call_t *call)
+{
+    const analyze_args_t *args = TOOL_ARGS (call, analyze_args_t);
+
+    if (args->n > 0 && call->n > 0)
         tool_usage ("--fail applies to the whole cluster, and takes no PATH");
-    int result = n > 0 ? what_if_report (failures, n) : survey (argc, argv, max);
-    free (failures);
+    int result = args->n > 0 ? what_if_report (args->failures, args->n)
+                             : survey (call->n ? call->operands[0] : "/", args->max);
+    free (args->failures);
     return result;
 }

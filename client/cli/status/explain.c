@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* explain: where each chunk of a file is, and how well it is known to be. */
 #include <assert.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -454,22 +453,19 @@ static void find_policy (explainer_t *e, dfs_t *dfs)
     free (policies);
 }
 
-int verb_explain (int argc, char **argv)
+int verb_explain (tool_call_t *call)
 {
     explainer_t e = {.weakest = UINT32_MAX};
     dfs_error_t err = {0};
     int status = 0;
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 1, 1);
-    char *path = path_remote (argv[optind]);
+    char *path = path_remote (call->operands[0]);
     dfs_t *dfs = tool_open ();
     dfs_status_t cluster = {0};
     int rc = dfs_status (dfs, &cluster, &err);
     if (rc == 0)
         count_domains (&e, &cluster);
     if (rc == 0)
-        rc = path_check (dfs, argv[optind], path, true, &err);
+        rc = path_check (dfs, call->operands[0], path, true, &err);
     if (rc == 0)
         rc = dfs_stat (dfs, path, true, &e.file, &err);
     if (rc == 0)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* status and df. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,15 +45,24 @@ static json_t *check_old_mirrors (dfs_t *dfs, dfs_status_t *status)
     return stuck;
 }
 
-int verb_status (int argc, char **argv)
+typedef struct status_args {
+    bool check;
+} status_args_t;
+
+const tool_option_t status_options[] = {
+    {0, "check", NULL,
+     "print one line, and exit as a monitoring plugin does: 0 (OK), 1 (WARNING), 2 "
+     "(CRITICAL) or 3 (UNKNOWN)",
+     TOOL_FLAG (status_args_t, check)},
+    {0},
+};
+
+int verb_status (tool_call_t *call)
 {
     dfs_status_t status;
     dfs_error_t err = {0};
-    bool check = false;
+    const bool check = TOOL_ARGS (call, status_args_t)->check;
     int exit_status = 0;
-    while (tool_next (argc, argv, NULL) != -1)
-        check = true;
-    tool_operands (argc, 0, 0);
     dfs_t *dfs = status_ask (&status, &err);
     if (!dfs)
         return check ? check_print_error (&err) : tool_fail (NULL, &err);
@@ -236,15 +244,13 @@ static void df_json (const dfs_status_t *s, const df_parts_t *parts, uint64_t us
     out_json (o);
 }
 
-int verb_df (int argc, char **argv)
+int verb_df (tool_call_t *call)
 {
     dfs_status_t s;
     uint64_t used = 0, held = 0, left = 0;
     char text[32];
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    if (argc > optind)
-        return quota_df (argv + optind, argc - optind);
+    if (call->n > 0)
+        return quota_df (call->operands, call->n);
     dfs_t *dfs = status_need (&s);
     for (size_t i = 0; i < s.n_workers; i++)
         if (strcmp (s.workers[i].state, "up") == 0) {

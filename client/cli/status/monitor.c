@@ -16,15 +16,6 @@
 #define SILENT    (1 * SEC) /* so long a question may take */
 #define TURN_MS   250       /* to draw the seconds of a silence */
 
-enum { KEY_INTERVAL = 256, KEY_COUNT };
-
-const tool_option_t monitor_options[] = {
-    {KEY_INTERVAL, "interval", "TIME",
-     "refresh every TIME (default: 500ms); a plain number means milliseconds"},
-    {KEY_COUNT, "count", "N", "exit after N refreshes"},
-    {0, NULL, NULL, NULL},
-};
-
 typedef struct watch {
     look_t *look;
     look_news_t news;
@@ -110,27 +101,33 @@ static int watch (watch_t *w, uint64_t count)
     return 0;
 }
 
-int verb_monitor (int argc, char **argv)
-{
-    uint64_t interval = 500, count = 0;
-    watch_t w = {.since = clock_mono ()};
-    const char *value;
-    int key;
+typedef struct monitor_args {
+    uint64_t interval_ns, count;
+} monitor_args_t;
 
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_INTERVAL)
-            interval = tool_duration ("--interval", value, MS, 3600000) / MS;
-        else
-            count = tool_number ("--count", value, UINT32_MAX);
+const tool_option_t monitor_options[] = {
+    {0, "interval", "TIME",
+     "refresh every TIME (default: 500ms); a plain number means milliseconds",
+     TOOL_DURATION (monitor_args_t, interval_ns, 0, 3600 * SEC), .unit = MS},
+    {0, "count", "N", "exit after N refreshes",
+     TOOL_NUMBER (monitor_args_t, count, 0, UINT32_MAX)},
+    {TOOL_DEFAULTS (monitor_args_t, .interval_ns = 500 * MS)},
+};
+
+int verb_monitor (tool_call_t *call)
+{
+    const monitor_args_t *args = TOOL_ARGS (call, monitor_args_t);
+    uint64_t interval = args->interval_ns / MS;
+    watch_t w = {.since = clock_mono ()};
+
     if (interval < 50)
         interval = 50;
-    tool_operands (argc, 0, 0);
     w.view.full = terminal_take ();
     uint32_t timeout = tool_common.timeout_ms;
     if (timeout == 0 && w.view.full)
         timeout = LEADER_MS;
     w.look = look_new (interval * MS, timeout);
-    int status = watch (&w, count);
+    int status = watch (&w, args->count);
     terminal_restore ();
     dfs_status_clear (&w.old);
     dfs_status_clear (&w.now);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* verify: every copy is hashed again; what was damaged and came back is counted. */
 #include <assert.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -433,15 +432,12 @@ static void verify_report (const verifier_t *v, const char *cipher)
               cipher);
 }
 
-int verb_verify (int argc, char **argv)
+int verb_verify (tool_call_t *call)
 {
     verifier_t v = {.lock = PTHREAD_MUTEX_INITIALIZER};
     dfs_stat_t st = {0};
     dfs_error_t err = {0};
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 0, 1);
-    const char *operand = optind < argc ? argv[optind] : "/";
+    const char *operand = call->n > 0 ? call->operands[0] : "/";
     char *top = path_remote (operand);
     dfs_t *dfs = tool_open ();
     v.top = top;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Runs the steps of "dfs-client sync". */
-#include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,16 +53,19 @@ static void clear (sync_t *self)
     dfs_close (&self->dfs);
 }
 
-int verb_sync (int argc, char **argv)
+int verb_sync (tool_call_t *call)
 {
-    sync_t self = {.losses.lock = PTHREAD_MUTEX_INITIALIZER};
+    sync_t self = *TOOL_ARGS (call, sync_t);
     dfs_error_t err = {0};
 
-    sync_parse_options (&self, argc, argv);
-    tool_operands (argc, 2, INT_MAX);
-    const size_t n = (size_t)(argc - optind);
+    if (self.help && call->n == 0)
+        tool_help ();
+    if (self.checksum + self.size_only + self.ignore_times > 1)
+        tool_usage ("use only one of --checksum, --size-only and --ignore-times");
+    tool_operands (call, 2, INT_MAX);
+    const size_t n = (size_t)call->n;
     const char **operands = memory_zalloc (n * sizeof *operands);
-    memcpy (operands, argv + optind, n * sizeof *operands);
+    memcpy (operands, call->operands, n * sizeof *operands);
     if (run (&self, operands, n, &err) < 0)
         tool_worst (&self.status, tool_fail (NULL, &err));
     free (operands);

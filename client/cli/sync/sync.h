@@ -77,6 +77,7 @@ typedef struct sync {
     bool delete_extra, checksum, dry_run, fsync;
     bool delete_excluded, one_file_system, size_only, ignore_times;
     bool keep_newer, only_new, only_existing;
+    bool help;          /* -h, which is the option of rsync if there are operands */
     unsigned requested; /* enum sync_keep */
     unsigned required;  /* a loss of these properties is an error */
     uint64_t delete_max, modify_window_ns, bandwidth;
@@ -108,9 +109,6 @@ typedef struct sync {
     sync_losses_t losses;
     out_array_t changes; /* for --json */
 } sync_t;
-
-/* options.c: exits after a mistake. */
-void sync_parse_options (sync_t *self, int argc, char **argv);
 
 /* scan.c: sets the top of TREE to PATH and examines it. If PATH is missing, the type of
  * the top is DFS_NONE and the result is 0. */

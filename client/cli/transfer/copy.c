@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements cp, which clones files unless their key changes (copy_across.h). */
 #include <assert.h>
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,25 +21,6 @@
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "common/memory.h"
-
-const tool_option_t cp_options[] = {
-    {'r', "recursive", NULL, "copy directories and their contents, file by file"},
-    {'n', "no-clobber", NULL,
-     "do not overwrite files; exit with status 4 if one exists"},
-    {'R', "", NULL, NULL},
-    {'a', "archive", NULL, NULL}, /* mode and time are always kept */
-    {'p', "", NULL, NULL},
-    {'f', "force", NULL, NULL},
-    {TOOL_AT, "at", "WHEN",
-     "copy SRC as it was at WHEN: a time ago (10m), a time (14:00), a version or a "
-     "snapshot name"},
-    {COPY_DELETE, "delete", NULL,
-     "delete the entries in DEST that SRC does not have (only between clusters)"},
-    {COPY_DELETE_MAX, "delete-max", "N", COPY_DELETE_MAX_HELP},
-    INHERIT_POLICY_OPTION,
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
 
 enum { CHECK_BATCH = 256 };
 
@@ -390,39 +370,54 @@ static void copy_all (copy_t *copy, char **operands, int n, const target_t *targ
     free (names);
 }
 
-int verb_cp (int argc, char **argv)
+typedef struct cp_args {
+    copy_remote_options_t far;
+    int preserve; /* the letter of the last -a or -p, or 0 */
+    bool inherit_policy;
+} cp_args_t;
+
+const tool_option_t cp_options[] = {
+    {'r', "recursive", NULL, "copy directories and their contents, file by file",
+     TOOL_FLAG (cp_args_t, far.recursive)},
+    {'n', "no-clobber", NULL,
+     "do not overwrite files; exit with status 4 if one exists",
+     TOOL_FLAG (cp_args_t, far.no_clobber)},
+    {'R', "", NULL, NULL, TOOL_FLAG (cp_args_t, far.recursive)},
+    {'a', "archive", NULL, NULL, TOOL_SET (cp_args_t, preserve, 'a'),
+     TOOL_ALSO (cp_args_t, far.recursive)}, /* mode and time are always kept */
+    {'p', "", NULL, NULL, TOOL_SET (cp_args_t, preserve, 'p')},
+    {'f', "force", NULL, NULL, TOOL_IGNORED},
+    {0, "at", "WHEN",
+     "copy SRC as it was at WHEN: a time ago (10m), a time (14:00), a version or a "
+     "snapshot name",
+     TOOL_TEXT (tool_common_t, at)},
+    {0, "delete", NULL,
+     "delete the entries in DEST that SRC does not have (only between clusters)",
+     TOOL_FLAG (cp_args_t, far.remove)},
+    {0, "delete-max", "N", COPY_DELETE_MAX_HELP,
+     TOOL_NUMBER (cp_args_t, far.remove_max, 0, UINT64_MAX)},
+    {0, "inherit-policy", NULL, INHERIT_POLICY_HELP,
+     TOOL_FLAG (cp_args_t, inherit_policy)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (cp_args_t, far.dry_run)},
+    {0},
+};
+
+int verb_cp (tool_call_t *call)
 {
-    copy_t copy = {0};
-    copy_remote_options_t far = {0};
+    const cp_args_t *args = TOOL_ARGS (call, cp_args_t);
+    copy_t copy = {.recursive = args->far.recursive,
+                   .no_replace = args->far.no_clobber,
+                   .dry_run = args->far.dry_run,
+                   .inherit.assign = args->inherit_policy};
     target_t target = {0};
     dfs_error_t err = {0};
-    const char *value;
-    int key, preserve = 0;
-    while ((key = tool_next (argc, argv, &value)) != -1) {
-        if (key == 'a' || key == 'p')
-            preserve = key;
-        if (key == 'r' || key == 'R' || key == 'a')
-            copy.recursive = true;
-        else if (key == 'n')
-            copy.no_replace = true;
-        else if (key == COPY_DELETE)
-            far.remove = true;
-        else if (key == COPY_DELETE_MAX)
-            far.remove_max = tool_number ("--delete-max", value, UINT64_MAX);
-        else if (key == INHERIT_POLICY_KEY)
-            copy.inherit.assign = true;
-        else if (key == PREVIEW_KEY)
-            copy.dry_run = far.dry_run = true;
-    }
-    tool_operands (argc, 2, INT32_MAX);
-    int n = argc - optind - 1;
-    far.recursive = copy.recursive;
-    far.no_clobber = copy.no_replace;
-    if (copy_remote (&far, argv + optind, n + 1, &copy.status))
+
+    int n = call->n - 1;
+    if (copy_remote (&args->far, call->operands, n + 1, &copy.status))
         return copy.status;
-    if (preserve)
-        modes_warn_owners (preserve);
-    const char *dest = argv[argc - 1];
+    if (args->preserve)
+        modes_warn_owners (args->preserve);
+    const char *dest = call->operands[call->n - 1];
     copy.claims.many = n > 1;
     copy.source = tool_open ();
     copy.dfs = tool_common.at ? tool_open_now () : copy.source;
@@ -437,7 +432,7 @@ int verb_cp (int argc, char **argv)
     if (target_remote (copy.dfs, dest, n > 1, &target, &err) < 0)
         copy.status = tool_fail (dest, &err);
     else
-        copy_all (&copy, argv + optind, n, &target);
+        copy_all (&copy, call->operands, n, &target);
     change_batch_finish (&copy.clones);
     inherit_policy_finish (&copy.inherit);
     free (copy.scopes);

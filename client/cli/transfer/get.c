@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* get and cat. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,21 +12,6 @@
 #include "client/cli/verbs.h"
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
-
-enum { KEY_RANGE = 256, KEY_SYNC };
-
-const tool_option_t get_options[] = {
-    {'r', "recursive", NULL, "download directories and their contents"},
-    {'R', "", NULL, NULL},
-    {KEY_RANGE, "range", "A-B",
-     "download only bytes A to B inclusive, counted from 0; A- reads to the end, and "
-     "-N reads the last N bytes"},
-    {KEY_SYNC, "fsync", NULL, "flush each file to disk before renaming it"},
-    {TOOL_AT, "at", "WHEN", TOOL_AT_HELP},
-    {TOOL_STALE, "stale", NULL, TOOL_STALE_HELP},
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
-};
 
 /* Bytes FIRST to LAST; "-N": suffix. */
 typedef struct range {
@@ -51,8 +35,9 @@ static uint64_t parse_offset (const char *text, uint64_t max)
     return offset;
 }
 
-static range_t parse_range (const char *text)
+static void parse_range (const tool_value_t *value)
 {
+    const char *text = value->text;
     range_t range = {.given = true, .last = UINT64_MAX};
     const char *dash = strchr (text, '-');
     char first[32];
@@ -69,7 +54,7 @@ static range_t parse_range (const char *text)
     }
     if (range.first > range.last)
         tool_usage ("--range: '%s' ends before it starts", text);
-    return range;
+    ((order_t *)value->args)->range = range;
 }
 
 /* Offset and length of RANGE in a file of SIZE bytes. */
@@ -209,32 +194,27 @@ static int run (const order_t *order, char **operands, int n, const char *dest)
     return status;
 }
 
-int verb_get (int argc, char **argv)
+const tool_option_t get_options[] = {
+    {'r', "recursive", NULL, "download directories and their contents",
+     TOOL_FLAG (order_t, recursive)},
+    {'R', "", NULL, NULL, TOOL_FLAG (order_t, recursive)},
+    {0, "range", "A-B",
+     "download only bytes A to B inclusive, counted from 0; A- reads to the end, and "
+     "-N reads the last N bytes",
+     TOOL_CALL (order_t, parse_range)},
+    {0, "fsync", NULL, "flush each file to disk before renaming it",
+     TOOL_FLAG (order_t, sync)},
+    {0, "at", "WHEN", TOOL_AT_HELP, TOOL_TEXT (tool_common_t, at)},
+    {0, "stale", NULL, TOOL_STALE_HELP, TOOL_FLAG (tool_common_t, stale)},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (order_t, dry_run)},
+    {0},
+};
+
+int verb_get (tool_call_t *call)
 {
-    order_t order = {0};
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        switch (key) {
-        case 'r':
-        case 'R':
-            order.recursive = true;
-            break;
-        case KEY_RANGE:
-            order.range = parse_range (value);
-            break;
-        case PREVIEW_KEY:
-            order.dry_run = true;
-            break;
-        case KEY_SYNC:
-            order.sync = true;
-            break;
-        default:
-            break;
-        }
-    tool_operands (argc, 1, INT32_MAX);
-    int n = argc - optind;
-    char **operands = argv + optind;
+    order_t order = *TOOL_ARGS (call, order_t);
+    int n = call->n;
+    char **operands = call->operands;
     const char *dest = n == 1 ? "." : operands[--n];
     if (order.recursive && strcmp (dest, "-") == 0)
         tool_usage ("-r cannot write to standard output");
@@ -245,11 +225,8 @@ int verb_get (int argc, char **argv)
     return run (&order, operands, n, dest);
 }
 
-int verb_cat (int argc, char **argv)
+int verb_cat (tool_call_t *call)
 {
     order_t order = {0};
-    while (tool_next (argc, argv, NULL) != -1)
-        continue;
-    tool_operands (argc, 1, INT32_MAX);
-    return run (&order, argv + optind, argc - optind, "-");
+    return run (&order, call->operands, call->n, "-");
 }

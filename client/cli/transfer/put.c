@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* put, update and append. */
 #include <errno.h>
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,87 +19,60 @@
 #include "common/units.h"
 #include "msgs/auth/grant.h"
 
-enum { KEY_IF_VERSION = 256, KEY_CHUNK_SIZE, KEY_REPLICAS };
-
 #define OPTION_VERSION                                                                 \
     {                                                                                  \
-        KEY_IF_VERSION, "if-version", "N",                                             \
-            "write only if the file is at version N; otherwise exit with status 4"     \
+        0, "if-version", "N",                                                          \
+            "write only if the file is at version N; otherwise exit with status 4",    \
+            TOOL_NUMBER (order_t, if_version, 1, UINT64_MAX),                          \
+            .hint = "to write only a new file, use 'put --no-clobber'"                 \
     }
 #define OPTION_CHUNK                                                                   \
     {                                                                                  \
-        KEY_CHUNK_SIZE, "chunk-size", "SIZE",                                          \
-            "split the data into chunks of SIZE (64KiB to 64MiB)"                      \
+        0, "chunk-size", "SIZE",                                                       \
+            "split the data into chunks of SIZE (64KiB to 64MiB)",                     \
+            TOOL_SIZE (order_t, chunk_size, 64 * KIB, 64 * MIB)                        \
     }
 
+typedef struct order {
+    int flags; /* enum dfs_put_flags */
+    bool recursive, no_clobber, dry_run;
+    uint64_t if_version, chunk_size;
+    uint32_t replicas; /* 0: as the directory says */
+} order_t;
+
 const tool_option_t put_options[] = {
-    {'r', "recursive", NULL, "upload directories and their contents"},
-    {'R', "", NULL, NULL},
-    {'p', "parents", NULL, "create missing parent directories of DEST"},
+    {'r', "recursive", NULL, "upload directories and their contents",
+     TOOL_FLAG (order_t, recursive)},
+    {'R', "", NULL, NULL, TOOL_FLAG (order_t, recursive)},
+    {'p', "parents", NULL, "create missing parent directories of DEST",
+     TOOL_BITS (order_t, flags, DFS_PUT_PARENTS)},
     {'n', "no-clobber", NULL,
-     "do not overwrite files; exit with status 4 if one exists"},
-    {KEY_REPLICAS, "replicas", "N",
-     "keep N replicas of each chunk (default: as the policy specifies)"},
+     "do not overwrite files; exit with status 4 if one exists",
+     TOOL_FLAG (order_t, no_clobber)},
+    {0, "replicas", "N",
+     "keep N replicas of each chunk (default: as the policy specifies)",
+     TOOL_NUMBER (order_t, replicas, 1, REPLICAS_MAX)},
     OPTION_VERSION,
     OPTION_CHUNK,
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (order_t, dry_run)},
+    {0},
 };
 
 const tool_option_t update_options[] = {
     OPTION_VERSION,
     OPTION_CHUNK,
-    PREVIEW_OPTION,
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, PREVIEW_HELP, TOOL_FLAG (order_t, dry_run)},
+    {0},
 };
 
-typedef struct order {
-    int flags; /* enum dfs_put_flags */
-    bool recursive, dry_run;
-    uint64_t if_version, chunk_size;
-    uint32_t replicas; /* 0: as the directory says */
-} order_t;
-
-static void read_options (order_t *order, int argc, char **argv)
+static order_t make_order (tool_call_t *call, int flags)
 {
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        switch (key) {
-        case 'r':
-        case 'R':
-            order->recursive = true;
-            break;
-        case 'p':
-            order->flags |= DFS_PUT_PARENTS;
-            break;
-        case 'n':
-            order->flags &= ~DFS_PUT_REPLACE;
-            break;
-        case PREVIEW_KEY:
-            order->dry_run = true;
-            break;
-        case KEY_REPLICAS:
-            order->replicas = (uint32_t)tool_number ("--replicas", value, REPLICAS_MAX);
-            if (order->replicas == 0)
-                tool_usage ("--replicas must be between 1 and %d", REPLICAS_MAX);
-            break;
-        case KEY_IF_VERSION:
-            order->if_version = tool_number ("--if-version", value, UINT64_MAX);
-            if (order->if_version == 0)
-                tool_usage ("--if-version must be at least 1; to write only a new "
-                            "file, use 'put --no-clobber'");
-            break;
-        case KEY_CHUNK_SIZE:
-            order->chunk_size = tool_size ("--chunk-size", value);
-            if (order->chunk_size < 64 * KIB || order->chunk_size > 64 * MIB)
-                tool_usage ("--chunk-size must be between 64KiB and 64MiB");
-            break;
-        default:
-            break;
-        }
-    if (order->dry_run && tool_common.json)
+    order_t order = *TOOL_ARGS (call, order_t);
+
+    if (order.dry_run && tool_common.json)
         tool_usage ("--dry-run cannot be used with --json");
+    order.flags |= order.no_clobber ? flags & ~DFS_PUT_REPLACE : flags;
+    return order;
 }
 
 static void say_sum (const put_batch_t *batch)
@@ -271,13 +243,11 @@ static int run (order_t *order, char **sources, int n, const char *dest)
     return status;
 }
 
-int verb_put (int argc, char **argv)
+int verb_put (tool_call_t *call)
 {
-    order_t order = {.flags = DFS_PUT_CREATE | DFS_PUT_REPLACE};
-    read_options (&order, argc, argv);
-    tool_operands (argc, 1, INT32_MAX);
-    int n = argc - optind;
-    char **operands = argv + optind;
+    order_t order = make_order (call, DFS_PUT_CREATE | DFS_PUT_REPLACE);
+    int n = call->n;
+    char **operands = call->operands;
     if (n == 1 && strcmp (operands[0], "-") == 0)
         tool_usage ("uploading standard input ('-') requires a DEST");
     const char *dest = n == 1 ? "/" : operands[--n];
@@ -289,18 +259,14 @@ int verb_put (int argc, char **argv)
     return run (&order, operands, n, dest);
 }
 
-int verb_update (int argc, char **argv)
+int verb_update (tool_call_t *call)
 {
-    order_t order = {.flags = DFS_PUT_REPLACE};
-    read_options (&order, argc, argv);
-    tool_operands (argc, 2, 2);
-    return run (&order, argv + optind, 1, argv[optind + 1]);
+    order_t order = make_order (call, DFS_PUT_REPLACE);
+    return run (&order, call->operands, 1, call->operands[1]);
 }
 
-int verb_append (int argc, char **argv)
+int verb_append (tool_call_t *call)
 {
-    order_t order = {.flags = DFS_PUT_CREATE | DFS_PUT_APPEND};
-    read_options (&order, argc, argv);
-    tool_operands (argc, 2, 2);
-    return run (&order, argv + optind, 1, argv[optind + 1]);
+    order_t order = make_order (call, DFS_PUT_CREATE | DFS_PUT_APPEND);
+    return run (&order, call->operands, 1, call->operands[1]);
 }

@@ -6,11 +6,7 @@
 
 #include "client/lib/dfs_bucket.h"
 
-enum { PREVIEW_KEY = 800 };
-#define PREVIEW_OPTION                                                                 \
-    {                                                                                  \
-        PREVIEW_KEY, "dry-run", NULL, "list the changes without making them"           \
-    }
+#define PREVIEW_HELP "list the changes without making them"
 
 typedef struct preview {
     dfs_t *dfs;  /* the cluster that would change; NULL: the local file system */

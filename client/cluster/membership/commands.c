@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The commands that add, replace and remove nodes, with their help text. */
-#include "client/cluster/membership/host.h"
 #include "client/cluster/verbs.h"
 
 static const tool_verb_t host_commands[] = {
@@ -8,6 +7,7 @@ static const tool_verb_t host_commands[] = {
      .args = "DIR HOST…",
      .help = "add hosts to a running cluster",
      .options = host_add_options,
+     .run = verb_host_add,
      .description = "Start a worker on each HOST, and a broker while the cluster has "
                     "fewer than three. A cluster on 127.0.0.1 needs --this-host, which "
                     "restarts its nodes once.",
@@ -18,6 +18,7 @@ static const tool_verb_t host_commands[] = {
      .args = "DIR OLD [NEW]",
      .help = "move all nodes of a dead or working host to a new machine",
      .options = host_replace_options,
+     .run = verb_host_replace,
      .description =
          "Without NEW, the new machine has the name OLD. The nodes of a dead host get "
          "new keys, so that the cluster refuses the old machine. If OLD still works, "
@@ -28,6 +29,7 @@ static const tool_verb_t host_commands[] = {
      .args = "DIR HOST",
      .help = "drain a host and remove all of its nodes",
      .options = host_remove_options,
+     .run = verb_host_remove,
      .description =
          "Wait until the replicas on HOST exist elsewhere. Then stop and disable its "
          "nodes, and delete their keys and their entries in cluster.cfg. The host may "
@@ -46,6 +48,7 @@ static const tool_verb_t worker_commands[] = {
      .args = "DIR NAME",
      .help = "add a worker to a running or stopped cluster",
      .options = add_options,
+     .run = verb_worker_add,
      .description =
          "Add the worker NAME to cluster.cfg, and create its key and data directory. "
          "The command deploys the new configuration to all hosts. If a broker is "
@@ -65,6 +68,7 @@ static const tool_verb_t worker_commands[] = {
      .args = "DIR NAME",
      .help = "remove a drained worker from the cluster",
      .options = remove_options,
+     .run = verb_worker_remove,
      .description = "Remove the worker NAME from the cluster, stop its process, and "
                     "delete its key and its entry in cluster.cfg. Its data directories "
                     "are not deleted. Drain the worker first with 'dfs-client admin "
@@ -86,6 +90,7 @@ static const tool_verb_t broker_commands[] = {
      .args = "DIR NAME",
      .help = "add a broker to a running cluster",
      .options = add_broker_options,
+     .run = verb_broker_add,
      .description = "Add the broker NAME to cluster.cfg, deploy the file, start the "
                     "broker, and give it a vote when it has all metadata. No other "
                     "node is restarted. Add brokers until there are three or five. "
@@ -99,6 +104,7 @@ static const tool_verb_t broker_commands[] = {
      .args = "DIR NAME",
      .help = "remove a broker from a running cluster",
      .options = remove_broker_options,
+     .run = verb_broker_remove,
      .description =
          "Take the vote of the broker NAME away, stop it, and delete its key and its "
          "entry in cluster.cfg. The broker may be dead. Its data directory is not "
@@ -117,7 +123,6 @@ const tool_verb_t maintenance_verbs[] = {
     {.name = "host",
      .args = TOOL_SUBCOMMAND,
      .help = "add, replace or remove a host with all of its nodes",
-     .run = verb_host,
      .description = "Change the hosts of a running cluster. Each subcommand first "
                     "checks its preconditions and prints its plan. Repeat it to "
                     "continue after an interruption.",
@@ -127,14 +132,12 @@ const tool_verb_t maintenance_verbs[] = {
     {.name = "worker",
      .args = TOOL_SUBCOMMAND,
      .help = "add or remove a worker",
-     .run = verb_worker,
      .description = "Add or remove a single worker.",
      .examples = "dfs-cluster worker add /srv/dfs w4\n",
      .subcommands = worker_topics},
     {.name = "broker",
      .args = TOOL_SUBCOMMAND,
      .help = "add or remove a broker",
-     .run = verb_broker,
      .description = "Add or remove a single broker.",
      .examples = "dfs-cluster broker add --host s2 /srv/dfs b2\n",
      .subcommands = broker_topics},

@@ -2,61 +2,23 @@
 /* Implements "host add", "host replace" and "host remove", on the main thread. The last
  * two remove a host name from cluster.cfg before they finish. They therefore record
  * their operation in run/host-change, so that the same command can continue. */
-#include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cluster/membership/brokers.h"
 #include "client/cluster/membership/change.h"
-#include "client/cluster/membership/host.h"
 #include "client/cluster/membership/reconfigure.h"
 #include "client/cluster/service/apply.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/verbs.h"
 #include "common/io.h"
 #include "common/memory.h"
 
 #define RECORD_FILE "host-change"
 enum { WANTED_BROKERS = 3, RECORD_MAX = 1024 };
-enum {
-    KEY_THIS_HOST = 256,
-    KEY_BROKER,
-    KEY_NO_BROKER,
-    KEY_NO_WORKER,
-    KEY_DATA,
-    KEY_LOCATION,
-    KEY_FORCE,
-    KEY_DRY_RUN
-};
 
 #define DRY_RUN_HELP "only check the preconditions and show the plan"
-
-const tool_option_t host_add_options[] = {
-    {KEY_THIS_HOST, "this-host", "NAME",
-     "first move the nodes at 127.0.0.1 to NAME, the network name of this machine"},
-    {KEY_BROKER, "broker", NULL, "add a broker even if the cluster has three"},
-    {KEY_NO_BROKER, "no-broker", NULL, "add no broker"},
-    {KEY_NO_WORKER, "no-worker", NULL, "add no worker"},
-    {KEY_DATA, "data", "DIR,…",
-     "store chunks in these directories (default: data/NAME, next to cluster.cfg)"},
-    {KEY_LOCATION, "location", "PLACE",
-     "set the worker's failure domains, such as rack1/host1 (default: HOST/NAME)"},
-    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {0},
-};
-
-const tool_option_t host_replace_options[] = {
-    {KEY_FORCE, "force", NULL, "continue even if some chunks have no other replica"},
-    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {0},
-};
-
-const tool_option_t host_remove_options[] = {
-    {KEY_FORCE, "force", NULL,
-     "accept fewer than three brokers, and give up the replicas of dead workers"},
-    {KEY_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {0},
-};
 
 typedef struct request {
     change_t change;
@@ -374,24 +336,44 @@ static int replace_host (request_t *self)
 
 /* --- the command --- */
 
-static void read_request (request_t *self, int argc, char **argv)
-{
-    const char *value;
+const tool_option_t host_add_options[] = {
+    {0, "this-host", "NAME",
+     "first move the nodes at 127.0.0.1 to NAME, the network name of this machine",
+     TOOL_TEXT (request_t, this_host)},
+    {0, "broker", NULL, "add a broker even if the cluster has three",
+     TOOL_FLAG (request_t, broker)},
+    {0, "no-broker", NULL, "add no broker", TOOL_FLAG (request_t, no_broker)},
+    {0, "no-worker", NULL, "add no worker", TOOL_FLAG (request_t, no_worker)},
+    {0, "data", "DIR,…",
+     "store chunks in these directories (default: data/NAME, next to cluster.cfg)",
+     TOOL_TEXT (request_t, data)},
+    {0, "location", "PLACE",
+     "set the worker's failure domains, such as rack1/host1 (default: HOST/NAME)",
+     TOOL_TEXT (request_t, location)},
+    {0, "dry-run", NULL, DRY_RUN_HELP, TOOL_FLAG (request_t, change.dry_run)},
+    {0},
+};
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
-        self->this_host = key == KEY_THIS_HOST ? value : self->this_host;
-        self->data = key == KEY_DATA ? value : self->data;
-        self->location = key == KEY_LOCATION ? value : self->location;
-        self->broker |= key == KEY_BROKER;
-        self->no_broker |= key == KEY_NO_BROKER;
-        self->no_worker |= key == KEY_NO_WORKER;
-        self->change.force |= key == KEY_FORCE;
-        self->change.dry_run |= key == KEY_DRY_RUN;
-    }
-    tool_check (argc, argv);
-    self->change.dir = argv[optind + 1];
-    self->hosts = argv + optind + 2;
-    self->n_hosts = argc - optind - 2;
+const tool_option_t host_replace_options[] = {
+    {0, "force", NULL, "continue even if some chunks have no other replica",
+     TOOL_FLAG (request_t, change.force)},
+    {0, "dry-run", NULL, DRY_RUN_HELP, TOOL_FLAG (request_t, change.dry_run)},
+    {0},
+};
+
+const tool_option_t host_remove_options[] = {
+    {0, "force", NULL,
+     "accept fewer than three brokers, and give up the replicas of dead workers",
+     TOOL_FLAG (request_t, change.force)},
+    {0, "dry-run", NULL, DRY_RUN_HELP, TOOL_FLAG (request_t, change.dry_run)},
+    {0},
+};
+
+static void read_request (request_t *self, const tool_call_t *call)
+{
+    self->change.dir = call->operands[0];
+    self->hosts = call->operands + 1;
+    self->n_hosts = call->n - 1;
     if (self->no_broker && (self->broker || self->no_worker))
         tool_usage ("--no-broker cannot be combined with --broker or --no-worker");
     if (self->location && self->n_hosts > 1)
@@ -403,21 +385,18 @@ static void read_request (request_t *self, int argc, char **argv)
             self->this_host);
 }
 
-int verb_host (int argc, char **argv)
+static int run (tool_call_t *call, int (*action) (request_t *self))
 {
-    request_t self = {0};
+    request_t self = *TOOL_ARGS (call, request_t);
     change_t *change = &self.change;
 
-    read_request (&self, argc, argv);
-    const char *subcommand = argv[optind];
+    read_request (&self, call);
     int status = change_begin (change);
     /* An interrupted --this-host may have left the cluster stopped. */
     if (status == 0 && !self.this_host && (status = change_refresh (change)) == 0)
         status = brokers_check_versions (change->dfs);
     if (status == 0)
-        status = strcmp (subcommand, "add") == 0      ? add_hosts (&self)
-                 : strcmp (subcommand, "remove") == 0 ? remove_host (&self)
-                                                      : replace_host (&self);
+        status = action (&self);
     if (status == 0 && change->dry_run)
         tool_say ("nothing was changed\n");
     else if (status == 0) {
@@ -427,4 +406,19 @@ int verb_host (int argc, char **argv)
     }
     change_end (change);
     return status;
+}
+
+int verb_host_add (tool_call_t *call)
+{
+    return run (call, add_hosts);
+}
+
+int verb_host_replace (tool_call_t *call)
+{
+    return run (call, replace_host);
+}
+
+int verb_host_remove (tool_call_t *call)
+{
+    return run (call, remove_host);
 }

@@ -7,7 +7,6 @@ client_cluster_libcluster_a_SOURCES += \
 	client/cluster/membership/draft.c \
 	client/cluster/membership/draft.h \
 	client/cluster/membership/host.c \
-	client/cluster/membership/host.h \
 	client/cluster/membership/host_files.c \
 	client/cluster/membership/host_files.h \
 	client/cluster/membership/mark.c \

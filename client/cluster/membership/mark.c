@@ -1,23 +1,11 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "mark", which labels data directories, on the main thread. */
-#include <getopt.h>
 #include <stdio.h>
 
 #include "client/cluster/deploy.h"
 #include "client/cluster/hosts.h"
 #include "client/cluster/seed.h"
 #include "client/cluster/verbs.h"
-
-enum { KEY_NEW = 256, KEY_DRY_RUN };
-
-const tool_option_t mark_options[] = {
-    {KEY_NEW, "new", NULL,
-     "label empty directories that were labeled before, after a disk was replaced"},
-    {KEY_DRY_RUN, "dry-run", NULL,
-     "only show which directories have a label and which are empty"},
-    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    {0, NULL, NULL, NULL},
-};
 
 static int show_marks (const nodes_t *nodes)
 {
@@ -39,25 +27,29 @@ static int show_marks (const nodes_t *nodes)
     return status;
 }
 
-int verb_mark (int argc, char **argv)
+typedef struct mark_args {
+    bool here, again, dry_run;
+} mark_args_t;
+
+const tool_option_t mark_options[] = {
+    {0, "new", NULL,
+     "label empty directories that were labeled before, after a disk was replaced",
+     TOOL_FLAG (mark_args_t, again)},
+    {0, "dry-run", NULL, "only show which directories have a label and which are empty",
+     TOOL_FLAG (mark_args_t, dry_run)},
+    {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (mark_args_t, here)},
+    {0},
+};
+
+int verb_mark (tool_call_t *call)
 {
-    bool here = false, again = false, dry_run = false;
-    const char *value;
-    int key;
-    while ((key = tool_next (argc, argv, &value)) != -1)
-        if (key == KEY_NEW)
-            again = true;
-        else if (key == KEY_DRY_RUN)
-            dry_run = true;
-        else
-            here = true;
-    if (optind >= argc)
-        tool_usage ("missing operand DIR (the directory that holds cluster.cfg)");
-    if (again && argc - optind < 2)
+    const mark_args_t *args = TOOL_ARGS (call, mark_args_t);
+
+    if (args->again && call->n < 2)
         tool_usage ("--new requires a NODE: name each node whose disks were replaced");
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
-    int status = dry_run ? show_marks (nodes) : deploy_mark (nodes, again);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
+    int status = args->dry_run ? show_marks (nodes) : deploy_mark (nodes, args->again);
     nodes_destroy (&nodes);
     return status;
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the subcommands "add" and "remove" of "worker" and "broker", on the
  * main thread. */
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,69 +13,10 @@
 #include "client/cluster/verbs.h"
 #include "msgs/auth/keys.h"
 
-enum {
-    KEY_HOST = 256,
-    KEY_PORT,
-    KEY_DATA,
-    KEY_LOCATION,
-    KEY_FORCE,
-    KEY_DRY_RUN,
-    KEY_BUCKET
-};
-
-/* The option KEY_BUCKET + I sets the key of cluster.cfg that has its name. */
+/* Each of these options sets the key of cluster.cfg that has its name. */
 static const char *const bucket_keys[] = {"bucket", "bucket-credentials",
                                           "bucket-region", "bucket-ca"};
 enum { BUCKET_KEYS = sizeof bucket_keys / sizeof *bucket_keys };
-
-const tool_option_t remove_options[] = {
-    {KEY_FORCE, "force", NULL,
-     "remove a dead worker that was not drained, even if data is lost"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only show what would be removed"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t add_options[] = {
-    {KEY_HOST, "host", "HOST",
-     "run the worker on HOST (default: the cluster's only host)"},
-    {KEY_PORT, "port", "P",
-     "listen on port P (default: the first unused port from that of the first worker "
-     "on); with "
-     "0, the kernel assigns one"},
-    {KEY_DATA, "data", "DIR",
-     "store chunks in DIR (default: data/NAME, next to cluster.cfg)"},
-    {KEY_LOCATION, "location", "PLACE",
-     "set the failure domains, widest first, such as rack1/host1 (default: "
-     "HOST/NAME, or local/NAME on 127.0.0.1)"},
-    {KEY_BUCKET, "bucket", "URL",
-     "store chunks in the S3 bucket https://HOST/NAME/PREFIX, and only an index in the "
-     "data directory"},
-    {KEY_BUCKET + 1, "bucket-credentials", "FILE",
-     "read the access key of the bucket from FILE on the worker's host"},
-    {KEY_BUCKET + 2, "bucket-region", "REGION",
-     "sign requests to the bucket for REGION (default: us-east-1)"},
-    {KEY_BUCKET + 3, "bucket-ca", "FILE",
-     "trust only the certificate authorities in FILE for the bucket"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t add_broker_options[] = {
-    {KEY_HOST, "host", "HOST",
-     "run the broker on HOST (default: the cluster's only host)"},
-    {KEY_PORT, "port", "P",
-     "listen on the five ports from P on (default: the first range that no node of the "
-     "host uses)"},
-    {KEY_DATA, "data", "DIR",
-     "store the metadata in DIR (default: data/NAME, next to cluster.cfg)"},
-    {0, NULL, NULL, NULL},
-};
-
-const tool_option_t remove_broker_options[] = {
-    {KEY_FORCE, "force", NULL,
-     "remove a working voter even if fewer than three remain"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only show what would be removed"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct request {
     change_t change;
@@ -251,51 +191,104 @@ static int remove_broker (request_t *self)
 
 /* --- all commands --- */
 
-static int run (int argc, char **argv, const char *role, int (*add) (request_t *self),
-                int (*remove) (request_t *self))
+const tool_option_t add_options[] = {
+    {0, "host", "HOST", "run the worker on HOST (default: the cluster's only host)",
+     TOOL_TEXT (request_t, node.host)},
+    {0, "port", "P",
+     "listen on port P (default: the first unused port from that of the first worker "
+     "on); with "
+     "0, the kernel assigns one",
+     TOOL_NUMBER (request_t, node.port, 0, UINT16_MAX)},
+    {0, "data", "DIR", "store chunks in DIR (default: data/NAME, next to cluster.cfg)",
+     TOOL_TEXT (request_t, node.data)},
+    {0, "location", "PLACE",
+     "set the failure domains, widest first, such as rack1/host1 (default: "
+     "HOST/NAME, or local/NAME on 127.0.0.1)",
+     TOOL_TEXT (request_t, node.location)},
+    {0, "bucket", "URL",
+     "store chunks in the S3 bucket https://HOST/NAME/PREFIX, and only an index in the "
+     "data directory",
+     TOOL_TEXT (request_t, bucket[0])},
+    {0, "bucket-credentials", "FILE",
+     "read the access key of the bucket from FILE on the worker's host",
+     TOOL_TEXT (request_t, bucket[1])},
+    {0, "bucket-region", "REGION",
+     "sign requests to the bucket for REGION (default: us-east-1)",
+     TOOL_TEXT (request_t, bucket[2])},
+    {0, "bucket-ca", "FILE",
+     "trust only the certificate authorities in FILE for the bucket",
+     TOOL_TEXT (request_t, bucket[3])},
+    {TOOL_DEFAULTS (request_t, .node.port = -1)},
+};
+
+const tool_option_t add_broker_options[] = {
+    {0, "host", "HOST", "run the broker on HOST (default: the cluster's only host)",
+     TOOL_TEXT (request_t, node.host)},
+    {0, "port", "P",
+     "listen on the five ports from P on (default: the first range that no node of the "
+     "host uses)",
+     TOOL_NUMBER (request_t, node.port, 0, UINT16_MAX)},
+    {0, "data", "DIR",
+     "store the metadata in DIR (default: data/NAME, next to cluster.cfg)",
+     TOOL_TEXT (request_t, node.data)},
+    {TOOL_DEFAULTS (request_t, .node.port = -1)},
+};
+
+const tool_option_t remove_options[] = {
+    {0, "force", NULL,
+     "remove a dead worker that was not drained, even if data is lost",
+     TOOL_FLAG (request_t, change.force)},
+    {0, "dry-run", NULL, "only show what would be removed",
+     TOOL_FLAG (request_t, change.dry_run)},
+    {0},
+};
+
+const tool_option_t remove_broker_options[] = {
+    {0, "force", NULL, "remove a working voter even if fewer than three remain",
+     TOOL_FLAG (request_t, change.force)},
+    {0, "dry-run", NULL, "only show what would be removed",
+     TOOL_FLAG (request_t, change.dry_run)},
+    {0},
+};
+
+static int run (tool_call_t *call, const char *role, int (*action) (request_t *self))
 {
-    request_t self = {.node = {.role = role, .port = -1}};
+    request_t self = *TOOL_ARGS (call, request_t);
     const bool broker = strcmp (role, "broker") == 0;
     dfs_error_t err = {0};
-    const char *value;
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == KEY_HOST)
-            self.node.host = value;
-        else if (key == KEY_PORT)
-            self.node.port = (int)tool_number ("--port", value, UINT16_MAX);
-        else if (key == KEY_DATA)
-            self.node.data = value;
-        else if (key == KEY_LOCATION)
-            self.node.location = value;
-        else if (key == KEY_DRY_RUN)
-            self.change.dry_run = true;
-        else if (key == KEY_FORCE)
-            self.change.force = true;
-        else
-            self.bucket[key - KEY_BUCKET] = value;
-    tool_check (argc, argv);
-    self.change.dir = argv[optind + 1];
-    self.node.name = self.name = argv[optind + 2];
+    self.change.dir = call->operands[0];
+    self.node.role = role;
+    self.node.name = self.name = call->operands[1];
     if (cluster_check_name (self.name, &err) < 0)
         return tool_fail (NULL, &err);
     int status = change_begin (&self.change);
     if (status == 0 && broker && (status = change_refresh (&self.change)) == 0)
         status = brokers_check_versions (self.change.dfs);
     if (status == 0)
-        status = strcmp (argv[optind], "add") == 0 ? add (&self) : remove (&self);
+        status = action (&self);
     if (status == 0 && broker)
         brokers_print_voters (self.change.dfs);
     change_end (&self.change);
     return status;
 }
 
-int verb_worker (int argc, char **argv)
+int verb_worker_add (tool_call_t *call)
 {
-    return run (argc, argv, "worker", add_worker, remove_worker);
+    return run (call, "worker", add_worker);
 }
 
-int verb_broker (int argc, char **argv)
+int verb_worker_remove (tool_call_t *call)
 {
-    return run (argc, argv, "broker", add_broker, remove_broker);
+    return run (call, "worker", remove_worker);
+}
+
+int verb_broker_add (tool_call_t *call)
+{
+    return run (call, "broker", add_broker);
+}
+
+int verb_broker_remove (tool_call_t *call)
+{
+    return run (call, "broker", remove_broker);
 }

@@ -2,7 +2,6 @@
 /* Implements "replace", which puts a node back into service with new disks or on a new
  * host. The command runs on the main thread. It prints its plan, acts only with
  * --apply, and never deletes data. */
-#include <getopt.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -14,17 +13,6 @@
 #include "client/cluster/verbs.h"
 
 enum { INSPECT_MS = 30000 };
-enum { KEY_APPLY = 256, KEY_HOST, KEY_LOCATION, KEY_FORCE };
-
-const tool_option_t replace_options[] = {
-    {KEY_APPLY, "apply", NULL, "carry out the plan instead of only printing it"},
-    {KEY_HOST, "host", "HOST", "move a dead worker, a gateway or a link to HOST"},
-    {KEY_LOCATION, "location", "PLACE",
-     "with --host: set the failure domains (default: the old ones, with HOST in place "
-     "of the old host)"},
-    {KEY_FORCE, "force", NULL, "continue even if some chunks have no other replica"},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct replacement {
     change_t change;
@@ -122,23 +110,26 @@ static int replace_disks (replacement_t *self)
     return status;
 }
 
-int verb_replace (int argc, char **argv)
-{
-    replacement_t self = {.change = {.dry_run = true, .relabel = true}};
-    const char *value;
+const tool_option_t replace_options[] = {
+    {0, "apply", NULL, "carry out the plan instead of only printing it",
+     TOOL_SET (replacement_t, change.dry_run, false)},
+    {0, "host", "HOST", "move a dead worker, a gateway or a link to HOST",
+     TOOL_TEXT (replacement_t, host)},
+    {0, "location", "PLACE",
+     "with --host: set the failure domains (default: the old ones, with HOST in place "
+     "of the old host)",
+     TOOL_TEXT (replacement_t, location)},
+    {0, "force", NULL, "continue even if some chunks have no other replica",
+     TOOL_FLAG (replacement_t, change.force)},
+    {TOOL_DEFAULTS (replacement_t, .change = {.dry_run = true, .relabel = true})},
+};
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == KEY_HOST)
-            self.host = value;
-        else if (key == KEY_LOCATION)
-            self.location = value;
-        else if (key == KEY_APPLY)
-            self.change.dry_run = false;
-        else
-            self.change.force = true;
-    tool_operands (argc, 2, 2);
-    self.change.dir = argv[optind];
-    self.name = argv[optind + 1];
+int verb_replace (tool_call_t *call)
+{
+    replacement_t self = *TOOL_ARGS (call, replacement_t);
+
+    self.change.dir = call->operands[0];
+    self.name = call->operands[1];
     self.nodes = nodes_new (self.change.dir, &self.name, 1, false);
     self.node = change_next (self.nodes, NULL);
     if (self.location && !(self.host && change_is (self.node, "worker")))

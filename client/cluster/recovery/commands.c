@@ -10,6 +10,7 @@ const tool_verb_t recovery_verbs[] = {
      .help = "continue after most or all brokers are lost",
      .options = recover_options,
      .run = verb_recover,
+     .checks_operands = true,
      .description =
          "Find the newest metadata on the surviving brokers and in the backups on the "
          "workers, and print a plan. The lost hosts need not respond.\n\n"

@@ -9,9 +9,7 @@
 
 extern const tool_option_t recover_options[], rescue_options[], fetch_options[];
 
-int verb_recover (int argc, char **argv);
-int verb_rescue (int argc, char **argv);
-int verb_fetch (int argc, char **argv);
+tool_run_f verb_recover, verb_rescue, verb_fetch;
 /* Gives the user admin a new key, through the hosts of the chosen nodes. */
 int rescue_admin (nodes_t *nodes);
 /* Waits briefly for a leader to accept the local key of admin. Returns true if it does.

@@ -4,7 +4,6 @@
  * only the hosts of brokers can override the files of the named host. An existing local
  * file is never replaced, so a repeated run adds what is missing. */
 #include <fcntl.h>
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -28,12 +27,7 @@
     "printf '\\0%%s\\0' \"$1\"; stat -L -c '%%Y %%a' -- \"$1\"; printf '\\0'; "        \
     "hex=$(od -An -v -tx1 <\"$1\") || exit; echo \"$hex\" | tr -d ' \\n'; }; "
 
-enum { FETCH_MS = 120000, FILES_MAX = 16384, KEY_DRY_RUN = 256 };
-
-const tool_option_t fetch_options[] = {
-    {KEY_DRY_RUN, "dry-run", NULL, "only list the files that would be fetched"},
-    {0, NULL, NULL, NULL},
-};
+enum { FETCH_MS = 120000, FILES_MAX = 16384 };
 
 /* The strings point into the output of the host. */
 typedef struct fetched {
@@ -319,24 +313,25 @@ static int rebuild (fetch_t *self)
     return status;
 }
 
-int verb_fetch (int argc, char **argv)
+const tool_option_t fetch_options[] = {
+    {0, "dry-run", NULL, "only list the files that would be fetched",
+     TOOL_FLAG (fetch_t, dry_run)},
+    {0},
+};
+
+int verb_fetch (tool_call_t *call)
 {
     dfs_error_t err = {0};
-    fetch_t self = {0};
-    const char *value;
-
-    while (tool_next (argc, argv, &value) != -1)
-        self.dry_run = true;
-    tool_operands (argc, 2, 2);
-    remote_t host = {.host = argv[optind + 1]};
+    fetch_t self = *TOOL_ARGS (call, fetch_t);
+    remote_t host = {.host = call->operands[1]};
     if (!*host.host || *host.host == '-')
         tool_usage ("'%s' is not a host name", host.host);
-    const int made = io_mkdir (argv[optind], 0755, &err);
+    const int made = io_mkdir (call->operands[0], 0755, &err);
     if (made < 0 && made != DFS_EEXIST)
         return tool_fail (NULL, &err);
-    char *dir = realpath (argv[optind], NULL);
+    char *dir = realpath (call->operands[0], NULL);
     if (!dir) {
-        fail_errno (&err, "cannot open %s", argv[optind]);
+        fail_errno (&err, "cannot open %s", call->operands[0]);
         return tool_fail (NULL, &err);
     }
     memory_disable_core_dumps ();

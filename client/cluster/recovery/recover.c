@@ -5,7 +5,6 @@
  * be repeated after an interruption. */
 #include "client/cluster/recovery/recover.h"
 
-#include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,43 +20,6 @@
 #include "client/cluster/recovery/sources.h"
 #include "common/io.h"
 #include "common/memory.h"
-
-enum {
-    KEY_APPLY = 256,
-    KEY_DRY_RUN,
-    KEY_FROM,
-    KEY_RECOVERY,
-    KEY_SCAN,
-    KEY_CHECK,
-    KEY_READ,
-    KEY_WRITE,
-    KEY_WITH_KEYS,
-    KEY_INSPECT,
-    KEY_SOLE_VOTER,
-    KEY_SET_ASIDE
-};
-
-const tool_option_t recover_options[] = {
-    {KEY_APPLY, "apply", NULL, "carry out the plan instead of only printing it"},
-    {KEY_DRY_RUN, "dry-run", NULL, "only print the plan (default)"},
-    {KEY_FROM, "from", "NODE",
-     "use the metadata of this broker or worker, and skip brokers that cannot be "
-     "checked"},
-    {KEY_RECOVERY, "recovery-key", "FILE",
-     "open an encrypted backup with the recovery key in FILE, and replace the master "
-     "key if it is lost"},
-    {NODE_HERE, "here", NULL, NODE_HERE_HELP},
-    /* The coordinating dfs-cluster passes these options to run one step on a host. */
-    {KEY_SCAN, "look", NULL, NULL},
-    {KEY_CHECK, "check", NULL, NULL},
-    {KEY_READ, "read", NULL, NULL},
-    {KEY_WRITE, "write", "VERSION", NULL},
-    {KEY_WITH_KEYS, "with-keys", NULL, NULL},
-    {KEY_INSPECT, "inspect", NULL, NULL},
-    {KEY_SOLE_VOTER, "sole-voter", NULL, NULL},
-    {KEY_SET_ASIDE, "set-aside", NULL, NULL},
-    {0, NULL, NULL, NULL},
-};
 
 typedef struct recovery {
     bool apply;
@@ -374,47 +336,76 @@ static int coordinate (recovery_t *self, const char *key_file)
     return status;
 }
 
-int verb_recover (int argc, char **argv)
-{
-    bool here = false, dry_run = false, with_keys = false, set_aside = false;
-    const char *value, *key_file = NULL;
-    recovery_t self = {0};
-    uint64_t index = 0;
-    int step = 0;
+enum step {
+    STEP_ALL,
+    STEP_SCAN,
+    STEP_CHECK,
+    STEP_READ,
+    STEP_WRITE,
+    STEP_INSPECT,
+    STEP_SOLE_VOTER
+};
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;)
-        if (key == NODE_HERE)
-            here = true;
-        else if (key == KEY_APPLY)
-            self.apply = true;
-        else if (key == KEY_DRY_RUN)
-            dry_run = true;
-        else if (key == KEY_FROM)
-            self.from = value;
-        else if (key == KEY_RECOVERY)
-            key_file = value;
-        else if (key == KEY_WITH_KEYS)
-            with_keys = true;
-        else if (key == KEY_SET_ASIDE)
-            set_aside = true;
-        else {
-            step = key;
-            index = key == KEY_WRITE ? strtoull (value, NULL, 10) : 0;
-        }
-    const bool changes_node = set_aside || step == KEY_SOLE_VOTER;
-    tool_operands (argc, changes_node ? 2 : 1, step || set_aside ? INT32_MAX : 1);
-    self.apply &= !dry_run;
+typedef struct recover_args {
+    bool apply, dry_run, here, with_keys, set_aside;
+    const char *from, *key_file;
+    enum step step;
+    uint64_t index;
+} recover_args_t;
+
+static void parse_write (const tool_value_t *value)
+{
+    recover_args_t *args = value->args;
+
+    args->step = STEP_WRITE;
+    args->index = strtoull (value->text, NULL, 10);
+}
+
+const tool_option_t recover_options[] = {
+    {0, "apply", NULL, "carry out the plan instead of only printing it",
+     TOOL_FLAG (recover_args_t, apply)},
+    {0, "dry-run", NULL, "only print the plan (default)",
+     TOOL_FLAG (recover_args_t, dry_run)},
+    {0, "from", "NODE",
+     "use the metadata of this broker or worker, and skip brokers that cannot be "
+     "checked",
+     TOOL_TEXT (recover_args_t, from)},
+    {0, "recovery-key", "FILE",
+     "open an encrypted backup with the recovery key in FILE, and replace the master "
+     "key if it is lost",
+     TOOL_TEXT (recover_args_t, key_file)},
+    {0, "here", NULL, NODE_HERE_HELP, TOOL_FLAG (recover_args_t, here)},
+    /* The coordinating dfs-cluster passes these options to run one step on a host. */
+    {0, "look", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_SCAN)},
+    {0, "check", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_CHECK)},
+    {0, "read", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_READ)},
+    {0, "write", "VERSION", NULL, TOOL_CALL (recover_args_t, parse_write)},
+    {0, "with-keys", NULL, NULL, TOOL_FLAG (recover_args_t, with_keys)},
+    {0, "inspect", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_INSPECT)},
+    {0, "sole-voter", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_SOLE_VOTER)},
+    {0, "set-aside", NULL, NULL, TOOL_FLAG (recover_args_t, set_aside)},
+    {0},
+};
+
+int verb_recover (tool_call_t *call)
+{
+    const recover_args_t *args = TOOL_ARGS (call, recover_args_t);
+    recovery_t self = {.apply = args->apply && !args->dry_run, .from = args->from};
+    const enum step step = args->step;
+    const bool changes_node = args->set_aside || step == STEP_SOLE_VOTER;
+    tool_operands (call, changes_node ? 2 : 1, step || args->set_aside ? INT32_MAX : 1);
     nodes_t *nodes = self.nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
     const int status =
-        step == KEY_SCAN         ? recover_scan (nodes)
-        : step == KEY_CHECK      ? recover_check (nodes)
-        : step == KEY_READ       ? recover_read (nodes)
-        : step == KEY_WRITE      ? recover_write (nodes, index, with_keys, set_aside)
-        : step == KEY_INSPECT    ? recover_run_broker (nodes, "--inspect")
-        : step == KEY_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter")
-        : set_aside              ? recover_run_broker (nodes, "--set-aside")
-                                 : coordinate (&self, key_file);
+        step == STEP_SCAN    ? recover_scan (nodes)
+        : step == STEP_CHECK ? recover_check (nodes)
+        : step == STEP_READ  ? recover_read (nodes)
+        : step == STEP_WRITE
+            ? recover_write (nodes, args->index, args->with_keys, args->set_aside)
+        : step == STEP_INSPECT    ? recover_run_broker (nodes, "--inspect")
+        : step == STEP_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter")
+        : args->set_aside         ? recover_run_broker (nodes, "--set-aside")
+                                  : coordinate (&self, args->key_file);
     nodes_destroy (&nodes);
     return status;
 }

@@ -3,7 +3,6 @@
  * are lost. The command puts the public key into the brokers' keys directories as the
  * file rescue-admin, which the leader accepts. The local file of that name marks an
  * unfinished rescue. The command runs on the main thread. */
-#include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,11 +18,11 @@
 #include "msgs/auth/keys.h"
 
 enum { HOST_MS = 30000, ACCEPT_MS = 15000, POLL_MS = 200 };
-enum { KEY_DRY_RUN = 256 };
 
 const tool_option_t rescue_options[] = {
-    {KEY_DRY_RUN, "dry-run", NULL, "only show which keys would be replaced"},
-    {0, NULL, NULL, NULL},
+    {0, "dry-run", NULL, "only show which keys would be replaced",
+     TOOL_FLAG (tool_preview_t, dry_run)},
+    {0},
 };
 
 /* The local key is kept, because it may still be valid, and the new one may never reach
@@ -161,15 +160,10 @@ int rescue_confirm (nodes_t *nodes)
     return dfs_error_status (DFS_EUNAVAIL);
 }
 
-int verb_rescue (int argc, char **argv)
+int verb_rescue (tool_call_t *call)
 {
-    bool dry_run = false;
-    const char *value;
-
-    while (tool_next (argc, argv, &value) != -1)
-        dry_run = true;
-    tool_operands (argc, 1, 1);
-    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+    const bool dry_run = TOOL_ARGS (call, tool_preview_t)->dry_run;
+    nodes_t *nodes = nodes_new (call->operands[0], NULL, 0, false);
     if (!nodes->cluster->secure)
         tool_usage (
             "the cluster has 'security = none', so the user admin does not need a key");

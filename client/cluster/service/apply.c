@@ -3,7 +3,6 @@
  * new worker before it starts, and all nodes must know a broker's new address. */
 #include "client/cluster/service/apply.h"
 
-#include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -86,13 +85,12 @@ int apply_reload (const nodes_t *nodes)
     return status;
 }
 
-int verb_reload (int argc, char **argv)
+int verb_reload (tool_call_t *call)
 {
-    const bool here = node_read_here (argc, argv);
+    const bool here = TOOL_ARGS (call, here_args_t)->here;
 
-    tool_operands (argc, 1, INT_MAX);
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, here);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, here);
     const int status = apply_reload (nodes);
     nodes_destroy (&nodes);
     return status;
@@ -443,27 +441,16 @@ int apply_cluster (const char *dir, const apply_plan_t *plan)
     return status;
 }
 
-int verb_apply (int argc, char **argv)
+int verb_apply (tool_call_t *call)
 {
-    apply_plan_t plan = {0};
+    apply_plan_t plan = *TOOL_ARGS (call, apply_plan_t);
     dfs_error_t err = {0};
-    const char *value;
-
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
-        plan.dry_run |= key == OPTION_DRY_RUN;
-        plan.force |= key == OPTION_FORCE;
-        plan.now |= key == OPTION_NOW;
-        plan.unchecked |= key == OPTION_SKIP_CHECKS;
-        if (key == OPTION_WAIT)
-            plan.wait_ms = tool_timeout ("--wait", value, 100000);
-    }
-    tool_operands (argc, 1, 1);
-    cluster_t *cluster = node_cluster (argv[optind]);
+    cluster_t *cluster = node_cluster (call->operands[0]);
     const int lock = reconfigure_lock (cluster, &err);
     cluster_destroy (&cluster);
     if (lock < 0)
         return tool_fail (NULL, &err);
-    const int status = apply_cluster (argv[optind], &plan);
+    const int status = apply_cluster (call->operands[0], &plan);
     close (lock);
     return status;
 }

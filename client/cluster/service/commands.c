@@ -2,41 +2,25 @@
 /* The commands that configure a cluster, with their help text. */
 #include "client/cluster/service/commands.h"
 
+#include "client/cluster/service/apply.h"
 #include "client/cluster/verbs.h"
 
-#define DRY_RUN_HELP "only check the hosts, and show the changes"
-
 static const tool_option_t apply_options[] = {
-    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {OPTION_NOW, "now", NULL,
-     "restart the affected nodes together, without waiting for a healthy cluster"},
-    {OPTION_SKIP_CHECKS, "skip-checks", NULL,
-     "skip the checks of the hosts, and leave out hosts that are unreachable"},
-    {OPTION_FORCE, "force", NULL,
-     "replace newer files too, except for a master key that is not retired"},
-    {OPTION_WAIT, "wait", "TIME",
+    {0, "dry-run", NULL, APPLY_DRY_RUN_HELP, TOOL_FLAG (apply_plan_t, dry_run)},
+    {0, "now", NULL,
+     "restart the affected nodes together, without waiting for a healthy cluster",
+     TOOL_FLAG (apply_plan_t, now)},
+    {0, "skip-checks", NULL,
+     "skip the checks of the hosts, and leave out hosts that are unreachable",
+     TOOL_FLAG (apply_plan_t, unchecked)},
+    {0, "force", NULL,
+     "replace newer files too, except for a master key that is not retired",
+     TOOL_FLAG (apply_plan_t, force)},
+    {0, "wait", "TIME",
      "wait at most this long for each restart and for a healthy cluster (default: "
-     "10m)"},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t gateway_add_options[] = {
-    {OPTION_HOST, "host", "HOST",
-     "run the gateway on HOST (default: its current host, or that of the first "
-     "broker)"},
-    {OPTION_CERTIFICATE, "certificate", "FILE",
-     "serve HTTPS with the PEM certificate chain in FILE"},
-    {OPTION_KEY, "key", "FILE", "read the certificate's private key from FILE"},
-    {OPTION_PLAIN, "plain", NULL, "serve unencrypted HTTP to other machines"},
-    {OPTION_PORT, "port", "P",
-     "serve S3 on port P and the web interface on P+1 (default: 9080)"},
-    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {0, NULL, NULL, NULL},
-};
-
-static const tool_option_t gateway_remove_options[] = {
-    {OPTION_DRY_RUN, "dry-run", NULL, DRY_RUN_HELP},
-    {0, NULL, NULL, NULL},
+     "10m)",
+     TOOL_TIMEOUT (apply_plan_t, wait_ms, NODE_WAIT_MAX_MS)},
+    {0},
 };
 
 static const tool_verb_t gateway_verbs[] = {
@@ -44,6 +28,7 @@ static const tool_verb_t gateway_verbs[] = {
      .args = "DIR [NAME]",
      .help = "add a gateway, or change its certificate",
      .options = gateway_add_options,
+     .run = verb_gateway_add,
      .description =
          "Add a gateway for S3 and the web interface to a running cluster. The command "
          "creates the gateway's user, copies the certificate to the keys directory, "
@@ -55,6 +40,7 @@ static const tool_verb_t gateway_verbs[] = {
      .args = "DIR NAME",
      .help = "stop a gateway and remove it from cluster.cfg",
      .options = gateway_remove_options,
+     .run = verb_gateway_remove,
      .description = "Remove the gateway NAME from cluster.cfg, and apply the change. "
                     "Its user and its certificate are kept.",
      .examples = "dfs-cluster gateway remove ~/office g1\n"},
@@ -109,7 +95,6 @@ const tool_verb_t configure_verbs[] = {
     {.name = "gateway",
      .args = TOOL_SUBCOMMAND,
      .help = "add or remove a gateway for S3 and the web interface",
-     .run = verb_gateway,
      .description =
          "Manage the gateways, which serve the S3 API, the web interface and metrics.",
      .examples = "dfs-cluster gateway add --certificate s1.pem --key s1.key ~/office\n",

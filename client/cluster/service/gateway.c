@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "gateway add" and "gateway remove" on the main thread. Both edit the
  * administration directory, and then apply it. */
-#include <getopt.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdlib.h>
@@ -16,6 +15,7 @@
 #include "client/cluster/service/commands.h"
 #include "client/cluster/service/layout.h"
 #include "client/cluster/service/preflight.h"
+#include "client/cluster/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/config/zpl.h"
 #include "common/io.h"
@@ -272,37 +272,60 @@ static int change (request_t *self, bool add)
     return status;
 }
 
-int verb_gateway (int argc, char **argv)
+static void check_setting (const tool_value_t *value)
 {
-    request_t self = {0};
-    dfs_error_t err = {0};
-    const char *value;
+    if (strpbrk (value->text, "\r\n#"))
+        tool_usage ("a host or port must not contain '#' or a line break");
+}
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
-        self.dry_run |= key == OPTION_DRY_RUN;
-        self.plain |= key == OPTION_PLAIN;
-        if (key == OPTION_CERTIFICATE || key == OPTION_KEY)
-            self.files[key == OPTION_KEY] = value;
-        else if (key == OPTION_HOST || key == OPTION_PORT) {
-            *(key == OPTION_HOST ? &self.host : &self.port) = value;
-            if (strpbrk (value, "\r\n#"))
-                tool_usage ("a host or port must not contain '#' or a line break");
-        }
-    }
-    tool_check (argc, argv);
+const tool_option_t gateway_add_options[] = {
+    {0, "host", "HOST",
+     "run the gateway on HOST (default: its current host, or that of the first "
+     "broker)",
+     TOOL_TEXT (request_t, host), .callback = check_setting},
+    {0, "certificate", "FILE", "serve HTTPS with the PEM certificate chain in FILE",
+     TOOL_TEXT (request_t, files[CERTIFICATE])},
+    {0, "key", "FILE", "read the certificate's private key from FILE",
+     TOOL_TEXT (request_t, files[KEY])},
+    {0, "plain", NULL, "serve unencrypted HTTP to other machines",
+     TOOL_FLAG (request_t, plain)},
+    {0, "port", "P", "serve S3 on port P and the web interface on P+1 (default: 9080)",
+     TOOL_TEXT (request_t, port), .callback = check_setting},
+    {0, "dry-run", NULL, APPLY_DRY_RUN_HELP, TOOL_FLAG (request_t, dry_run)},
+    {0},
+};
+
+const tool_option_t gateway_remove_options[] = {
+    {0, "dry-run", NULL, APPLY_DRY_RUN_HELP, TOOL_FLAG (request_t, dry_run)},
+    {0},
+};
+
+static int run (tool_call_t *call, bool adds)
+{
+    request_t self = *TOOL_ARGS (call, request_t);
+    dfs_error_t err = {0};
+
     if (!self.files[CERTIFICATE] != !self.files[KEY] || (self.plain && self.files[KEY]))
         tool_usage ("give either both --certificate and --key, or --plain");
-    if (optind + 2 < argc && cluster_check_name (argv[optind + 2], &err) < 0)
+    if (call->n > 1 && cluster_check_name (call->operands[1], &err) < 0)
         return tool_fail (NULL, &err);
-    snprintf (self.name, sizeof self.name, "%s",
-              optind + 2 < argc ? argv[optind + 2] : "");
-    self.cluster = node_cluster (argv[optind + 1]);
+    snprintf (self.name, sizeof self.name, "%s", call->n > 1 ? call->operands[1] : "");
+    self.cluster = node_cluster (call->operands[0]);
     const int lock = reconfigure_lock (self.cluster, &err);
-    const int status = lock < 0 ? tool_fail (NULL, &err)
-                                : change (&self, strcmp (argv[optind], "add") == 0);
+    const int status = lock < 0 ? tool_fail (NULL, &err) : change (&self, adds);
     io_close (lock);
     free (self.pem[CERTIFICATE]);
     free (self.pem[KEY]);
     cluster_destroy (&self.cluster);
     return status;
+}
+
+int verb_gateway_add (tool_call_t *call)
+{
+    return run (call, true);
+}
+
+int verb_gateway_remove (tool_call_t *call)
+{
+    return run (call, false);
 }

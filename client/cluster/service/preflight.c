@@ -4,7 +4,6 @@
  * yet. */
 #include "client/cluster/service/preflight.h"
 
-#include <getopt.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -276,15 +275,14 @@ static int check_here (const char *origin, char **names, int n)
     return 0;
 }
 
-int verb_check (int argc, char **argv)
+int verb_check (tool_call_t *call)
 {
-    const bool here = node_read_here (argc, argv);
+    const bool here = TOOL_ARGS (call, here_args_t)->here;
 
-    tool_operands (argc, 1, INT_MAX);
     if (here)
-        return check_here (argv[optind], argv + optind + 1, argc - optind - 1);
+        return check_here (call->operands[0], call->operands + 1, call->n - 1);
     nodes_t *nodes =
-        nodes_new (argv[optind], argv + optind + 1, argc - optind - 1, false);
+        nodes_new (call->operands[0], call->operands + 1, call->n - 1, false);
     const int status = preflight_hosts (nodes, 0);
     if (status == 0)
         tool_say ("all checks passed\n");

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements "shutdown", on the main thread. The power may be about to fail, so every
  * step has a deadline, and a failed step does not prevent the later ones. */
-#include <getopt.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,17 +11,6 @@
 #include "msgs/flush.h"
 
 enum { WAIT_S = 90, SSH_MS = 20000, REQUEST_MS = 10000, STOP_MS = 30000 };
-enum { KEY_DRY_RUN = 256, KEY_POWEROFF, KEY_WAIT, KEY_FLUSH_ONLY };
-
-const tool_option_t shutdown_options[] = {
-    {KEY_DRY_RUN, "dry-run", NULL, "only show the mounts, services and nodes"},
-    {KEY_POWEROFF, "poweroff", NULL, "also power off the hosts of the nodes"},
-    {KEY_WAIT, "wait", "TIME",
-     "wait this long for the services, and again for the mounts (default: 90s)"},
-    {KEY_FLUSH_ONLY, "flush-only", NULL,
-     "stop nothing, and only flush the mounts if a node runs on this host"},
-    {0, NULL, NULL, NULL},
-};
 
 /* Leaves out the nodes of unreachable hosts, so that only this step waits for them.
  * Sets *RUNNING if any node may run. */
@@ -117,37 +105,48 @@ static int power_off (const nodes_t *nodes, bool dry_run)
     return status;
 }
 
-int verb_shutdown (int argc, char **argv)
-{
-    bool dry_run = false, poweroff = false, flush = false, running = false;
-    unsigned wait_s = WAIT_S;
-    const char *value;
+typedef struct shutdown_args {
+    bool dry_run, poweroff, flush;
+    unsigned wait_ms;
+} shutdown_args_t;
 
-    for (int key; (key = tool_next (argc, argv, &value)) != -1;) {
-        dry_run |= key == KEY_DRY_RUN;
-        poweroff |= key == KEY_POWEROFF;
-        flush |= key == KEY_FLUSH_ONLY;
-        if (key == KEY_WAIT)
-            wait_s = (tool_timeout ("--wait", value, 86400) + 999) / 1000;
-    }
-    tool_operands (argc, 1, 1);
+const tool_option_t shutdown_options[] = {
+    {0, "dry-run", NULL, "only show the mounts, services and nodes",
+     TOOL_FLAG (shutdown_args_t, dry_run)},
+    {0, "poweroff", NULL, "also power off the hosts of the nodes",
+     TOOL_FLAG (shutdown_args_t, poweroff)},
+    {0, "wait", "TIME",
+     "wait this long for the services, and again for the mounts (default: 90s)",
+     TOOL_TIMEOUT (shutdown_args_t, wait_ms, 86400 * 1000)},
+    {0, "flush-only", NULL,
+     "stop nothing, and only flush the mounts if a node runs on this host",
+     TOOL_FLAG (shutdown_args_t, flush)},
+    {TOOL_DEFAULTS (shutdown_args_t, .wait_ms = WAIT_S * 1000)},
+};
+
+int verb_shutdown (tool_call_t *call)
+{
+    const shutdown_args_t *args = TOOL_ARGS (call, shutdown_args_t);
+    const unsigned wait_s = (args->wait_ms + 999) / 1000;
+    bool running = false;
+
     if (wait_s == 0)
         tool_usage ("--wait needs at least one second");
-    if (flush && (dry_run || poweroff))
+    if (args->flush && (args->dry_run || args->poweroff))
         tool_usage ("--flush-only excludes --dry-run and --poweroff");
-    if (flush)
-        return flush_only (argv[optind], wait_s);
-    nodes_t *nodes = nodes_new (argv[optind], NULL, 0, false);
+    if (args->flush)
+        return flush_only (call->operands[0], wait_s);
+    nodes_t *nodes = nodes_new (call->operands[0], NULL, 0, false);
     int status = check_hosts (nodes, &running);
     if (running)
-        tool_worst (&status, secure_writes (nodes, wait_s, dry_run));
+        tool_worst (&status, secure_writes (nodes, wait_s, args->dry_run));
     for (const node_t *node = nodes->all; node < nodes->all + nodes->n; node++)
-        if (dry_run && node->chosen)
+        if (args->dry_run && node->chosen)
             printf ("%s %s: would stop\n", node->role, node->config->name);
-    if (!dry_run)
+    if (!args->dry_run)
         tool_worst (&status, lifecycle_stop (nodes, STOP_MS));
-    if (poweroff)
-        tool_worst (&status, power_off (nodes, dry_run));
+    if (args->poweroff)
+        tool_worst (&status, power_off (nodes, args->dry_run));
     nodes_destroy (&nodes);
     return status;
 }

@@ -6,6 +6,6 @@
 #include "client/tool/tool.h"
 
 extern const tool_option_t shutdown_options[];
-int verb_shutdown (int argc, char **argv);
+tool_run_f verb_shutdown;
 
 #endif

@@ -35,6 +35,7 @@ static const struct {
     {"dfs-client", "status", "config", "c"},
     {"dfs-client", "sync", "bwlimit", "b"},
     {"dfs-client", "sync", "config", "co"},
+    {"dfs-client", "sync", "delete-delay", "delete-d"},
     {"dfs-client", "sync", "delete-max", "delete-"},
     {"dfs-client", "sync", "help", "h"},
     {"dfs-client", "sync", "include", "i"},

@@ -19,6 +19,15 @@ typedef struct tool_choice {
     const tool_verb_t *sub;  /* NULL if there is no subcommand */
 } tool_choice_t;
 
+/* Parses the command line, once in a process. Exits after --help or a usage error. */
+tool_call_t *tool_parse (const tool_info_t *info, int argc, char **argv);
+
+/* --- values.c --- */
+
+void tool_apply_defaults (tool_call_t *call, const tool_option_t *options);
+/* Applies one use of the option ROW, with the value TEXT. */
+void tool_apply (tool_call_t *call, const tool_option_t *row, char *text);
+
 /* --- lookup.c --- */
 
 /* Returns entry I of TOPICS, counted across all topics, or NULL past the end. */
@@ -30,10 +39,13 @@ bool tool_next_choice (tool_choice_t *choice);
 const char *tool_name (const tool_choice_t *choice, char name[TOOL_NAME_MAX]);
 /* Returns the topic that lists the subcommand of CHOICE, or else its command. */
 const tool_topic_t *tool_topic (const tool_choice_t *choice);
-/* Returns the option of ENTRY that has KEY, or NULL. */
-const tool_option_t *tool_option (const tool_verb_t *entry, int key);
-/* Returns the option with KEY of any subcommand of VERB, or NULL. */
-const tool_option_t *tool_sub_option (const tool_verb_t *verb, int key);
+/* These return the option with the long NAME, or with LETTER if NAME is NULL. They
+ * search one table, or all subcommands of VERB, and return NULL if there is no such
+ * option. */
+const tool_option_t *tool_option (const tool_option_t *options, int letter,
+                                  const char *name);
+const tool_option_t *tool_sub_option (const tool_verb_t *verb, int letter,
+                                      const char *name);
 /* Returns TEXT after its first word and the following space. */
 const char *tool_next_word (const char *text);
 /* Returns the number of words in NAME if the N WORDS begin with them, and else -1. */
@@ -47,28 +59,22 @@ bool tool_is_group (const tool_verb_t *entry);
 /* Returns whether SUB is a subcommand below PARENT. A NULL PARENT is above all
  * subcommands. */
 bool tool_is_below (const tool_verb_t *sub, const tool_verb_t *parent);
-/* Exits with a usage error unless CHOICE accepts OPTION, or the N WORDS that follow the
- * name of the command. */
-void tool_check_option (const tool_choice_t *choice, const tool_option_t *option);
-void tool_check_words (const tool_choice_t *choice, char *const *words, int n);
+/* Exits with a usage error that names the subcommands that accept OPTION. */
+void tool_refuse_option (const tool_choice_t *choice, const tool_option_t *option);
+/* Exits with a usage error unless CHOICE accepts the N WORDS that follow the name of
+ * the command. Returns how many of them name the subcommand. */
+int tool_check_words (const tool_choice_t *choice, char *const *words, int n);
 
 /* --- options.c --- */
 
-/* These are the keys of the common options. */
-enum {
-    TOOL_CONFIG = 1000,
-    TOOL_USER,
-    TOOL_TIMEOUT,
-    TOOL_TRACE,
-    TOOL_JSON,
-    TOOL_HELP,
-    TOOL_VERSION
-};
+/* getopt_long returns a letter, or this number plus the index of a long option. */
+enum { TOOL_LONG_KEY = 256 };
 
 /* Fills TABLES with the tables of the common options of CHOICE, followed by NULL. */
 void tool_common_options (const tool_choice_t *choice, const tool_option_t *tables[4]);
-/* Returns whether VERB or one of its subcommands has its own meaning for KEY. */
-bool tool_is_own (const tool_verb_t *verb, int key);
+/* Searches as tool_option does: first the options of CHOICE, then the common ones. */
+const tool_option_t *tool_accepted_option (const tool_choice_t *choice, int letter,
+                                           const char *name);
 
 /* The arguments of getopt_long for a command and all of its subcommands. */
 typedef struct tool_getopt {
@@ -89,9 +95,6 @@ typedef struct tool_scan {
     int first; /* the index of the first operand */
     const char
         *incomplete; /* the last argument, if it is an option without its value */
-    /* The options of subcommands that were given, each once. */
-    const tool_option_t *given[TOOL_OPTIONS_MAX];
-    size_t n_given;
 } tool_scan_t;
 tool_scan_t tool_scan (const tool_choice_t *choice, int argc, char *const *argv);
 

@@ -65,8 +65,8 @@ static void print_options (const char **heading, const tool_option_t *options)
         if (*heading)
             printf ("\n%s:\n", *heading);
         *heading = NULL;
-        if (o->key < 128)
-            snprintf (letter, sizeof letter, "-%c%s", o->key, *o->name ? "," : "");
+        if (o->letter)
+            snprintf (letter, sizeof letter, "-%c%s", o->letter, *o->name ? "," : "");
         snprintf (left, sizeof left, "  %-4s%s%s%s%s", letter, *o->name ? "--" : "",
                   o->name, o->value ? " " : "", o->value ? o->value : "");
         print_item (left, o->help, OPTION_COLUMN);

@@ -53,22 +53,24 @@ const tool_topic_t *tool_topic (const tool_choice_t *choice)
     return NULL;
 }
 
-const tool_option_t *tool_option (const tool_verb_t *entry, int key)
+const tool_option_t *tool_option (const tool_option_t *options, int letter,
+                                  const char *name)
 {
-    for (const tool_option_t *o = entry ? entry->options : NULL; o && o->name; o++)
-        if (o->key == key)
+    for (const tool_option_t *o = options; o && o->name; o++)
+        if (name ? strcmp (o->name, name) == 0 : o->letter == letter)
             return o;
     return NULL;
 }
 
-const tool_option_t *tool_sub_option (const tool_verb_t *verb, int key)
+const tool_option_t *tool_sub_option (const tool_verb_t *verb, int letter,
+                                      const char *name)
 {
     const tool_topic_t *topics = verb ? verb->subcommands : NULL;
     const tool_option_t *option = NULL;
     const tool_verb_t *sub;
 
     for (size_t i = 0; !option && (sub = tool_entry (topics, i)); i++)
-        option = tool_option (sub, key);
+        option = tool_option (sub->options, letter, name);
     return option;
 }
 
@@ -131,20 +133,20 @@ bool tool_is_below (const tool_verb_t *sub, const tool_verb_t *parent)
 
 /* --- validation --- */
 
-void tool_check_option (const tool_choice_t *choice, const tool_option_t *option)
+void tool_refuse_option (const tool_choice_t *choice, const tool_option_t *option)
 {
     const tool_verb_t *sub;
     char list[256] = "";
 
-    if (tool_option (choice->sub ? choice->sub : choice->verb, option->key))
-        return;
     for (size_t i = 0; (sub = tool_entry (choice->verb->subcommands, i)); i++) {
         const size_t len = strlen (list);
-        if (tool_option (sub, option->key))
+        if (tool_option (sub->options, 0, option->name))
             snprintf (list + len, sizeof list - len, "%s'%s %s'", len ? " or " : "",
                       choice->verb->name, sub->name);
     }
-    tool_usage ("--%s applies only to %s", option->name, list);
+    const char *hint = option->value ? NULL : option->hint;
+    tool_usage ("--%s applies only to %s%s%s", option->name, list, hint ? "; " : "",
+                hint ? hint : "");
 }
 
 /* Returns the first required operand of ARGS that N operands leave out, or NULL. */
@@ -176,13 +178,15 @@ static bool has_subcommands (const tool_choice_t *choice)
     return false;
 }
 
-void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
+int tool_check_words (const tool_choice_t *choice, char *const *words, int n)
 {
     const tool_verb_t *sub = choice->sub, *entry = sub ? sub : choice->verb;
     const int used = sub ? tool_match (sub->name, words, n) : 0, rest = n - used;
     const int most = tool_is_group (entry) ? 0 : max_operands (entry->args);
     const char *missing = missing_operand (entry->args, rest);
 
+    if (entry->checks_operands)
+        return used;
     if (rest > 0 && most == 0 && has_subcommands (choice))
         tool_usage ("unknown subcommand '%s%s%s'%s", sub ? sub->name : "",
                     sub ? " " : "", words[used],
@@ -191,8 +195,11 @@ void tool_check_words (const tool_choice_t *choice, char *const *words, int n)
         tool_usage ("missing subcommand");
     if (missing) {
         const int len = (int)strcspn (missing, " ");
-        tool_usage ("missing operand %.*s", len, missing);
+        const bool is_dir = !choice->info->client && rest == 0;
+        tool_usage ("missing operand %.*s%s", len, missing,
+                    is_dir ? " (the directory that holds cluster.cfg)" : "");
     }
     if (rest > most)
         tool_usage ("too many operands");
+    return used;
 }

@@ -2,36 +2,65 @@
 /* Defines the options that all commands share, and builds the tables of getopt_long
  * from a command's entry. */
 #include <assert.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/tool/command/command.h"
 #include "common/memory.h"
 
+static void check_user (const tool_value_t *value)
+{
+    if (!*value->text)
+        tool_usage ("--user: the user name is empty");
+}
+
+static void show_help (const tool_value_t *value)
+{
+    (void)value;
+    tool_help ();
+}
+
+static void show_version (const tool_value_t *value)
+{
+    (void)value;
+    printf ("%s %s\n", tool_program ()->name, dfs_version ());
+    exit (0);
+}
+
 static const tool_option_t client_options[] = {
-    {TOOL_CONFIG, "config", "FILE",
+    {0, "config", "FILE",
      "use this cluster.cfg (default: $DFS_CONFIG, then ~/.config/dfs/cluster.cfg, then "
-     "the system's)"},
-    {TOOL_USER, "user", "NAME",
+     "the system's)",
+     TOOL_TEXT (tool_common_t, config)},
+    {0, "user", "NAME",
      "authenticate as this user (default: $DFS_USER, then the user in cluster.cfg, "
-     "then admin)"},
-    {TOOL_TIMEOUT, "timeout", "TIME",
-     "fail after TIME without progress; a plain number means seconds"},
-    {TOOL_TRACE, "trace", NULL, "print the latency of each step to stderr"},
-    {0, NULL, NULL, NULL},
+     "then admin)",
+     TOOL_TEXT (tool_common_t, user), .callback = check_user},
+    {0, "timeout", "TIME",
+     "fail after TIME without progress; a plain number means seconds",
+     TOOL_TIMEOUT (tool_common_t, timeout_ms, 1000000000)},
+    {0, "trace", NULL, "print the latency of each step to stderr",
+     TOOL_FLAG (tool_common_t, trace)},
+    {0},
 };
 
 static const tool_option_t every_option[] = {
-    {'q', "quiet", NULL, "suppress progress and informational messages"},
-    {'v', "verbose", NULL, "print more detail, and the libdfs log to stderr"},
-    {TOOL_HELP, "help", NULL, "show this help (also -h, unless it has another use)"},
-    {'h', "", NULL, NULL},
-    {TOOL_VERSION, "version", NULL, "show the version of this program"},
-    {0, NULL, NULL, NULL},
+    {'q', "quiet", NULL, "suppress progress and informational messages",
+     TOOL_FLAG (tool_common_t, quiet)},
+    {'v', "verbose", NULL, "print more detail, and the libdfs log to stderr",
+     TOOL_FLAG (tool_common_t, verbose)},
+    {0, "help", NULL, "show this help (also -h, unless it has another use)",
+     TOOL_CALL (tool_common_t, show_help)},
+    {'h', "", NULL, NULL, TOOL_CALL (tool_common_t, show_help)},
+    {0, "version", NULL, "show the version of this program",
+     TOOL_CALL (tool_common_t, show_version)},
+    {0},
 };
 
 static const tool_option_t json_option[] = {
-    {TOOL_JSON, "json", NULL, "print any data as JSON, and messages to stderr"},
-    {0, NULL, NULL, NULL},
+    {0, "json", NULL, "print any data as JSON, and messages to stderr",
+     TOOL_FLAG (tool_common_t, json)},
+    {0},
 };
 
 void tool_common_options (const tool_choice_t *choice, const tool_option_t *tables[4])
@@ -44,16 +73,24 @@ void tool_common_options (const tool_choice_t *choice, const tool_option_t *tabl
     *tables = NULL;
 }
 
-bool tool_is_own (const tool_verb_t *verb, int key)
+const tool_option_t *tool_accepted_option (const tool_choice_t *choice, int letter,
+                                           const char *name)
 {
-    return tool_option (verb, key) || tool_sub_option (verb, key);
+    const tool_verb_t *entry = choice->sub ? choice->sub : choice->verb;
+    const tool_option_t *option =
+        entry ? tool_option (entry->options, letter, name) : NULL;
+    const tool_option_t *common[4];
+
+    tool_common_options (choice, common);
+    for (size_t i = 0; !option && common[i]; i++)
+        option = tool_option (common[i], letter, name);
+    return option;
 }
 
-static bool has_long (const tool_getopt_t *self, const tool_option_t *option)
+static bool has_name (const tool_getopt_t *self, const char *name)
 {
     for (size_t i = 0; i < self->n; i++)
-        if (self->longs[i].val == option->key &&
-            strcmp (self->longs[i].name, option->name) == 0)
+        if (strcmp (self->longs[i].name, name) == 0)
             return true;
     return false;
 }
@@ -62,12 +99,13 @@ static void add_options (tool_getopt_t *self, const tool_option_t *options)
 {
     for (; options && options->name; options++) {
         assert (self->n < TOOL_OPTIONS_MAX);
-        if (*options->name && !has_long (self, options))
+        const int key = TOOL_LONG_KEY + (int)self->n;
+        if (*options->name && !has_name (self, options->name))
             self->longs[self->n++] = (struct option){
                 options->name, options->value ? required_argument : no_argument, NULL,
-                options->key};
-        if (options->key < 128 && !strchr (self->shorts, options->key)) {
-            self->shorts[self->s++] = (char)options->key;
+                key};
+        if (options->letter && !strchr (self->shorts, options->letter)) {
+            self->shorts[self->s++] = options->letter;
             if (options->value)
                 self->shorts[self->s++] = ':';
         }
@@ -84,14 +122,6 @@ static void add_alias (tool_getopt_t *self, const tool_alias_t *alias)
     assert (i < self->n && self->n < TOOL_OPTIONS_MAX);
     self->longs[self->n] = self->longs[i];
     self->longs[self->n++].name = alias->old + 2;
-}
-
-static bool has_name (const tool_getopt_t *self, const char *name)
-{
-    for (size_t i = 0; i < self->n; i++)
-        if (strcmp (self->longs[i].name, name) == 0)
-            return true;
-    return false;
 }
 
 /* Adds the abbreviations that option I keeps as names of their own, because getopt_long
@@ -159,15 +189,6 @@ bool tool_is_ambiguous (const tool_getopt_t *self, const char *word)
     return several;
 }
 
-static void note_given (tool_scan_t *scan, const tool_option_t *option)
-{
-    for (size_t i = 0; i < scan->n_given; i++)
-        if (scan->given[i] == option)
-            return;
-    if (option)
-        scan->given[scan->n_given++] = option;
-}
-
 tool_scan_t tool_scan (const tool_choice_t *choice, int argc, char *const *argv)
 {
     tool_scan_t scan = {.argv = memory_zalloc (((size_t)argc + 1) * sizeof *argv)};
@@ -178,11 +199,9 @@ tool_scan_t tool_scan (const tool_choice_t *choice, int argc, char *const *argv)
     tool_getopt_init (&tables, choice);
     optind = opterr = 0;
     while ((key = getopt_long (argc, scan.argv, tables.shorts, tables.longs, NULL)) >=
-           0) {
-        note_given (&scan, tool_sub_option (choice->verb, key));
+           0)
         if (key == ':')
             scan.incomplete = argv[argc - 1];
-    }
     scan.first = optind;
     return scan;
 }
