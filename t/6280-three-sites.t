@@ -25,6 +25,9 @@ reads () { # FILE WORDS SITE PATH [SECONDS]: it is that, and told so; no words: 
     file=$1 words=$2 && shift 2 && at "$1" cat "$2" ${3+--timeout "$3"} >out 2>err && cmp out "$file" &&
         if test -n "$words"; then grep "$words" err; else test ! -s err; fi
 }
+finds_hello () { # OPERAND…
+    at 1 find --config "$DFS_CONFIG" "$@" >out && echo /docs/hello | cmp - out
+}
 gets_docs () { # SITE
     rm -rf got && at "$1" get -r /docs/ got && diff -r docs got && at "$1" ls /docs >out && grep -x hello out
 }
@@ -52,6 +55,7 @@ test_expect_success HOSTS 'while the second one is away, the first one reads the
 
 test_expect_success HOSTS 'while the servers of the first one are away, its people read that, too' '
     on 1 dfs-cluster stop "$S" && wait_until 30 reads docs/hello "^cluster s1 is unreachable (.*); reading from its mirror s3:/docs, as of 20" 1 /docs/hello && cat err &&
+    wait_until 30 finds_hello hello /docs && wait_until 30 finds_hello /docs hello &&
     wait_until 30 gets_docs 1 && test_expect_code 6 at 1 cat /projects/docs/hello 2>err && cat err &&
     test_expect_code 6 at 1 put docs/hello /docs/new 2>err && on 1 dfs-cluster start "$S" && wait_until 30 reads docs/hello "" 1 /docs/hello
 '

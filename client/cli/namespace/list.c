@@ -184,18 +184,19 @@ int verb_ls (tool_call_t *call)
 }
 
 /* A pattern is matched with names, so it has no '/': what begins with one is a
- * directory, on either side of it. Returns how many directories are left of N operands.
- */
+ * directory, on either side of it. Moves the pattern to the front, where a second run
+ * on a mirror finds it again. Returns the index of the first directory. */
 static int take_pattern (char **operands, int n, const char **pattern)
 {
     int at = 0;
     while (at < n && *path_without_colon (operands[at]) == '/')
         at++;
     if (at == n) /* everything in these */
-        return n;
-    *pattern = operands[at];
-    memmove (&operands[at], &operands[at + 1], (size_t)(n - 1 - at) * sizeof *operands);
-    return n - 1;
+        return 0;
+    char *found = operands[at];
+    memmove (operands + 1, operands, (size_t)at * sizeof *operands);
+    *pattern = operands[0] = found;
+    return 1;
 }
 
 const tool_option_t find_options[] = {
@@ -218,7 +219,8 @@ int verb_find (tool_call_t *call)
 
     if (lister.raw && (lister.details || tool_common.json))
         tool_usage ("-0 cannot be used with -l or --json");
-    int n = take_pattern (call->operands, call->n, &lister.options.pattern);
+    const int first = take_pattern (call->operands, call->n, &lister.options.pattern);
+    const int n = call->n - first;
     lister.options.brief = !lister.details && !tool_common.json && !lister.owner;
-    return n ? run (&lister, call->operands, n) : run (&lister, nothing, 1);
+    return n ? run (&lister, call->operands + first, n) : run (&lister, nothing, 1);
 }
