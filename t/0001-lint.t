@@ -229,6 +229,11 @@ test_expect_success 'format levels are compared by the names in msgs/features.h'
         -e "level(_max|_next|[.]now|[.]next| [(][^()]*[)])? *(>=|<=|==|!=|<|>) *[2-9]" | none
 '
 
+test_expect_success 'an allocation that must succeed uses common/memory.h' '
+    sources | grep -vxFf t/lint/old | xargs python3 t/lint/allocations.py 2>&1 | none &&
+    printf "    self->all = malloc (1);\n    assert (n && self->all);\n}\n" | python3 t/lint/allocations.py /dev/stdin | grep :1:
+'
+
 test_expect_success 'a test has its number for itself' '
     ls t/*.t | sed "s/-.*//" | uniq -d | none
 '

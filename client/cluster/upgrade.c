@@ -14,6 +14,7 @@
 #include "client/cluster/verbs.h"
 #include "client/tool/node_versions.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "config.h"
 
@@ -159,11 +160,10 @@ static int upgrade_node (nodes_t *nodes, node_t *node, state_t *state, unsigned 
 
 static int print_plan (nodes_t *nodes)
 {
-    bool *done = calloc (nodes->n, sizeof *done);
+    bool *done = memory_calloc (nodes->n, sizeof *done);
     state_t state;
     const int status = query (nodes, &state);
 
-    assert (done);
     for (const node_t *node; status == 0 && (node = next_node (nodes, &state, done));) {
         printf ("%s on %s: would restart with dfs %s\n", node->config->name,
                 node->config->host, PACKAGE_VERSION);
@@ -176,11 +176,10 @@ static int print_plan (nodes_t *nodes)
 
 static int upgrade_all (nodes_t *nodes, unsigned wait_ms)
 {
-    bool *done = calloc (nodes->n, sizeof *done);
+    bool *done = memory_calloc (nodes->n, sizeof *done);
     state_t state;
     node_t *node;
 
-    assert (done);
     int status = lifecycle_resume (nodes);
     if (status == 0)
         status = lifecycle_whole (nodes, wait_ms);

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/memory.h"
+
 #define FILE_MAX (4 * 1024 * 1024)
 #define TRIES    10 /* other clients may change the file concurrently */
 
@@ -26,15 +28,13 @@ void access_keys_clear (access_keys_t *keys)
 static void append (access_keys_t *keys, const char *name, const char *id,
                     const char *dir, const char *owner, enum dfs_right most)
 {
-    keys->all = realloc (keys->all, (keys->n + 1) * sizeof *keys->all);
-    assert (keys->all);
+    keys->all = memory_realloc (keys->all, (keys->n + 1) * sizeof *keys->all);
     access_key_t *key = &keys->all[keys->n++];
-    *key = (access_key_t){.name = strdup (name),
-                          .id = strdup (id),
-                          .dir = strdup (dir),
-                          .owner = strdup (owner),
+    *key = (access_key_t){.name = memory_strdup (name),
+                          .id = memory_strdup (id),
+                          .dir = memory_strdup (dir),
+                          .owner = memory_strdup (owner),
                           .most = most};
-    assert (key->name && key->id && key->dir && key->owner);
 }
 
 /* --- the legacy file --- */
@@ -138,14 +138,12 @@ static int add_user_key (const dfs_user_t *user, void *arg)
     listing_t *listing = arg;
     if (user->id >= listing->n_names) {
         size_t n = 2 * (size_t)user->id + 64;
-        listing->names = realloc (listing->names, n * sizeof *listing->names);
-        assert (listing->names);
+        listing->names = memory_realloc (listing->names, n * sizeof *listing->names);
         memset (listing->names + listing->n_names, 0,
                 (n - listing->n_names) * sizeof *listing->names);
         listing->n_names = n;
     }
-    listing->names[user->id] = strdup (user->name);
-    assert (listing->names[user->id]);
+    listing->names[user->id] = memory_strdup (user->name);
     if (user->dir && !user->removed) {
         append (listing->keys, user->name, user->access ? user->access : "", user->dir,
                 "", user->most);
@@ -171,8 +169,7 @@ int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
         return fail (err, rc, "%s", why.text);
     listing_t listing = {.keys = keys};
     rc = dfs_users (dfs, add_user_key, &listing, err);
-    listing.expiries = calloc (listing.n_names + 1, sizeof *listing.expiries);
-    assert (listing.expiries);
+    listing.expiries = memory_calloc (listing.n_names + 1, sizeof *listing.expiries);
     if (rc == 0)
         rc = dfs_program_expiries (dfs, note_expiry, &listing, err);
     for (size_t i = 0; i < keys->n; i++) {
@@ -180,8 +177,7 @@ int access_keys_list (dfs_t *dfs, access_keys_t *keys, dfs_error_t *err)
         key->expires_ns = listing.expiries[key->user_id];
         if (key->owner_id < listing.n_names && listing.names[key->owner_id]) {
             free (key->owner);
-            key->owner = strdup (listing.names[key->owner_id]);
-            assert (key->owner);
+            key->owner = memory_strdup (listing.names[key->owner_id]);
         }
     }
     for (size_t i = 0; i < listing.n_names; i++)

@@ -2,7 +2,6 @@
 /* Reads the settings from the attributes that a lookup or a listing returns. */
 #include "client/tool/folders.h"
 
-#include <assert.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,19 +9,19 @@
 #include "client/lib/dfs_admin.h"
 #include "client/lib/internal.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/features.h"
 
 #define TREE_MAX 4096 /* directories that folder_remove_tree removes */
 
 int folder_read (dfs_t *dfs, const char *path, folder_t *out, dfs_error_t *err)
 {
-    char *own = strdup (path), *copy = strdup (path);
+    char *own = memory_strdup (path), *copy = memory_strdup (path);
     dfs_stat_t st = {0};
     list_extra_t extra = {0};
     dfs_attr_t parent = {0};
     int code;
 
-    assert (own && copy);
     for (size_t len = strlen (own); len > 1 && own[len - 1] == '/'; len--)
         own[len - 1] = 0;
     int rc =
@@ -82,8 +81,7 @@ static int collect (const char *path, const dfs_stat_t *st, const list_extra_t *
     }
     self->confidential |=
         extra->is_private || extra->enforces_modes || extra->key_id != self->top.key_id;
-    self->paths[self->n] = strdup (path);
-    assert (self->paths[self->n]);
+    self->paths[self->n] = memory_strdup (path);
     self->n++;
     return 0;
 }

@@ -2,13 +2,13 @@
 /* Copies the results of dfs_programs, and formats them as text or JSON. */
 #include "client/tool/node_versions.h"
 
-#include <assert.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/tool/output.h"
+#include "common/memory.h"
 
 #define REPORT_TIMEOUT_MS 5000
 #define POLL_MS           200
@@ -17,8 +17,7 @@ static int add_node (const dfs_program_t *from, void *arg)
 {
     node_versions_t *self = arg;
 
-    self->all = realloc (self->all, (self->n + 1) * sizeof *self->all);
-    assert (self->all);
+    self->all = memory_realloc (self->all, (self->n + 1) * sizeof *self->all);
     node_version_t *to = &self->all[self->n++];
     snprintf (to->node, sizeof to->node, "%s", from->node);
     snprintf (to->version, sizeof to->version, "%s", from->version);

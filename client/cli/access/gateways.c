@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "client/tool/tool.h"
+#include "common/memory.h"
 
 cluster_t *gateways_load_config (dfs_error_t *err)
 {
@@ -63,9 +64,9 @@ char *gateways_url (const cluster_t *cluster, const cluster_node_t *node,
     const char *host = is_loopback_only (node) ? "127.0.0.1" : node->host;
     bool bare6 = strchr (host, ':') && *host != '[';
     char *url = NULL;
-    if (port && asprintf (&url, bare6 ? "%s://[%s]:%u" : "%s://%s:%u",
-                          node->gateway.certificate ? "https" : "http", host, port) < 0)
-        abort ();
+    if (port)
+        url = memory_printf (bare6 ? "%s://[%s]:%u" : "%s://%s:%u",
+                             node->gateway.certificate ? "https" : "http", host, port);
     return url;
 }
 

@@ -86,9 +86,7 @@ static int visit_subject (const dfs_user_t *user, void *arg)
         strcmp (user->name, self->name) != 0)
         return 0;
     self->id = user->id;
-    self->members = calloc (user->n_members + 1, sizeof *self->members);
-    if (!self->members)
-        abort ();
+    self->members = memory_calloc (user->n_members + 1, sizeof *self->members);
     for (size_t i = 0; i < user->n_members; i++)
         self->members[self->n_members++] = user->members[i];
     for (size_t i = 0; i < user->n_keys; i++)

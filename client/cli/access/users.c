@@ -11,6 +11,7 @@
 #include "client/cli/verbs.h"
 #include "client/lib/dfs_people.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
@@ -383,16 +384,13 @@ static int add_account (const dfs_user_t *user, void *arg)
 
     if (user->removed)
         return 0;
-    accounts->all = realloc (accounts->all, (accounts->n + 1) * sizeof *accounts->all);
-    if (!accounts->all)
-        abort ();
+    accounts->all =
+        memory_realloc (accounts->all, (accounts->n + 1) * sizeof *accounts->all);
     account_t *to = &accounts->all[accounts->n++];
     *to =
         (account_t){.id = user->id, .group = user->group, .n_members = user->n_members};
     snprintf (to->name, sizeof to->name, "%s", user->name);
-    to->members = calloc (user->n_members + 1, sizeof *to->members);
-    if (!to->members)
-        abort ();
+    to->members = memory_calloc (user->n_members + 1, sizeof *to->members);
     for (size_t i = 0; i < user->n_members; i++)
         to->members[i] = user->members[i];
     return 0;

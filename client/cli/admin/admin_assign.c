@@ -3,7 +3,6 @@
  * A recursive assignment lists the tree first and then changes one entry at a time, so
  * it is not atomic. Entries are changed by inode, so that a directory which is
  * replaced by a symlink meanwhile cannot lead out of the tree. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "client/cli/verbs.h"
@@ -30,8 +29,8 @@ static void add_entry (tree_t *tree, char *path, uint64_t inode, bool directory)
 {
     if (tree->n == tree->cap) {
         tree->cap = tree->cap ? 2 * tree->cap : 256;
-        tree->entries = realloc (tree->entries, tree->cap * sizeof *tree->entries);
-        assert (tree->entries);
+        tree->entries =
+            memory_realloc (tree->entries, tree->cap * sizeof *tree->entries);
     }
     tree->entries[tree->n].inode = inode;
     tree->entries[tree->n].directory = directory;

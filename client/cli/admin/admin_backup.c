@@ -108,13 +108,11 @@ static int open_locked (const char *path, int flags, dfs_error_t *err)
 /* Renames the temporary file, which replaces the previous backup. */
 static int put_in_place (const writer_t *self, dfs_error_t *err)
 {
-    char *copy = strdup (self->target);
+    char *copy = memory_strdup (self->target);
     int rc = keep_previous (self, err);
 
     if (rc == 0)
         rc = io_rename (self->part, self->target, err);
-    if (!copy)
-        abort ();
     if (rc == 0)
         /* some file systems cannot sync directories */
         io_sync_dir (dirname (copy), NULL);
@@ -159,8 +157,7 @@ static int write_new (dfs_t *dfs, writer_t *self)
         return write_to (dfs, self, STDOUT_FILENO, false, &err) < 0
                    ? tool_fail (NULL, &err)
                    : 0;
-    if (asprintf (&part, "%s.part", self->target) < 0)
-        abort ();
+    part = memory_printf ("%s.part", self->target);
     do { /* each rotation of the master key ends a backup */
         self->part = part;
         int fd = open_locked (part, O_CREAT | O_NOFOLLOW, &err);

@@ -3,12 +3,12 @@
  * that array, and then pairs the remaining entries by inode to detect moves. */
 #include "client/cli/history/diff.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/tool/paths.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/path.h"
 
 /* The attributes of an entry that take part in the comparison. */
@@ -39,20 +39,18 @@ static void add_entry (side_t *side, const char *path, const dfs_stat_t *st)
 {
     if (side->n == side->cap) {
         side->cap = side->cap ? 2 * side->cap : 1024;
-        side->rows = realloc (side->rows, side->cap * sizeof *side->rows);
-        assert (side->rows);
+        side->rows = memory_realloc (side->rows, side->cap * sizeof *side->rows);
     }
     entry_t *e = &side->rows[side->n++];
-    *e = (entry_t){.path = strdup (path),
+    *e = (entry_t){.path = memory_strdup (path),
                    .type = st->type,
                    .mode = st->mode,
                    .inode = st->inode,
                    .version = st->version,
                    .size = st->size,
                    .has_tree = st->has_tree,
-                   .target = st->target ? strdup (st->target) : NULL};
+                   .target = st->target ? memory_strdup (st->target) : NULL};
     memcpy (e->tree, st->sha256_tree, sizeof e->tree);
-    assert (e->path && (e->target || !st->target));
 }
 
 /* A restored file has a new version but the same content, so the digests decide if the
@@ -81,15 +79,13 @@ static diff_entry_t *add (comparison_t *self, enum diff_kind kind, const entry_t
     diff_t *out = self->out;
     if (out->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 256;
-        out->rows = realloc (out->rows, self->cap * sizeof *out->rows);
-        assert (out->rows);
+        out->rows = memory_realloc (out->rows, self->cap * sizeof *out->rows);
     }
     diff_entry_t *d = &out->rows[out->n++];
     *d = (diff_entry_t){.kind = kind,
-                        .path = strdup (entry->path),
+                        .path = memory_strdup (entry->path),
                         .type = entry->type,
                         .size = entry->size};
-    assert (d->path);
     return d;
 }
 
@@ -171,9 +167,8 @@ static void find_moved (comparison_t *self)
                                                             sizeof *old, by_inode);
         if (now && !now->matched) {
             diff_entry_t *d = add (self, DIFF_MOVED, now);
-            d->from = strdup (old->path);
+            d->from = memory_strdup (old->path);
             d->size_before = old->size;
-            assert (d->from);
             now->matched = true;
         } else if (!old->matched)
             add (self, DIFF_DELETED, old)->size_before = old->size;

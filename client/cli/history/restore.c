@@ -14,6 +14,7 @@
 #include "client/lib/dfs_past.h"
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/path.h"
 
@@ -304,14 +305,13 @@ static int by_name (const void *a, const void *b)
  * counts at both of its ends. The caller owns the array and the names. */
 static char **changed_names (const diff_t *found, size_t *n)
 {
-    char **names = calloc (2 * found->n + 1, sizeof *names);
-    assert (names);
+    char **names = memory_calloc (2 * found->n + 1, sizeof *names);
     *n = 0;
     for (size_t i = 0; i < 2 * found->n; i++) {
         const diff_entry_t *row = &found->rows[i / 2];
         const char *path = i % 2 ? row->from : row->path;
-        if (path && *path && !(names[(*n)++] = strndup (path, strcspn (path, "/"))))
-            abort ();
+        if (path && *path)
+            names[(*n)++] = memory_strndup (path, strcspn (path, "/"));
     }
     qsort (names, *n, sizeof *names, by_name);
     return names;

@@ -2,29 +2,23 @@
 /* Entries with equal sort keys are ordered by path. */
 #include "client/cli/namespace/list_sort.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-static char *copy (const char *text)
-{
-    char *new = strdup (text);
-    assert (new);
-    return new;
-}
+#include "common/memory.h"
 
 void list_sort_add (list_sort_t *self, const char *path, const char *name,
                     const dfs_stat_t *st)
 {
     if (self->n == self->cap) {
         self->cap = self->cap ? 2 * self->cap : 64;
-        self->entries = realloc (self->entries, self->cap * sizeof *self->entries);
-        assert (self->entries);
+        self->entries =
+            memory_realloc (self->entries, self->cap * sizeof *self->entries);
     }
     list_sort_entry_t *entry = &self->entries[self->n++];
-    *entry = (list_sort_entry_t){copy (path), copy (name), *st};
+    *entry = (list_sort_entry_t){memory_strdup (path), memory_strdup (name), *st};
     if (st->target)
-        entry->st.target = copy (st->target);
+        entry->st.target = memory_strdup (st->target);
 }
 
 /* Times are compared as signed numbers, because those before 1970 are negative. */

@@ -3,7 +3,6 @@
  * clusters. */
 #include "client/cli/remote/clusters.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,10 +31,7 @@
 
 static char *dirname_of (const char *path)
 {
-    char *dir = strndup (path, (size_t)(strrchr (path, '/') - path));
-
-    assert (dir);
-    return dir;
+    return memory_strndup (path, (size_t)(strrchr (path, '/') - path));
 }
 
 /* --- opening --- */
@@ -70,8 +66,7 @@ char *clusters_own_name (void)
     free (path);
     if (!cluster)
         exit (tool_fail (NULL, &err));
-    char *name = strdup (cluster->name);
-    assert (name);
+    char *name = memory_strdup (cluster->name);
     cluster_destroy (&cluster);
     return name;
 }
@@ -327,8 +322,7 @@ static void remove_unused_keys (const char *path, const Dfs__Invitation *invitat
 {
     char *dir = dirname_of (path), *keys = NULL;
 
-    if (asprintf (&keys, "%s/keys", dir) < 0)
-        abort ();
+    keys = memory_printf ("%s/keys", dir);
     if (access (path, F_OK) != 0) {
         for (size_t i = 0; i < invitation->n_brokers; i++)
             keys_forget (keys, "broker", invitation->brokers[i]->name);
@@ -349,8 +343,7 @@ static int add_card (const char *operand, const char *as, bool users)
     Dfs__Invitation *invitation = text ? invitation_decode (text, &err) : NULL;
 
     if (invitation) {
-        name = strdup (as ? as : invitation->cluster);
-        assert (name);
+        name = memory_strdup (as ? as : invitation->cluster);
         path = cluster_known (config, name);
     }
     bool good = invitation && check_name (config, name, invitation, &err) == 0;

@@ -17,6 +17,7 @@
 #include "client/tool/output.h"
 #include "client/tool/table.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/config/cluster.h"
 
@@ -174,10 +175,9 @@ static row_t *find_all (size_t *n)
         exit (tool_fail (NULL, &err));
     while (names[known])
         known++;
-    row_t *rows = calloc (known + 1, sizeof *rows);
-    assert (rows);
-    rows[0] = (row_t){.name = strdup (own->name), .config = config, .local = true};
-    assert (rows[0].name);
+    row_t *rows = memory_calloc (known + 1, sizeof *rows);
+    rows[0] =
+        (row_t){.name = memory_strdup (own->name), .config = config, .local = true};
     for (size_t i = 0; i < known; i++) {
         rows[i + 1].name = names[i];
         rows[i + 1].config = cluster_known (config, names[i]);
@@ -256,8 +256,7 @@ char *clusters_choose (const char *names)
     for (size_t i = 0; i < n; i++)
         if (rows[i].replied && is_better (&rows[i], best))
             best = &rows[i];
-    char *name = best ? strdup (best->name) : NULL;
-    assert (name || !best);
+    char *name = best ? memory_strdup (best->name) : NULL;
     free_all (rows, n);
     return name;
 }

@@ -17,17 +17,14 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 /* Returns the path of the record for the cluster NAME, which no directory can have. The
  * caller frees the result. */
 static char *record_path (const char *name)
 {
-    char *path = NULL;
-
-    if (asprintf (&path, "*@%s", name) < 0)
-        abort ();
-    return path;
+    return memory_printf ("*@%s", name);
 }
 
 /* Saves the record that makes dfs-link poll the other cluster for its users. */

@@ -3,7 +3,6 @@
  * in different ways while they were disconnected. The merge (client/link/merge.c) keeps
  * both files, and adds a marker with the cluster and the date to the name of one. That
  * marker is the only record of a conflict. The command runs on the main thread. */
-#include <assert.h>
 #include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
+#include "common/memory.h"
 
 #define MARKER  " (from "
 #define WHEN    ", [0-9][0-9][0-9][0-9]-[0-9][0-9]-[0-9][0-9] [0-9][0-9].[0-9][0-9])"
@@ -30,13 +30,11 @@ static char *original_name (const char *path, const char *add)
     for (next = next ? next : path; (next = strstr (next, MARKER)); next++)
         marker = next;
     const char *end = marker ? strchr (marker, ')') : NULL;
-    char *text = end ? strndup (marker, (size_t)(end + 1 - marker)) : NULL;
-    assert (text || !end);
+    char *text = end ? memory_strndup (marker, (size_t)(end + 1 - marker)) : NULL;
     bool dated = text && fnmatch (MARKER "*" WHEN, text, 0) == 0;
     free (text);
-    if (dated &&
-        asprintf (&out, "%.*s%s%s", (int)(marker - path), path, add, end + 1) < 0)
-        abort ();
+    if (dated)
+        out = memory_printf ("%.*s%s%s", (int)(marker - path), path, add, end + 1);
     return out;
 }
 

@@ -18,6 +18,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/progress.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define REMOVE_MAX 1000
@@ -216,8 +217,7 @@ static char *cluster_of (const char *operand, const char **path)
         return NULL;
     if (clusters_check (name, &err) < 0) {
         dfs_t *dfs = tool_open_now ();
-        if (asprintf (&above, "/%s:", name) < 0)
-            abort ();
+        above = memory_printf ("/%s:", name);
         bool ours = dfs_stat (dfs, above, true, &st, NULL) == 0;
         dfs_stat_clear (&st);
         dfs_close (&dfs);
@@ -261,11 +261,9 @@ bool copy_remote (const copy_remote_options_t *self, char **operands, int n,
                   int *status)
 {
     copying_t copying = {.options = self};
-    const char **paths = calloc ((size_t)n, sizeof *paths);
+    const char **paths = memory_calloc ((size_t)n, sizeof *paths);
     char *from = NULL, *to;
 
-    if (!paths)
-        abort ();
     for (int i = 0; i < n - 1; i++) {
         char *name = cluster_of (operands[i], &paths[i]);
         if (i > 0 && !same (name, from))

@@ -25,6 +25,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 typedef struct mirror_admin_options {
@@ -213,8 +214,7 @@ static int mount (dfs_t *dfs, const mirror_admin_options_t *args, const char *na
     char *target = NULL;
 
     (void)args;
-    if (asprintf (&target, "%s:%s", name, source) < 0)
-        abort ();
+    target = memory_printf ("%s:%s", name, source);
     int rc = dfs_stat (remote, source, true, &st, err);
     if (rc == 0 && st.type != DFS_DIRECTORY)
         rc = fail (err, DFS_ENOTDIR, "is not a directory");

@@ -52,8 +52,7 @@ static remote_t *query_all (void)
 
     while (names[n])
         n++;
-    remote_t *remotes = calloc (n + 1, sizeof *remotes);
-    assert (remotes);
+    remote_t *remotes = memory_calloc (n + 1, sizeof *remotes);
     for (size_t i = 0; i < n; i++) {
         remotes[i].name = names[i];
         int rc = pthread_create (&remotes[i].thread, NULL, query, &remotes[i]);
@@ -178,13 +177,12 @@ static char *translate (const char *id, const char *operand, const char **cluste
         cut = 2;
     else if (len > 1 && operand[len - 1] == '/')
         cut = 1;
-    char *plain = strndup (operand, len - cut);
-    assert (plain);
+    char *plain = memory_strndup (operand, len - cut);
     char *path = path_remote (plain);
     *tree = mirror_fallback_find (id, path, cluster);
     char *mirrored = *tree ? mirror_fallback_path (*tree, path) : NULL;
-    if (mirrored && asprintf (&out, "%s%s", mirrored, operand + len - cut) < 0)
-        abort ();
+    if (mirrored)
+        out = memory_printf ("%s%s", mirrored, operand + len - cut);
     free (mirrored);
     free (path);
     free (plain);
@@ -196,10 +194,9 @@ static char *translate (const char *id, const char *operand, const char **cluste
 static bool translate_all (const char *id, char **operands, int n, const char **cluster,
                            const mirror_record_t **tree)
 {
-    char **paths = calloc ((size_t)n + 1, sizeof *paths);
+    char **paths = memory_calloc ((size_t)n + 1, sizeof *paths);
     bool found = n > 0;
 
-    assert (paths);
     for (int i = 0; i < n && found; i++)
         found = (paths[i] = translate (id, operands[i], cluster, tree)) != NULL;
     for (int i = 0; i < n; i++)

@@ -2,7 +2,6 @@
 /* Implements the callbacks through which libdfs routes paths between clusters. */
 #include "client/cli/remote/mirror_routing.h"
 
-#include <assert.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -17,6 +16,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
+#include "common/memory.h"
 
 const mirror_record_t *mirror_routing_find (const mirror_records_t *trees,
                                             const char *name, const char *path)
@@ -67,8 +67,7 @@ static char *find_remote_mirror (const char *name, const char *path)
     if (!tree)
         return NULL;
     char *mirrored = mirror_fallback_path (tree, path);
-    if (asprintf (&copy, "%s:%s", cluster, mirrored) < 0)
-        abort ();
+    copy = memory_printf ("%s:%s", cluster, mirrored);
     free (mirrored);
     print_notice (name, cluster, tree);
     return copy;
@@ -91,14 +90,6 @@ static char *find_mirror (dfs_t *dfs, const char *name, const char *path)
     return copy ? copy : find_remote_mirror (name, path);
 }
 
-static char *text_copy (const char *text)
-{
-    char *copy = strdup (text);
-
-    assert (copy);
-    return copy;
-}
-
 const mirror_records_t *mirror_routing_records (dfs_t *dfs)
 {
     static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -119,9 +110,9 @@ static bool find_primary (dfs_t *dfs, const char *path, char **top, char **name,
         mirror_routing_find (mirror_routing_records (dfs), NULL, path);
     bool below = tree && tree->path[1] && strcmp (tree->path, path) != 0;
     if (below) {
-        *top = text_copy (tree->path);
-        *name = text_copy (tree->cluster);
-        *source = text_copy (tree->source);
+        *top = memory_strdup (tree->path);
+        *name = memory_strdup (tree->cluster);
+        *source = memory_strdup (tree->source);
     }
     return below;
 }

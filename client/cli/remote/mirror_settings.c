@@ -13,6 +13,7 @@
 #include "client/link/planner/list_stream.h"
 #include "client/link/settings.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 
 /* --- a takeover --- */
 
@@ -32,10 +33,10 @@ static char *local_name (const adoption_t *self, const char *who)
     char *name = NULL;
 
     if (at && strcmp (at + 1, self->own_name) == 0)
-        name = strndup (who, (size_t)(at - who));
-    else if (asprintf (&name, "%s%s%s", who, at ? "" : "@",
-                       at ? "" : self->tree->cluster) < 0)
-        abort ();
+        name = memory_strndup (who, (size_t)(at - who));
+    else
+        name =
+            memory_printf ("%s%s%s", who, at ? "" : "@", at ? "" : self->tree->cluster);
     return name;
 }
 

@@ -19,6 +19,7 @@
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define QUERY_TIMEOUT_MS 3000       /* for the reply of the other cluster */
@@ -62,9 +63,8 @@ static void *query (void *arg)
  * others. */
 static row_t *query_all (const mirror_records_t *trees)
 {
-    row_t *rows = calloc (trees->n + 1, sizeof *rows);
+    row_t *rows = memory_calloc (trees->n + 1, sizeof *rows);
 
-    assert (rows);
     for (size_t i = 0; i < trees->n; i++) {
         rows[i].tree = &trees->all[i];
         int rc = is_primary (&rows[i])
@@ -199,13 +199,11 @@ static void print_not_mirrored (const row_t *row, const char *path)
     const mirror_record_t *tree = row->tree;
     char *own = clusters_own_name (), *primary = NULL, *text = NULL;
 
-    if (asprintf (&primary, "%s:%s", own, tree->path) < 0 ||
-        asprintf (&text,
-                  "cluster %s is not mirroring this directory, and accepts %s. To "
-                  "merge its changes and make it a mirror, run this there",
-                  tree->cluster,
-                  row->mirror.fenced ? "no changes" : "changes of its own") < 0)
-        abort ();
+    primary = memory_printf ("%s:%s", own, tree->path);
+    text = memory_printf (
+        "cluster %s is not mirroring this directory, and accepts %s. To "
+        "merge its changes and make it a mirror, run this there",
+        tree->cluster, row->mirror.fenced ? "no changes" : "changes of its own");
     print_follow_hint (path, text, primary, tree->source);
     free (text);
     free (primary);
@@ -217,12 +215,11 @@ static void print_old_primary (const mirror_record_t *tree, const char *path)
 {
     char *primary = NULL, *text = NULL;
 
-    if (asprintf (&primary, "%s:%s", tree->cluster, tree->source) < 0 ||
-        asprintf (&text,
-                  "cluster %s became the primary while this cluster was unreachable. "
-                  "To merge the local changes and become its mirror, run this here",
-                  tree->cluster) < 0)
-        abort ();
+    primary = memory_printf ("%s:%s", tree->cluster, tree->source);
+    text = memory_printf (
+        "cluster %s became the primary while this cluster was unreachable. "
+        "To merge the local changes and become its mirror, run this here",
+        tree->cluster);
     print_follow_hint (path, text, primary, tree->path);
     free (text);
     free (primary);

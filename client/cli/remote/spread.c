@@ -14,6 +14,7 @@
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "msgs/config/cluster.h"
 
 /* --- configuration --- */
@@ -90,8 +91,7 @@ static int mkdir_remote (dfs_t *dfs, const char *name, const char *path, uint32_
     dfs_t *remote = remote_clusters_open (config, name, &options, err);
     dfs_error_t why = {0};
 
-    if (asprintf (&target, "%s:%s", name, path) < 0)
-        abort ();
+    target = memory_printf ("%s:%s", name, path);
     int rc = remote ? dfs_mkdir (remote, parent, 0755, true, &why) : err->code;
     if (rc == 0)
         rc = dfs_mkdir (remote, path, mode, false, &why);
@@ -119,8 +119,7 @@ int spread_mkdir (dfs_t *dfs, const char *path, uint32_t mode, dfs_error_t *err)
         return 0;
     size_t top = strlen (tree->path) == 1 ? 0 : strlen (tree->path);
     size_t len = top + 1 + strcspn (path + top + 1, "/");
-    char *unit = strndup (path, len);
-    assert (unit);
+    char *unit = memory_strndup (path, len);
     if (dfs_stat (dfs, unit, false, &st, NULL) == DFS_ENOENT) {
         char *name = clusters_choose (tree->cluster), *own = clusters_own_name ();
         if (!name)

@@ -23,6 +23,7 @@
 #include "client/tool/tool.h"
 #include "common/clock.h"
 #include "common/error.h"
+#include "common/memory.h"
 #include "common/units.h"
 
 #define POLL_INTERVAL (200 * MS)
@@ -214,8 +215,7 @@ static int hand_over (dfs_t *dfs, const mirror_record_t *tree, dfs_error_t *err)
     char *name = clusters_own_name (), *primary = NULL;
     dfs_t *remote = clusters_open (tree->cluster);
 
-    if (asprintf (&primary, "%s:%s", name, tree->path) < 0)
-        abort ();
+    primary = memory_printf ("%s:%s", name, tree->path);
     int rc = await_link (dfs, tree->path, name, err);
     progress_begin ("take", tool_common.quiet);
     if (rc == 0)
@@ -449,8 +449,7 @@ int takeover_rejoin (dfs_t *dfs, const char *name, const char *source, const cha
     if (ours && dry_run)
         rc = send_changes (dfs, remote, planned, &remote_record, path, true, err);
     else if (ours) {
-        if (asprintf (&primary, "%s:%s", name, source) < 0)
-            abort ();
+        primary = memory_printf ("%s:%s", name, source);
         progress_begin ("follow", tool_common.quiet);
         /* block local changes during the merge */
         rc = remote_path_set_primary (dfs, path, primary, err);

@@ -10,6 +10,7 @@
 #include "client/tool/output.h"
 #include "client/tool/paths.h"
 #include "client/tool/table.h"
+#include "common/memory.h"
 
 typedef struct location {
     /* All are owned. CLUSTER is NULL for a local path. */
@@ -64,10 +65,8 @@ static json_t *as_json (const location_t *location)
         o, "there",
         out_text (location->remote_path ? location->remote_path : location->path));
     if (location->mirror) {
-        char *primary = NULL;
-        if (asprintf (&primary, "%s:%s", location->mirror->cluster,
-                      location->mirror->source) < 0)
-            abort ();
+        char *primary = memory_printf ("%s:%s", location->mirror->cluster,
+                                       location->mirror->source);
         json_object_set_new (o, "copy_of", out_text (primary));
         json_object_set_new (
             o, "as_of",

@@ -2,7 +2,6 @@
 /* Recognizes an earlier copy from a sample of the destination's entries. */
 #include "client/cli/transfer/resume_hint.h"
 
-#include <assert.h>
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +10,7 @@
 
 #include "client/tool/paths.h"
 #include "client/tool/tool.h"
+#include "common/memory.h"
 
 #define SAMPLE_SIZE 16 /* this many matching entries identify a copy */
 
@@ -72,8 +72,7 @@ static char *format_command (const char *command, const char *source, const char
     char *content = path_join (source, "."), *line = NULL;
     char *from = tool_quoted (content), *to = tool_quoted (dest);
     const char *end = *content == '-' || *dest == '-' ? "-- " : "";
-    int n = asprintf (&line, "%s -r %s%s %s", command, end, from, to);
-    assert (n >= 0);
+    line = memory_printf ("%s -r %s%s %s", command, end, from, to);
     free (content);
     free (from);
     free (to);

@@ -2,12 +2,12 @@
 /* Finds the path at fault with further lookups after the failure. */
 #include "client/cli/util/error_path.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "client/tool/tool.h"
+#include "common/memory.h"
 
 bool error_path_is_target (int code)
 {
@@ -63,8 +63,7 @@ int error_path_report (dfs_t *dfs, const char *from, const char *to,
     if ((err->code != DFS_ENOENT && err->code != DFS_ENOTDIR) ||
         (from && !path_exists (dfs, from)))
         return tool_fail (from ? from : to, err);
-    char *path = strdup (to);
-    assert (path);
+    char *path = memory_strdup (to);
     if (find_bad_ancestor (dfs, path, &why) || (from && err->code == DFS_ENOTDIR))
         tool_fail (path, &why);
     else

@@ -2,12 +2,12 @@
 /* Implements the status requests, and the estimates that derive from their replies. */
 #include "client/cli/util/status_query.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "client/tool/tool.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "common/units.h"
 #include "msgs/config/cluster.h"
 #include "msgs/flush.h"
@@ -91,10 +91,9 @@ static int larger_first (const void *a, const void *b)
  * workers counts only as far as the other workers can match it. */
 uint64_t df_room (const dfs_status_t *s)
 {
-    uint64_t *left = calloc (s->n_workers + 1, sizeof *left), sum = 0;
+    uint64_t *left = memory_calloc (s->n_workers + 1, sizeof *left), sum = 0;
     size_t n = 0, replicas = s->replicas ? s->replicas : 1;
 
-    assert (left);
     for (size_t i = 0; i < s->n_workers; i++) {
         const dfs_worker_info_t *w = &s->workers[i];
         if (strcmp (w->state, "up") == 0 && strcmp (w->condition, "ok") == 0)

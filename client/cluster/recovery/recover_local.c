@@ -109,8 +109,7 @@ static int run_broker (const char *args)
     if (!program)
         return tool_fail (NULL, &err);
     char *quoted = tool_quoted (program);
-    if (asprintf (&run.command, "exec %s %s", quoted, args) < 0)
-        abort ();
+    run.command = memory_printf ("exec %s %s", quoted, args);
     remote_run (&run, 1, 0);
     if (run.out_len)
         fwrite (run.out, 1, run.out_len, stdout);
@@ -132,8 +131,7 @@ int recover_check (const nodes_t *nodes)
     if (!path)
         return TOOL_EXIT_FAILED;
     char *quoted = tool_quoted (path);
-    if (asprintf (&args, "--check-backup %s", quoted) < 0)
-        abort ();
+    args = memory_printf ("--check-backup %s", quoted);
     int status = run_broker (args);
     free (args);
     free (quoted);
