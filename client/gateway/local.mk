@@ -17,7 +17,6 @@ client_gateway_libs3protocol_a_SOURCES = \
 	client/gateway/s3/protocol/schema.c client/gateway/s3/protocol/schema.h \
 	client/gateway/s3/protocol/stored_headers.c client/gateway/s3/protocol/stored_headers.h \
 	client/gateway/s3/protocol/tags.c client/gateway/s3/protocol/tags.h
-client_gateway_libs3protocol_a_CFLAGS = $(AM_CFLAGS) $(EXPAT_CFLAGS)
 
 # The rest of dfs-gateway but its main (), for tests.
 noinst_LIBRARIES += client/gateway/libgateway.a
@@ -111,8 +110,7 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/web/snapshots.c client/gateway/web/users.c client/gateway/web/versions.c \
 	client/gateway/web/router.c client/gateway/web/router.h
 nodist_client_gateway_libgateway_a_SOURCES = client/gateway/web/assets.c
-client_gateway_libgateway_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS) $(GNUTLS_CFLAGS) $(ARCHIVE_CFLAGS) \
-	$(EXPAT_CFLAGS)
+client_gateway_libgateway_a_CFLAGS = $(AM_CFLAGS) $(MICROHTTPD_CFLAGS) $(GNUTLS_CFLAGS) $(ARCHIVE_CFLAGS)
 
 # The page goes into the program.
 web_assets = \
