@@ -56,6 +56,7 @@ test_expect_success HOSTS 'while the second one is away, the first one reads the
 test_expect_success HOSTS 'while the servers of the first one are away, its people read that, too' '
     on 1 dfs-cluster stop "$S" && wait_until 30 reads docs/hello "^cluster s1 is unreachable (.*); reading from its mirror s3:/docs, as of 20" 1 /docs/hello && cat err &&
     wait_until 30 finds_hello hello /docs && wait_until 30 finds_hello /docs hello &&
+    wait_until 30 eval "at 1 find /docs | grep -x /docs/hello" &&
     wait_until 30 gets_docs 1 && test_expect_code 6 at 1 cat /projects/docs/hello 2>err && cat err &&
     test_expect_code 6 at 1 put docs/hello /docs/new 2>err && on 1 dfs-cluster start "$S" && wait_until 30 reads docs/hello "" 1 /docs/hello
 '

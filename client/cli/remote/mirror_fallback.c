@@ -224,8 +224,11 @@ bool mirror_fallback_redirect (const char *verb, char **operands, int n,
     if (i == sizeof reads / sizeof *reads || tool_common.at || !configured ||
         clusters_id (NULL, id, &why) < 0)
         return false;
-    int count = n - reads[i].first - (reads[i].local && n > 1);
-    if (!translate_all (id, operands + reads[i].first, count, &cluster, &tree))
+    /* The pattern of find is optional, and never starts with a slash. */
+    const int first =
+        n > 0 && *path_without_colon (operands[0]) == '/' ? 0 : reads[i].first;
+    int count = n - first - (reads[i].local && n > 1);
+    if (!translate_all (id, operands + first, count, &cluster, &tree))
         return false;
     char *own = clusters_own_name (), *config = clusters_config (cluster);
     if (!tool_common.quiet)
