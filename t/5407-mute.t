@@ -18,6 +18,7 @@ mutes_are_kept () {
 test_expect_success 'mistakes and ordinary users are refused' '
     cluster_up c --brokers 3 --workers 4 && dfs-client admin user add --here anna &&
     test_must_fail health mute WORKER_DAED --for 1h 2>err && grep "WORKER_DAED: no condition has this code" err &&
+    test_must_fail health mute FORMAT_LEVEL_OLD --for 1h 2>err && grep "is advice" err &&
     test_must_fail health mute CLUSTER_UNREACHABLE --for 1h 2>err && grep "cannot be muted" err &&
     test_expect_code 2 health mute WORKER_DEAD && test_expect_code 2 health mute WORKER_DEAD --for 0s &&
     test_must_fail health mute WORKER_DEAD --for 2y 2>err && grep "at most one year" err &&

@@ -118,7 +118,8 @@ enum dfs_severity {
     DFS_SEVERITY_CRITICAL,
     DFS_SEVERITY_UNKNOWN, /* something could not be checked */
 };
-/* A fault of the cluster. Escape the strings before you display them. */
+/* A fault of the cluster, or advice if the severity is DFS_SEVERITY_OK. Escape the
+ * strings before you display them. */
 typedef struct dfs_condition {
     const char *code; /* such as "WORKER_DEAD"; never changes */
     const char *text, *remedy;

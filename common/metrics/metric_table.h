@@ -11,7 +11,9 @@
 X (health, dfs_condition, gauge,
    "1 for each current health condition. The severity is 'ok', 'warning', 'critical' "
    "or 'unknown', and 'muted' is 'true' or 'false'. Commas separate the objects. Paths "
-   "are omitted, so conditions that differ only in their paths share one series.",
+   "are omitted, so conditions that differ only in their paths share one series. "
+   "Advice has the severity 'ok' and counts as muted, so that rules for faults ignore "
+   "it.",
    "code", "severity", "objects", "muted")
 X (health, dfs_cluster_state, gauge,
    "The exit status of 'dfs-client status --check': 0 for OK, 1 for warning, 2 for "

@@ -14,7 +14,7 @@ groups:
           description: &remedy "Run `dfs-client status` for the details and the remedy."
       - alert: DfsCondition
         expr: |
-          dfs_condition{severity!~"critical|ok", muted="false",
+          dfs_condition{severity!="critical", muted="false",
             code!~"CHUNKS_UNDER_REPLICATED|CONVERSION_BLOCKED|WORKER_DEAD|BROKER_DOWN|NO_SPACE_FOR_REPAIR"}
         for: 5m
         labels: {severity: warning}

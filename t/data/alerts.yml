@@ -47,7 +47,7 @@ tests:
       - {series: 'dfs_condition{code="NO_SPACE_FOR_REPAIR",severity="warning",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_A",severity="critical",muted="false"}', values: '1x400'}
       - {series: 'dfs_condition{code="LATER_B",severity="unknown",objects="g1",muted="false"}', values: '1x400'}
-      - {series: 'dfs_condition{code="FORMAT_LEVEL_OLD",severity="ok",muted="false"}', values: '1x400'}
+      - {series: 'dfs_condition{code="FORMAT_LEVEL_OLD",severity="ok",muted="true"}', values: '1x400'}
       - {series: 'dfs_stripes_degraded', values: '1x400'}
       - {series: 'dfs_conversion_blocked_chunks{to="coded",reason="no_domains"}', values: '5x400'}
       - {series: 'dfs_conversion_blocked_chunks{to="bucket",reason="no_bucket"}', values: '0x400'}
@@ -67,7 +67,7 @@ tests:
       - alertname: DfsAdvice
         eval_time: 6h
         exp_alerts:
-          - exp_labels: {severity: info, muted: "false", code: FORMAT_LEVEL_OLD}
+          - exp_labels: {severity: info, muted: "true", code: FORMAT_LEVEL_OLD}
             exp_annotations: {summary: "FORMAT_LEVEL_OLD", description: *remedy}
       - {alertname: DfsDataLost, eval_time: 0m, exp_alerts: []}
       - alertname: DfsDataLost

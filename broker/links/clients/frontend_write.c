@@ -135,6 +135,10 @@ static int admit_mute (const admission_t *self, Dfs__OpMute *mute, dfs_error_t *
         return fail (err, DFS_EINVAL,
                      "this condition cannot be muted, because the cluster itself "
                      "stores the mutes");
+    if (kind && kind->severity == SEVERITY_OK)
+        return fail (
+            err, DFS_EINVAL,
+            "this condition cannot be muted, because it is advice and raises no alarm");
     return DFS_OK;
 }
 

@@ -145,9 +145,11 @@ static void write_conditions (const dfs_health_t *health, FILE *file)
         char *code = tool_shown (c->code), *objects = objects_label (c);
 
         if (!is_repeated (health, c))
-            metrics_value (file, &metric_dfs_condition, 1, code,
-                           dfs_severity_name (c->severity), objects,
-                           c->muted_until_ns ? "true" : "false", NULL);
+            metrics_value (
+                file, &metric_dfs_condition, 1, code, dfs_severity_name (c->severity),
+                objects,
+                c->muted_until_ns || c->severity == DFS_SEVERITY_OK ? "true" : "false",
+                NULL);
         free (code);
         free (objects);
     }
