@@ -9,8 +9,8 @@ case_failed () {
     tail -n 20 load load.err
 }
 # t/session/register checks that its readers see a linearizable history, and that no read fails.
-start_readers () { # PATH
-    rm -f stop && : >load && { "$builddir/t/session/register" "$DFS_CONFIG" "$1" 8 anna 100 >load 2>load.err & load_pid=$!; }
+start_readers () { # PATH [PAUSE-IN-MS]
+    rm -f stop && : >load && { "$builddir/t/session/register" "$DFS_CONFIG" "$1" 8 anna "${2-0}" >load 2>load.err & load_pid=$!; }
 }
 stop_readers () {
     touch stop && wait_job $load_pid load load.err
@@ -49,7 +49,7 @@ test_expect_success 'the status counts a read that only a follower has seen' '
 '
 
 test_expect_success 'readers on followers notice nothing while the old versions are reclaimed' '
-    start_readers /register && logs follower_reads 1 && wait_until 300 exceeds reclaim.chunks_dropped 20 &&
+    start_readers /register 100 && logs follower_reads 1 && wait_until 300 exceeds reclaim.chunks_dropped 20 &&
     logs follower_reads 1 && logs "^wrote" 10 && stop_readers
 '
 

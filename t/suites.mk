@@ -29,8 +29,8 @@ EXTENDED_TESTS += t/3000-restart.t t/3002-location-table.t t/3010-damage.t t/310
 
 # Repair, drain, policies, failure domains, reclaim and rebalancing
 SHELL_TESTS += t/3300-repair.t t/3310-drain.t t/3320-policy.t t/3340-domains.t t/3400-reclaim.t \
-	t/3410-rebalance.t t/3420-trim.t
-EXTENDED_TESTS += t/3302-damage-counts.t t/3305-host-down.t t/3325-upload-policy.t t/3360-ten.t \
+	t/3410-rebalance.t t/3305-host-down.t t/3420-trim.t
+EXTENDED_TESTS += t/3302-damage-counts.t t/3325-upload-policy.t t/3360-ten.t \
 	t/3370-listing.t t/3380-cut.t
 
 # Compression and erasure coding
@@ -75,14 +75,14 @@ EXTENDED_TESTS += t/5110-programs.t t/5120-mount-faults.t t/5150-sharing.t t/516
 
 # S3, versions, object lock and import
 SHELL_TESTS += t/5200-s3.t t/5270-serve.t t/5280-s3-versions.t t/5289-import-basics.t \
-	t/6547-object-locks.t
-EXTENDED_TESTS += t/5210-s3-clients.t t/5220-s3-features.t t/5230-one-file.t t/5240-small-reads.t \
+	t/5220-s3-features.t t/6547-object-locks.t
+EXTENDED_TESTS += t/5210-s3-clients.t t/5230-one-file.t t/5240-small-reads.t \
 	t/5250-s3-safety.t t/5260-s3-migration.t t/5290-import.t t/5295-version-model.t t/6546-version-jobs.t \
 	t/6580-versions.t t/6585-locked-versions.t
 
 # The web interface
-SHELL_TESTS += t/5310-web-safety.t t/5320-web-admin.t
-EXTENDED_TESTS += t/5300-web.t t/5340-web-login.t t/5350-web-files.t t/5360-web-journeys.t
+SHELL_TESTS += t/5310-web-safety.t t/5340-web-login.t t/5320-web-admin.t
+EXTENDED_TESTS += t/5300-web.t t/5350-web-files.t t/5360-web-journeys.t
 
 # Monitoring, health and diagnosis
 SHELL_TESTS += t/3330-monitor.t t/5400-metrics.t t/5405-alarm.t t/5407-mute.t t/5408-doctor.t \
@@ -97,8 +97,8 @@ EXTENDED_TESTS += t/5450-vault.t t/5460-key-safety.t t/5465-markers.t t/5505-mas
 
 # Deployment and configuration
 SHELL_TESTS += t/3005-start.t t/4036-replace-node.t t/6050-grow.t t/6060-reload.t t/6100-apply.t \
-	t/8031-address-space.t
-EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t t/6075-fetch.t
+	t/6075-fetch.t t/8031-address-space.t
+EXTENDED_TESTS += t/6000-hosts.t t/6010-addresses.t t/6070-racks.t
 
 # Several clusters and mirrors
 SHELL_TESTS += t/6200-clusters.t t/6220-take.t t/6230-many.t t/6290-users.t

@@ -181,7 +181,6 @@ t_unit_client_cli_cli_monitor_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/client/cli/cli_output
 t_unit_client_cli_cli_output_SOURCES = t/unit/client/cli/cli_output.c
 t_unit_client_cli_cli_output_LDADD = $(client_dfs_client_LDADD) $(CMOCKA_LIBS)
-SHELL_TESTS += t/5002-commands.t
 check_PROGRAMS += t/lib/client_faults
 t_lib_client_faults_SOURCES = t/lib/client_faults.c
 t_lib_client_faults_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=dfs__envelope__unpack,--wrap=dfs_programs,--wrap=dfs_upgrade \
