@@ -2,10 +2,57 @@
 /* Accesses the fields through the descriptors of protobuf-c. */
 #include "msgs/counters.h"
 
-#include <stdbool.h>
 #include <string.h>
 
-static bool is_counter (const ProtobufCFieldDescriptor *field)
+#include "msgs/control.pb-c.h"
+
+/* The column "member" decides whether a counter is optional. */
+enum { MEMBER = false, OTHER = false, OPTIONAL = true, BY_NAME = true };
+#define STORAGE(member) false
+#define ROW(scope, prefix, field, source, member, key, unit, help, ...)                \
+    {prefix #field, #field, key, help, {__VA_ARGS__}, scope, UNIT_##unit, member},
+#define CLUSTER(...) ROW (OF_CLUSTER, "", __VA_ARGS__)
+#define BROKER(...)  ROW (OF_BROKER, "broker.", __VA_ARGS__)
+#define WORKER(...)  ROW (OF_WORKER, "worker.", __VA_ARGS__)
+
+const counter_row_t counter_table[N_COUNTERS] = {
+    WORKER_COUNTERS (WORKER) HEARTBEAT_COUNTERS (WORKER) BROKER_COUNTERS (BROKER)
+        CLUSTER_COUNTERS (CLUSTER) CORE_COUNTERS (CLUSTER)};
+
+size_t counters_find (const char *name)
+{
+    size_t i = 0;
+
+    while (i < N_COUNTERS && strcmp (counter_table[i].name, name) != 0)
+        i++;
+    return i;
+}
+
+metric_t counters_metric (const counter_row_t *row, const char **values)
+{
+    const bool total = strcmp (strrchr (row->metric[0], '_'), "_total") == 0;
+    metric_t metric = {row->metric[0], total ? "counter" : "gauge", row->help, {0}};
+    size_t n = 0;
+
+    if (row->scope != OF_CLUSTER)
+        metric.labels[n++] = row->scope == OF_WORKER ? "worker" : "broker";
+    for (const char *const *label = row->metric + 1; *label; label += 2) {
+        metric.labels[n] = label[0];
+        values[n++] = label[1];
+    }
+    return metric;
+}
+
+/* The variable of the given TYPE at OFFSET in MESSAGE. */
+#define AT(type, message, offset) (*(type *)((uintptr_t)(message) + (offset)))
+
+static const ProtobufCFieldDescriptor *field_of (const ProtobufCMessage *message,
+                                                 const char *name)
+{
+    return protobuf_c_message_descriptor_get_field_by_name (message->descriptor, name);
+}
+
+static bool is_number (const ProtobufCFieldDescriptor *field)
 {
     return field->label != PROTOBUF_C_LABEL_REPEATED &&
            (field->type == PROTOBUF_C_TYPE_UINT64 ||
@@ -13,85 +60,57 @@ static bool is_counter (const ProtobufCFieldDescriptor *field)
             field->type == PROTOBUF_C_TYPE_BOOL);
 }
 
-/* Reads FIELD into *VALUE. Returns false if the field is not a counter or is not
- * set. */
-static bool get (const ProtobufCMessage *message, const ProtobufCFieldDescriptor *field,
-                 uint64_t *value)
+uint64_t counters_get (const ProtobufCMessage *message, const char *field)
 {
-    const char *base = (const char *)message;
-    uint32_t narrow;
-    protobuf_c_boolean has = true;
+    const ProtobufCFieldDescriptor *f = field_of (message, field);
 
-    if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
-        memcpy (&has, base + field->quantifier_offset, sizeof has);
-    if (!is_counter (field) || !has)
-        return false;
-    if (field->type == PROTOBUF_C_TYPE_UINT64) {
-        memcpy (value, base + field->offset, sizeof *value);
-        return true;
+    if (f &&
+        (!is_number (f) || (f->label == PROTOBUF_C_LABEL_OPTIONAL &&
+                            !AT (protobuf_c_boolean, message, f->quantifier_offset))))
+        return COUNTER_UNSET;
+    if (f)
+        return f->type == PROTOBUF_C_TYPE_UINT64 ? AT (uint64_t, message, f->offset)
+                                                 : AT (uint32_t, message, f->offset);
+    f = field_of (message, "counters");
+    for (size_t i = 0; f && i < AT (size_t, message, f->quantifier_offset); i++) {
+        const Dfs__Counter *counter = AT (Dfs__Counter **, message, f->offset)[i];
+
+        if (strcmp (counter->name, field) == 0)
+            return counter->value;
     }
-    memcpy (&narrow, base + field->offset, sizeof narrow);
-    *value = narrow;
-    return true;
+    return COUNTER_UNSET;
 }
 
-/* Stores VALUE in the SIZE bytes at TO. A 32-bit value saturates. */
-static void put (void *to, size_t size, uint64_t value)
+static void append (ProtobufCMessage *message, const char *name, uint64_t value,
+                    arena_t *arena)
 {
-    uint32_t narrow = value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
-    bool flag = value != 0;
+    const ProtobufCFieldDescriptor *f = field_of (message, "counters");
+    Dfs__Counter ***list = &AT (Dfs__Counter **, message, f->offset);
+    size_t *n = &AT (size_t, message, f->quantifier_offset);
+    Dfs__Counter *counter = arena_message (arena, &dfs__counter__descriptor);
 
-    memcpy (to,
-            size == sizeof value    ? (const void *)&value
-            : size == sizeof narrow ? (const void *)&narrow
-                                    : &flag,
-            size);
+    counter->name = (char *)(uintptr_t)name;
+    counter->value = value;
+    *list = arena_more (arena, *list, *n);
+    (*list)[(*n)++] = counter;
 }
 
-size_t counters_read (const ProtobufCMessage *message, named_counter_t *out, size_t max)
+void counters_set (ProtobufCMessage *message, const char *field, uint64_t value,
+                   arena_t *arena)
 {
-    const ProtobufCMessageDescriptor *type = message->descriptor;
-    size_t n = 0;
+    const ProtobufCFieldDescriptor *f = field_of (message, field);
 
-    for (unsigned i = 0; i < type->n_fields && n < max; i++)
-        if (get (message, &type->fields[i], &out[n].value))
-            out[n++].name = type->fields[i].name;
-    return n;
-}
-
-void counters_write (ProtobufCMessage *message, const named_counter_t *counters,
-                     size_t n)
-{
-    static const protobuf_c_boolean has = true;
-    char *base = (char *)message;
-
-    for (size_t i = 0; i < n; i++) {
-        const ProtobufCFieldDescriptor *field =
-            protobuf_c_message_descriptor_get_field_by_name (message->descriptor,
-                                                             counters[i].name);
-
-        if (!field || !is_counter (field))
-            continue;
-        if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
-            memcpy (base + field->quantifier_offset, &has, sizeof has);
-        put (base + field->offset,
-             field->type == PROTOBUF_C_TYPE_UINT64 ? sizeof (uint64_t)
-                                                   : sizeof (uint32_t),
-             counters[i].value);
+    if (value == COUNTER_UNSET)
+        return;
+    if (!f) {
+        append (message, field, value, arena);
+        return;
     }
-}
-
-void counters_to_struct (const ProtobufCMessage *message, void *to,
-                         const counter_field_t *fields, size_t n)
-{
-    for (size_t i = 0; i < n; i++) {
-        const ProtobufCFieldDescriptor *field =
-            protobuf_c_message_descriptor_get_field_by_name (message->descriptor,
-                                                             fields[i].name);
-        uint64_t value = 0;
-
-        if (field)
-            get (message, field, &value);
-        put ((char *)to + fields[i].offset, fields[i].size, value);
-    }
+    if (f->label == PROTOBUF_C_LABEL_OPTIONAL)
+        AT (protobuf_c_boolean, message, f->quantifier_offset) = true;
+    if (f->type == PROTOBUF_C_TYPE_UINT64)
+        AT (uint64_t, message, f->offset) = value;
+    else
+        AT (uint32_t, message, f->offset) =
+            value > UINT32_MAX ? UINT32_MAX : (uint32_t)value;
 }

@@ -1,44 +1,59 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Copies named counters between protobuf messages, lists and C structs. A message
- * declares each counter as a field, so the code between the producer and the display
- * can pass counters on without knowing them. The module has no state, and any thread
- * may call it. */
+/* Describes the counters of counter_table.h, and reads and writes them in messages. A
+ * counter travels in the field with its name if the message has one, and otherwise in
+ * the list "counters". The module has no state, and any thread may call it. */
 #ifndef MSGS_COUNTERS_H
 #define MSGS_COUNTERS_H
 
-#include <stddef.h>
+#include <stdbool.h>
 #include <stdint.h>
 
-#include <protobuf-c/protobuf-c.h>
+#include "common/arena.h"
+#include "common/metrics/metrics.h"
+#include "msgs/counter_table.h"
 
-typedef struct named_counter {
-    const char *name; /* a static string */
-    uint64_t value;
-} named_counter_t;
+#define COUNTER_UNSET UINT64_MAX
 
-/* Stores up to MAX of the unsigned integer and boolean fields that are set in MESSAGE,
- * and returns their number. */
-size_t counters_read (const ProtobufCMessage *message, named_counter_t *out,
-                      size_t max);
-/* Sets the fields of MESSAGE that have the names of COUNTERS. Other counters are
- * ignored. */
-void counters_write (ProtobufCMessage *message, const named_counter_t *counters,
-                     size_t n);
+/* The number of rows in one list of the table, and in all of them. */
+#define COUNTER_ONE(...)  1,
+#define COUNTERS_IN(list) sizeof ((char[]){list##_COUNTERS (COUNTER_ONE)})
+#define N_COUNTERS                                                                     \
+    (COUNTERS_IN (CORE) + COUNTERS_IN (CLUSTER) + COUNTERS_IN (BROKER) +               \
+     COUNTERS_IN (WORKER) + COUNTERS_IN (HEARTBEAT))
 
-/* Describes a member of a C struct, whose type is uint64_t, uint32_t or bool. */
-typedef struct counter_field {
-    const char *name;
-    size_t offset, size;
-} counter_field_t;
+enum counter_scope { OF_CLUSTER, OF_BROKER, OF_WORKER };
 
-#define COUNTER_FIELD(type, field)                                                     \
-    {                                                                                  \
-#field, offsetof(type, field), sizeof(((type *)0)->field)                      \
-    }
+enum counter_unit {
+    UNIT_COUNT,
+    UNIT_BYTES,
+    UNIT_FLAG,
+    UNIT_PERMILLE, /* a ratio in metrics */
+    /* Durations count nanoseconds. JSON has the named unit, and metrics seconds. */
+    UNIT_MILLIS,
+    UNIT_SECONDS,
+    UNIT_SECONDS_LEFT, /* rounded up */
+};
 
-/* Sets the N members FIELDS of the struct TO from the fields of MESSAGE with the same
- * names. A member without such a field becomes 0. */
-void counters_to_struct (const ProtobufCMessage *message, void *to,
-                         const counter_field_t *fields, size_t n);
+typedef struct counter_row {
+    const char *name; /* FIELD, after "broker." or "worker." for a node */
+    const char *field, *key, *help;
+    const char *metric[6]; /* ends with NULL */
+    enum counter_scope scope;
+    enum counter_unit unit;
+    bool optional; /* without a value, JSON has null and the metric has no sample */
+} counter_row_t;
+extern const counter_row_t counter_table[N_COUNTERS];
+
+/* Returns the position of NAME in the table, or N_COUNTERS. */
+size_t counters_find (const char *name);
+/* Returns the metric of a ROW that has one, and stores the values of its labels. For a
+ * node, the caller supplies the first value, which is the node's name. */
+metric_t counters_metric (const counter_row_t *row, const char **values);
+
+/* Returns the value of FIELD, or COUNTER_UNSET. */
+uint64_t counters_get (const ProtobufCMessage *message, const char *field);
+/* Sets the counter FIELD, which is a static string, unless VALUE is COUNTER_UNSET. */
+void counters_set (ProtobufCMessage *message, const char *field, uint64_t value,
+                   arena_t *arena);
 
 #endif

@@ -23,6 +23,7 @@ const level_field_t level_fields[] = {
     {&dfs__welcome__descriptor, "leads", LEVEL_FIRST},
     {&dfs__announcement__descriptor, "level", LEVEL_FIRST},
     {&dfs__heartbeat__descriptor, "away_ns", LEVEL_FIRST},
+    {&dfs__heartbeat__descriptor, "counters", LEVEL_FIRST},
     {&dfs__admin__descriptor, "level", LEVEL_FIRST},
     {&dfs__broker_status__descriptor, "*", LEVEL_FIRST},
     {&dfs__worker_status__descriptor, "*", LEVEL_FIRST},

@@ -13,7 +13,7 @@ msgs_libmsgs_a_SOURCES = \
 	msgs/check.c msgs/check.h \
 	msgs/chunk_cipher.c msgs/chunk_cipher.h \
 	msgs/copykey.c msgs/copykey.h \
-	msgs/counters.c msgs/counters.h \
+	msgs/counters.c msgs/counters.h msgs/counter_table.h \
 	msgs/ciphers.c msgs/ciphers.h \
 	msgs/features.h msgs/flush.h \
 	msgs/level.c msgs/level.h \
@@ -93,6 +93,9 @@ msgs/%.pb-c.c msgs/%.pb-c.h: msgs/%.proto
 UNIT_TESTS += t/unit/msgs/cluster_config
 t_unit_msgs_cluster_config_SOURCES = t/unit/msgs/cluster_config.c
 t_unit_msgs_cluster_config_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/msgs/counters
+t_unit_msgs_counters_SOURCES = t/unit/msgs/counters.c
+t_unit_msgs_counters_LDADD = $(msgs_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/msgs/backup_encrypted
 t_unit_msgs_backup_encrypted_SOURCES = t/unit/msgs/backup_encrypted.c
 t_unit_msgs_backup_encrypted_LDADD = $(msgs_libs) $(CMOCKA_LIBS)

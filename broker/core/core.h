@@ -71,7 +71,7 @@ void core_commit (core_t *core, core_commit_t *ask);
 
 /* --- what status shows --- */
 
-#define CORE_ETA_UNKNOWN UINT64_MAX
+#define CORE_ETA_UNKNOWN COUNTER_UNSET
 
 typedef struct core_worker_status {
     core_member_t member;
@@ -94,7 +94,9 @@ typedef struct core_worker_status {
                          drained */
 } core_worker_status_t;
 
+#define CORE_MEMBER(field, source, ...) uint64_t source;
 typedef struct core_status {
+    CORE_COUNTERS (CORE_MEMBER)
     uint32_t replicas;    /* of the default policy */
     uint32_t workers_up;  /* with disks, and not draining */
     uint32_t max_fill_percent;
@@ -102,69 +104,35 @@ typedef struct core_status {
     bool unchecked;       /* the counts of chunks may miss a loss */
     bool counts_current;  /* they are of this moment, and not of the last pass */
     bool rebuilding;      /* reads fail, because the location table is incomplete */
-    uint64_t sessions;
     uint64_t uploads;
     uint64_t pins;
     uint64_t waiting;
     uint64_t grants;
-    uint64_t under_replicated; /* chunks with references */
-    uint64_t lost;
     uint64_t lost_changes; /* another number whenever other chunks are lost */
-    uint64_t surplus;      /* more copies than wanted, at the last look */
-    uint64_t moves;        /* copies still to be made for drains */
     uint64_t crowded[CORE_DOMAIN_LEVELS]; /* chunks with copies in one domain of that
                                              level though there are others */
-    uint64_t repair_queued;
-    uint64_t repair_active;
-    uint64_t repair_waiting; /* chunks that nothing can be done for now; of those, some
-                                that no worker is left for, by the copies they shall
-                                have, those that have enough, and those that fit on
-                                none that may have them: */
+    /* The waiting chunks for which no worker is left, by their wanted replicas, and
+     * those that only have to move. */
     uint64_t waiting_few[CORE_REPLICAS + 1];
     uint64_t waiting_moves;
-    uint64_t waiting_room;
     uint64_t repair_done;
     uint64_t repair_failed;
-    uint64_t repair_bytes_per_second;
-    uint64_t repair_eta_seconds; /* CORE_ETA_UNKNOWN: nobody can tell */
     bool repair_held;
-    uint64_t repair_held_ns; /* so long from now */
-    bool reclaim_waits; /* not everything is known, or this broker leads only now */
     uint64_t trim_queued;
-    uint64_t trimmed; /* copies */
-    bool rebalancing;
     uint64_t rebalance_moves; /* under way */
     uint64_t rebalance_bytes; /* of those */
-    uint64_t rebalance_moved;
     bool rebalance_refused; /* a target refused a move since the last check */
-    uint64_t fill_mean;     /* thousandths of capacity, at the last look */
-    uint64_t fill_farthest; /* from that */
     uint32_t fill_farthest_worker;
-    uint64_t rebalance_looks; /* at these figures */
-    bool rebalance_even;      /* it ended so, that long ago */
+    bool rebalance_even;      /* rebalancing ended so, that long ago */
     bool rebalance_stuck;     /* or as even as domains and chunks allow */
     uint64_t rebalance_ended_ns;
     bool
         knows; /* what every worker that is not dead has: before, nothing is repaired */
     uint64_t takers; /* workers that take new copies */
-    uint64_t repair_space; /* bytes that repair may still add to them */
-    uint64_t reads;  /* pieces ordered from workers */
-    uint64_t reads_hedged;
-    uint64_t reads_stolen;
-    /* Erasure coding. The queued and blocked chunks are those of the last scan. */
-    uint64_t coding_queued;
-    uint64_t coding_running, coding_running_bytes;
-    uint64_t coding_done;
-    uint64_t coding_bytes;      /* the true length of the chunks that are done */
-    uint64_t coding_no_domains; /* blocked because there are too few failure domains */
-    uint64_t coding_too_weak;   /* of those, because stripes would be weaker */
-    uint64_t coding_no_room;    /* blocked because the workers are nearly full */
-    uint64_t stripes_degraded;
+    uint64_t coding_running_bytes;
+    uint64_t coding_too_weak; /* of coding_no_domains: stripes would be weaker */
     uint64_t stripes_exposed; /* complete, but one failure domain has over m shards */
     uint64_t stripes_weak;    /* others that are weaker than replicas */
-    /* Moves to a bucket, counted in the same way. */
-    uint64_t bucket_queued, bucket_running, bucket_done, bucket_bytes;
-    uint64_t bucket_blocked; /* no bucket accepts chunks */
     uint64_t bucket_damaged; /* lost chunks whose object is damaged or missing */
     /* in memory */
     uint64_t memory_chunks; /* that something is going on with */

@@ -87,8 +87,8 @@ typedef struct event_heartbeat {
     uint64_t stream_queued;
     uint64_t interval_ns;           /* 0: the configured one */
     uint64_t away_ns;               /* it stops in order and is back so soon; 0: no */
-    named_counter_t figures[CORE_METRICS]; /* all that the message says, for people */
-    size_t n_figures;
+    uint64_t relayed[COUNTERS_IN (RELAYED)]; /* only for the status */
+    uint64_t received_ns;           /* by the wall clock; 0: no heartbeat has arrived */
     char trouble[CORE_TROUBLE_MAX]; /* of a disk, for a person; empty: none */
     tier_usage_t usage;             /* summed over its disks */
     bool has_usage;                 /* false for an older worker */

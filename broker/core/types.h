@@ -23,7 +23,6 @@
 #define CORE_LOCATION_MAX  256 /* "dc1/rack1/host1", with its NUL */
 #define CORE_TROUBLE_MAX   208
 #define CORE_STORES        16 /* disks per worker */
-#define CORE_METRICS       40 /* metrics per heartbeat */
 #define CORE_REPLICAS      32 /* replicas of one chunk that the core considers */
 #define CORE_SHARDS        48 /* shards of one chunk, of all stripes together */
 #define CORE_PLACE_ITEMS   256

@@ -37,7 +37,6 @@ client_gateway_libgateway_a_SOURCES = \
 	client/gateway/http/slots.c client/gateway/http/slots.h \
 	client/gateway/http/tls.c client/gateway/http/tls.h \
 	client/gateway/metrics/exporter.c client/gateway/metrics/exporter.h \
-	client/gateway/metrics/storage_metrics.c client/gateway/metrics/storage_metrics.h \
 	client/gateway/metrics/request_stats.c client/gateway/metrics/request_stats.h \
 	client/gateway/gateway.h \
 	client/gateway/s3/protocol/bucket_replies.c client/gateway/s3/protocol/bucket_replies.h \

@@ -110,6 +110,12 @@ typedef struct dfs_status {
 int dfs_status (dfs_t *dfs, dfs_status_t *status, dfs_error_t *err);
 /* Frees the arrays in STATUS, and sets it to zero. */
 void dfs_status_clear (dfs_status_t *status);
+/* Reads the counter NAME of STATUS. The manual's page on JSON output lists the names.
+ * For a name such as "worker.chunks" or "broker.lag", NODE is the position in the array
+ * of workers or brokers, and otherwise 0. Returns false, and sets *VALUE to 0, if the
+ * name or the node is unknown, or if the cluster has not reported a value. */
+bool dfs_counter (const dfs_status_t *status, const char *name, size_t node,
+                  uint64_t *value);
 
 /* The values are the exit codes of monitoring plugins. */
 enum dfs_severity {

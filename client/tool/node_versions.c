@@ -25,7 +25,6 @@ static int add_node (const dfs_program_t *from, void *arg)
     to->broker = from->broker;
     snprintf (to->cipher, sizeof to->cipher, "%s",
               from->cipher ? from->cipher : "none");
-    to->bytes_sealed = from->bytes_sealed;
     return 0;
 }
 
@@ -124,10 +123,8 @@ static void add_node_json (const node_version_t *node, json_t *array)
             continue;
         json_object_set_new (
             o, "version", node->version[0] ? out_text (node->version) : json_null ());
-        if (node->broker)
-            continue;
-        json_object_set_new (o, "cipher", out_text (node->cipher));
-        json_object_set_new (o, "bytes_sealed", out_number (node->bytes_sealed));
+        if (!node->broker)
+            json_object_set_new (o, "cipher", out_text (node->cipher));
     }
 }
 

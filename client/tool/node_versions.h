@@ -17,7 +17,6 @@ typedef struct program {
     uint32_t level;
     bool broker;
     char cipher[24]; /* for workers only; see dfs_program_t */
-    uint64_t bytes_sealed;
 } node_version_t;
 
 typedef struct programs {

@@ -25,6 +25,19 @@ json_t *out_number (uint64_t number)
     return json_integer (number > INT64_MAX ? INT64_MAX : (json_int_t)number);
 }
 
+void out_set (json_t *object, const char *path, json_t *value)
+{
+    for (size_t n; path[n = strcspn (path, ".")]; path += n + 1) {
+        char key[64];
+
+        snprintf (key, sizeof key, "%.*s", (int)n, path);
+        if (!json_object_get (object, key))
+            json_object_set_new (object, key, json_object ());
+        object = json_object_get (object, key);
+    }
+    json_object_set_new (object, path, value);
+}
+
 void out_json (json_t *value)
 {
     json_dumpf (value, stdout, FLAGS | JSON_INDENT (2));

@@ -13,6 +13,9 @@
 /* A JSON string of any bytes. Returns owned. */
 json_t *out_text (const char *text);
 json_t *out_number (uint64_t number);
+/* Stores VALUE (taken) at a PATH such as "a.b", and creates the objects on the way. */
+void out_set (json_t *object, const char *path, json_t *value);
+#define out_set_number(object, path, number) out_set (object, path, out_number (number))
 /* Prints VALUE (taken) and a newline to stdout. */
 void out_json (json_t *value);
 /* An array that is printed element by element, so that it may have any length. */
@@ -51,10 +54,9 @@ const char *out_chunk_counts (const dfs_status_t *status, char *buf, size_t cap)
 /* Time that repair still takes, "-": not known. Returns BUF or a constant. */
 const char *out_eta (const dfs_status_t *status, char *buf, size_t cap);
 void out_brokers (const dfs_status_t *status);
-json_t *out_brokers_json (const dfs_status_t *status);
-/* Its reclaim part alone. */
-json_t *out_reclaim_json (const dfs_status_t *s);
 json_t *out_status_json (const dfs_status_t *status);
+/* Returns only the value of KEY in that object, owned. */
+json_t *out_status_part (const dfs_status_t *status, const char *key);
 
 /* What a worker's copies that do not count any more still take: in quarantine, or not
  * yet given back. */

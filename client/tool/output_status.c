@@ -10,6 +10,7 @@
 #include "client/tool/table.h"
 #include "client/tool/tool.h"
 #include "common/units.h"
+#include "msgs/counters.h"
 
 void out_brokers (const dfs_status_t *s)
 {
@@ -179,172 +180,106 @@ void out_status (const dfs_status_t *s)
         printf ("note: %s\n", s->notes[i]);
 }
 
-json_t *out_brokers_json (const dfs_status_t *s)
+static json_t *counter_json (const dfs_status_t *s, const counter_row_t *row,
+                             size_t node)
 {
-    json_t *array = json_array ();
-    for (size_t i = 0; i < s->n_brokers; i++) {
-        const dfs_broker_info_t *b = &s->brokers[i];
-        json_t *o = json_object ();
-        json_object_set_new (o, "name", out_text (b->name));
-        json_object_set_new (o, "endpoint", out_text (b->endpoint));
-        json_object_set_new (o, "role", out_text (b->role));
-        json_object_set_new (o, "log_index", out_number (b->log_index));
-        json_object_set_new (o, "applied", out_number (b->applied));
-        json_object_set_new (o, "memory", out_number (b->memory));
-        json_object_set_new (o, "voter", json_boolean (b->voter));
-        json_object_set_new (o, "lag", out_number (b->lag));
-        json_object_set_new (o, "term", b->term ? out_number (b->term) : json_null ());
-        json_object_set_new (o, "heard_ago_ms",
-                             b->heard_ago_ns ? out_number (b->heard_ago_ns / MS)
-                                             : json_null ());
-        json_array_append_new (array, o);
-    }
-    return array;
+    uint64_t value;
+
+    if (!dfs_counter (s, row->name, node, &value) && row->optional)
+        return json_null ();
+    if (row->unit == UNIT_FLAG)
+        return json_boolean (value);
+    return out_number (row->unit == UNIT_MILLIS         ? value / MS
+                       : row->unit == UNIT_SECONDS      ? value / SEC
+                       : row->unit == UNIT_SECONDS_LEFT ? (value + SEC - 1) / SEC
+                                                        : value);
 }
 
-static json_t *workers_json (const dfs_status_t *s)
+/* Adds the counters of the cluster or of one NODE to O, and returns O. */
+static json_t *add_counters (json_t *o, const dfs_status_t *s, enum counter_scope scope,
+                             size_t node)
 {
-    json_t *array = json_array ();
-    for (size_t i = 0; i < s->n_workers; i++) {
-        const dfs_worker_info_t *w = &s->workers[i];
-        json_t *o = json_object ();
-        json_object_set_new (o, "name", out_text (w->name));
-        json_object_set_new (o, "endpoint", out_text (w->endpoint));
-        json_object_set_new (o, "state", out_text (w->state));
-        json_object_set_new (o, "condition", out_text (w->condition));
-        json_object_set_new (o, "location", out_text (w->location));
-        json_object_set_new (o, "chunks", out_number (w->chunks));
-        json_object_set_new (o, "bytes_used", out_number (w->bytes_used));
-        json_object_set_new (o, "bytes_free", out_number (w->bytes_free));
-        json_object_set_new (o, "memory", out_number (w->memory));
-        json_object_set_new (o, "cpu_permille", out_number (w->cpu_permille));
-        json_object_set_new (o, "disk_permille", out_number (w->disk_permille));
-        json_object_set_new (o, "streams", out_number (w->streams));
-        json_object_set_new (o, "drained", json_boolean (w->drained));
-        json_object_set_new (o, "bytes_in", out_number (w->bytes_in));
-        json_object_set_new (o, "bytes_out", out_number (w->bytes_out));
-        json_object_set_new (o, "cache_hits", out_number (w->cache_hits));
-        json_object_set_new (o, "cache_misses", out_number (w->cache_misses));
-        json_object_set_new (o, "scrub_passes", out_number (w->scrub_passes));
-        json_object_set_new (o, "scrubbed", out_number (w->scrubbed));
-        json_object_set_new (o, "scrub_damaged", out_number (w->scrub_damaged));
-        json_object_set_new (o, "bytes_live", out_number (w->bytes_live));
-        json_object_set_new (o, "flaps", out_number (w->flaps));
-        json_object_set_new (o, "damped_ms", out_number (w->damped_ns / MS));
-        json_object_set_new (o, "trouble",
-                             w->trouble[0] ? out_text (w->trouble) : json_null ());
-        json_object_set_new (o, "heard_ago_ms", out_number (w->heard_ago_ns / MS));
-        out_worker_storage_json (s, w, o);
-        json_array_append_new (array, o);
-    }
-    return array;
-}
-
-json_t *out_reclaim_json (const dfs_status_t *s)
-{
-    json_t *o = json_object ();
-    json_object_set_new (o, "held", json_boolean (s->reclaim_held));
-    json_object_set_new (o, "why",
-                         s->reclaim_held ? out_text (s->reclaim_why) : json_null ());
-    json_object_set_new (o, "waits", json_boolean (s->reclaim_waits));
-    json_object_set_new (o, "chunks_free", out_number (s->chunks_free));
-    json_object_set_new (o, "chunks_condemned", out_number (s->chunks_condemned));
-    json_object_set_new (o, "copies_dropping", out_number (s->copies_dropping));
-    json_object_set_new (o, "copies_trimmed", out_number (s->copies_trimmed));
-    json_object_set_new (o, "chunks_dropped", out_number (s->chunks_reclaimed));
-    json_object_set_new (o, "bytes_dropped", out_number (s->bytes_reclaimed));
+    for (const counter_row_t *row = counter_table; row < counter_table + N_COUNTERS;
+         row++)
+        if (row->scope == scope && row->key[0])
+            out_set (o, row->key, counter_json (s, row, node));
     return o;
 }
 
-static json_t *unmet_json (const dfs_status_t *s)
+static json_t *text_or_null (const char *text)
 {
-    json_t *array = json_array ();
-    for (size_t i = 0; i < s->n_unmet; i++) {
-        json_t *o = json_object ();
-        json_object_set_new (o, "level", out_number (s->unmet[i].level));
-        json_object_set_new (o, "example", out_text (s->unmet[i].example));
-        json_object_set_new (o, "chunks", out_number (s->unmet[i].chunks));
-        json_array_append_new (array, o);
-    }
-    return array;
+    return text[0] ? out_text (text) : json_null ();
 }
+
+static json_t *broker_json (const dfs_status_t *s, size_t i)
+{
+    const dfs_broker_info_t *b = &s->brokers[i];
+    json_t *o = json_pack ("{so so so}", "name", out_text (b->name), "endpoint",
+                           out_text (b->endpoint), "role", out_text (b->role));
+
+    return add_counters (o, s, OF_BROKER, i);
+}
+
+static json_t *worker_json (const dfs_status_t *s, size_t i)
+{
+    const dfs_worker_info_t *w = &s->workers[i];
+    json_t *o =
+        json_pack ("{so so so so so so}", "name", out_text (w->name), "endpoint",
+                   out_text (w->endpoint), "state", out_text (w->state), "condition",
+                   out_text (w->condition), "location", out_text (w->location),
+                   "trouble", text_or_null (w->trouble));
+
+    out_worker_storage_json (s, w, add_counters (o, s, OF_WORKER, i));
+    return o;
+}
+
+static json_t *unmet_json (const dfs_unmet_t *rule)
+{
+    return json_pack ("{so so so}", "level", out_number (rule->level), "example",
+                      out_text (rule->example), "chunks", out_number (rule->chunks));
+}
+
+/* Sets KEY to an array with the value of ELEMENT for each i below N. */
+#define SET_ARRAY(o, key, n, element)                                                  \
+    do {                                                                               \
+        out_set (o, key, json_array ());                                               \
+        for (size_t i = 0; i < (n); i++)                                               \
+            json_array_append_new (json_object_get (o, key), element);                 \
+    } while (0)
 
 json_t *out_status_json (const dfs_status_t *s)
 {
+    const char *ended = s->rebalance_end == 1 ? "even" : "as-even-as-possible";
     json_t *o = json_object ();
-    json_object_set_new (o, "cluster", out_text (s->cluster));
-    json_object_set_new (o, "health", out_text (s->health));
+
+    out_set (o, "cluster", out_text (s->cluster));
+    out_set (o, "health", out_text (s->health));
     out_health_json (s, o);
-    json_object_set_new (o, "epoch", out_text (s->epoch));
-    json_object_set_new (o, "security", out_text (s->security));
-    json_object_set_new (o, "brokers", out_brokers_json (s));
-    json_object_set_new (o, "workers", workers_json (s));
-    json_object_set_new (o, "files", out_number (s->files));
-    json_object_set_new (o, "directories", out_number (s->directories));
-    json_object_set_new (o, "chunks", out_number (s->chunks));
-    json_object_set_new (o, "bytes_logical", out_number (s->bytes_logical));
-    json_object_set_new (o, "bytes_unique", out_number (s->bytes_unique));
-    json_object_set_new (o, "bytes_stored", out_number (s->bytes_stored));
-    json_object_set_new (o, "bytes_inline", out_number (s->inline_bytes));
-    json_object_set_new (o, "chunks_under_replicated",
-                         out_number (s->chunks_under_replicated));
-    json_object_set_new (o, "chunks_lost", out_number (s->chunks_lost));
-    json_t *lost = json_array ();
-    for (size_t i = 0; i < s->n_lost_files; i++)
-        json_array_append_new (lost, out_text (s->lost_files[i]));
-    json_object_set_new (o, "files_lost", out_number (s->files_lost));
-    json_object_set_new (o, "files_lost_known", json_boolean (s->files_lost_known));
-    json_object_set_new (o, "lost_files", lost);
-    json_object_set_new (o, "chunks_surplus", out_number (s->chunks_surplus));
-    json_object_set_new (o, "chunks_moving", out_number (s->chunks_moving));
-    json_t *repair = json_object ();
-    json_object_set_new (repair, "queued", out_number (s->repair_queued));
-    json_object_set_new (repair, "active", out_number (s->repair_active));
-    json_object_set_new (repair, "waiting", out_number (s->repair_waiting));
-    json_object_set_new (repair, "no_worker", out_number (s->repair_no_worker));
-    json_object_set_new (repair, "no_room", out_number (s->repair_no_room));
-    json_object_set_new (repair, "bytes_per_second",
-                         out_number (s->repair_bytes_per_second));
-    json_object_set_new (repair, "eta_seconds",
-                         s->repair_eta_known ? out_number (s->repair_eta_seconds)
-                                             : json_null ());
-    json_object_set_new (repair, "held", json_boolean (s->repair_held_ns > 0));
-    json_object_set_new (repair, "held_seconds",
-                         out_number ((s->repair_held_ns + SEC - 1) / SEC));
-    json_object_set_new (o, "repair", repair);
-    json_t *reads = json_object ();
-    json_object_set_new (reads, "pieces", out_number (s->reads));
-    json_object_set_new (reads, "hedged", out_number (s->reads_hedged));
-    json_object_set_new (reads, "stolen", out_number (s->reads_stolen));
-    json_object_set_new (o, "reads", reads);
-    json_object_set_new (o, "reclaim", out_reclaim_json (s));
-    json_t *rebalance = json_object ();
-    json_object_set_new (rebalance, "active", json_boolean (s->rebalancing));
-    json_object_set_new (rebalance, "moved", out_number (s->rebalance_moved));
-    json_object_set_new (rebalance, "fill_mean_permille", out_number (s->fill_mean));
-    json_object_set_new (rebalance, "fill_farthest_permille",
-                         out_number (s->fill_farthest));
-    json_object_set_new (rebalance, "farthest_worker",
-                         s->fill_farthest_worker[0] ? out_text (s->fill_farthest_worker)
-                                                    : json_null ());
-    json_object_set_new (rebalance, "ended",
-                         s->rebalance_end == 0   ? json_null ()
-                         : s->rebalance_end == 1 ? out_text ("even")
-                                                 : out_text ("as-even-as-possible"));
-    json_object_set_new (rebalance, "ended_ago_seconds",
-                         s->rebalance_end ? out_number (s->rebalance_ended_ago_ns / SEC)
-                                          : json_null ());
-    json_object_set_new (o, "rebalance", rebalance);
-    json_object_set_new (o, "replicas", out_number (s->replicas));
-    json_object_set_new (o, "min_replicas", out_number (s->min_replicas));
-    json_object_set_new (o, "chunk_size", out_number (s->chunk_size));
-    json_object_set_new (o, "uptime_seconds", out_number (s->uptime_ns / SEC));
-    json_object_set_new (o, "sessions", out_number (s->sessions));
-    json_t *notes = json_array ();
-    for (size_t i = 0; i < s->n_notes; i++)
-        json_array_append_new (notes, out_text (s->notes[i]));
-    json_object_set_new (o, "notes", notes);
-    json_object_set_new (o, "placement_unmet", unmet_json (s));
-    json_object_set_new (o, "storage", out_storage_json (s));
+    out_set (o, "epoch", out_text (s->epoch));
+    out_set (o, "security", out_text (s->security));
+    SET_ARRAY (o, "brokers", s->n_brokers, broker_json (s, i));
+    SET_ARRAY (o, "workers", s->n_workers, worker_json (s, i));
+    out_set (o, "storage", out_storage_json (s));
+    add_counters (o, s, OF_CLUSTER, 0);
+    out_set (o, "repair.held", json_boolean (s->repair_held_ns > 0));
+    out_set (o, "reclaim.why",
+             s->reclaim_held ? out_text (s->reclaim_why) : json_null ());
+    out_set (o, "rebalance.farthest_worker", text_or_null (s->fill_farthest_worker));
+    out_set (o, "rebalance.ended", text_or_null (s->rebalance_end ? ended : ""));
+    out_set_number (o, "replicas", s->replicas);
+    out_set_number (o, "min_replicas", s->min_replicas);
+    out_set_number (o, "chunk_size", s->chunk_size);
+    SET_ARRAY (o, "lost_files", s->n_lost_files, out_text (s->lost_files[i]));
+    SET_ARRAY (o, "notes", s->n_notes, out_text (s->notes[i]));
+    SET_ARRAY (o, "placement_unmet", s->n_unmet, unmet_json (&s->unmet[i]));
     return o;
+}
+
+json_t *out_status_part (const dfs_status_t *status, const char *key)
+{
+    json_t *all = out_status_json (status);
+    json_t *part = json_incref (json_object_get (all, key));
+
+    json_decref (all);
+    return part;
 }

@@ -164,19 +164,14 @@ void out_conversions (const dfs_status_t *status)
 
 /* --- JSON --- */
 
-static void set_number (json_t *object, const char *key, uint64_t value)
-{
-    json_object_set_new (object, key, out_number (value));
-}
-
 static json_t *usage_json (const dfs_status_t *status, int tier, int form)
 {
     out_usage_t usage = out_usage (status, tier, form);
     json_t *o = json_object ();
 
-    set_number (o, "count", usage.copies);
-    set_number (o, "bytes_data", usage.data);
-    set_number (o, "bytes_stored", usage.stored);
+    out_set_number (o, "count", usage.copies);
+    out_set_number (o, "bytes_data", usage.data);
+    out_set_number (o, "bytes_stored", usage.stored);
     json_object_set_new (o, "bytes_saved", json_integer (out_saved (&usage)));
     return o;
 }
@@ -193,37 +188,16 @@ static json_t *tier_json (const dfs_status_t *status, int tier)
     return o;
 }
 
-static json_t *conversion_json (const dfs_conversion_t *conversion, uint64_t blocked)
-{
-    json_t *o = json_object ();
-
-    set_number (o, "queued", conversion->queued);
-    set_number (o, "active", conversion->running);
-    set_number (o, "done", conversion->done);
-    set_number (o, "bytes_done", conversion->bytes);
-    set_number (o, "blocked", blocked);
-    return o;
-}
-
 json_t *out_storage_json (const dfs_status_t *status)
 {
     const dfs_storage_t *storage = dfs_status_storage (status);
     json_t *o = tier_json (status, OUT_ALL), *tiers = json_object ();
-    json_t *coding = conversion_json (&storage->coding, storage->coding_no_domains +
-                                                            storage->coding_no_space);
 
     for (int tier = 0; tier < OUT_TIERS; tier++)
         json_object_set_new (tiers, out_tier_names[tier], tier_json (status, tier));
     json_object_set_new (o, "tiers", tiers);
-    set_number (coding, "no_domains", storage->coding_no_domains);
-    set_number (coding, "no_space", storage->coding_no_space);
-    json_object_set_new (o, "coding", coding);
-    json_object_set_new (o, "to_bucket",
-                         conversion_json (&storage->bucket, storage->bucket_blocked));
-    set_number (o, "stripes_degraded", storage->stripes_degraded);
-    set_number (o, "bytes_moved_down", storage->bytes_moved_down);
-    set_number (o, "bytes_moved_up", storage->bytes_moved_up);
-    set_number (o, "workers_uncounted", storage->workers_uncounted);
+    out_set_number (o, "coding.blocked",
+                    storage->coding_no_domains + storage->coding_no_space);
     return o;
 }
 
@@ -231,16 +205,16 @@ json_t *out_failure_json (const dfs_census_t *census)
 {
     json_t *o = json_object ();
 
-    set_number (o, "unreadable_chunks", census->unreadable_chunks);
-    set_number (o, "unreadable_bytes", census->unreadable_bytes);
-    set_number (o, "degraded_chunks", census->degraded_chunks);
-    set_number (o, "exposed_chunks", census->exposed_chunks);
-    set_number (o, "unplaceable_chunks", census->unplaceable_chunks);
-    set_number (o, "repair_replicas", census->repair_replicas);
-    set_number (o, "repair_shards", census->repair_shards);
-    set_number (o, "repair_bytes", census->repair_bytes);
-    set_number (o, "workers_left", census->workers_left);
-    set_number (o, "bytes_free", census->bytes_free);
+    out_set_number (o, "unreadable_chunks", census->unreadable_chunks);
+    out_set_number (o, "unreadable_bytes", census->unreadable_bytes);
+    out_set_number (o, "degraded_chunks", census->degraded_chunks);
+    out_set_number (o, "exposed_chunks", census->exposed_chunks);
+    out_set_number (o, "unplaceable_chunks", census->unplaceable_chunks);
+    out_set_number (o, "repair_replicas", census->repair_replicas);
+    out_set_number (o, "repair_shards", census->repair_shards);
+    out_set_number (o, "repair_bytes", census->repair_bytes);
+    out_set_number (o, "workers_left", census->workers_left);
+    out_set_number (o, "bytes_free", census->bytes_free);
     json_object_set_new (o, "sample",
                          census->sample ? out_number (census->sample) : json_null ());
     return o;
@@ -253,10 +227,10 @@ void out_worker_storage_json (const dfs_status_t *status,
 
     json_object_set_new (object, "bucket",
                          json_boolean (dfs_worker_storage (status, worker)->bucket));
-    set_number (object, "shards",
-                out_worker_usage (status, worker, OUT_ALL, DFS_FORM_SHARD).copies);
+    out_set_number (object, "shards",
+                    out_worker_usage (status, worker, OUT_ALL, DFS_FORM_SHARD).copies);
     for (int tier = 0; tier < OUT_TIERS; tier++)
-        set_number (tiers, out_tier_names[tier],
-                    out_worker_usage (status, worker, tier, OUT_ALL).stored);
+        out_set_number (tiers, out_tier_names[tier],
+                        out_worker_usage (status, worker, tier, OUT_ALL).stored);
     json_object_set_new (object, "bytes_by_tier", tiers);
 }

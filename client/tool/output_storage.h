@@ -38,7 +38,7 @@ void out_storage_table (const dfs_status_t *status);
 void out_storage_summary (const dfs_status_t *status);
 /* Prints a line for each kind of conversion that has been active. */
 void out_conversions (const dfs_status_t *status);
-/* These functions return an owned object. */
+/* These functions return an owned object. The first omits the table's counters. */
 json_t *out_storage_json (const dfs_status_t *status);
 json_t *out_failure_json (const dfs_census_t *census);
 /* Adds the keys that describe the stored data of WORKER to OBJECT. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Declares every Prometheus metric. A file defines the macro X and then includes this
- * table. Each row has these columns:
+/* Declares the Prometheus metrics, except those of msgs/counter_table.h. A file defines
+ * the macro X and then includes this table. Each row has these columns:
  *
  * - The table of doc/reference/metrics.md that lists the metric.
  * - The name. Programs depend on it and on the labels, so they never change.
@@ -22,24 +22,6 @@ X (health, dfs_cluster_health, gauge,
    "1 for the current health state, and 0 for the others. The states are 'ok', "
    "'degraded' and 'critical'.",
    "state")
-X (health, dfs_files, gauge, "The number of files.")
-X (health, dfs_chunks, gauge, "The number of unique chunks.")
-X (health, dfs_logical_bytes, gauge,
-   "The total size of all files, before deduplication and replication.")
-X (health, dfs_unique_bytes, gauge,
-   "The size of the data after deduplication and before replication.")
-X (health, dfs_stored_bytes, gauge,
-   "The disk space that is in use on all workers, without buckets.")
-X (health, dfs_chunks_short_of_copies, gauge, "The number of under-replicated chunks.")
-X (health, dfs_chunks_lost, gauge,
-   "The number of chunks that have no replica on a live worker. This includes chunks "
-   "that are only unavailable until a worker returns.")
-X (health, dfs_files_lost, gauge,
-   "The number of files with a chunk that has no replica on a live worker.")
-X (health, dfs_repair_queued_chunks, gauge,
-   "The number of chunks that are queued for repair. Chunks that wait for free space "
-   "or for more workers are not included.")
-X (health, dfs_repair_bytes_per_second, gauge, "The current throughput of repair.")
 
 X (storage, dfs_storage_objects, gauge, "The number of live replicas and shards.",
    "tier", "form")
@@ -51,55 +33,20 @@ X (storage, dfs_storage_stored_bytes, gauge,
 X (storage, dfs_storage_saved_bytes, gauge,
    "The space saved, compared with uncompressed replicas of the same data.", "tier",
    "form")
-X (storage, dfs_conversion_queued_chunks, gauge,
-   "The number of chunks that are old enough to be converted.", "to")
-X (storage, dfs_conversion_active_chunks, gauge,
-   "The number of chunks that are being converted.", "to")
-X (storage, dfs_conversion_blocked_chunks, gauge,
-   "The number of chunks that cannot be converted as their policy requires. The "
-   "reasons are 'no_domains', 'no_space' and 'no_bucket'.",
-   "to", "reason")
-X (storage, dfs_converted_chunks_total, counter,
-   "The chunks that were converted under the current leader.", "to")
-X (storage, dfs_converted_bytes_total, counter,
-   "The uncompressed size of the chunks that were converted under the current leader.",
-   "to")
-X (storage, dfs_stripes_degraded, gauge,
-   "The number of erasure-coded chunks that lack a shard. They also count as "
-   "under-replicated.")
-/* The sum falls when one worker restarts, so it is not a counter. */
-X (storage, dfs_tier_moved_bytes, gauge,
-   "The bytes that the live workers have moved to 'ssd' or 'hdd' since they started.",
-   "to")
 
 X (brokers, dfs_broker_up, gauge,
    "1 if the broker is in contact with the cluster, otherwise 0.", "broker")
 X (brokers, dfs_broker_leads, gauge, "1 if the broker is the leader, otherwise 0.",
-   "broker")
-X (brokers, dfs_broker_lag_entries, gauge,
-   "The number of metadata log entries that the broker has not acknowledged to the "
-   "leader.",
    "broker")
 
 X (workers, dfs_worker_state, gauge,
    "1 for the current state of the worker, and 0 for the others. The states are "
    "'joining', 'up', 'suspect', 'dead', 'draining' and 'removed'.",
    "worker", "state")
-X (workers, dfs_worker_used_bytes, gauge,
-   "The space that replicas use, including quarantined replicas.", "worker")
 X (workers, dfs_worker_free_bytes, gauge,
    "The space that is available for new replicas. It is 0 unless the worker is 'up' "
    "and its disk condition is 'ok'.",
    "worker")
-X (workers, dfs_worker_disk_busy_ratio, gauge,
-   "The fraction of time that the worker's disks are busy, from 0 to 1.", "worker")
-X (workers, dfs_worker_sent_bytes_total, counter,
-   "The bytes that the worker has sent to clients and to other workers.", "worker")
-X (workers, dfs_worker_received_bytes_total, counter,
-   "The bytes that the worker has received from clients and from other workers.",
-   "worker")
-X (workers, dfs_scrub_damaged_chunks_total, counter,
-   "The corrupt replicas that the worker's scrub has found.", "worker")
 
 X (gateway, dfs_http_requests_total, counter,
    "The HTTP requests that the gateway has completed.", "door", "operation", "code")

@@ -13,7 +13,7 @@ generated/tables.json: doc/generate/tables$(EXEEXT)
 
 # These files are edited in place, except for the parts that are marked as generated.
 reference_docs = doc/man/cluster.cfg.5 etc/cluster.cfg \
-	doc/reference/conditions.md doc/reference/exit-codes.md doc/reference/metrics.md \
+	doc/reference/conditions.md doc/reference/exit-codes.md doc/reference/json.md doc/reference/metrics.md \
 	doc/man/dfs-broker.8 doc/man/dfs-gateway.8 doc/man/dfs-link.8 doc/man/dfs-worker.8
 generated/doc/man/dfs-broker.8: broker/dfs-broker$(EXEEXT)
 generated/doc/man/dfs-gateway.8: client/dfs-gateway$(EXEEXT)

@@ -73,6 +73,18 @@ def metrics(group: str) -> Iterator[str]:
     return markdown_table(["Metric", "Type", "Labels", "Meaning"], rows)
 
 
+def counters(group: str) -> Iterator[str]:
+    """A counter without a help text joins the previous row."""
+    rows: list[list[str]] = []
+    for row in take_group("counters", group):
+        key, name = row["key"] and f"`{row['key'].removeprefix('storage.')}`", f"`{row['name']}`"
+        if row["help"]:
+            rows.append([key, name, row["type"], markdown(row["help"])])
+        else:
+            rows[-1][:2] = key and f"{rows[-1][0]}, {key}", f"{rows[-1][1]}, {name}"
+    return markdown_table(["Key", "Counter", "Type", "Meaning"], sorted(rows))
+
+
 def conditions() -> Iterator[str]:
     effects = {"NONE": "`health` stays `ok`", "DEGRADES": "`health` is `degraded`",
                "BLOCKS": "`health` is `degraded`, and rolling restarts wait"}
@@ -158,7 +170,7 @@ def options(program: str) -> Iterator[str]:
 
 PARTS: dict[str, Callable[..., Iterator[str]]] = {
     "errors": errors, "metrics": metrics, "conditions": conditions, "settings": settings, "effects": effects,
-    "sample": sample, "options": options}
+    "sample": sample, "options": options, "counters": counters}
 
 
 def main(tables_file: str, page: str) -> None:
@@ -171,7 +183,7 @@ def main(tables_file: str, page: str) -> None:
                           Path(page).read_text(encoding="utf-8"), flags=re.M | re.S)
     if not parts:
         sys.exit(f"reference.py: {page} has no generated part")
-    for table in ("errors", "metrics"):
+    for table in ("errors", "metrics", "counters"):
         if f"begin generated: {table}" in text and tables[table]:
             sys.exit(f"reference.py: {page} has no part for the {table} of the group {tables[table][0]['group']}")
     sys.stdout.buffer.write(text.encode())

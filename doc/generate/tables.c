@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Prints the tables of settings, errors, metrics and health conditions as JSON, for
- * reference.py. The compiler has evaluated them, so no script has to parse C. */
+/* Prints the tables of settings, errors, counters, metrics and health conditions as
+ * JSON, for reference.py. The compiler has evaluated them, so no script parses C. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "common/metrics/metrics.h"
 #include "msgs/config/cluster_schema.h"
 #include "msgs/config/cluster_settings.h"
+#include "msgs/counters.h"
 
 static json_t *bound (const schema_key_t *key, uint64_t value)
 {
@@ -90,6 +92,35 @@ static void add_metric (json_t *list, const char *group, const metric_t *metric)
                                             metric->help, "labels", labels));
 }
 
+/* Returns the section of the manual for ROW, or OTHERWISE if it has no special one. */
+static const char *group_of (const counter_row_t *row, const char *otherwise)
+{
+    if (row->scope != OF_CLUSTER)
+        return row->scope == OF_WORKER ? "workers" : "brokers";
+    return strstr (row->key, "storage.") == row->key ? "storage" : otherwise;
+}
+
+static json_t *counters (void)
+{
+    json_t *list = json_array ();
+
+    for (size_t i = 0; i < N_COUNTERS; i++) {
+        const counter_row_t *row = &counter_table[i];
+        const char *group = group_of (row, strchr (row->key, '.') ? "work" : "cluster");
+        const char *type = row->unit == UNIT_FLAG    ? "boolean"
+                           : row->unit == UNIT_BYTES ? "integer (bytes)"
+                                                     : "integer";
+
+        json_array_append_new (
+            list,
+            json_pack ("{ss ss ss ss+ ss}", "group", row->key[0] ? group : "library",
+                       "name", row->name, "key", row->key, "type", type,
+                       row->optional && row->key[0] ? " or null" : "", "help",
+                       row->help));
+    }
+    return list;
+}
+
 static json_t *metrics (void)
 {
     json_t *list = json_array ();
@@ -97,6 +128,13 @@ static json_t *metrics (void)
 #define X(group, name, ...) add_metric (list, #group, &metric_##name);
 #include "common/metrics/metric_table.h"
 #undef X
+    for (size_t i = 0; i < N_COUNTERS; i++)
+        if (counter_table[i].metric[0] && counter_table[i].help[0]) {
+            const char *values[METRIC_LABELS_MAX];
+            const metric_t metric = counters_metric (&counter_table[i], values);
+
+            add_metric (list, group_of (&counter_table[i], "health"), &metric);
+        }
     return list;
 }
 
@@ -116,9 +154,9 @@ static json_t *conditions (void)
 
 int main (void)
 {
-    json_t *tables =
-        json_pack ("{so so so so}", "sections", sections (), "errors", errors (),
-                   "metrics", metrics (), "conditions", conditions ());
+    json_t *tables = json_pack ("{so so so so so}", "counters", counters (), "sections",
+                                sections (), "errors", errors (), "metrics", metrics (),
+                                "conditions", conditions ());
     int rc = json_dumpf (tables, stdout, JSON_INDENT (1));
 
     json_decref (tables);

@@ -7,6 +7,7 @@
 #include "common/units.h"
 #include "config.h"
 #include "msgs/check.h"
+#include "msgs/counters.h"
 #include "msgs/level.h"
 #include "msgs/node.h"
 #include "worker/links/link_private.h"
@@ -146,10 +147,6 @@ void send_ping (broker_link_t *self, peer_t *peer)
 static void fill_scrub (broker_link_t *self, const store_scrub_t *scrub,
                         Dfs__Heartbeat *beat)
 {
-    beat->has_scrub_passes = beat->has_scrubbed = beat->has_scrub_damaged = true;
-    beat->scrub_passes = scrub->passes;
-    beat->scrubbed = scrub->chunks;
-    beat->scrub_damaged = scrub->damaged;
     for (size_t i = 0; i < self->n_disks; i++) {
         if (scrub->passed != self->scrub_passed)
             self->scrub_told[i] = self->disks[i].last_seq;
@@ -215,26 +212,12 @@ void send_heartbeat (broker_link_t *self, bool all)
         beat.used += stores[i].used;
         beat.chunks += stores[i].chunks;
     }
-    beat.has_cpu_permille = beat.has_memory = beat.has_disk_permille = true;
-    beat.cpu_permille = load.cpu_permille;
-    beat.memory = load.memory;
-    beat.disk_permille = load.disk_permille;
-    beat.has_stream_queued = beat.has_streams = true;
+    beat.has_stream_queued = beat.has_interval_ns = true;
     beat.stream_queued = flow.stream_queued;
-    beat.streams = flow.streams;
-    beat.has_bytes_in = beat.has_bytes_out = beat.has_interval_ns = true;
-    beat.bytes_in = flow.bytes_in;
-    beat.bytes_out = flow.bytes_out;
-    beat.has_bytes_sealed = true;
-    beat.bytes_sealed = flow.bytes_sealed;
     beat.has_cipher = config->sealed_port > 0;
     beat.cipher = aead_best ();
     beat.has_away_ns = self->away_ns > 0;
     beat.away_ns = self->away_ns;
-    beat.has_cache_hits = beat.has_cache_misses = true;
-    beat.cache_hits = flow.cache_hits;
-    beat.cache_misses = flow.cache_misses;
-    fill_scrub (self, &scrub, &beat);
     beat.has_sealed_port = beat.has_stream_lo = beat.has_stream_hi = true;
     beat.sealed_port = config->sealed_port;
     beat.stream_lo = config->node->stream_lo;
@@ -242,7 +225,10 @@ void send_heartbeat (broker_link_t *self, bool all)
     beat.has_clock_ns = true;
     beat.clock_ns = clock_wall ();
     hot_list_fill (&self->hot, &beat);
-    link_report_conditions (self, &beat);
+    link_report_conditions (self, &beat); /* resets the arena */
+#define SET(field, source, ...) counters_set (&beat.base, #field, source, self->arena);
+    HEARTBEAT_COUNTERS (SET)
+    fill_scrub (self, &scrub, &beat);
     beat.network = peer_check_report (self->peer_check, self->arena, self->now);
     for (size_t i = 0; i < self->n; i++)
         if (changes_current (self, &self->peers[i]))

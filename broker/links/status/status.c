@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Fills in the workers, metrics and placement rules of the status reply. */
+/* Fills in the workers, counters and placement rules of the status reply. */
 #include "broker/links/status/status.h"
 
 #include <stdlib.h>
@@ -12,6 +12,9 @@
 #include "broker/links/transport/reply.h"
 #include "common/clock.h"
 #include "common/memory.h"
+
+#define SET_FROM_CORE(field, source, ...) STATUS_SET (field, core->source)
+#define SET_RELAYED(field, ...)           STATUS_SET (field, *relayed++)
 
 static Dfs__FormUsage *usage_row (links_t *self, uint32_t tier, uint32_t form,
                                   const form_usage_t *usage)
@@ -36,19 +39,20 @@ static Dfs__WorkerStatus *worker_status_of (links_t *self,
     out->state = links_strdup (self, worker_state_name (w->state));
     out->condition = links_strdup (self, worker_condition_name (w->condition));
     out->location = links_strdup (self, w->member.location);
-    counters_write (&out->base, beat->figures, beat->n_figures);
-    out->chunks = beat->chunks; /* from the Hello until the first heartbeat */
-    out->bytes_used = beat->used;
+    if (beat->received_ns) {
+        const uint64_t *relayed = beat->relayed;
+
+        RELAYED_COUNTERS (SET_RELAYED)
+        message_set (out, clock_received_ns, beat->received_ns);
+    }
+    WORKER_COUNTERS (STATUS_SET)
     out->bytes_free = beat->capacity > beat->used ? beat->capacity - beat->used : 0;
     message_set (out, id, w->member.id);
     const Dfs__Member *member = registry_worker_by_id (self->registry, w->member.id);
     if (member && member->has_key)
         message_set (out, key, member->key);
     message_set (out, sealed_port, w->member.sealed_port); /* may change at a restart */
-    message_set (out, drained, w->drained);
     message_set (out, behind, w->behind);
-    message_set (out, flaps, w->flaps);
-    message_set (out, damped_ns, w->damped_ns);
     message_tell (out, bucket, w->member.bucket);
     for (uint32_t tier = DISK_SSD; tier < DISK_CLASSES; tier++)
         for (uint32_t form = 0; form < FORMS; form++)
@@ -162,78 +166,20 @@ static uint64_t follower_reads (const links_t *self)
     return journal.role == JOURNAL_LEADER ? journal.follower_reads : 0;
 }
 
-/* Writes each metric to the reply field that has the same name. */
-static void fill_metrics (const links_t *self, const mail_totals_t *mail,
-                          Dfs__ClusterStatusReply *out)
+static void fill_counters (const links_t *self, const mail_totals_t *mail,
+                           Dfs__ClusterStatusReply *out)
 {
     const core_status_t *core = &mail->core;
     const namespace_totals_t *totals = &mail->totals;
-    uint64_t no_worker = core->waiting_moves;
 
+    CORE_COUNTERS (SET_FROM_CORE)
+    CLUSTER_COUNTERS (STATUS_SET)
+    out->reads += follower_reads (self);
+    message_set (out, repair_no_worker, core->waiting_moves);
     for (size_t i = 0; i <= CORE_REPLICAS; i++)
-        no_worker += core->waiting_few[i];
-    const named_counter_t figures[] = {
-        {"files", totals->files},
-        {"directories", totals->directories},
-        {"chunks", totals->chunks},
-        {"bytes_logical", totals->bytes_logical},
-        {"bytes_unique", totals->bytes_unique},
-        {"inline_bytes", totals->inline_bytes},
-        {"history_bytes", totals->history_bytes},
-        {"snapshot_bytes", totals->snapshot_bytes},
-        {"reader_holds", totals->reader_holds},
-        {"chunks_free", totals->free},
-        {"chunks_condemned", totals->condemned},
-        {"chunks_reclaimed", totals->reclaimed},
-        {"bytes_reclaimed", totals->reclaimed_bytes},
-        {"copies_dropping", totals->drops},
-        {"chunks_under_replicated", core->under_replicated},
-        {"chunks_lost", core->lost},
-        {"chunks_surplus", core->surplus},
-        {"chunks_moving", core->moves},
-        {"repair_queued", core->repair_queued},
-        {"repair_active", core->repair_active},
-        {"repair_waiting", core->repair_waiting},
-        {"repair_no_room", core->waiting_room},
-        {"repair_space", core->repair_space},
-        {"repair_no_worker", no_worker},
-        {"repair_bytes_per_second", core->repair_bytes_per_second},
-        {"repair_held_ns", core->repair_held_ns},
-        {"coding_queued", core->coding_queued},
-        {"coding_running", core->coding_running},
-        {"coding_done", core->coding_done},
-        {"coding_bytes", core->coding_bytes},
-        {"coding_no_domains", core->coding_no_domains},
-        {"coding_no_room", core->coding_no_room},
-        {"stripes_degraded", core->stripes_degraded},
-        {"bucket_queued", core->bucket_queued},
-        {"bucket_running", core->bucket_running},
-        {"bucket_done", core->bucket_done},
-        {"bucket_bytes", core->bucket_bytes},
-        {"bucket_blocked", core->bucket_blocked},
-        {"sessions", core->sessions},
-        {"reads", core->reads + follower_reads (self)},
-        {"reads_hedged", core->reads_hedged},
-        {"reads_stolen", core->reads_stolen},
-        {"reclaim_held", mail->hold.held},
-        {"reclaim_waits", core->reclaim_waits},
-        {"copies_trimmed", core->trimmed},
-        {"rebalancing", core->rebalancing},
-        {"rebalance_moved", core->rebalance_moved},
-        {"rebalance_looks", core->rebalance_looks},
-        {"rebalance_end", core->rebalance_even    ? 1
-                          : core->rebalance_stuck ? 2
-                                                  : 0},
-        {"fill_mean", core->fill_mean},
-        {"fill_farthest", core->fill_farthest},
-        {"clock_ns", clock_wall ()},
-        {"uptime_ns", self->now - self->started},
-    };
-
-    counters_write (&out->base, figures, sizeof figures / sizeof figures[0]);
-    out->has_repair_eta_seconds = core->repair_eta_seconds != CORE_ETA_UNKNOWN;
-    if (out->has_repair_eta_seconds)
-        out->repair_eta_seconds = core->repair_eta_seconds;
+        out->repair_no_worker += core->waiting_few[i];
+    message_set (out, clock_ns, clock_wall ());
+    message_set (out, rebalance_end, core->rebalance_stuck ? 2 : core->rebalance_even);
     out->has_rebalance_ended_ago_ns = out->rebalance_end > 0;
     out->rebalance_ended_ago_ns = core->rebalance_ended_ns;
 }
@@ -250,7 +196,7 @@ Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail,
     status_fill_brokers (self, mail, memory_resident (), out);
     fill_workers (self, mail, out);
     fill_usage (self, mail, out);
-    fill_metrics (self, mail, out);
+    fill_counters (self, mail, out);
     fill_unmet_rules (self, core, out);
     if (mail->hold.held)
         out->reclaim_why = links_strdup (self, mail->hold.why);

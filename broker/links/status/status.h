@@ -6,6 +6,10 @@
 
 #include "broker/links/context.h"
 
+/* Expands a row of counter_table.h in a function that builds the message OUT. */
+#define STATUS_SET(field, source, ...)                                                 \
+    counters_set (&out->base, #field, source, self->scratch);
+
 /* Returns the status for the totals in MAIL, without the list of lost files. The
  * conditions name paths only with SHOW_PATHS. */
 Dfs__ClusterStatusReply *status_build (links_t *self, const mail_totals_t *mail,

@@ -52,20 +52,12 @@ static Dfs__BrokerStatus *member_status (links_t *self, const journal_stats_t *j
                                          const journal_member_t *m,
                                          const mail_totals_t *totals, uint64_t memory)
 {
-    Dfs__BrokerStatus *b = new_broker_status (
+    Dfs__BrokerStatus *out = new_broker_status (
         self, m->self ? self->config.broker->name : m->name, role_of (self, m));
 
-    b->trouble = state_check_broker_note (self, m);
-    b->voter = m->part == JOURNAL_VOTER;
-    b->log_index = m->self ? journal->last_index : m->match;
-    b->applied = m->self ? totals->applied : m->match;
-    if (m->self) {
-        message_set (b, memory, memory);
-        message_set (b, term, journal->term);
-    } else if (m->heard_ns != UINT64_MAX) {
-        message_set (b, heard_ago_ns, m->heard_ns);
-    }
-    return b;
+    out->trouble = state_check_broker_note (self, m);
+    BROKER_COUNTERS (STATUS_SET)
+    return out;
 }
 
 /* Returns false for a broker that the journal has never had contact with. */

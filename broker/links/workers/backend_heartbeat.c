@@ -45,10 +45,13 @@ static void add_usage (const Dfs__Store *store, event_heartbeat_t *out)
     }
 }
 
+#define GET(field, ...) counters_get (&in->base, #field),
+
 static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
 {
     core_store_t stores[CORE_STORES];
-    event_t event = {.type = EVENT_HEARTBEAT};
+    event_t event = {.type = EVENT_HEARTBEAT,
+                     .u.heartbeat.relayed = {RELAYED_COUNTERS (GET)}};
     event_heartbeat_t *out = &event.u.heartbeat;
 
     out->worker = in->worker;
@@ -62,9 +65,7 @@ static void heartbeat (links_t *self, const Dfs__Heartbeat *in)
     out->stream_queued = in->stream_queued;
     out->interval_ns = in->interval_ns;
     out->away_ns = in->away_ns;
-    out->n_figures = counters_read (&in->base, out->figures, CORE_METRICS - 1);
-    out->figures[out->n_figures++] =
-        (named_counter_t){"clock_received_ns", clock_wall ()};
+    out->received_ns = clock_wall ();
     if (in->trouble &&
         check_text (in->trouble, sizeof out->trouble - 1, "trouble", NULL) == DFS_OK)
         strcpy (out->trouble, in->trouble);

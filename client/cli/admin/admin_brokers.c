@@ -21,7 +21,7 @@ int admin_broker_list (tool_call_t *call)
     if (!dfs)
         return tool_fail (NULL, &err);
     if (tool_common.json)
-        out_json (out_brokers_json (&status));
+        out_json (out_status_part (&status, "brokers"));
     else
         out_brokers (&status);
     dfs_status_clear (&status);

@@ -68,7 +68,7 @@ int admin_reclaim_status (tool_call_t *call)
     if (dfs_status (dfs, &s, &err) < 0)
         return tool_fail (NULL, &err);
     if (tool_common.json) {
-        out_json (out_reclaim_json (&s));
+        out_json (out_status_part (&s, "reclaim"));
     } else {
         printf ("%" PRIu64 " unused chunks, %" PRIu64 " marked for deletion, %" PRIu64
                 " replicas being deleted, %" PRIu64 " surplus replicas deleted\n",

@@ -18,7 +18,6 @@
 #include "msgs/health/condition.h"
 
 #define DETAILS_SHOWN 6
-#define COUNTERS_MAX  256
 
 /* --- text --- */
 
@@ -152,12 +151,16 @@ static json_t *known_text (const char *text)
 
 static json_t *counters_json (const ProtobufCMessage *message)
 {
-    named_counter_t counters[COUNTERS_MAX];
-    const size_t n = counters_read (message, counters, COUNTERS_MAX);
+    const size_t n = message->descriptor->n_fields;
     json_t *out = json_object ();
 
-    for (size_t i = 0; i < n; i++)
-        json_object_set_new (out, counters[i].name, out_number (counters[i].value));
+    for (size_t i = 0; i < n + N_COUNTERS; i++) {
+        const char *name =
+            i < n ? message->descriptor->fields[i].name : counter_table[i - n].field;
+
+        if (counters_get (message, name) != COUNTER_UNSET)
+            out_set_number (out, name, counters_get (message, name));
+    }
     return out;
 }
 

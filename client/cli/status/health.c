@@ -240,7 +240,7 @@ static void df_json (const dfs_status_t *s, const df_parts_t *parts, uint64_t us
         json_array_append_new (array, row);
     }
     json_object_set_new (o, "workers", array);
-    json_object_set_new (o, "storage", out_storage_json (s));
+    json_object_set_new (o, "storage", out_status_part (s, "storage"));
     out_json (o);
 }
 

@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/gateway/metrics/storage_metrics.h"
+#include "client/tool/output_storage.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 #include "common/metrics/metrics.h"
+#include "common/units.h"
 #include "config.h"
+#include "msgs/counters.h"
 
 static const char *const healths[] = {"ok", "degraded", "critical"};
 static const char *const states[] = {"joining", "up",       "suspect",
@@ -22,25 +24,52 @@ static bool accepts_replicas (const dfs_worker_info_t *worker)
     return strcmp (worker->state, "up") == 0 && strcmp (worker->condition, "ok") == 0;
 }
 
-static void write_totals (const dfs_status_t *s, FILE *file)
+/* Writes the samples of ROW. A row without a help text continues the last family. */
+static void write_counter (const dfs_status_t *s, const counter_row_t *row, FILE *file)
 {
-    const struct {
-        const metric_t *metric;
-        uint64_t value;
-    } totals[] = {
-        {&metric_dfs_files, s->files},
-        {&metric_dfs_chunks, s->chunks},
-        {&metric_dfs_logical_bytes, s->bytes_logical},
-        {&metric_dfs_unique_bytes, s->bytes_unique},
-        {&metric_dfs_stored_bytes, s->bytes_stored},
-        {&metric_dfs_chunks_lost, s->chunks_lost},
-        {&metric_dfs_files_lost, s->files_lost},
-        {&metric_dfs_chunks_short_of_copies, s->chunks_under_replicated},
-        {&metric_dfs_repair_queued_chunks, s->repair_queued},
-        {&metric_dfs_repair_bytes_per_second, s->repair_bytes_per_second},
+    const bool workers = row->scope == OF_WORKER, nodes = row->scope != OF_CLUSTER;
+    const double divisor = row->unit >= UNIT_MILLIS     ? SEC
+                           : row->unit == UNIT_PERMILLE ? 1000
+                                                        : 1;
+    const char *values[METRIC_LABELS_MAX + 1] = {0};
+    const metric_t metric = counters_metric (row, values);
+    uint64_t value;
+
+    if (row->help[0])
+        metrics_family (file, &metric);
+    for (size_t i = 0; i < (workers ? s->n_workers : nodes ? s->n_brokers : 1); i++) {
+        if (nodes)
+            values[0] = workers ? s->workers[i].name : s->brokers[i].name;
+        if (dfs_counter (s, row->name, i, &value) || !row->optional)
+            metrics_sample (file, &metric, "", values, NULL, (double)value / divisor);
+    }
+}
+
+/* Series are also written if they are zero, so that alerts can rely on them. */
+static void write_usage (const dfs_status_t *status, FILE *file)
+{
+    enum { PIECES, DATA, STORED, SAVED, METRICS };
+    static const metric_t *const families[METRICS] = {
+        [PIECES] = &metric_dfs_storage_objects,
+        [DATA] = &metric_dfs_storage_data_bytes,
+        [STORED] = &metric_dfs_storage_stored_bytes,
+        [SAVED] = &metric_dfs_storage_saved_bytes,
     };
-    for (size_t i = 0; i < COUNT (totals); i++)
-        metrics_single (file, totals[i].metric, (double)totals[i].value);
+
+    for (int f = 0; f < METRICS; f++) {
+        metrics_family (file, families[f]);
+        for (int tier = 0; tier < OUT_TIERS; tier++)
+            for (int form = 0; form < OUT_FORMS; form++) {
+                out_usage_t usage = out_usage (status, tier, form);
+                const double values[METRICS] = {[PIECES] = (double)usage.copies,
+                                                [DATA] = (double)usage.data,
+                                                [STORED] = (double)usage.stored,
+                                                [SAVED] = (double)out_saved (&usage)};
+
+                metrics_value (file, families[f], values[f], out_tier_names[tier],
+                               out_form_names[form], NULL);
+            }
+    }
 }
 
 typedef struct metrics_page {
@@ -69,10 +98,6 @@ static void write_brokers (const dfs_status_t *s, bool fresh,
                 NULL);
         }
     }
-    metrics_family (file, &metric_dfs_broker_lag_entries);
-    for (size_t i = 0; i < s->n_brokers && fresh; i++)
-        metrics_value (file, &metric_dfs_broker_lag_entries, (double)s->brokers[i].lag,
-                       s->brokers[i].name, NULL);
 }
 
 static void write_workers (const dfs_status_t *s, FILE *file)
@@ -83,30 +108,10 @@ static void write_workers (const dfs_status_t *s, FILE *file)
             metrics_value (file, &metric_dfs_worker_state,
                            strcmp (s->workers[i].state, states[k]) == 0,
                            s->workers[i].name, states[k], NULL);
-    enum { USED, FREE, BUSY, SENT, RECEIVED, DAMAGED, METRICS };
-    static const metric_t *const families[METRICS] = {
-        [USED] = &metric_dfs_worker_used_bytes,
-        [FREE] = &metric_dfs_worker_free_bytes,
-        [BUSY] = &metric_dfs_worker_disk_busy_ratio,
-        [SENT] = &metric_dfs_worker_sent_bytes_total,
-        [RECEIVED] = &metric_dfs_worker_received_bytes_total,
-        [DAMAGED] = &metric_dfs_scrub_damaged_chunks_total,
-    };
-    for (int f = 0; f < METRICS; f++) {
-        metrics_family (file, families[f]);
-        for (size_t i = 0; i < s->n_workers; i++) {
-            const dfs_worker_info_t *w = &s->workers[i];
-            const double values[METRICS] = {
-                [USED] = (double)w->bytes_used,
-                [FREE] = accepts_replicas (w) ? (double)w->bytes_free : 0,
-                [BUSY] = w->disk_permille / 1000.0,
-                [SENT] = (double)w->bytes_out,
-                [RECEIVED] = (double)w->bytes_in,
-                [DAMAGED] = (double)w->scrub_damaged,
-            };
-            metrics_value (file, families[f], values[f], w->name, NULL);
-        }
-    }
+    metrics_family (file, &metric_dfs_worker_free_bytes);
+    for (const dfs_worker_info_t *w = s->workers; w < s->workers + s->n_workers; w++)
+        metrics_value (file, &metric_dfs_worker_free_bytes,
+                       accepts_replicas (w) ? (double)w->bytes_free : 0, w->name, NULL);
 }
 
 /* The token for the metrics gives no permission to see paths. */
@@ -168,8 +173,10 @@ static void write_cluster (const dfs_status_t *s, bool fresh, void *arg)
     write_brokers (s, fresh, page);
     if (!fresh)
         return;
-    write_totals (s, file);
-    storage_metrics_write (s, file);
+    for (size_t i = 0; i < N_COUNTERS; i++)
+        if (counter_table[i].metric[0])
+            write_counter (s, &counter_table[i], file);
+    write_usage (s, file);
     write_workers (s, file);
 }
 

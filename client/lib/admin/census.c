@@ -8,32 +8,24 @@
 #include "client/lib/admin/storage.h"
 #include "common/bytes.h"
 #include "common/memory.h"
-#include "msgs/counters.h"
 
 #define FAILURES_MAX 4096
 
 /* The counters that are sums over the pages. */
-#define SUM(field) COUNTER_FIELD (dfs_census_t, field)
-static const counter_field_t sums[] = {
-    SUM (replicated_chunks),  SUM (replicas),        SUM (coded_chunks),
-    SUM (bucket_chunks),      SUM (small_chunks),    SUM (small_bytes),
-    SUM (large_chunks),       SUM (large_bytes),     SUM (unreadable_chunks),
-    SUM (unreadable_bytes),   SUM (degraded_chunks), SUM (exposed_chunks),
-    SUM (unplaceable_chunks), SUM (repair_replicas), SUM (repair_shards),
-    SUM (repair_bytes),
-};
-#define N_SUMS (sizeof sums / sizeof sums[0])
+#define SUMS(X)                                                                        \
+    X (replicated_chunks), X (replicas), X (coded_chunks), X (bucket_chunks),          \
+        X (small_chunks), X (small_bytes), X (large_chunks), X (large_bytes),          \
+        X (unreadable_chunks), X (unreadable_bytes), X (degraded_chunks),              \
+        X (exposed_chunks), X (unplaceable_chunks), X (repair_replicas),               \
+        X (repair_shards), X (repair_bytes)
+#define ADD(field)   (census->field += page->field)
+#define SCALE(field) (census->field = (uint64_t)((double)census->field * factor + 0.5))
 
 typedef struct failures {
     Dfs__Failure rows[FAILURES_MAX];
     Dfs__Failure *pointers[FAILURES_MAX];
     size_t n;
 } failures_t;
-
-static uint64_t *counter (dfs_census_t *census, size_t i)
-{
-    return (void *)((char *)census + sums[i].offset);
-}
 
 /* --- names --- */
 
@@ -117,7 +109,6 @@ static int add_page (dfs_t *dfs, failures_t *failures, uint8_t from[32],
 {
     Dfs__Envelope env = DFS__ENVELOPE__INIT, *reply = NULL;
     Dfs__Census body = DFS__CENSUS__INIT;
-    dfs_census_t part = {0};
 
     body.has_from = true;
     body.from = (ProtobufCBinaryData){.len = 32, .data = from};
@@ -131,9 +122,7 @@ static int add_page (dfs_t *dfs, failures_t *failures, uint8_t from[32],
     if (rc == 0) {
         const Dfs__CensusReply *page = reply->census_reply;
 
-        counters_to_struct (&page->base, &part, sums, N_SUMS);
-        for (size_t i = 0; i < N_SUMS; i++)
-            *counter (census, i) += *counter (&part, i);
+        SUMS (ADD);
         census->workers_left = page->workers_left;
         census->bytes_free = page->bytes_free;
         if (page->has_next &&
@@ -158,8 +147,7 @@ static void extrapolate (dfs_census_t *census, const uint8_t end[32])
     double factor = (double)UINT32_MAX / ((double)get_be32 (end) + 1);
 
     census->sample = chunks_counted (census);
-    for (size_t i = 0; i < N_SUMS; i++)
-        *counter (census, i) = (uint64_t)((double)*counter (census, i) * factor + 0.5);
+    SUMS (SCALE);
 }
 
 int dfs_census (dfs_t *dfs, const char *const *failures, size_t n, uint64_t max_chunks,

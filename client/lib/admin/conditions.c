@@ -108,15 +108,16 @@ void dfs_status_unreachable (dfs_status_t *status, const char *cluster, const ch
                              uint64_t since_ns)
 {
     condition_list_t list = {.arena = arena_new (SIZE_MAX / 2)};
-    Dfs__ClusterStatusReply reply = {.cluster = status->cluster};
+    Dfs__ClusterStatusReply reply = DFS__CLUSTER_STATUS_REPLY__INIT;
 
+    reply.cluster = status->cluster;
     memset (status, 0, sizeof *status);
     snprintf (status->cluster, sizeof status->cluster, "%s", cluster);
     condition_add (&list, COND_CLUSTER_UNREACHABLE, NULL, "%s", why)->since_ns =
         since_ns ? since_ns : clock_wall ();
     condition_publish (&list, &reply);
     snprintf (status->health, sizeof status->health, "%s", reply.health);
-    status->workers = storage_new_workers (&reply);
+    storage_read (&reply, status);
     arena_destroy (&list.arena);
 }
 

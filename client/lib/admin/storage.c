@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Reports the live data on the workers by tier and stored form, and the progress of
- * conversions. Any thread may call the functions. Rows with a tier or a form that this
- * library does not know are skipped. */
+/* Converts the nodes, the counters and the stored data of a status reply. Any thread
+ * may call the functions. Unknown counters, tiers and forms are skipped. */
 #include "client/lib/admin/storage.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "client/lib/admin/conditions.h"
 #include "common/memory.h"
+#include "msgs/counters.h"
+#include "msgs/transport/envelope.h"
 #include "msgs/usage.h"
 
 _Static_assert((int)DFS_FORM_PLAIN == FORM_PLAIN &&
@@ -26,12 +28,21 @@ typedef struct worker_details {
     dfs_worker_storage_t storage;
     dfs_disk_t disks[DISKS_MAX];
     size_t n_disks;
+    uint64_t counters[N_COUNTERS];
 } worker_details_t;
+
+typedef struct broker_details {
+    char name[64];
+    uint64_t counters[N_COUNTERS];
+} broker_details_t;
 
 typedef struct details {
     dfs_storage_t cluster;
     bool has_census;
     dfs_health_t health;
+    uint64_t counters[N_COUNTERS];
+    broker_details_t *brokers;
+    size_t n_brokers;
     worker_details_t workers[];
 } details_t;
 
@@ -50,52 +61,101 @@ static void read_usage (Dfs__FormUsage *const *rows, size_t n,
     }
 }
 
-static void read_cluster (const Dfs__ClusterStatusReply *reply, dfs_storage_t *storage)
+static void read_counters (const ProtobufCMessage *from, enum counter_scope scope,
+                           uint64_t counters[N_COUNTERS])
 {
-    *storage = (dfs_storage_t){
-        .bytes_moved_down = reply->bytes_moved_down,
-        .bytes_moved_up = reply->bytes_moved_up,
-        /* An older broker counts no worker. */
-        .workers_uncounted =
-            reply->has_workers_uncounted ? reply->workers_uncounted : reply->n_workers,
-        .coding = {reply->coding_queued, reply->coding_running, reply->coding_done,
-                   reply->coding_bytes},
-        .bucket = {reply->bucket_queued, reply->bucket_running, reply->bucket_done,
-                   reply->bucket_bytes},
-        .coding_no_domains = reply->coding_no_domains,
-        .coding_no_space = reply->coding_no_room,
-        .bucket_blocked = reply->bucket_blocked,
-        .stripes_degraded = reply->stripes_degraded,
-        .backup_age_ns = reply->has_backup_age_ns ? reply->backup_age_ns : UINT64_MAX,
-        .repair_space = reply->has_repair_space ? reply->repair_space : UINT64_MAX};
-    read_usage (reply->usage, reply->n_usage, storage->usage);
+    for (size_t i = 0; i < N_COUNTERS; i++)
+        if (counter_table[i].scope == scope)
+            counters[i] = counters_get (from, counter_table[i].field);
 }
 
-dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply)
+/* Expands a row of counter_table.h to the assignment of its released member. */
+#define COPY_MEMBER(field, source, member, ...) member (field);
+#define FROM(field)                             from->field
+#define MEMBER(field)                           to->field = from->field
+#define OPTIONAL                                MEMBER
+#define STORAGE(member)                         storage->member = FROM
+#define BY_NAME(field)
+#define OTHER(field)
+
+static void read_cluster (Dfs__ClusterStatusReply *from, dfs_status_t *to,
+                          details_t *details)
 {
-    size_t n = reply->n_workers;
+    dfs_storage_t *storage = &details->cluster;
+
+    details->has_census = from->has_workers_uncounted;
+    if (!from->has_workers_uncounted) /* an older broker counts no worker */
+        message_set (from, workers_uncounted, (uint32_t)from->n_workers);
+    read_counters (&from->base, OF_CLUSTER, details->counters);
+    CORE_COUNTERS (COPY_MEMBER)
+    CLUSTER_COUNTERS (COPY_MEMBER)
+    storage->backup_age_ns = counters_get (&from->base, "backup_age_ns");
+    storage->repair_space = counters_get (&from->base, "repair_space");
+    read_usage (from->usage, from->n_usage, storage->usage);
+}
+
+/* LAST is the highest log index of all brokers. */
+static void read_broker (Dfs__BrokerStatus *from, uint64_t last, dfs_broker_info_t *to,
+                         broker_details_t *details)
+{
+    COPY_TEXT (details->name, from->name);
+    COPY_TEXT (to->name, from->name);
+    COPY_TEXT (to->endpoint, from->endpoint);
+    COPY_TEXT (to->role, from->role);
+    if (!from->has_voter)
+        message_set (from, voter, true);
+    from->has_term = from->term > 0;
+    from->has_heard_ago_ns = from->heard_ago_ns > 0;
+    read_counters (&from->base, OF_BROKER, details->counters);
+    BROKER_COUNTERS (COPY_MEMBER)
+    details->counters[counters_find ("broker.lag")] = to->lag = last - from->log_index;
+}
+
+static void read_worker (Dfs__WorkerStatus *from, dfs_worker_info_t *to,
+                         worker_details_t *details)
+{
+    COPY_TEXT (to->name, from->name);
+    COPY_TEXT (to->endpoint, from->endpoint);
+    COPY_TEXT (to->state, from->state);
+    COPY_TEXT (to->condition, from->condition);
+    COPY_TEXT (to->location, from->location);
+    COPY_TEXT (to->trouble, from->trouble);
+    if (!from->has_copies)
+        message_set (from, copies, from->chunks);
+    read_counters (&from->base, OF_WORKER, details->counters);
+    WORKER_COUNTERS (COPY_MEMBER)
+    HEARTBEAT_COUNTERS (COPY_MEMBER)
+    details->id = to->id = from->id;
+    details->storage.bucket = from->bucket;
+    read_usage (from->usage, from->n_usage, details->storage.usage);
+    for (size_t k = 0; k < from->n_disks && k < DISKS_MAX; k++)
+        details->disks[details->n_disks++] = (dfs_disk_t){
+            from->disks[k]->disk_class == DISK_SSD ? DFS_TIER_SSD : DFS_TIER_HDD,
+            from->disks[k]->capacity, from->disks[k]->used};
+}
+
+void storage_read (Dfs__ClusterStatusReply *reply, dfs_status_t *status)
+{
+    const size_t n = status->n_workers = reply->n_workers;
     size_t size = n * (sizeof (dfs_worker_info_t) + sizeof (worker_details_t)) +
-                  sizeof (details_t);
-    dfs_worker_info_t *workers =
+                  sizeof (details_t) + reply->n_brokers * sizeof (broker_details_t);
+    uint64_t last = 0;
+
+    status->workers =
         memory_zalloc (size + conditions_read (reply, NULL, &(dfs_health_t){0}));
-    details_t *details = (void *)(workers + n);
-
-    read_cluster (reply, &details->cluster);
-    conditions_read (reply, (char *)workers + size, &details->health);
-    details->has_census = reply->has_workers_uncounted;
-    for (size_t i = 0; i < n; i++) {
-        const Dfs__WorkerStatus *from = reply->workers[i];
-        worker_details_t *to = &details->workers[i];
-
-        to->id = from->id;
-        to->storage.bucket = from->bucket;
-        read_usage (from->usage, from->n_usage, to->storage.usage);
-        for (size_t k = 0; k < from->n_disks && k < DISKS_MAX; k++)
-            to->disks[to->n_disks++] = (dfs_disk_t){
-                from->disks[k]->disk_class == DISK_SSD ? DFS_TIER_SSD : DFS_TIER_HDD,
-                from->disks[k]->capacity, from->disks[k]->used};
-    }
-    return workers;
+    details_t *details = (void *)(status->workers + n);
+    read_cluster (reply, status, details);
+    conditions_read (reply, (char *)status->workers + size, &details->health);
+    for (size_t i = 0; i < n; i++)
+        read_worker (reply->workers[i], &status->workers[i], &details->workers[i]);
+    details->brokers = (void *)(details->workers + n);
+    details->n_brokers = status->n_brokers = reply->n_brokers;
+    for (size_t i = 0; i < reply->n_brokers; i++)
+        if (reply->brokers[i]->log_index > last)
+            last = reply->brokers[i]->log_index;
+    for (size_t i = 0; i < reply->n_brokers; i++)
+        read_broker (reply->brokers[i], last, &status->brokers[i],
+                     &details->brokers[i]);
 }
 
 /* A status that was cleared has no details. */
@@ -151,6 +211,36 @@ const dfs_disk_t *dfs_worker_disk (const dfs_status_t *status,
     const worker_details_t *details = find_worker (status, worker);
 
     return index < details->n_disks ? &details->disks[index] : NULL;
+}
+
+static uint64_t counter_value (const dfs_status_t *status, size_t row, size_t node)
+{
+    const details_t *details = details_of (status);
+    const enum counter_scope scope = counter_table[row].scope;
+
+    if (scope == OF_CLUSTER && node == 0 && status->workers)
+        return details->counters[row];
+    if (scope == OF_WORKER && node < status->n_workers)
+        return find_worker (status, &status->workers[node])->counters[row];
+    if (scope == OF_BROKER && node < status->n_brokers)
+        for (size_t i = node; i < node + details->n_brokers; i++) {
+            const broker_details_t *broker = &details->brokers[i % details->n_brokers];
+
+            if (strcmp (broker->name, status->brokers[node].name) == 0)
+                return broker->counters[row];
+        }
+    return COUNTER_UNSET;
+}
+
+bool dfs_counter (const dfs_status_t *status, const char *name, size_t node,
+                  uint64_t *value)
+{
+    const size_t row = counters_find (name);
+    uint64_t found =
+        row < N_COUNTERS ? counter_value (status, row, node) : COUNTER_UNSET;
+
+    *value = found == COUNTER_UNSET ? 0 : found;
+    return found != COUNTER_UNSET;
 }
 
 int dfs_storage (dfs_t *dfs, dfs_storage_t *storage, dfs_error_t *err)

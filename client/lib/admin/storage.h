@@ -7,9 +7,11 @@
 
 #include "client/lib/session/client.h"
 
-/* Returns a zeroed array for the workers of REPLY, followed by the details. The caller
- * owns it. */
-dfs_worker_info_t *storage_new_workers (const Dfs__ClusterStatusReply *reply);
+#define COPY_TEXT(to, from) snprintf (to, sizeof (to), "%s", (from) ? (from) : "")
+
+/* Fills in the nodes, counters and details of STATUS, whose array of brokers the caller
+ * has allocated. It completes REPLY with the values that older brokers omit. */
+void storage_read (Dfs__ClusterStatusReply *reply, dfs_status_t *status);
 /* Returns whether the broker that sent STATUS understands a Census request. */
 bool storage_has_census (const dfs_status_t *status);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Requests the status for callers that need fields which dfs_status_t lacks. Any thread
- * may call the function. */
+/* Requests the status of the cluster. Any thread may call the functions. */
 #include "client/lib/internal.h"
 #include "client/lib/session/client.h"
 
@@ -10,6 +9,7 @@ int client_status_reply (dfs_t *dfs, Dfs__Envelope **reply, dfs_error_t *err)
     Dfs__ClusterStatus body = DFS__CLUSTER_STATUS__INIT;
 
     *reply = NULL;
+    body.has_detail = body.detail = true;
     env.body_case = DFS__ENVELOPE__BODY_CLUSTER_STATUS;
     env.cluster_status = &body;
     int rc = client_query (dfs, &env, reply, err);

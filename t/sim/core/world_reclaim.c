@@ -432,7 +432,7 @@ static void tell_surplus (const world_t *self)
         (unsigned long long)status.surplus, (unsigned long long)status.moves,
         (unsigned long long)status.trim_queued, (unsigned long long)status.trimmed,
         (unsigned long long)status.repair_queued,
-        (unsigned long long)status.repair_active, self->held, status.reclaim_waits,
+        (unsigned long long)status.repair_active, self->held, !!status.reclaim_waits,
         status.knows, (unsigned long long)status.memory_chunks,
         (unsigned long long)status.pins);
     for (size_t i = 0; i < self->n_chunks; i++) {

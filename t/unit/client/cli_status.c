@@ -37,7 +37,9 @@ dfs_worker_info_t *status_workers (size_t n)
     reply.workers = rows;
     while (reply.n_workers < n)
         rows[reply.n_workers++] = &row;
-    dfs_worker_info_t *workers = storage_new_workers (&reply);
+    dfs_status_t status = {0};
+    storage_read (&reply, &status);
+    dfs_worker_info_t *workers = status.workers;
     for (uint32_t i = 0; i < n; i++) {
         workers[i] = (dfs_worker_info_t){.id = i + 1, .state = "up", .condition = "ok"};
         snprintf (workers[i].name, sizeof workers[i].name, "w%u", i + 1);

@@ -17,7 +17,6 @@
 #include "msgs/auth/handle.h"
 #include "msgs/auth/keys.h"
 #include "msgs/check.h"
-#include "msgs/counters.h"
 #include "msgs/frames/frame.h"
 #include "msgs/mark.h"
 #include "msgs/path.h"
@@ -388,46 +387,6 @@ static void test_check_op (void **state)
     assert_int_equal (check_text ("12345", 4, "name", NULL), DFS_EPROTO);
 }
 
-/* What a message has goes by name into another one, or into a struct; a name that is
- * not there is passed over. */
-static void test_figures (void **state)
-{
-    typedef struct shown {
-        uint64_t streams;
-        uint32_t cache_hits;
-        bool drained;
-        uint64_t memory;
-    } shown_t;
-    static const counter_field_t places[] = {
-        COUNTER_FIELD (shown_t, streams), COUNTER_FIELD (shown_t, cache_hits),
-        COUNTER_FIELD (shown_t, drained), COUNTER_FIELD (shown_t, memory)};
-    Dfs__Heartbeat beat = DFS__HEARTBEAT__INIT;
-    Dfs__WorkerStatus status = DFS__WORKER_STATUS__INIT;
-    shown_t shown = {.memory = 5};
-    named_counter_t figures[32];
-    size_t n;
-
-    (void)state;
-    beat.chunks = 7;
-    beat.has_streams = beat.has_cache_hits = beat.has_interval_ns = true;
-    beat.streams = 3;
-    beat.cache_hits = 1ULL << 40;
-    beat.memory = 9; /* not said */
-    assert_int_equal (counters_read (&beat.base, figures, 2), 2);
-    n = counters_read (&beat.base, figures, 32);
-    counters_write (&status.base, figures, n);
-    counters_write (&status.base, &(named_counter_t){"drained", 2}, 1);
-    assert_int_equal (status.chunks, 7);
-    assert_true (status.has_streams && status.has_cache_hits && !status.has_memory);
-    assert_int_equal (status.streams, 3);
-    assert_true (status.cache_hits == 1ULL << 40);
-    counters_to_struct (&status.base, &shown, places, 4);
-    assert_int_equal (shown.streams, 3);
-    assert_int_equal (shown.cache_hits, UINT32_MAX);
-    assert_true (shown.drained);
-    assert_int_equal (shown.memory, 0);
-}
-
 static void a_directory_comes_before_what_is_called_nearly_so (void **state)
 {
     (void)state;
@@ -446,7 +405,6 @@ int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (a_directory_comes_before_what_is_called_nearly_so),
-        cmocka_unit_test (test_figures),
         cmocka_unit_test (test_frame),
         cmocka_unit_test (test_frame_refused),
         cmocka_unit_test (test_grant),
