@@ -113,7 +113,7 @@ EXTENDED_TESTS += t/6515-restore-access.t t/6545-locks.t t/6550-room.t
 # Upgrades
 SHELL_TESTS += t/7003-release-4.t t/7005-replay.t
 EXTENDED_TESTS += t/7000-release-1.t t/7001-release-2.t t/7002-release-3.t t/7010-upgrade-1.t \
-	t/7011-upgrade-2.t t/7012-upgrade-3.t t/7013-upgrade-4.t t/7020-stored-texts.t
+	t/7011-upgrade-2.t t/7012-upgrade-3.t t/7013-upgrade-4.t t/7020-stored-texts.t t/7030-counters.t
 
 # The failure sweep, combinations of features, and scale
 EXTENDED_TESTS += $(SWEEP_TESTS) t/6570-settings.t t/6575-key-boundaries.t t/8000-large.t t/8010-flood.t \

@@ -4,7 +4,9 @@
  *
  * All processes share the plan in the file $DFS_SWEEP_PLAN, which faults.py writes. A
  * request that must not arrive is replaced by a harmless one, and the error replaces
- * the reply. Each operation of a Change message counts as one request. */
+ * the reply. Each operation of a Change message counts as one request.
+ *
+ * With $DFS_STATUS_PATTERN, the library also replaces the numbers in status replies. */
 #include <assert.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -47,6 +49,7 @@ typedef int transfer_f (zmq_msg_t *, void *, int);
 
 static transfer_f *real_send, *real_recv;
 static plan_t *plan;
+static const char *status_pattern;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static pending_t pending[PENDING_MAX];
 static size_t n_pending;
@@ -56,6 +59,7 @@ __attribute__ ((constructor)) static void open_plan (void)
 {
     const char *path = getenv ("DFS_SWEEP_PLAN");
 
+    status_pattern = getenv ("DFS_STATUS_PATTERN");
     *(void **)&real_send = dlsym (RTLD_NEXT, "zmq_msg_send");
     *(void **)&real_recv = dlsym (RTLD_NEXT, "zmq_msg_recv");
     if (!path || strstr (program_invocation_short_name, "dfs-broker") ||
@@ -205,6 +209,57 @@ static void filter_reply (zmq_msg_t *message, const void *socket, Dfs__Envelope 
     repack (message, &env);
 }
 
+/* Derives each number in MESSAGE from BASE and its field number. The Nth flag is true
+ * if N has a bit of PATTERN. The pattern 0 omits the optional numbers instead. */
+static void number_fields (ProtobufCMessage *message, uint32_t base, unsigned pattern)
+{
+    unsigned flags = 0;
+
+    for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &message->descriptor->fields[i];
+        void *value = (char *)message + field->offset;
+        void *has = (char *)message + field->quantifier_offset;
+
+        if (field->label == PROTOBUF_C_LABEL_REPEATED || !strcmp (field->name, "id") ||
+            !strcmp (field->name, "state"))
+            continue;
+        if (field->type == PROTOBUF_C_TYPE_UINT64)
+            *(uint64_t *)value = (base + field->id) * 1000000001ULL;
+        else if (field->type == PROTOBUF_C_TYPE_UINT32)
+            *(uint32_t *)value = base + field->id;
+        else if (field->type == PROTOBUF_C_TYPE_BOOL)
+            *(protobuf_c_boolean *)value = (++flags & pattern) != 0;
+        else
+            continue;
+        if (field->label == PROTOBUF_C_LABEL_OPTIONAL)
+            *(protobuf_c_boolean *)has = pattern != 0;
+    }
+}
+
+static void replace_text (char **text, const char *value)
+{
+    free (*text);
+    *text = strdup (value);
+}
+
+/* The texts that depend on the load become constant. */
+static void number_status (zmq_msg_t *message, Dfs__Envelope *env, unsigned pattern)
+{
+    Dfs__ClusterStatusReply *reply = env->cluster_status_reply;
+
+    replace_text (&reply->fill_farthest_worker, pattern ? "farthest" : "");
+    number_fields (&reply->base, 0, pattern);
+    for (uint32_t i = 0; i < reply->n_brokers; i++)
+        number_fields (&reply->brokers[i]->base, 500 + 1000 * i, pattern);
+    for (uint32_t i = 0; i < reply->n_workers; i++) {
+        replace_text (&reply->workers[i]->state, "up");
+        replace_text (&reply->workers[i]->condition, i ? "full" : "ok");
+        replace_text (&reply->workers[i]->trouble, i ? "trouble" : "");
+        number_fields (&reply->workers[i]->base, 1000 + 1000 * i, pattern);
+    }
+    repack (message, env);
+}
+
 EXPORTED int zmq_msg_send (zmq_msg_t *message, void *socket, int flags)
 {
     Dfs__Envelope *env = unpack (message, socket);
@@ -223,7 +278,10 @@ EXPORTED int zmq_msg_recv (zmq_msg_t *message, void *socket, int flags)
         return -1;
     Dfs__Envelope *env = unpack (message, socket);
 
-    if (env && env->body_case == DFS__ENVELOPE__BODY_CHANGED)
+    if (status_pattern && env &&
+        env->body_case == DFS__ENVELOPE__BODY_CLUSTER_STATUS_REPLY)
+        number_status (message, env, (unsigned)atoi (status_pattern));
+    else if (env && env->body_case == DFS__ENVELOPE__BODY_CHANGED)
         filter_results (message, socket, env);
     else if (env && env->has_seq)
         filter_reply (message, socket, *env);
