@@ -107,7 +107,7 @@ for close in wait behind; do
     '
 
     test_expect_success FUSE "close=$close: a failed overwrite ends with its writer, although the file stays open" '
-        dfs-client quota $top 100KiB && echo old | dfs-client put - $top/doc && (
+        lower_quota $top 100KiB && echo old | dfs-client put - $top/doc && (
             exec 7<s/doc && refused cp big s/doc && printf er >>s/doc && sync s/doc &&
             doc_is "$(printf "old\ner")" && doc_is "$(cat <&7)"
         )
@@ -115,14 +115,14 @@ for close in wait behind; do
 
     for next in reader appender earlier_appender retry; do
         test_expect_success FUSE,python3 "close=$close: a failed overwrite that is not released yet, and then: $next" '
-            dfs-client quota $top 100KiB && echo old | dfs-client put - $top/$next && test_when_finished "rm s/$next" &&
+            lower_quota $top 100KiB && echo old | dfs-client put - $top/$next && test_when_finished "rm s/$next" &&
             python3 -BS "$srcdir/t/mount/failed_rewrite.py" $next s/$next $top
         '
     done
 
     test_expect_success FUSE "close=$close: after a failed overwrite, a file can be synced, but replaces no other file" '
         test_when_finished "dfs-client quota $top none" &&
-        dfs-client quota $top 100KiB && echo old >s/doc && echo stale | dfs-client put - $top/d/tmp &&
+        lower_quota $top 100KiB && echo old >s/doc && echo stale | dfs-client put - $top/d/tmp &&
         refused cp big s/d/tmp && sync s/d/tmp s/d s && refused mv s/d/tmp s/doc &&
         echo more >>s/d/tmp && refused mv s/d/tmp s/doc && doc_is old && mv s/d/tmp s/d/aside && mv s/d s/e
     '
@@ -138,7 +138,7 @@ test_expect_success FUSE 'a write counts the version that it leaves behind, and 
     dfs-client bucket set -q --versioning enabled /wait/bucket && dfs-mount --user olga /wait "$PWD/s" &&
     dfs-client quota /wait/bucket 150000 && dfs-client quota /wait/bucket/inner 70000 &&
     redirect ">" s/bucket/inner/f 60000 && redirect ">>" s/bucket/inner/f 1 && refused redirect ">>" s/bucket/inner/f 1 &&
-    dfs-client quota --owner olga 130000 && refused redirect ">" s/own 20000 &&
+    lower_quota --owner olga 130000 && refused redirect ">" s/own 20000 &&
     echo x | dfs-client put - /wait/other/f && redirect ">>" s/other/f 20000 && sync s/other/f &&
     umount s && dfs-client quota --owner olga none && dfs-client quota /wait/bucket none
 '

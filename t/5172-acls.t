@@ -106,7 +106,7 @@ test_expect_success FUSE,ACL 'a key that may not store owners cannot act for ano
 '
 
 test_expect_success FUSE,ACL 'quotas tell the users of a shared mount apart' '
-    dfs-client quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
+    lower_quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
     ! as_ben cp large m/t/team/bens 2>err && grep -i quota err && as_anna cp large m/t/team/annas &&
     ! as_ben bash -c "printf %2000000s x >m/t/team/bens" 2>err && grep -i quota err &&
     dfs-client quota --owner ben none

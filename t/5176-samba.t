@@ -64,7 +64,7 @@ test_expect_success SAMBA,SMB 'a person restores a previous version' '
 '
 
 test_expect_success SAMBA,SMB 'a save beyond a personal quota fails, and others can still save' '
-    dfs-client quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
+    lower_quota --owner ben 1MiB && head -c 2000000 /dev/urandom >large &&
     smb_refuses DISK_FULL ben "put large bens" && smb anna "put large annas" && dfs-client quota --owner ben none
 '
 

@@ -81,3 +81,9 @@ helper_prereq () {
 fuse_prereq () {
     test_have_prereq FUSE && cleanup mounts_down
 }
+
+# lower_quota ARGUMENT…: sets a quota, and waits for the second in which a mount may still check
+# writes against the old one.
+lower_quota () {
+    dfs-client quota "$@" && wait_clock && wait_until 10 wait_clock_passed $((wait_now + 100))
+}

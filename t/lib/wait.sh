@@ -66,3 +66,7 @@ wait_last () { # BEGUN END TRACED COMMAND…
     echo "never became true: $*" >&2
     (test -z "$wait_traced" || set -x; "$@" >&2)
 }
+# wait_clock_passed TIME: wait_clock is beyond TIME.
+wait_clock_passed () {
+    wait_clock && test "$wait_now" -gt "$1"
+}
