@@ -212,7 +212,8 @@
     X (cpu_permille, load.cpu_permille, MEMBER, "cpu_permille", PERMILLE, \
        "The CPU usage of its process, as a fraction of the cores that it may use.") \
     X (disk_permille, load.disk_permille, MEMBER, "disk_permille", PERMILLE, \
-       "The utilization of its busiest disk.", "dfs_worker_disk_busy_ratio") \
+       "The fraction of the time in which its busiest disk is in use.", \
+       "dfs_worker_disk_busy_ratio") \
     X (streams, flow.streams, MEMBER, "streams", COUNT, \
        "The number of streams through which clients read from it.") \
     X (bytes_in, flow.bytes_in, MEMBER, "bytes_in", BYTES, \

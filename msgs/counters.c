@@ -2,6 +2,7 @@
 /* Accesses the fields through the descriptors of protobuf-c. */
 #include "msgs/counters.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "msgs/control.pb-c.h"
@@ -106,6 +107,7 @@ void counters_set (ProtobufCMessage *message, const char *field, uint64_t value,
         append (message, field, value, arena);
         return;
     }
+    assert (is_number (f));
     if (f->label == PROTOBUF_C_LABEL_OPTIONAL)
         AT (protobuf_c_boolean, message, f->quantifier_offset) = true;
     if (f->type == PROTOBUF_C_TYPE_UINT64)

@@ -6,10 +6,7 @@ test_description="The counters in JSON, metrics and libdfs agree with those of r
 . "$srcdir/t/lib/releases.sh"
 . "$srcdir/t/sweep/lib.sh"
 
-if ! test_have_prereq OLD; then
-    skip_all="the programs of release 4 do not run here"
-    test_done
-fi
+skip_all_without OLD
 old_release=4
 
 agree () { # OLD NEW [VOLATILE]

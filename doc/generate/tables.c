@@ -107,9 +107,10 @@ static json_t *counters (void)
     for (size_t i = 0; i < N_COUNTERS; i++) {
         const counter_row_t *row = &counter_table[i];
         const char *group = group_of (row, strchr (row->key, '.') ? "work" : "cluster");
-        const char *type = row->unit == UNIT_FLAG    ? "boolean"
-                           : row->unit == UNIT_BYTES ? "integer (bytes)"
-                                                     : "integer";
+        const char *type = row->unit == UNIT_FLAG       ? "boolean"
+                           : row->unit == UNIT_BYTES    ? "integer (bytes)"
+                           : row->unit == UNIT_PERMILLE ? "integer (thousandths)"
+                                                        : "integer";
 
         json_array_append_new (
             list,
