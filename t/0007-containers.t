@@ -98,10 +98,10 @@ test_expect_success CONDA 'Compose runs a cluster, which keeps its files after "
     podman_api_up &&
     compose run --rm init &&
     DFS_NEW_UNTIL=$(utc "+1 day") compose up -d &&
-    ready dfs-{b,w}{1,2,3}-1 &&
+    ready dfs-{b,w}{1,2,3}-1 && wait_until 60 compose run --rm client status --check &&
     compose run --rm client put - /file <file &&
     compose down && compose up -d &&
-    ready dfs-{b,w}{1,2,3}-1 &&
+    ready dfs-{b,w}{1,2,3}-1 && wait_until 60 compose run --rm client status --check &&
     compose run --rm client cat /file | cmp - file &&
     compose down -v
 '
@@ -124,7 +124,7 @@ pods_up () {
     for pod in $pods; do
         mapfile -t arguments <"pods/$pod.args" && podman run -d --replace --network pods "${arguments[@]}" || return
     done
-    ready $pods
+    ready $pods && wait_until 60 admin status --check
 }
 admin () {
     podman exec broker-0 dfs-node dfs-client "$@"

@@ -72,8 +72,12 @@ kubectl () {
 }
 
 # go_offline: stops Podman from forwarding the DNS queries of containers to the machine's name server.
+# Podman would replace a loopback address with public servers. Its own server can be silent for a
+# minute after containers have started, so a case must wait for its cluster.
 go_offline () {
-    echo "nameserver 127.0.0.1" >/run/resolv.test && mount --bind /run/resolv.test /etc/resolv.conf
+    ip -n test address add 192.0.2.53/32 dev lo && export RES_OPTIONS=attempts:0 &&
+        printf '%s\n' "nameserver 192.0.2.53" "options timeout:1 attempts:1" >/run/resolv.test &&
+        mount --bind /run/resolv.test /etc/resolv.conf
 }
 
 # podman_api_up: serves the Docker API for Compose.
