@@ -45,7 +45,7 @@ add_apt () { # ORIGIN
 }
 
 quickstart () {
-    PATH=$machine/bin PKG_CONFIG_LIBDIR=$machine/pc PKG_CONFIG_PATH='' "$machine"/source*/quickstart "$@" >out 2>&1
+    PATH=$machine/bin PKG_CONFIG_LIBDIR=$machine/pc PKG_CONFIG_PATH='' "$BASH" "$machine"/source*/quickstart "$@" >out 2>&1
     set -- $?
     cat out
     return "$1"
