@@ -136,7 +136,8 @@ LONGEST_TESTS = t/6016-busy-network.t t/5406-health.t t/6015-doctor-network.t t/
 	t/4047-handover.t t/4049-feed-filter.t t/5290-import.t t/7013-upgrade-4.t $(SWEEP_TESTS)
 extended_tests = $(LONGEST_TESTS) $(filter-out $(LONGEST_TESTS),$(EXTENDED_TESTS)) $(EXTENDED_SIMULATIONS)
 
-.PHONY: check-extended check-all clean-tests
+.PHONY: extended-programs check-extended check-all clean-tests
+extended-programs: test-programs $(EXTENDED_SIMULATIONS)
 check-extended:
 	$(MAKE) $(AM_MAKEFLAGS) check TESTS='$$(extended_tests)' TEST_SUITE_LOG=extended.log
 check-all:
