@@ -11,12 +11,12 @@
 
 #define ROWS_MAX 32
 
-/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names. */
+/* NOLINTBEGIN(*-reserved-identifier): the linker chooses these names. */
 __typeof__ (dfs_open) __wrap_dfs_open;
 __typeof__ (dfs_close) __wrap_dfs_close;
 __typeof__ (dfs_status) __wrap_dfs_status;
 __typeof__ (dfs_programs) __wrap_dfs_programs;
-/* NOLINTEND(bugprone-reserved-identifier) */
+/* NOLINTEND(*-reserved-identifier) */
 
 static _Atomic int held = -1;
 

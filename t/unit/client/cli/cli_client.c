@@ -16,7 +16,7 @@
 
 static char client_dir[256];
 
-__typeof__ (dfs_open) __wrap_dfs_open; /* NOLINT(bugprone-reserved-identifier) */
+__typeof__ (dfs_open) __wrap_dfs_open; /* NOLINT(*-reserved-identifier) */
 
 dfs_t *__wrap_dfs_open (const dfs_options_t *options, dfs_error_t *error)
 {
