@@ -23,6 +23,7 @@
 #define SET(message, field, value)                                                     \
     ((message)->has_##field = true, (message)->field = (value))
 
+/* NOLINTBEGIN(*-reserved-identifier): the linker chooses these names. */
 WRAPPED (dfs__envelope__unpack);
 WRAPPED (dfs_programs);
 WRAPPED (dfs_upgrade);
@@ -31,6 +32,7 @@ WRAPPED (dfs_restore);
 WRAPPED (dfs_layout);
 WRAPPED (locate_version);
 WRAPPED (list_with_xattrs);
+/* NOLINTEND(*-reserved-identifier) */
 
 static const char *fault;
 
