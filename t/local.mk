@@ -99,8 +99,10 @@ check-TESTS:
 .PHONY: lint check-core check-packages check-sanitizers check-full-counts check-encrypted check-long
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' TEST_SUITE_LOG=lint.log
+# These tests rarely wait, so more jobs would only push the long simulations toward the time limit.
 check-core:
-	$(MAKE) $(AM_MAKEFLAGS) check TESTS='$$(CORE_SHELL_TESTS) $$(EXTENDED_SIMULATIONS) $$(UNIT_TESTS)'
+	$(MAKE) $(AM_MAKEFLAGS) check TEST_JOBS=$$(($$(nproc) + 2)) \
+		TESTS='$$(CORE_SHELL_TESTS) $$(EXTENDED_SIMULATIONS) $$(UNIT_TESTS)'
 
 # The parts of check-long run one after the other, and a failed part does not stop the others.
 check-long:
