@@ -30,7 +30,7 @@ test_expect_success 'no test negates a recursive grep, which also fails on a van
 test_expect_success 'each shell test belongs to exactly one target of t/suites.mk' '
     ls t/*.t >"$SHARNESS_TRASH_DIRECTORY/tests" &&
     env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL make -s -f t/sweep/local.mk -f t/suites.mk list \
-        --eval "list: ; @echo \$(SHELL_TESTS) \$(extended_tests) \$(LINT_TESTS) \$(PACKAGE_TESTS)" |
+        --eval "list: ; @echo \$(SHELL_TESTS) \$(extended_tests) \$(LINT_TESTS) \$(PACKAGE_TESTS) \$(FAULT_TESTS)" |
         tr " " "\n" | grep "[.]t$" | sort | diff "$SHARNESS_TRASH_DIRECTORY/tests" - &&
     grep -rE "(SHELL|EXTENDED)_TESTS [+]=" --include=*.mk --exclude=suites.mk broker client common doc etc msgs t worker | none
 '

@@ -6,7 +6,12 @@
  * - "sync EAGAIN": syncs take 1.5 seconds.
  * - "read ERROR", such as EIO: reads fail, except through a memory mapping.
  * - "list ERROR": reading a directory fails.
- * - "grow ERROR", such as EDQUOT: no file can allocate more space. */
+ * - "grow ERROR", such as EDQUOT: no file can allocate more space.
+ * - "write ERROR": all writes fail, as on a full copy-on-write file system.
+ * - "any ERROR": reads, writes and syncs fail.
+ *
+ * A third word limits the fault to the paths that contain it too. io_uring bypasses
+ * this library, so $BADDISK_NO_URING makes it unavailable. */
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
@@ -23,7 +28,7 @@
 static int look (const char *what, const char *path)
 {
     const char *part = getenv ("BADDISK"), *file = getenv ("BADDISK_SAYS");
-    char text[64] = "", does[16], how[32];
+    char text[192] = "", does[16], how[32], name[128] = "";
 
     if (!part || !file || !strstr (path, part))
         return 0;
@@ -32,8 +37,8 @@ static int look (const char *what, const char *path)
         return 0;
     long n = syscall (SYS_read, fd, text, sizeof text - 1);
     close (fd);
-    if (n <= 0 || sscanf (text, "%15s %31s", does, how) != 2 ||
-        strcmp (does, what) != 0)
+    if (n <= 0 || sscanf (text, "%15s %31s %127s", does, how, name) < 2 ||
+        !strstr (what, does) || !strstr (path, name))
         return 0;
     for (int e = 1; e < 134; e++)
         if (strerrorname_np (e) && strcmp (strerrorname_np (e), how) == 0)
@@ -41,9 +46,9 @@ static int look (const char *what, const char *path)
     return -1;
 }
 
-/* Returns the fault for operation WHAT on PATH: 0 for none, -1 for a hang, or an errno.
- * It preserves errno, by which the caller of readdir () tells the end of a directory
- * from an error. */
+/* Returns the fault for one of the words in WHAT on PATH: 0 for none, -1 for a hang, or
+ * an errno. It preserves errno, by which the caller of readdir () tells the end of a
+ * directory from an error. */
 static int said (const char *what, const char *path)
 {
     int was = errno, says = look (what, path);
@@ -55,8 +60,13 @@ static int said (const char *what, const char *path)
 static int said_of (const char *what, int fd)
 {
     char link[64], path[4200];
+    const char *file = getenv ("BADDISK_SAYS");
     int was = errno;
+    const bool active = file && access (file, F_OK) == 0;
 
+    errno = was;
+    if (!active)
+        return 0;
     snprintf (link, sizeof link, "/proc/self/fd/%d", fd);
     ssize_t n = readlink (link, path, sizeof path - 1);
     errno = was;
@@ -84,19 +94,34 @@ static void wait_for (int fd)
 int fdatasync (int fd)
 {
     wait_for (fd);
-    return (int)syscall (SYS_fdatasync, fd);
+    return fails (said_of ("any", fd)) ? -1 : (int)syscall (SYS_fdatasync, fd);
 }
 
 int fsync (int fd)
 {
     wait_for (fd);
-    return (int)syscall (SYS_fsync, fd);
+    return fails (said_of ("any", fd)) ? -1 : (int)syscall (SYS_fsync, fd);
 }
 
 ssize_t pread (int fd, void *buf, size_t len, off_t offset)
 {
-    return fails (said_of ("read", fd)) ? -1
-                                        : syscall (SYS_pread64, fd, buf, len, offset);
+    return fails (said_of ("read any", fd))
+               ? -1
+               : syscall (SYS_pread64, fd, buf, len, offset);
+}
+
+ssize_t read (int fd, void *buf, size_t len)
+{
+    return fails (said_of ("any", fd)) ? -1 : syscall (SYS_read, fd, buf, len);
+}
+
+int io_uring_queue_init (unsigned entries, void *ring, unsigned flags);
+int io_uring_queue_init (unsigned entries, void *ring, unsigned flags)
+{
+    int (*real) (unsigned, void *, unsigned);
+
+    *(void **)&real = dlsym (RTLD_NEXT, "io_uring_queue_init");
+    return getenv ("BADDISK_NO_URING") ? -ENOSYS : real (entries, ring, flags);
 }
 
 struct dirent *readdir (DIR *dir)
@@ -108,11 +133,13 @@ struct dirent *readdir (DIR *dir)
     return fails (said_of ("list", dirfd (dir))) ? NULL : real (dir);
 }
 
-/* A write within the space that the file has already allocated always succeeds. */
+/* With "grow", a write within the space that the file has allocated succeeds. */
 static bool no_room (int fd, off_t end)
 {
     struct stat st;
 
+    if (fails (said_of ("write any", fd)))
+        return true;
     return fstat (fd, &st) == 0 && st.st_blocks * 512 < end &&
            fails (said_of ("grow", fd));
 }
@@ -140,6 +167,11 @@ ssize_t pwritev (int fd, const struct iovec *iov, int n, off_t offset)
     for (int i = 0; i < n; i++)
         end += (off_t)iov[i].iov_len;
     return no_room (fd, end) ? -1 : syscall (SYS_pwritev, fd, iov, n, offset, 0);
+}
+
+ssize_t writev (int fd, const struct iovec *iov, int n)
+{
+    return fails (said_of ("write any", fd)) ? -1 : syscall (SYS_writev, fd, iov, n);
 }
 
 int fallocate (int fd, int mode, off_t offset, off_t len)

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Applies disk faults to one cluster for SECONDS, and checks the processes that never restart for growth."""
+import os
+import random
+import re
+import statistics
+import sys
+import time
+from pathlib import Path
+
+from case import conclude, copy_template, describe, start_workload
+from cluster import BROKERS, WORKERS, Violation, note, require
+from disk_case import DiskCase
+
+SPARED = ["b1", "w1", "g1", "mount"]
+# The permitted growth from the second to the last quarter of the run. Caches fill during the first one.
+SLACK = {"RssAnon": 8192, "Threads": 2, "descriptors": 8}
+
+
+def measure(node):
+    process = Path(f"/proc/{node.process.pid}")
+    status = dict(re.findall(r"(RssAnon|Threads):\s*(\d+)", (process / "status").read_text()))
+    return {"descriptors": len(os.listdir(process / "fd")), **{key: int(value) for key, value in status.items()}}
+
+
+def check_growth(samples):
+    quarter = max(len(samples) // 4, 1)
+    for name in SPARED:
+        for key, slack in SLACK.items():
+            early, late = (statistics.median(sample[name][key] for sample in part) for part in (samples[quarter:2 * quarter], samples[-quarter:]))
+            note(f"{name}: {key} went from {early} to {late}")
+            require(late <= early + slack, f"{key} of {name} grew from {early} to {late}")
+
+
+def main(seconds, seed):
+    rng, cluster, samples = random.Random(seed), copy_template(), []
+    for name in sorted(set(BROKERS + WORKERS) - set(SPARED)):
+        cluster.nodes[name].use_own_file_system()
+        cluster.nodes[name].use_bad_disk()
+    workload = start_workload(cluster, seed)
+    deadline = time.monotonic() + int(seconds)
+    try:
+        while time.monotonic() < deadline or len(samples) < 2:
+            case = DiskCase(cluster, rng, {"source": "older"}, SPARED)
+            note(describe(case.plan))
+            case.run(workload)
+            samples.append({name: measure(cluster.nodes[name]) for name in SPARED})
+        workload.stop()
+        check_growth(samples)
+    except Violation as violation:
+        conclude(1, f"violation: after {len(samples)} faults: {violation}")
+    conclude(0, f"passed: {len(samples)} faults: the longest pause was {workload.longest_pause:.1f} s")
+
+
+main(*sys.argv[1:])

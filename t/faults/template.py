@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: MPL-2.0
+"""Creates the stopped cluster ./c, of which each case uses a copy."""
+import os
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from cluster import TIMED, Cluster, client, client_json, eventually, require, run
+from workload import ARCHIVE, Library
+
+ENTRIES = 22000  # a broker keeps the last 16,384
+THREADS = 20
+
+
+def configure():
+    run("dfs-cluster", "init", os.path.abspath("c"), "--brokers", 3, "--gateways", 1, "--chunk-size", "64KiB", "--history", "2s")
+    config = Path("c/cluster.cfg")
+    if TIMED:  # reclaim runs during a case
+        config.write_text(config.read_text().replace("policy\n", "policy\n    upload-timeout = 15s\n"))
+    else:  # a busy machine does not make workers appear dead
+        config.write_text(config.read_text().replace("timeout = 2500ms", "timeout = 20s"))
+    os.makedirs("c/logs", exist_ok=True)
+
+
+def lengthen_log(number):
+    library, path = Library(), f"/filler/{number}"
+    for count in range(1200 // THREADS):  # fills the first segment
+        library.write(path, bytes([count]) * 4000)
+    for count in range(ENTRIES // THREADS):
+        library.client.chmod(path, 0o600 + count % 2)
+
+
+def trim_log():
+    """In a cluster that has been in use, the log alone cannot rebuild the namespace."""
+    with ThreadPoolExecutor(THREADS) as pool:
+        list(pool.map(lengthen_log, range(THREADS)))
+    require(eventually(lambda: not list(Path("c/data").glob("*/journal/0000000000000001.wal"))), "the log is not trimmed")
+
+
+def populate():
+    client("admin", "user", "add", "anna", "--here", "--write", "/")
+    Path("c/s3-key").write_bytes(client("key", "add", "application", "--s3", "--owner", "anna", "--json").stdout)
+    client("key", "add", "quarter", "--owner", "anna", "--expires", "90d")
+    client("mkdir", "--user", "anna", "/archive", "/dated", "/filler", "/library", "/mount", "/command", "/objects")
+    if TIMED:
+        trim_log()
+    client("admin", "policy", "create", "archive", "--replicas", 2, "--history", "7d")
+    client("admin", "policy", "assign", "archive", "/archive", "/dated")
+    library = Library()
+    library.write("/archive/deleted", b"only in the history")
+    Path("c/deleted-version").write_text(str(library.client.stat("/archive/deleted").version))
+    library.remove("/archive/deleted")
+    for path, data in ARCHIVE.items():
+        library.write(path, data)
+    client("admin", "policy", "set", "archive", "--keep", "hourly=24,daily=14")
+
+
+configure()
+cluster = Cluster()
+for node in cluster.nodes.values():  # a schedule takes its first snapshot in the next hour
+    node.use_own_clock()
+    node.set_clock(-3600)
+cluster.start()
+cluster.wait_for_health()
+populate()
+cluster.stop()
+cluster = Cluster()
+cluster.start()
+require(eventually(lambda: client_json("snapshot", "list")), "the schedule takes no snapshot")
+cluster.wait_for_health()
+cluster.stop()
+run("find", "c/run", "c/logs", "-type", "f", "-delete")
+run("find", "c/data", "-type", "f", "-size", "+512k", "-exec", "fallocate", "--dig-holes", "{}", ";")
