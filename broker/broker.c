@@ -365,6 +365,7 @@ static int start_journal (void *ctx, dfs_error_t *err)
     size_t n = peerlist_get (self->peers, brokers);
     journal_config_t config = {.dir = self->node->data[0],
                                .applied = storage_applied (self->storage),
+                               .applied_term = storage_applied_term (self->storage),
                                .id = self->disk ? self->disk : 1,
                                .name = self->node->name,
                                .version = PACKAGE_VERSION,

@@ -33,6 +33,9 @@ int broker_check (const cluster_t *cluster, const cluster_node_t *node,
  * how many there are. */
 int broker_fsck (const cluster_t *cluster, const cluster_node_t *node,
                  dfs_error_t *err);
+/* Fails if the journal would keep the broker from starting. Prints damage that the
+ * broker can repair, and returns 1 for it. ARCHIVED includes the archived segments. */
+int broker_check_journal (const cluster_node_t *node, bool archived, dfs_error_t *err);
 /* Restores SOURCE into the data directory. If SOURCE is NULL, only sets the metadata
  * aside. */
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node,

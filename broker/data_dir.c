@@ -12,6 +12,7 @@
 #include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
 #include "broker/state/groups.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/memory.h"
 
@@ -38,6 +39,21 @@ static void print_fault (const char *text, void *arg)
     printf ("%s\n", text);
 }
 
+int broker_check_journal (const cluster_node_t *node, bool archived, dfs_error_t *err)
+{
+    const char *dir = node->data[0];
+    namespace_summary_t state;
+
+    if (!recheck_inode (dir, "namespace/data.mdb"))
+        return DFS_OK;
+    int rc = namespace_inspect (dir, &state, err);
+    if (rc == DFS_OK && state.applied)
+        rc = journal_verify (dir, state.applied, state.term, archived, err);
+    if (rc > 0)
+        printf ("%s; the broker repairs this when it runs\n", err->text);
+    return rc;
+}
+
 int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error_t *err)
 {
     mark_t mark;
@@ -48,6 +64,8 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
     int rc = namespace_fsck (node->data[0], print_fault, NULL, err);
     if (rc == 0)
         rc = groups_fsck (node->data[0], print_fault, NULL, err);
+    if (rc == 0)
+        rc = broker_check_journal (node, true, err);
     close (lock_fd);
     return rc;
 }

@@ -183,6 +183,16 @@ static int dump (const cluster_node_t *node)
     return fflush (stdout) == 0 ? 0 : 1;
 }
 
+static int check (const cluster_t *cluster, const cluster_node_t *node)
+{
+    dfs_error_t err;
+
+    if (broker_check (cluster, node, &err) < 0)
+        return failure (&err);
+    daemon_as_owner (node->data[0]);
+    return broker_check_journal (node, false, &err) < 0 ? failure (&err) : 0;
+}
+
 static int fsck (const cluster_t *cluster, const cluster_node_t *node)
 {
     dfs_error_t err;
@@ -286,7 +296,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
         return failure (&err);
     }
     if (options->common.check)
-        return broker_check (cluster, node, &err) < 0 ? failure (&err) : 0;
+        return check (cluster, node);
     if (!options->dump && !options->fsck && !options->restore && !options->inspect &&
         !options->set_aside)
         return run (cluster, node, options->common.level, signal_fd);

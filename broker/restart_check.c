@@ -22,6 +22,7 @@ static int check_data (restart_check_t *self, dfs_error_t *err)
 {
     static const char *const names[] = {"lock",
                                         "journal",
+                                        "witness",
                                         "namespace/data.mdb",
                                         "namespace/lock.mdb",
                                         "locations/data.mdb",

@@ -337,6 +337,9 @@ int restore_finish (const char *dir, dfs_error_t *err)
 
     snprintf (path, sizeof path, "%s/restore.ready", dir);
     if (access (path, F_OK) == 0) {
+        snprintf (path, sizeof path, "%s/witness", dir); /* it describes the old log */
+        if (io_unlink (path, err) < 0 && err->code != DFS_ENOENT)
+            return err->code;
         snprintf (path, sizeof path, "%s/restore.ready/previous", dir);
         int rc = access (path, F_OK) == 0 ? DFS_OK : io_mkdir (path, 0700, err);
         for (size_t i = 0; rc == DFS_OK && i < 3; i++)

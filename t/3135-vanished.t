@@ -7,11 +7,6 @@ notes () {
     dfs-client status >status
     for note; do grep "$note" status || return 1; done
 }
-# An election creates the file again.
-misses_vote () {
-    mv c/data/b2/journal/vote away
-    grep "vote is missing" c/logs/b2.log
-}
 has_ended () {
     test ! -e "c/run/$1.ready"
 }
@@ -25,11 +20,10 @@ test_expect_success 'a missing key degrades the health until it is back' '
 '
 
 test_expect_success 'the loss of single files is reported, also while nothing is written' '
-    mv c/data/b1/namespace/data.mdb c/data/b3/journal/0000000000000001.wal c/data/w1/volumes/*.vol away &&
+    mv c/data/b1/namespace/data.mdb c/data/w1/volumes/*.vol away &&
     rm -r c/data/w2/index &&
     wait_until 60 notes "b1: a restart would fail" "DISK_FAILING.*w1: .*deleted" "DISK_INDEX_DAMAGED.*w2: " &&
-    wait_until 60 misses_vote && wait_until 60 grep "deleted, replaced.*01.wal" c/logs/b3.log &&
-    mv away/data.mdb c/data/b1/namespace && { mv -n away/vote c/data/b2/journal || :; } && mv away/*.wal c/data/b3/journal &&
+    mv away/data.mdb c/data/b1/namespace &&
     mv away/*.vol c/data/w1/volumes && dfs-cluster restart c && wait_until 60 health_is ok && all_verified_soon
 '
 
@@ -39,11 +33,11 @@ test_expect_success 'a worker acknowledges nothing in a directory that is gone, 
     mv away/w1 c/data && wait_until 60 health_is ok && dfs-client put other /after && all_verified_soon
 '
 
-test_expect_success 'a broker stops when its directory is deleted, or its journal is replaced by a copy' '
+test_expect_success 'a broker stops when its directory is deleted, and notices a journal that is replaced by a copy' '
     dfs-client admin brokers transfer b1 && delete_in_use c/data/b3 && wait_until 60 has_ended b3 &&
     mv c/data/b2/journal away && cp -a away/journal c/data/b2 &&
-    test_must_fail dfs-client mkdir --timeout 3 /lost && wait_until 60 has_ended b2 &&
-    grep "deleted, replaced or unmounted" c/logs/b2.log
+    { dfs-client mkdir --timeout 3 /unknown || :; } &&
+    wait_until 60 grep "deleted, replaced or unmounted" c/logs/b2.log
 '
 
 test_done

@@ -29,6 +29,7 @@ static void release (journal_t *self)
     reader_destroy (&self->reader);
     raft_driver_destroy (&self->driver);
     wal_close (&self->wal);
+    integrity_close (self);
     queue_release (&self->queues[0]);
     queue_release (&self->queues[1]);
     while (self->notes) {

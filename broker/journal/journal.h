@@ -92,6 +92,7 @@ typedef struct journal_config {
     const char *dir;  /* marked data directory; the log is in DIR/journal */
     uint64_t applied; /* durable applied index of the namespace: replay starts behind */
     uint64_t segment_size;  /* the largest; 0: 64 MiB */
+    uint64_t applied_term;  /* of the entry APPLIED; 0: not known */
     uint64_t trailing;      /* entries kept before the oldest needed one; 0: 16384 */
     uint64_t log_bytes;     /* size limit, unless the state is larger; 0: 2 GiB */
     bool memory_durability; /* no fsync: only when asked for */
@@ -107,8 +108,8 @@ typedef struct journal_config {
     journal_events_t events;
 } journal_config_t;
 
-/* Opens the log (recovers a torn tail; refuses damage in the middle with DFS_EDAMAGED
- * naming segment and offset) and starts. Committed entries behind `applied` are
+/* Opens the log (recovers a torn tail, repairs damage, and fails with DFS_EDAMAGED if
+ * that is impossible) and starts. Committed entries behind `applied` are
  * delivered before the role becomes leader. */
 journal_t *journal_open (const journal_config_t *config, dfs_error_t *err);
 /* Writes what was proposed, then stops. */
@@ -175,7 +176,7 @@ void journal_replace (journal_t *self, const char *old, const char *fresh,
 enum journal_trouble {
     JOURNAL_WELL,
     JOURNAL_STUCK,   /* the disk of its log is full or hangs */
-    JOURNAL_REFUSES, /* a state that it needs, and cannot take */
+    JOURNAL_REFUSES, /* a state that it needs; or it waits for entries that it lost */
     JOURNAL_HANGS,   /* its state machine does not go on */
     JOURNAL_FULL     /* its state machine has no room to grow */
 };
@@ -232,6 +233,7 @@ typedef struct journal_stats {
     uint64_t last_index;
     uint64_t committed;
     uint64_t follower_reads; /* growth of the others' `reads` since the last election */
+    bool repaired;           /* journal_open has repaired damage */
     enum journal_role role;
     char leader[JOURNAL_NAME]; /* name; "": not known */
     enum journal_part part;    /* of this broker */
@@ -247,7 +249,8 @@ bool journal_can_succeed (const journal_member_t *m);
 /* Another voter that is there and has no trouble: its id; 0: there is none. */
 uint64_t journal_other_well (const journal_stats_t *stats);
 
-/* Fails if a file that journal_open needs is missing or unusable. Any thread. */
+/* Checks the small files and the next part of the log, as a recheck_f. Returns
+ * RECHECK_RESTART if journal_open must repair them. One thread at a time may call it. */
 int journal_recheck (journal_t *self, dfs_error_t *err);
 
 #endif

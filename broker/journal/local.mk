@@ -12,14 +12,17 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/log/vote.c broker/journal/log/vote.h \
 	broker/journal/log/wal.c broker/journal/log/wal.h \
 	broker/journal/log/wal_archive.c \
+	broker/journal/log/wal_check.c \
 	broker/journal/log/wal_open.c \
 	broker/journal/log/wal_private.h \
 	broker/journal/log/wal_read.c \
+	broker/journal/log/witness.c broker/journal/log/witness.h \
 	broker/journal/log/writer.c broker/journal/log/writer.h \
 	broker/journal/raft/raft_apply.c \
 	broker/journal/raft/raft_disk.c \
 	broker/journal/raft/raft_driver.c broker/journal/raft/raft_driver.h \
 	broker/journal/raft/raft_facts.c \
+	broker/journal/raft/raft_floor.c \
 	broker/journal/raft/raft_guards.c broker/journal/raft/raft_guards.h \
 	broker/journal/raft/raft_guards_input.c \
 	broker/journal/raft/raft_members.c \
@@ -54,6 +57,9 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/log_retention.c broker/journal/engine/log_retention.h \
 	broker/journal/engine/queue.c broker/journal/engine/queue.h \
 	broker/journal/engine/replace.c \
+	broker/journal/engine/integrity.c \
+	broker/journal/engine/salvage.c broker/journal/engine/salvage.h \
+	broker/journal/engine/survey.c broker/journal/engine/survey.h \
 	broker/journal/journal.c broker/journal/journal.h
 broker_libjournal_a_CFLAGS = $(AM_CFLAGS) $(RAFT_CFLAGS)
 journal_libs = broker/libjournal.a $(msgs_libs) $(RAFT_LIBS) $(ZMQ_LIBS)
@@ -116,13 +122,18 @@ t_sim_raft_raft_sim_SOURCES = t/sim/raft/raft_sim.c t/sim/raft/raft_orders.c \
 	t/sim/raft/raft_world.c t/sim/raft/raft_world.h t/sim/raft/raft_world_private.h
 t_sim_raft_raft_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=raft_step \
 	-Wl,--wrap=guard_write_begin -Wl,--wrap=guard_sole_voter \
-	-Wl,--wrap=driver_send_ping
+	-Wl,--wrap=driver_send_ping -Wl,--wrap=driver_floor_vote
 t_sim_raft_raft_sim_LDADD = $(journal_libs) $(CMOCKA_LIBS)
 
 UNIT_TESTS += t/unit/broker/journal/journal_retention
 t_unit_broker_journal_journal_retention_SOURCES = t/unit/broker/journal/journal_retention.c \
 	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_trio.c
 t_unit_broker_journal_journal_retention_LDADD = $(journal_test_libs)
+
+UNIT_TESTS += t/unit/broker/journal/journal_damage
+t_unit_broker_journal_journal_damage_SOURCES = t/unit/broker/journal/journal_damage.c \
+	t/unit/broker/journal/journal_dir.c t/unit/broker/journal/journal_trio.c
+t_unit_broker_journal_journal_damage_LDADD = $(journal_test_libs)
 
 UNIT_TESTS += t/unit/broker/journal/wal_archive
 t_unit_broker_journal_wal_archive_SOURCES = t/unit/broker/journal/wal_archive.c \

@@ -172,6 +172,11 @@ uint64_t namespace_size (const namespace_t *self)
     return kv_size (self->view.kv);
 }
 
+uint64_t namespace_term (const namespace_t *self)
+{
+    return self->term;
+}
+
 uint64_t namespace_applied (const namespace_t *self)
 {
     return self->applied;

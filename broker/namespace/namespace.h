@@ -66,7 +66,7 @@ int namespace_put (const char *dir, const char *path, dfs_error_t *err);
 
 typedef struct namespace_summary {
     uint32_t incarnation; /* 0: not initialized */
-    uint64_t applied, time_ns;
+    uint64_t applied, time_ns, term;
 } namespace_summary_t;
 /* Describes the namespace in DIR, which another process may have open. */
 int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *err);
@@ -78,6 +78,7 @@ int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation,
 
 /* Index and term of the last entry applied; of the last one durable on disk. */
 uint64_t namespace_applied (const namespace_t *self);
+uint64_t namespace_term (const namespace_t *self);
 uint64_t namespace_durable (const namespace_t *self);
 bool namespace_seeded (const namespace_t *self);
 /* The level in force (msgs/level.h), up to the last entry applied; any thread. */

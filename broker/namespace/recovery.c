@@ -31,7 +31,7 @@ int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *e
     if (rc > 0 && state)
         *out = (namespace_summary_t){
             seed->incarnation, state->applied,
-            state->n_counters > C_TIME ? state->counters[C_TIME] : 0};
+            state->n_counters > C_TIME ? state->counters[C_TIME] : 0, state->term};
     arena_destroy (&arena);
     kv_abort (&view.txn);
     kv_close (&view.kv);

@@ -292,6 +292,7 @@ static int open_tables (storage_t *self)
         return err->code;
     groups_attach (&self->tables);
     self->applied = namespace_applied (self->tables.ns);
+    self->applied_term = namespace_term (self->tables.ns);
     self->first = lookup_directory (&self->tables, 0, NULL);
     storage_look_for_room (self);
     return DFS_OK;

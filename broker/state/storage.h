@@ -38,6 +38,7 @@ typedef struct storage_config {
 storage_t *storage_open (const storage_config_t *config, dfs_error_t *err);
 /* Index behind which the journal must deliver. */
 uint64_t storage_applied (const storage_t *self);
+uint64_t storage_applied_term (const storage_t *self);
 /* Members, users and policies as they were found then, once; owned, or NULL. */
 mail_directory_t *storage_directory (storage_t *self);
 /* Any thread: since when the storage thread is at one thing (monotonic); 0: it waits

@@ -60,6 +60,7 @@ struct storage {
     sem_t opened;         /* by the storage thread, or open_error says why not */
     dfs_error_t open_error;
     uint64_t applied;        /* at the start */
+    uint64_t applied_term;
     mail_directory_t *first; /* likewise, until it is taken */
     bool broken;             /* apply or commit failed: nothing more is done */
     uint64_t dirty_since;    /* monotonic; 0: clean */

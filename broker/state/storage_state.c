@@ -164,6 +164,11 @@ uint64_t storage_applied (const storage_t *self)
     return self->applied;
 }
 
+uint64_t storage_applied_term (const storage_t *self)
+{
+    return self->applied_term;
+}
+
 mail_directory_t *storage_directory (storage_t *self)
 {
     mail_directory_t *first = self->first;

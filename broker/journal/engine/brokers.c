@@ -288,6 +288,7 @@ void brokers_hello (journal_t *self, const note_t *note, uint64_t now)
     known->word.master_key = flags >> HELLO_MASTER_KEY & 0x7f;
     known->keys = flags & HELLO_KEYS;
     known->last = last;
+    raft_driver_peer_ends (self->driver, id, known->term, last);
     const uint32_t reads = known->word.reads;
     note_program (known, flags, note);
     /* The counter starts again when that broker restarts or changes its role. */
@@ -385,7 +386,8 @@ void brokers_tick (journal_t *self, uint64_t now)
     }
     uint32_t own =
         (empty ? HELLO_EMPTY : 0) | (self->stuck ? HELLO_STUCK : 0) |
-        (self->hangs ? HELLO_HANGS : 0) | (self->refused[0] ? HELLO_REFUSES : 0) |
+        (self->hangs ? HELLO_HANGS : 0) |
+        (self->refused[0] || self->floor.term ? HELLO_REFUSES : 0) |
         (word.unfit ? HELLO_UNFIT : 0) | (word.full ? HELLO_FULL : 0) |
         (uint32_t)word.master_key << HELLO_MASTER_KEY |
         (self->datagrams ? HELLO_KEYS : 0) | (uint32_t)word.level << HELLO_LEVEL |

@@ -19,6 +19,8 @@ enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t c
     if (waiting)
         snprintf (why, cap, "waiting to initialize the metadata log: %s",
                   self->waits_for);
+    if (self->floor.term)
+        snprintf (why, cap, "it " JOURNAL_WAITS);
     if (self->refused[0])
         snprintf (why, cap, "%s", self->refused);
     if (self->hangs)
@@ -28,11 +30,12 @@ enum journal_trouble brokers_trouble (const journal_t *self, char *why, size_t c
                   writer_stuck (self->writer) ? "is full" : "is not completing writes");
     else if (self->no_room && !self->refused[0])
         snprintf (why, cap, "the metadata disk is full: only deletions are accepted");
-    return self->hangs        ? JOURNAL_HANGS
-           : self->stuck      ? JOURNAL_STUCK
-           : self->refused[0] ? JOURNAL_REFUSES
-           : self->no_room    ? JOURNAL_FULL
-                              : JOURNAL_WELL;
+    const bool lacks = self->refused[0] || self->floor.term;
+    return self->hangs     ? JOURNAL_HANGS
+           : self->stuck   ? JOURNAL_STUCK
+           : lacks         ? JOURNAL_REFUSES
+           : self->no_room ? JOURNAL_FULL
+                           : JOURNAL_WELL;
 }
 
 static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)

@@ -266,6 +266,7 @@ static void work (journal_t *self, round_t *round)
     engine_install_work (self, now);
     engine_trim (self, round->point_due || (round->point_done && round->point_saved),
                  now);
+    integrity_work (self);
     brokers_work (self, now);
     brokers_tick (self, now);
     watch_fitness (self, now);

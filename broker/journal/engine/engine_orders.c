@@ -29,7 +29,7 @@ static int save_vote (uint64_t term, uint64_t voted_for, void *arg)
     journal_t *self = arg;
     dfs_error_t err;
     self->vote = (vote_t){term, voted_for};
-    int rc = vote_save (self->dir, &self->vote, &err);
+    int rc = integrity_save_vote (self, &err);
     if (rc != DFS_OK)
         fail_with (self, &err, "cannot save the Raft term and vote");
     return rc;
@@ -247,6 +247,7 @@ bool engine_start (journal_t *self, uint64_t now)
         .window_bytes = self->window_bytes,
         .term = self->vote.term,
         .voted_for = self->vote.voted_for,
+        .floor = self->floor,
         .point = self->point.at,
         .first = wal_first (self->wal),
         .last = wal_last (self->wal),
@@ -287,7 +288,7 @@ void engine_found (journal_t *self, uint64_t now, const uint8_t *entry, size_t l
         entry = own;
     }
     self->vote.term = self->vote.term ? self->vote.term : 1;
-    int rc = vote_save (self->dir, &self->vote, &err);
+    int rc = integrity_save_vote (self, &err);
     wal_entry_t first = {1, 1, RECORD_CHANGE, (uint32_t)len, entry};
     if (rc == DFS_OK)
         rc = wal_append (self->wal, &first, 1, &done, &err);

@@ -45,8 +45,6 @@ static int check_begin (journal_t *self, dfs_error_t *err)
     uint64_t first = wal_first (self->wal);
     if (wal_last (self->wal) < first || self->point.at.index)
         return DFS_OK;
-    if (first > 1)
-        return fail (err, DFS_EDAMAGED, "%s/" POINT_FILE " is missing", self->dir);
     int rc = wal_read (self->wal, 1, 1, 1, &read, err);
     if (rc != DFS_OK)
         return rc;
@@ -66,10 +64,7 @@ static int join (journal_t *self, const journal_config_t *config, dfs_error_t *e
     uint64_t first = wal_first (self->wal), last = wal_last (self->wal);
     uint64_t applied = config->applied;
     const raft_point_t *at = &self->point.at;
-    if (!self->vote.term && last > 0)
-        /* The vote is made after the first segment, and before the first entry. */
-        return fail (err, DFS_EDAMAGED, "%s/vote is missing", self->dir);
-    if (wal_term (self->wal, last) > self->vote.term || at->term > self->vote.term)
+    if (at->term > self->vote.term)
         return fail (err, DFS_EDAMAGED,
                      "%s/vote is out of date: the journal has a later Raft term",
                      self->dir);
@@ -90,22 +85,6 @@ static int join (journal_t *self, const journal_config_t *config, dfs_error_t *e
     return check_begin (self, err);
 }
 
-int journal_recheck (journal_t *self, dfs_error_t *err)
-{
-    const uint64_t first = wal_first (self->wal), last = wal_last (self->wal);
-    point_t point;
-    vote_t vote;
-    int rc = vote_load (self->dir, &vote, err);
-
-    if (rc == 0 && last > 0)
-        return fail (err, DFS_EDAMAGED, "%s/vote is missing", self->dir);
-    if (rc >= 0)
-        rc = point_load (self->dir, POINT_FILE, &point, err);
-    if (rc == 0 && first > 1)
-        return fail (err, DFS_EDAMAGED, "%s/" POINT_FILE " is missing", self->dir);
-    return rc < 0 ? rc : wal_recheck (self->wal, err);
-}
-
 int journal_open_log (journal_t *self, const journal_config_t *config, dfs_error_t *err)
 {
     snprintf (self->data, sizeof self->data, "%s", config->dir);
@@ -117,24 +96,15 @@ int journal_open_log (journal_t *self, const journal_config_t *config, dfs_error
         rc = io_sync_dir (config->dir, err);
     if (rc != DFS_OK)
         return rc;
-    rc = vote_load (self->dir, &self->vote, err);
+    rc = integrity_open (
+        self, config, config->segment_size ? config->segment_size : SEGMENT_SIZE, err);
     if (rc < 0)
         return rc;
-    bool exists = rc > 0;
     rc = point_load (self->dir, POINT_FILE, &self->point, err);
     if (rc >= 0)
         rc = finish_install (self, config->applied, err);
     if (rc < 0)
         return rc;
-    self->wal = wal_open (&(wal_config_t){.dir = self->dir,
-                                          .segment_size = config->segment_size
-                                                              ? config->segment_size
-                                                              : SEGMENT_SIZE,
-                                          .unsynced = config->memory_durability,
-                                          .exists = exists},
-                          err);
-    if (!self->wal)
-        return err->code;
     rc = join (self, config, err);
     if (rc == DFS_OK)
         /* Peers tell this run from those before by it. */

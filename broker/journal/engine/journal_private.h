@@ -26,6 +26,10 @@
 #define IN_FLIGHT (64u * 1024 * 1024)
 #define ENTRY_MAX (1024u * 1024)
 
+#define JOURNAL_WAITS                                                                  \
+    "has lost log entries to damage, and waits for a broker that has them: start all " \
+    "brokers"
+
 #define HELLO_MS 500 /* between hellos */
 /* A hello: version, flags, own id, last index, id of whom it is said to, founding, list
  * of brokers, term; then more. */
@@ -133,6 +137,9 @@ struct journal {
     size_t window_bytes;
     bool memory_durability;
     wal_t *wal;
+    witness_t *witness;
+    entry_id_t floor;        /* as in the witness */
+    uint64_t witnessed_conf; /* the index of the configuration there */
     vote_t vote;
     point_t point;
     uint64_t start_applied;
@@ -218,6 +225,15 @@ struct journal {
  * machine. */
 int journal_open_log (journal_t *self, const journal_config_t *config,
                       dfs_error_t *err);
+
+/* integrity.c. Opens the log and the witness, loads the vote, and repairs damage. */
+int integrity_open (journal_t *self, const journal_config_t *config,
+                    uint64_t segment_size, dfs_error_t *err);
+void integrity_close (journal_t *self);
+/* Makes both copies of self->vote durable. */
+int integrity_save_vote (journal_t *self, dfs_error_t *err);
+/* Saves a new set of brokers, or the end of the floor, in the witness. */
+void integrity_work (journal_t *self);
 
 void *engine_main (void *journal);
 void engine_take (journal_t *self, note_t *note, uint64_t now);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "broker/journal/engine/survey.h"
 #include "broker/journal/raft/raft_driver.h"
 #include "broker/journal/raft/raft_guards.h"
 #include "common/memory.h"
@@ -21,13 +22,27 @@ static int list_voters (const void *data, size_t len, journal_tail_t *out,
     if (guard_configuration (&buf, &conf, err) < 0)
         return err->code;
     for (unsigned i = 0; i < conf.n; i++)
-        if (conf.servers[i].role == RAFT_VOTER) {
+        if (conf.servers[i].role == RAFT_VOTER &&
+            conf.servers[i].id != out->incomplete) {
             snprintf (at, JOURNAL_NAME + 1, ",%s", conf.servers[i].address);
             at += strcspn (at, "#");
         }
-    *at = 0;
+    at[0] = at[1] = 0;
     raft_configuration_close (&conf);
     return DFS_OK;
+}
+
+static int take_entry (const wal_entry_t *e, journal_visit_f *visit, void *arg,
+                       journal_tail_t *out, dfs_error_t *err)
+{
+    const journal_entry_t entry = {e->index, e->term, e->data,
+                                   e->type == RECORD_COMMAND ? e->len : 0, 0};
+
+    out->index = e->index;
+    out->term = e->term;
+    if (e->type == RECORD_CHANGE && list_voters (e->data, e->len, out, err) < 0)
+        return err->code;
+    return visit ? visit (&entry, arg, err) : DFS_OK;
 }
 
 static int read_entries (wal_t *wal, uint64_t applied, journal_visit_f *visit,
@@ -43,13 +58,7 @@ static int read_entries (wal_t *wal, uint64_t applied, journal_visit_f *visit,
             continue;
         if (wal_read (wal, out->index, out->index, 1, &read, err) < 0)
             return err->code;
-        const wal_entry_t *e = read.entries;
-        if (type == RECORD_CHANGE)
-            rc = list_voters (e->data, e->len, out, err);
-        if (rc == DFS_OK && wanted)
-            rc = visit (&(journal_entry_t){e->index, e->term, e->data,
-                                           type == RECORD_COMMAND ? e->len : 0, 0},
-                        arg, err);
+        rc = take_entry (read.entries, wanted ? visit : NULL, arg, out, err);
         wal_entries_free (&read);
     }
     return rc;
@@ -59,30 +68,34 @@ int journal_read_tail (const char *dir, uint64_t applied, journal_visit_f *visit
                        void *arg, journal_tail_t *out, dfs_error_t *err)
 {
     char *path = memory_printf ("%s/journal", dir);
-    const wal_config_t config = {
-        .dir = path, .segment_size = 1 << 20, .exists = true, .read_only = true};
-    point_t point;
-    int rc = point_load (path, POINT_NEXT, &point, err);
+    log_survey_t survey = {
+        .data = dir,
+        .applied.index = applied,
+        .log = {
+            .dir = path, .segment_size = 1 << 20, .exists = true, .read_only = true}};
+    const raft_point_t *at = &survey.point.at;
+    int rc = survey_run (&survey, err);
+    wal_t *wal = survey.wal;
 
-    if (rc == 0 || (rc > 0 && applied < point.state))
-        rc = point_load (path, POINT_FILE, &point, err);
-    wal_t *wal = rc < 0 ? NULL : wal_open (&config, err);
-    free (path);
-    if (!wal)
-        return err->code;
-    const raft_point_t *at = &point.at;
-    const bool fits = raft_driver_log_fits (at, wal_first (wal), wal_last (wal),
-                                            wal_term (wal, at->index));
     *out = (journal_tail_t){.index = at->index, .term = at->term};
-    rc = at->index ? list_voters (at->conf, at->conf_len, out, err) : DFS_OK;
-    if (at->index > applied || (!fits && !point.state))
+    if (survey.salvage.floor.term || survey.witness.floor.term)
+        out->incomplete = survey.witness.id;
+    if (rc == DFS_OK && at->index)
+        rc = list_voters (at->conf, at->conf_len, out, err);
+    if (rc == DFS_OK && at->index > applied)
         rc = fail (err, DFS_EDAMAGED,
                    "%s: the journal does not continue the metadata at entry %" PRIu64,
                    dir, applied);
-    if (rc == DFS_OK && fits)
+    if (rc == DFS_OK && wal &&
+        raft_driver_log_fits (at, wal_first (wal), wal_last (wal),
+                              wal_term (wal, at->index)))
         rc = read_entries (wal, applied, visit, arg, out, err);
+    while (rc == DFS_OK && out->index < survey.salvage.last.index)
+        rc = take_entry (raft_tail_get (&survey.salvage.entries, out->index + 1),
+                         out->index >= applied ? visit : NULL, arg, out, err);
     if (out->index < applied)
         out->index = applied;
-    wal_close (&wal);
+    survey_release (&survey);
+    free (path);
     return rc;
 }

@@ -9,13 +9,23 @@
 typedef struct journal_tail {
     uint64_t index, term;                        /* of the last entry */
     char voters[JOURNAL_MEMBERS * JOURNAL_NAME]; /* each name follows a comma */
+    /* The broker's own ID if it has lost entries. VOTERS then omits it, so that a
+     * recovery does not count it toward a quorum. */
+    uint64_t incomplete;
 } journal_tail_t;
 
 typedef int journal_visit_f (const journal_entry_t *entry, void *arg, dfs_error_t *err);
 
 /* Describes the log in the data directory DIR, whose namespace is at the index APPLIED.
- * Calls VISIT, unless it is NULL, for every later entry, whether committed or not. */
+ * Calls VISIT, unless it is NULL, for every later entry, whether committed or not. A
+ * damaged log ends at the last entry that a repair would keep. */
 int journal_read_tail (const char *dir, uint64_t applied, journal_visit_f *visit,
                        void *arg, journal_tail_t *out, dfs_error_t *err);
+
+/* Checks the journal in DIR against a namespace at the entry APPLIED of TERM, and also
+ * the ARCHIVED segments if requested. Returns 1 and describes the damage in ERR if the
+ * broker can repair it, or an error if the broker could not start. */
+int journal_verify (const char *dir, uint64_t applied, uint64_t term, bool archived,
+                    dfs_error_t *err);
 
 #endif

@@ -188,3 +188,23 @@ size_t archive_load (archive_t *self, const char *dir, segment_t *const *segment
     free (path);
     return live;
 }
+
+int archive_check (const char *dir, bool repair, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/" ARCHIVE_FILE, dir);
+    archive_t found = {0};
+    void *content = NULL;
+    size_t len = 0;
+    int rc = io_slurp (path, FILE_MAX, &content, &len, err);
+
+    if (rc == DFS_OK && !decode (&found, content, len))
+        rc = fail (err, DFS_EDAMAGED, "%s is damaged", path);
+    if (repair && (rc == DFS_EDAMAGED || rc == DFS_EIO)) {
+        log_warn ("journal_archive_ignored", "path=%s err=\"%s\"", path, err->text);
+        rc = io_unlink (path, err);
+    }
+    archive_clear (&found);
+    free (content);
+    free (path);
+    return rc == DFS_ENOENT ? DFS_OK : rc;
+}

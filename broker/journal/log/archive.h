@@ -61,5 +61,7 @@ int archive_save (const archive_t *self, const char *dir, const segment_header_t
  * damaged, or describes other segments. */
 size_t archive_load (archive_t *self, const char *dir, segment_t *const *segments,
                      size_t n);
+/* Fails if the file in DIR is damaged. With REPAIR, it removes that file instead. */
+int archive_check (const char *dir, bool repair, dfs_error_t *err);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -32,7 +33,8 @@ void segment_path (const char *dir, uint64_t seq, char *out, size_t cap)
     snprintf (out, cap, "%s/%016" PRIx64 ".wal", dir, seq);
 }
 
-uint64_t segment_seq (const char *name)
+/* Returns the number in a file name, or 0 if the file is not a segment. */
+static uint64_t segment_seq (const char *name)
 {
     uint64_t seq;
     char end[5];
@@ -41,6 +43,36 @@ uint64_t segment_seq (const char *name)
     if (sscanf (name, "%16" SCNx64 "%4s", &seq, end) != 2 || strcmp (end, ".wal") != 0)
         return 0;
     return seq;
+}
+
+static int by_number (const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+    return x < y ? -1 : x > y;
+}
+
+int segment_list (const char *dir, uint64_t **seqs, size_t *n, dfs_error_t *err)
+{
+    *seqs = NULL;
+    *n = 0;
+    DIR *d = opendir (dir);
+    if (!d)
+        return fail_errno (err, "cannot open directory %s", dir);
+    struct dirent *entry;
+    while ((errno = 0, entry = readdir (d))) {
+        uint64_t seq = segment_seq (entry->d_name);
+        if (!seq)
+            continue;
+        *seqs = reallocarray (*seqs, *n + 1, sizeof **seqs);
+        if (!*seqs)
+            abort ();
+        (*seqs)[(*n)++] = seq;
+    }
+    int rc = errno ? fail_errno (err, "cannot read directory %s", dir) : DFS_OK;
+    closedir (d);
+    if (*n)
+        qsort (*seqs, *n, sizeof **seqs, by_number);
+    return rc;
 }
 
 static segment_t *segment_new (int fd, const segment_header_t *header)
@@ -146,6 +178,12 @@ failed:
     wrap (err, "journal segment %s", path);
     io_close (fd);
     return NULL;
+}
+
+void segment_duplicate (const segment_t *self, segment_t *out)
+{
+    *out = (segment_t){.header = self->header,
+                       .fd = fcntl (self->fd, F_DUPFD_CLOEXEC, 0)};
 }
 
 void segment_close (segment_t **self_p)

@@ -22,8 +22,8 @@ typedef struct segment {
 
 /* Path of segment SEQ in DIR: "DIR/%016x.wal". OUT has CAP bytes. */
 void segment_path (const char *dir, uint64_t seq, char *out, size_t cap);
-/* The number in a file name, 0 when it is no segment's (numbers start at 1). */
-uint64_t segment_seq (const char *name);
+/* The numbers of the segments in DIR, in order; *SEQS is returned owned. */
+int segment_list (const char *dir, uint64_t **seqs, size_t *n, dfs_error_t *err);
 
 /* Size of the segment that follows one of PREVIOUS bytes (0 for the first segment).
  * Sizes double up to MAX. The smallest segment holds the largest record, if MAX does. */
@@ -34,6 +34,8 @@ segment_t *segment_create (const char *dir, uint64_t seq, uint64_t size,
                            dfs_error_t *err);
 /* Opens segment SEQ and checks its header and size. Returns owned. */
 segment_t *segment_open (const char *dir, uint64_t seq, dfs_error_t *err);
+/* Copies SELF with a new descriptor, which the caller closes unless it is negative. */
+void segment_duplicate (const segment_t *self, segment_t *out);
 void segment_close (segment_t **self_p);
 
 #endif

@@ -185,6 +185,14 @@ segment_t *spare_take (spare_t *self, dfs_error_t *err)
     return segment;
 }
 
+void spare_peek (spare_t *self, segment_t *out)
+{
+    pthread_mutex_lock (&self->lock);
+    if (self->ready)
+        segment_duplicate (self->ready, out);
+    pthread_mutex_unlock (&self->lock);
+}
+
 bool spare_hopeful (spare_t *self)
 {
     pthread_mutex_lock (&self->lock);

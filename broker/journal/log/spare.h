@@ -25,6 +25,8 @@ void spare_destroy (spare_t **self_p);
 /* The ready segment (returned owned), after waiting while it is being made. NULL:
  * what passes (error_passes) when there is none now, anything else is for good. */
 segment_t *spare_take (spare_t *self, dfs_error_t *err);
+/* Duplicates the ready segment into OUT, if there is one. */
+void spare_peek (spare_t *self, segment_t *out);
 /* True unless the last attempt found no room. */
 bool spare_hopeful (spare_t *self);
 /* Closes and unlinks SEGMENT (taken); in the order of calls, each durable before the

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Term and vote of this broker, on disk before anybody hears of them (file `vote`).
  * Written whole by rename, never in place: a checksum that does not match is damage,
- * not a write cut short, and a broker that has forgotten its vote must not start. */
+ * not a write cut short, and the vote is then restored from the witness. */
 #ifndef BROKER_JOURNAL_LOG_VOTE_H
 #define BROKER_JOURNAL_LOG_VOTE_H
 

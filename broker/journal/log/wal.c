@@ -41,7 +41,7 @@ wal_t *wal_open (const wal_config_t *config, dfs_error_t *err)
     self->read_only = config->read_only;
     places_init (&self->places);
     pthread_mutex_init (&self->lock, NULL);
-    if (wal_recover (self, config->exists, err)) {
+    if (wal_recover (self, config, err)) {
         self->failed = *err; /* no mark */
         wal_close (&self);
     }
@@ -55,6 +55,29 @@ static int broken (wal_t *self, dfs_error_t *err)
         err->code = DFS_EIO;
     self->failed = *err;
     return err->code;
+}
+
+void wal_set_witness (wal_t *self, witness_t *witness)
+{
+    self->witness = witness;
+}
+
+int wal_note_end (wal_t *self, const segment_t *segment, dfs_error_t *err)
+{
+    const uint64_t last = places_last (&self->places);
+    const log_end_t end = {.seq = segment->header.seq,
+                           .offset = self->end,
+                           .salt = segment->header.salt,
+                           .epoch = self->epoch,
+                           .last = {wal_term (self, last), last}};
+
+    pthread_mutex_lock (&self->lock);
+    self->written = end;
+    pthread_mutex_unlock (&self->lock);
+    if (!self->witness)
+        return DFS_OK;
+    witness_edit (self->witness)->end = end;
+    return witness_save (self->witness, false, err) < 0 ? broken (self, err) : DFS_OK;
 }
 
 static void encode (wal_t *self, size_t at, const record_t *record)
@@ -136,6 +159,8 @@ static int begin (wal_t *self, size_t size, dfs_error_t *err)
         if (rc == DFS_OK && self->unsynced &&
             io_fdatasync (wal_current (self)->fd, err))
             rc = broken (self, err);
+        if (rc == DFS_OK)
+            rc = wal_note_end (self, wal_current (self), err);
         if (rc != DFS_OK)
             return rc;
         self->opened = true;
@@ -190,7 +215,7 @@ int wal_append (wal_t *self, const wal_entry_t *entries, size_t n, size_t *done,
     }
     pthread_mutex_unlock (&self->lock);
     *done = k;
-    return DFS_OK;
+    return wal_note_end (self, wal_current (self), err);
 }
 
 static int write_control (wal_t *self, enum record_type type, uint64_t index,
@@ -213,7 +238,7 @@ int wal_truncate (wal_t *self, uint64_t index, dfs_error_t *err)
     pthread_mutex_lock (&self->lock);
     places_truncate (&self->places, index);
     pthread_mutex_unlock (&self->lock);
-    return DFS_OK;
+    return wal_note_end (self, wal_current (self), err);
 }
 
 /* Removes the segments before that of the first entry, as far as nobody reads them. */
@@ -246,7 +271,7 @@ int wal_reset (wal_t *self, uint64_t index, uint64_t term, dfs_error_t *err)
     places_reset (&self->places, index, term);
     pthread_mutex_unlock (&self->lock);
     drop_segments (self);
-    return DFS_OK;
+    return wal_note_end (self, wal_current (self), err);
 }
 
 void wal_trim (wal_t *self, uint64_t index)

@@ -15,6 +15,7 @@
 #include "common/error.h"
 
 #include "broker/journal/log/record.h"
+#include "broker/journal/log/witness.h"
 
 typedef struct wal wal_t;
 
@@ -24,6 +25,7 @@ typedef struct wal_config {
     bool unsynced;         /* no fdatasync of groups: only when asked for */
     bool exists;           /* there must be one already */
     bool read_only;        /* changes no file; only reads may follow */
+    log_end_t reaches;     /* an earlier end is damage, not a torn write */
 } wal_config_t;
 
 typedef struct wal_entry {
@@ -37,6 +39,10 @@ typedef struct wal_entry {
 /* Recovers the log in DIR, or makes an empty one when there is no segment. DFS_EDAMAGED
  * names segment and offset. */
 wal_t *wal_open (const wal_config_t *config, dfs_error_t *err);
+/* From now on, WITNESS learns the end of each write before that write returns. */
+void wal_set_witness (wal_t *self, witness_t *witness);
+/* Returns the end of the last write. */
+log_end_t wal_end (wal_t *self);
 /* Leaves a mark, so that later damage to the last group is noticed, and closes. */
 void wal_close (wal_t **self_p);
 
@@ -99,7 +105,9 @@ int wal_read (wal_t *self, uint64_t from, uint64_t to, size_t max_bytes,
               wal_entries_t *out, dfs_error_t *err);
 void wal_entries_free (wal_entries_t *entries);
 
-/* Fails if the next start could not open a segment that is in use. Any thread. */
-int wal_recheck (wal_t *self, dfs_error_t *err);
+/* Verifies the name and header of each segment, and the next 4 MiB of records. Returns
+ * 1 at the end of a pass, and 0 before it. In a writable log, a damaged record in an
+ * archived segment only advances wal_readable. One thread at a time may call it. */
+int wal_check (wal_t *self, dfs_error_t *err);
 
 #endif

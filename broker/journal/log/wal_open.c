@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-#include <dirent.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -67,42 +65,11 @@ static int recovered (uint64_t seq, uint64_t offset, const record_t *record, voi
     return DFS_OK;
 }
 
-static int by_number (const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-    return x < y ? -1 : x > y;
-}
-
-/* The numbers of the segments in DIR, in order; *SEQS is returned owned. */
-static int list (const char *dir, uint64_t **seqs, size_t *n, dfs_error_t *err)
-{
-    *seqs = NULL;
-    *n = 0;
-    DIR *d = opendir (dir);
-    if (!d)
-        return fail_errno (err, "cannot open directory %s", dir);
-    struct dirent *entry;
-    while ((errno = 0, entry = readdir (d))) {
-        uint64_t seq = segment_seq (entry->d_name);
-        if (!seq)
-            continue;
-        *seqs = reallocarray (*seqs, *n + 1, sizeof **seqs);
-        if (!*seqs)
-            abort ();
-        (*seqs)[(*n)++] = seq;
-    }
-    int rc = errno ? fail_errno (err, "cannot read directory %s", dir) : DFS_OK;
-    closedir (d);
-    if (*n)
-        qsort (*seqs, *n, sizeof **seqs, by_number);
-    return rc;
-}
-
 static int open_segments (wal_t *self, dfs_error_t *err)
 {
     uint64_t *seqs;
     size_t n;
-    int rc = list (self->dir, &seqs, &n, err);
+    int rc = segment_list (self->dir, &seqs, &n, err);
     for (size_t i = 0; rc == DFS_OK && i < n; i++) {
         if (i && seqs[i] != seqs[i - 1] + 1) {
             char path[PATH_MAX];
@@ -135,7 +102,7 @@ static segment_t *leave_spare (wal_t *self, size_t used)
     return self->segments[--self->n_segments];
 }
 
-int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
+int wal_recover (wal_t *self, const wal_config_t *wanted, dfs_error_t *err)
 {
     int rc = open_segments (self, err);
     if (rc != DFS_OK)
@@ -149,7 +116,7 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
     if (rc != DFS_OK)
         return rc;
     if (self->n_segments == 0) {
-        if (exists)
+        if (wanted->exists)
             return fail (err, DFS_EDAMAGED, "%s: all journal segments are missing",
                          self->dir);
         uint64_t size = segment_next_size (0, self->segment_size);
@@ -167,10 +134,21 @@ int wal_recover (wal_t *self, bool exists, dfs_error_t *err)
     rc = recover_run (&config, &end, err);
     if (self->archive.end != self->places.first) /* the log was reset since */
         archive_clear (&self->archive);
-    if (rc != DFS_OK || self->read_only)
+    if (rc != DFS_OK)
         return rc;
+    const segment_t *current = self->segments[live + end.segment];
+    const log_end_t *known = &wanted->reaches;
+    if (!log_end_reached (known, current->header.seq, end.offset) ||
+        (!self->started && known->last.index))
+        return fail (err, DFS_EDAMAGED,
+                     "journal segment %s/%016" PRIx64 ".wal is damaged: it was durable "
+                     "up to offset %" PRIu64 " (log entry %" PRIu64 ")",
+                     self->dir, known->seq, known->offset, known->last.index);
     self->end = end.offset;
     self->epoch = end.epoch + 1;
+    rc = wal_note_end (self, current, err);
+    if (rc != DFS_OK || self->read_only)
+        return rc;
     segment_t *ready = leave_spare (self, live + end.segment + 1);
     const segment_t *last = ready ? ready : wal_current (self);
     self->spare = spare_new (self->dir, self->segment_size, &last->header, ready);

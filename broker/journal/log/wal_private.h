@@ -42,10 +42,17 @@ struct wal {
     uint64_t segment_size;
     dfs_error_t failed; /* code 0 while all is well */
     spare_t *spare;
+    witness_t *witness; /* may be NULL */
+    struct {
+        uint64_t seq, offset; /* of the next record; SEQ is 0 between passes */
+        bool full; /* the pass includes the archive, and bypasses the page cache */
+        uint64_t full_at;
+    } check;              /* of the thread that calls wal_check */
     pthread_mutex_t lock; /* guards the rest against readers */
     segment_t **segments; /* those in use, oldest first, numbers without a gap */
     size_t n_segments;
     uint64_t synced; /* segments before this one are, without `unsynced` all */
+    log_end_t written;
     archive_t archive;
     places_t places; /* of the entries that follow the archive */
     wal_scan_t scans[WAL_SCANS];
@@ -64,12 +71,15 @@ static inline segment_t *wal_current (const wal_t *self)
     return self->segments[self->n_segments - 1];
 }
 
+/* Publishes the end of the last write to wal_end and to the witness. */
+int wal_note_end (wal_t *self, const segment_t *segment, dfs_error_t *err);
+
 /* Takes SEGMENT as the last one. */
 void wal_push_segment (wal_t *self, segment_t *segment);
 
-/* Recovers the log from the files in its directory, or makes a new one (unless EXISTS);
- * starts the helper. */
-int wal_recover (wal_t *self, bool exists, dfs_error_t *err);
+/* Recovers the log from the files in its directory, or makes a new one, and starts the
+ * helper. */
+int wal_recover (wal_t *self, const wal_config_t *config, dfs_error_t *err);
 
 /* wal_archive.c. The caller holds the lock. */
 /* Returns the positions of up to MAX_BYTES of the entries FROM to TO in *PLACES, which

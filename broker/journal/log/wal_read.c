@@ -4,9 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/daemon/recheck.h"
 #include "common/io.h"
 
 #include "broker/journal/log/wal_private.h"
@@ -84,20 +82,12 @@ uint64_t wal_bytes (wal_t *self)
     return sum;
 }
 
-int wal_recheck (wal_t *self, dfs_error_t *err)
+log_end_t wal_end (wal_t *self)
 {
-    char path[PATH_MAX + 32];
-    int rc = DFS_OK;
-
     pthread_mutex_lock (&self->lock);
-    for (size_t i = 0; rc == DFS_OK && i < self->n_segments; i++) {
-        segment_path (self->dir, self->segments[i]->header.seq, path, sizeof path);
-        rc = recheck_file (self->segments[i]->fd, path, err);
-        if (rc == DFS_OK && access (path, R_OK | W_OK) < 0)
-            rc = fail_errno (err, "cannot write to %s", path);
-    }
+    const log_end_t end = self->written;
     pthread_mutex_unlock (&self->lock);
-    return rc;
+    return end;
 }
 
 uint64_t wal_within (wal_t *self, uint64_t max)

@@ -183,6 +183,7 @@ int driver_step (raft_driver_t *self, struct raft_event *event,
     if ((u.flags & (RAFT_UPDATE_MESSAGES)) && !self->mute)
         for (unsigned i = 0; i < u.messages.n; i++)
             driver_send_message (self, &u.messages.batch[i]);
+    driver_floor_update (self);
     report_role (self);
     driver_advance (self);
     return self->failed.code ? RAFT_SHUTDOWN : 0;
@@ -203,7 +204,8 @@ void raft_driver_calm (raft_driver_t *self, bool calm)
 /* Its timeout would make it ask for votes. */
 static bool sits_out (const raft_driver_t *self)
 {
-    return (self->stuck || self->abstains) && self->role != JOURNAL_LEADER;
+    return (self->stuck || self->abstains || self->floor.term) &&
+           self->role != JOURNAL_LEADER;
 }
 
 uint64_t raft_driver_deadline (const raft_driver_t *self)
@@ -230,8 +232,7 @@ void raft_driver_tick (raft_driver_t *self, uint64_t now)
 static void receive_part (raft_driver_t *self, uint64_t now, struct raft_message *m)
 {
     struct raft_message request;
-    if (guard_unasked (&self->r, m) ||
-        (m->type == RAFT_TIMEOUT_NOW && (self->stuck || self->abstains)))
+    if (guard_unasked (&self->r, m) || (m->type == RAFT_TIMEOUT_NOW && sits_out (self)))
         return;
     if (guard_candidate_term (&self->r, m, &request)) {
         struct raft_event bump = {.time = now, .type = RAFT_RECEIVE};
@@ -245,6 +246,7 @@ static void receive_part (raft_driver_t *self, uint64_t now, struct raft_message
     guard_rejection (&self->r, m);
     if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         driver_landed (self, m->server_id, &m->append_entries_result);
+    driver_floor_vote (self, m);
     guard_vote_t vote = guard_vote_begin (&self->r, m, now, self->heard);
     struct raft_event event = {.time = now, .type = RAFT_RECEIVE};
     event.receive.message = m;

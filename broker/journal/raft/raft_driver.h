@@ -67,6 +67,7 @@ typedef struct raft_driver_config {
     /* What is durable: */
     uint64_t term;
     uint64_t voted_for;
+    entry_id_t floor; /* see raft_floor.c; zero if no entry was lost */
     raft_point_t point;
     uint64_t first; /* of the log; last = first - 1 when it is empty */
     uint64_t last;
@@ -97,6 +98,12 @@ void raft_driver_destroy (raft_driver_t **self_p);
 
 /* From now on it never asks for votes, or does again. It keeps the log, and votes. */
 void raft_driver_abstain (raft_driver_t *self, bool abstains);
+/* Returns the floor, or zero once the durable log has reached it. */
+entry_id_t raft_driver_floor (const raft_driver_t *self);
+/* Broker ID has reported its TERM and LAST index since this driver started. The leader
+ * of the floor's term thereby bounds a floor whose index is UINT64_MAX. */
+void raft_driver_peer_ends (raft_driver_t *self, uint64_t id, uint64_t term,
+                            uint64_t last);
 /* Nothing happens: heartbeats are as rare as elections allow. */
 void raft_driver_calm (raft_driver_t *self, bool calm);
 /* When to call raft_driver_tick next. */
@@ -194,6 +201,9 @@ typedef struct raft_server_info {
 /* The present configuration, at most MAX servers of it. */
 size_t raft_driver_servers (const raft_driver_t *self, raft_server_info_t *out,
                             size_t max);
+/* Copies the founding ID and the committed configuration to OUT. Returns false unless
+ * its index is above AFTER, and the state machine can hold no later one. */
+bool raft_driver_members (const raft_driver_t *self, uint64_t after, raft_point_t *out);
 /* Index of the configuration above while it is not committed, else 0. */
 uint64_t raft_driver_changing (const raft_driver_t *self);
 

@@ -33,7 +33,8 @@ bool driver_follower_read (raft_driver_t *self, uint64_t now, uint64_t cookie)
 {
     const char *address;
 
-    if (!leader_of (self, &address) || self->stuck || self->abstains)
+    if (!leader_of (self, &address) || self->stuck || self->abstains ||
+        self->floor.term)
         return false;
     /* A random first round keeps a reply to an earlier process from matching. */
     if (self->asked == 0)

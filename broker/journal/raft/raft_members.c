@@ -98,6 +98,17 @@ size_t raft_driver_servers (const raft_driver_t *self, raft_server_info_t *out,
     return n;
 }
 
+bool raft_driver_members (const raft_driver_t *self, uint64_t after, raft_point_t *out)
+{
+    if (self->conf_index <= after || self->seen < self->applied)
+        return false;
+    *out = (raft_point_t){.founding = self->founding,
+                          .conf_index = self->conf_index,
+                          .conf_len = self->conf_len};
+    memcpy (out->conf, self->conf, self->conf_len);
+    return true;
+}
+
 uint64_t raft_driver_changing (const raft_driver_t *self)
 {
     return self->r.configuration_uncommitted_index;

@@ -90,6 +90,7 @@ struct raft_driver {
     uint64_t founding; /* of the log, or of the leader that a newcomer follows */
     uint64_t heard;    /* when the leader was last heard, ms */
     bool vote_wanted;  /* a candidate has asked since then */
+    entry_id_t floor;
     bool advancing;
     bool abstains;          /* never asks for votes */
     bool mute;              /* the step's messages are not sent */
@@ -143,6 +144,11 @@ int driver_start (raft_driver_t *self, uint64_t first, uint64_t last, uint64_t t
 void driver_extend_trail (raft_driver_t *self, uint64_t first);
 /* Term of the entry at INDEX, 0 when it is not known. */
 uint64_t driver_term_of (raft_driver_t *self, uint64_t index);
+
+/* Drops the floor if the durable log has reached it. */
+void driver_floor_update (raft_driver_t *self);
+/* Changes a vote request M from below the floor so that the library refuses it. */
+void driver_floor_vote (raft_driver_t *self, struct raft_message *m);
 
 /* Delivers what is committed and durable here; begins a leader's term. */
 void driver_advance (raft_driver_t *self);

@@ -225,6 +225,9 @@ int driver_start (raft_driver_t *self, uint64_t first, uint64_t last, uint64_t t
         if (guard_sole_voter (&conf, c->id)) { /* the step saves this vote first */
             event.start.term = term + 1;
             event.start.voted_for = c->id;
+            if (entry_id_before ((entry_id_t){driver_term_of (self, last), last},
+                                 self->floor))
+                driver_fail (self, DFS_EDAMAGED, "the only voter has lost log entries");
         }
         event.start.entries = event.start.n_entries ? entries : NULL;
         lent = entries;
@@ -262,6 +265,7 @@ raft_driver_t *raft_driver_new (const raft_driver_config_t *config, uint64_t now
     c->backlog = c->backlog ? c->backlog : BACKLOG;
     c->hang_ms = c->hang_ms ? c->hang_ms : HANG_MS;
     self->point = config->point;
+    self->floor = config->floor;
     self->applied =
         config->applied > config->point.index ? config->applied : config->point.index;
     self->role = JOURNAL_FOLLOWER;

@@ -131,7 +131,8 @@ static void check_peer (links_t *links, const journal_member_t *m,
             : m->trouble == JOURNAL_HANGS ? "the metadata disk is not responding"
             : m->trouble == JOURNAL_FULL
                 ? "the metadata disk is full"
-                : "cannot install the copy of the metadata that it needs to catch up");
+                : "it waits for log entries that it has lost, or cannot install the "
+                  "copy of the metadata that it needs to catch up");
     if (m->word.lacks_cache)
         add_lack_of_cache (list, m->name);
     if (m->clock_known && !links->time.ahead &&

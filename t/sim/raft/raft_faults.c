@@ -91,6 +91,47 @@ void exchange (broker_t *b)
     raft_driver_change (b->driver, time_of (b), id, address, role, NULL);
 }
 
+/* --- logs that are repaired --- */
+
+void keep_witness (broker_t *b)
+{
+    raft_driver_members (b->driver, b->members.conf_index, &b->members);
+    if (!raft_driver_floor (b->driver).term)
+        b->floor = (entry_id_t){0};
+    for (unsigned i = 1; i <= world.config->brokers; i++) {
+        const raft_driver_t *peer = world.brokers[i].driver;
+        if (peer && !world.cut[i][b->id])
+            raft_driver_peer_ends (b->driver, i, raft_driver_term (peer),
+                                   raft_driver_last (peer));
+    }
+}
+
+/* Every broker may lose applied entries, but only a minority at a time loses others. */
+void damage_log (broker_t *b)
+{
+    const stored_t *base = entry_of (b, b->saved_applied);
+    unsigned others = 0;
+
+    if (!world.config->damage || !base || !b->members.conf_len || !chance (700))
+        return;
+    for (unsigned i = 1; i <= world.config->brokers; i++)
+        others += i != b->id && world.brokers[i].floor.term;
+    const entry_id_t end = {entry_of (b, last_of (b))->term, last_of (b)};
+    b->point = b->members;
+    b->point.index = b->saved_applied;
+    b->point.term = base->term;
+    trim_log (b, b->saved_applied);
+    world.count->repairs++;
+    if (!b->n || others >= world.config->voters / 2)
+        return;
+    cut_log (b, b->first + rng_below (&world.rng, b->n));
+    if (entry_id_before (b->had, end))
+        b->had = end;
+    if (entry_id_before (b->floor, end))
+        b->floor = chance (200) ? (entry_id_t){b->term, UINT64_MAX} : end;
+    world.count->floors++;
+}
+
 /* --- disks that return to an earlier state --- */
 
 void copy_disk (broker_t *to, const broker_t *from)

@@ -278,7 +278,8 @@ static void check_durable (uint64_t index, uint64_t term)
     for (unsigned i = 1; i <= world.config->voters; i++) {
         const broker_t *b = &world.brokers[i];
         const stored_t *s = entry_of (b, index);
-        have += (s && s->term == term) || (!s && b->point.index >= index);
+        have += (s && s->term == term) || (!s && b->point.index >= index) ||
+                (b->had.term >= term && b->had.index >= index);
     }
     if (have <= world.config->voters / 2)
         violated ("entry %" PRIu64 " of term %" PRIu64 " committed, durable on %u",

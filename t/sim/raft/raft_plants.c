@@ -17,6 +17,8 @@ void __real_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
                               uint64_t term, uint64_t round);
 void __wrap_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
                               uint64_t term, uint64_t round);
+void __real_driver_floor_vote (raft_driver_t *self, struct raft_message *m);
+void __wrap_driver_floor_vote (raft_driver_t *self, struct raft_message *m);
 
 static bool planted (enum plant plant)
 {
@@ -113,4 +115,10 @@ void __wrap_driver_send_ping (raft_driver_t *self, uint64_t to, unsigned kind,
                                &(wire_ping_t){term, round, self->r.commit_index});
     else
         __real_driver_send_ping (self, to, kind, term, round);
+}
+
+void __wrap_driver_floor_vote (raft_driver_t *self, struct raft_message *m)
+{
+    if (!planted (PLANT_NO_FLOOR))
+        __real_driver_floor_vote (self, m);
 }

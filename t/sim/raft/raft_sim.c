@@ -72,6 +72,8 @@ static uint64_t play (const char *what, world_config_t config, uint64_t seeds)
                          count.stands);
         if (config.clocks)
             assert_true (count.jumps && count.pauses);
+        if (config.damage)
+            assert_true (count.repairs > count.floors && count.floors > n / 2);
         if (config.replace)
             assert_true (count.flips && count.lost_brokers && count.replaced_brokers);
     }
@@ -137,6 +139,16 @@ static void test_rollback (void **state)
     world_config_t config = {
         .brokers = 3, .voters = 3, .commits = 400, .rollback = true};
     assert_int_equal (play ("rolled back", config, 60), 0);
+}
+
+static void test_damage (void **state)
+{
+    (void)state;
+    world_config_t config = {
+        .brokers = 3, .voters = 3, .commits = 800, .disks = true, .damage = true};
+    assert_int_equal (play ("three damaged", config, 100), 0);
+    config.brokers = config.voters = 5;
+    assert_int_equal (play ("five damaged", config, 30), 0);
 }
 
 /* Brokers join, become voters and leave: always safe. The library may leave a broker
@@ -213,13 +225,16 @@ static void test_finds_planted (void **state)
                            "writes of replaced entries counted",
                            "a sole voter's term used twice",
                            "reads without a majority",
-                           "reads on a follower without the leader"};
-    for (enum plant plant = PLANT_EARLY_ACK; plant <= PLANT_OWN_INDEX; plant++) {
+                           "reads on a follower without the leader",
+                           "votes that ignore lost entries"};
+    for (enum plant plant = PLANT_EARLY_ACK; plant <= PLANT_NO_FLOOR; plant++) {
         world_config_t config = {.brokers = 3,
                                  .voters = 3,
                                  .commits = 400,
                                  .clocks = plant == PLANT_NO_PINGS,
                                  .follower_reads = plant == PLANT_OWN_INDEX,
+                                 .damage = plant == PLANT_NO_FLOOR,
+                                 .disks = plant == PLANT_NO_FLOOR,
                                  .plant = plant};
         if (plant == PLANT_SAME_TERM)
             config = (world_config_t){.brokers = 4,
@@ -241,6 +256,7 @@ int main (void)
         cmocka_unit_test (test_trouble),
         cmocka_unit_test (test_replace),
         cmocka_unit_test (test_rollback),
+        cmocka_unit_test (test_damage),
         cmocka_unit_test (test_churn),
         cmocka_unit_test (test_growth),
         cmocka_unit_test (test_follower_reads),
@@ -248,6 +264,8 @@ int main (void)
         cmocka_unit_test (test_finds_forgotten_votes),
         cmocka_unit_test (test_finds_planted),
     };
+    if (getenv ("SIM_CASE"))
+        cmocka_set_test_filter (getenv ("SIM_CASE"));
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("raft_sim", tests, NULL, NULL);
 }

@@ -84,6 +84,7 @@ void start_broker (broker_t *b)
         .no_pre_vote = chance (300),
         .term = b->term,
         .voted_for = b->vote,
+        .floor = b->floor,
         .point = b->point,
         .first = b->first,
         .last = last_of (b),
@@ -261,6 +262,7 @@ static void watch_disk (broker_t *b)
     raft_driver_calm (b->driver, chance (500));
     raft_driver_watch_disk (b->driver, time_of (b), no_room,
                             b->hangs_until > world.now);
+    keep_witness (b);
     later (50, WATCH, b);
 }
 
@@ -268,6 +270,7 @@ static void restart (broker_t *b)
 {
     if (b->up || b->lost)
         return;
+    damage_log (b);
     if (b->rolls_back)
         copy_disk (b, &world.copies[b->id]);
     if (has_flipped (b))

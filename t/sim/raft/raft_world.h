@@ -28,6 +28,7 @@ enum plant {
     PLANT_SAME_TERM,   /* G12: a sole voter leads again in its old term */
     PLANT_NO_PINGS,    /* reads are not confirmed by a majority */
     PLANT_OWN_INDEX,   /* a follower reads at its own commit index */
+    PLANT_NO_FLOOR,    /* a broker votes as if it never had the entries that it lost */
 };
 
 typedef struct world_config {
@@ -41,6 +42,7 @@ typedef struct world_config {
     bool restored;    /* the log goes on where that of a restored cluster does */
     bool replace; /* brokers lose data and are replaced, while there are spare ones */
     bool rollback; /* finally, a follower starts from an old copy of its disk */
+    bool damage;   /* logs lose their ends, and are repaired at the next start */
     bool follower_reads; /* clients read at every broker */
     /* Faults that the checks must notice. */
     enum plant plant;
@@ -53,7 +55,7 @@ typedef struct world_count {
     uint64_t commits, elections, crashes, cuts, packets, lost, doubled, late, replaced,
         snapshots, installs, failed_installs, transfers, changes, reads, stalls,
         late_reads, hangs, fulls, disk_errors, flips, torn, jumps, pauses, one_way,
-        lost_brokers, replaced_brokers, skips, stands, follower_reads;
+        lost_brokers, replaced_brokers, skips, stands, follower_reads, repairs, floors;
 } world_count_t;
 
 /* 0; or -1 and WHY (at least 400 bytes). 1: safe, but not all had caught up a minute

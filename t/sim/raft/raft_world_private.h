@@ -45,6 +45,9 @@ typedef struct broker {
     raft_driver_t *driver;
     /* Durable: */
     uint64_t boot, term, vote;
+    entry_id_t floor;
+    entry_id_t had;       /* the true end of the log before it lost entries */
+    raft_point_t members; /* as in the witness */
     raft_point_t point;
     uint64_t first;
     stored_t *log; /* first … first + n - 1 */
@@ -132,6 +135,10 @@ void crash (broker_t *b);
 void fault (void);
 void lose (broker_t *b);
 void exchange (broker_t *b);
+/* Sometimes damages the log of the stopped broker B, and repairs it as a start does. */
+void damage_log (broker_t *b);
+/* Does the work of the engine for the witness and the floor. */
+void keep_witness (broker_t *b);
 /* Copies the durable state of a broker. */
 void copy_disk (broker_t *to, const broker_t *from);
 /* Stops a follower, which later starts from the copy of its disk. */

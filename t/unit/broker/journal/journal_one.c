@@ -255,10 +255,10 @@ static void test_group_commit (void **state)
     heard.hold = false;
     WAIT (heard.n_cookies == 2001);
     assert_in_range (faults_count (IO_FDATASYNC), 1, 200);
-    assert_int_equal (faults_count (IO_PWRITE), faults_count (IO_FDATASYNC));
+    assert_int_equal (faults_count (IO_PWRITE), 2 * faults_count (IO_FDATASYNC));
     journal_close (&journal);
 
-    /* Alone, each commit is one write and one sync. */
+    /* Alone, each commit is one synced write, and one write to the witness. */
     journal = start (*state, 2001, 1024 * 1024, 0, NULL);
     WAIT (heard.leader);
     for (uint64_t i = 1; i <= 21; i++) {
@@ -270,7 +270,7 @@ static void test_group_commit (void **state)
         }
     }
     assert_int_equal (faults_count (IO_FDATASYNC), 20);
-    assert_int_equal (faults_count (IO_PWRITE), 20);
+    assert_int_equal (faults_count (IO_PWRITE), 40);
     journal_close (&journal);
 }
 
@@ -455,6 +455,8 @@ static void test_parts_missing (void **state)
     snprintf (vote, sizeof vote, "%s/journal/vote", (char *)*state);
     snprintf (moved, sizeof moved, "%s/vote", (char *)*state);
     assert_int_equal (rename (vote, moved), 0);
+    snprintf (segment, sizeof segment, "%s/witness", (char *)*state);
+    assert_int_equal (unlink (segment), 0); /* it has a copy of the vote */
     dfs_error_t err;
     assert_null (start (*state, 0, SEGMENT, 0, &err));
     assert_int_equal (err.code, DFS_EDAMAGED);

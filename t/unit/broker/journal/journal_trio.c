@@ -30,6 +30,7 @@ static void committed (const journal_entry_t *entries, size_t n, void *arg)
         uint64_t value = 0;
         node->wrong |= entries[i].index != node->state.index + 1;
         node->state.index = entries[i].index;
+        node->state.term = entries[i].term;
         if (entries[i].len >= sizeof value) {
             memcpy (&value, entries[i].data, sizeof value);
             node->state.n++;
@@ -253,6 +254,7 @@ void trio_start_with (size_t i, size_t from, size_t to)
         .dir = node->dir,
         .applied = node->state.index,
         .segment_size = 64 * 1024,
+        .applied_term = node->state.term,
         .trailing = trio.trailing,
         .id = node->id,
         .name = node->name,

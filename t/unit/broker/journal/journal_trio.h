@@ -18,6 +18,7 @@ typedef struct state {
     uint64_t index;
     uint64_t n;   /* entries with content */
     uint64_t sum; /* of them, in order */
+    uint64_t term;
 } state_t;
 
 typedef struct node {
