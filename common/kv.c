@@ -12,17 +12,18 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "common/bytes.h"
-#include "common/kv.h"
+#include "common/guard.h"
+#include "common/io.h"
+#include "common/kv_private.h"
+#include "common/memory.h"
+#include "common/page_cache.h"
 
-#define MAX_TABLES  64
-#define MISSING     ((MDB_dbi)-1)
+#define SUMS_FILE   "sums.mdb"
+#define OPEN_TRIES  3
 #define MAX_READERS 126
 #define LOCK_SIZE   (16 * 1024)  /* more than LMDB's table of readers takes */
 #define PROBE       (4ULL << 20) /* a disk that has not even that is full */
 #define MAP_UNIT    (1ULL << 20)
-#define PAGE        4096
-#define PAGE_BITS   (1 << 18) /* far more than the pages of one commit */
 
 #define MAP_MIN (1ULL << 40)
 /* One map takes at most these parts of the address space. A broker has up to four
@@ -35,25 +36,6 @@
 #else
 #define SPACE_MAX (128ULL << 40)
 #endif
-
-struct kv {
-    MDB_env *env;
-    uint64_t given; /* the file has space up to here */
-    bool fixed_map; /* not KV_MAP_DISK */
-    size_t n;
-    MDB_dbi dbi[MAX_TABLES];
-    uint64_t dirty_bytes;
-    uint8_t dirty_pages[PAGE_BITS / 8]; /* by address, modulo PAGE_BITS */
-};
-
-static int (*commit_hook) (void *arg);
-static void *commit_hook_arg;
-
-void kv_set_hook (int (*before_commit) (void *arg), void *arg)
-{
-    commit_hook = before_commit;
-    commit_hook_arg = arg;
-}
 
 int kv_fail (dfs_error_t *err, int rc, const char *what)
 {
@@ -75,20 +57,14 @@ int kv_fail (dfs_error_t *err, int rc, const char *what)
 
 /* --- room --- */
 
-static int file_of (const kv_t *self)
+int kv_fd (const kv_t *self)
 {
-    int fd = -1;
-    mdb_env_get_fd (self->env, &fd);
-    return fd;
+    return self->fd;
 }
 
 uint64_t kv_size (const kv_t *self)
 {
-    MDB_envinfo info;
-    MDB_stat stat;
-    mdb_env_info (self->env, &info);
-    mdb_env_stat (self->env, &stat);
-    return ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;
+    return self->size;
 }
 
 /* Has LEN bytes behind END: 0, or an errno. */
@@ -113,7 +89,7 @@ static uint64_t held_by (int fd)
 uint64_t kv_ahead (kv_t *self, uint64_t want)
 {
     struct statvfs st;
-    int fd = file_of (self);
+    int fd = self->fd;
     uint64_t end = kv_size (self);
     if (!self->given) /* what an earlier process was given is still there */
         self->given = held_by (fd);
@@ -129,34 +105,19 @@ uint64_t kv_ahead (kv_t *self, uint64_t want)
 
 int kv_fail_write (const kv_t *self, dfs_error_t *err, int rc, const char *what)
 {
+    if (self->damaged)
+        return kv_damage (self, err);
     if (rc == MDB_MAP_FULL && self->fixed_map)
         return fail (err, DFS_EROFS,
                      "%s: the database fills its memory map: restart the node to "
                      "enlarge the map",
                      what);
     if (rc == EIO) {
-        int why = give (file_of (self), kv_size (self), PROBE);
+        int why = give (self->fd, kv_size (self), PROBE);
         if (why == ENOSPC || why == EDQUOT)
             rc = why;
     }
     return kv_fail (err, rc, what);
-}
-
-/* LMDB does not report its dirty pages. Each of them is a separate allocation, so the
- * address of a changed record identifies its page. */
-void kv_note_write (kv_t *self, MDB_cursor *cursor, size_t len)
-{
-    MDB_val key;
-
-    if (len > PAGE / 2) /* the value has its own pages */
-        self->dirty_bytes += len;
-    if (mdb_cursor_get (cursor, &key, NULL, MDB_GET_CURRENT) != 0)
-        return;
-    const size_t bit = (uintptr_t)key.mv_data / PAGE % PAGE_BITS;
-    if (self->dirty_pages[bit / 8] & 1 << bit % 8)
-        return;
-    self->dirty_pages[bit / 8] |= (uint8_t)(1 << bit % 8);
-    self->dirty_bytes += PAGE;
 }
 
 uint64_t kv_dirty_bytes (const kv_t *self)
@@ -193,17 +154,6 @@ static unsigned reader_flags (const char *dir)
 
 /* --- environments --- */
 
-/* LMDB's own order, in which all tables are stored. Most keys begin with a number or a
- * hash, and differ there: that takes no call of memcmp. */
-static int compare_keys (const MDB_val *a, const MDB_val *b)
-{
-    size_t len = a->mv_size < b->mv_size ? a->mv_size : b->mv_size;
-    if (len >= 8 && get_be64 (a->mv_data) != get_be64 (b->mv_data))
-        return get_be64 (a->mv_data) < get_be64 (b->mv_data) ? -1 : 1;
-    int order = memcmp (a->mv_data, b->mv_data, len);
-    return order ? order : (a->mv_size > len) - (b->mv_size > len);
-}
-
 /* AT_RANDOM points into the first stack, which lies near the highest address. A probe
  * with mmap could make the allocations of other threads fail. */
 static uint64_t address_space (void)
@@ -219,11 +169,10 @@ static uint64_t address_space (void)
 
 /* A file system may be enlarged while the database is open, and may be too large to
  * map. The result is at least twice the size of the database in any case. */
-static uint64_t choose_map_size (const char *dir, uint64_t size)
+static uint64_t choose_map_size (const char *dir, const char *path, uint64_t size)
 {
     const uint64_t most =
         address_space () / (size == KV_MAP_DISK ? DISK_MAP_PARTS : FIXED_MAP_PARTS);
-    char path[PATH_MAX];
     struct statvfs fs;
     struct stat st;
 
@@ -232,68 +181,245 @@ static uint64_t choose_map_size (const char *dir, uint64_t size)
         size = size < MAP_MIN ? MAP_MIN : size;
     }
     size = size < most ? size : most;
-    snprintf (path, sizeof path, "%s/data.mdb", dir);
     if (stat (path, &st) == 0 && size < 2 * (uint64_t)st.st_size)
         size = 2 * (uint64_t)st.st_size;
     return (size + MAP_UNIT - 1) / MAP_UNIT * MAP_UNIT;
 }
 
-kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
-               int flags, dfs_error_t *err)
+/* The start and the attributes of data.mdb. */
+typedef struct head {
+    db_meta_t metas[DB_META_PAGES];
+    struct statx file; /* all zeros if the file does not exist */
+} head_t;
+
+/* The size is read last, because a writer may be extending the file. */
+static int read_head (const char *path, head_t *out)
 {
-    assert (n <= MAX_TABLES);
-    kv_t *self = calloc (1, sizeof *self);
-    assert (self);
-    self->n = n;
-    self->fixed_map = map_size != KV_MAP_DISK;
-    if (!(flags & KV_READONLY) && mkdir (dir, 0700) < 0 && errno != EEXIST) {
-        fail_errno (err, "make directory %s", dir);
-        free (self);
-        return NULL;
+    const int fd = open (path, O_RDONLY | O_CLOEXEC);
+    db_meta_t *metas = out->metas;
+
+    *out = (head_t){0};
+    if (fd < 0)
+        return errno == ENOENT ? 0 : errno;
+    const bool failed =
+        pread (fd, &metas[0], sizeof *metas, sizeof (db_page_t)) < 0 ||
+        pread (fd, &metas[1], sizeof *metas,
+               (off_t)(sizeof (db_page_t) + metas[0].trees[DB_TREE_FREE].pad)) < 0 ||
+        statx (fd, "", AT_EMPTY_PATH, STATX_INO | STATX_SIZE | STATX_BTIME,
+               &out->file) < 0;
+    const int rc = failed ? errno : 0;
+    close (fd);
+    return rc;
+}
+
+/* Finds the last commit. LMDB itself would believe most fields of a meta page. */
+static int take_head (kv_t *self, const head_t *head)
+{
+    const size_t slot = head->metas[1].txn > head->metas[0].txn;
+    const db_meta_t *last = &head->metas[slot], *other = &head->metas[!slot];
+    const size_t size = last->trees[DB_TREE_FREE].pad;
+    const struct statx_timestamp birth = head->file.stx_btime;
+    const bool is_lmdb = last->magic == DB_META_MAGIC &&
+                         other->magic == DB_META_MAGIC &&
+                         last->version == other->version;
+
+    if (is_lmdb && last->version != DB_VERSION)
+        return MDB_VERSION_MISMATCH;
+    if (!is_lmdb || size != other->trees[DB_TREE_FREE].pad || size < DB_PAGE_MIN ||
+        size > DB_PAGE_MAX || last->last_page >= self->map_size / size ||
+        last->txn % DB_META_PAGES != slot || (last->txn && last->txn != other->txn + 1))
+        return kv_condemn (self, "a meta page is invalid");
+    self->page_size = size;
+    self->size = (last->last_page + 1) * size;
+    self->stamp = (kv_stamp_t){*last, head->file.stx_ino,
+                               (uint64_t)birth.tv_sec * 1000000000 + birth.tv_nsec};
+    return 0;
+}
+
+/* Compares the file with the state SAVED, which the checksums describe. They are kept
+ * if that is one of the last two commits. A release without checksums may have changed
+ * or replaced the file, but no release takes a file back to an earlier commit. */
+static int compare_with_sums (kv_t *self, const kv_stamp_t *saved)
+{
+    const kv_stamp_t *found = &self->stamp;
+    head_t head;
+    int rc = read_head (self->path, &head);
+
+    if (rc == 0 && head.file.stx_size == 0)
+        return saved->meta.magic ? kv_condemn (self, "it is missing or empty") : 0;
+    if (rc != 0 || (rc = take_head (self, &head)) != 0)
+        return rc;
+    if (!db_same_meta (&saved->meta, &head.metas[saved->meta.txn % DB_META_PAGES])) {
+        if (found->inode == saved->inode && found->birth_ns == saved->birth_ns &&
+            found->meta.txn <= saved->meta.txn)
+            return kv_condemn (self, "it is not at its last commit");
+        kv_sums_clear (self->sums);
     }
+    if (head.file.stx_size < kv_sums_end (self->sums) * self->page_size)
+        return kv_condemn (self, "it is truncated");
+    self->adopted = !kv_sums_end (self->sums) || found->meta.txn != saved->meta.txn;
+    return 0;
+}
+
+static void on_assertion (MDB_env *env, const char *text)
+{
+    (void)env;
+    (void)text;
+    guard_escape ();
+}
+
+static int open_environment (kv_t *self, const char *dir)
+{
+    unsigned flags = MDB_NOTLS | MDB_NORDAHEAD;
+    head_t head;
+
+    if (self->flags & KV_NOSYNC)
+        flags |= MDB_NOSYNC;
+    if (self->flags & KV_FILE)
+        flags |= MDB_NOSUBDIR;
+    if (self->flags & KV_READONLY)
+        flags |= reader_flags (dir);
+    else
+        give_lock_file (dir);
     int rc = mdb_env_create (&self->env);
     if (rc == 0)
-        rc = mdb_env_set_maxdbs (self->env, MAX_TABLES);
+        rc = mdb_env_set_maxdbs (self->env, KV_TABLES);
     if (rc == 0)
         rc = mdb_env_set_maxreaders (self->env, MAX_READERS);
     if (rc == 0)
-        rc = mdb_env_set_mapsize (self->env, choose_map_size (dir, map_size));
-    unsigned env_flags = MDB_NOTLS | MDB_NORDAHEAD;
-    if (flags & KV_NOSYNC)
-        env_flags |= MDB_NOSYNC;
-    if (flags & KV_READONLY)
-        env_flags |= reader_flags (dir);
-    else
-        give_lock_file (dir);
+        rc = mdb_env_set_mapsize (self->env, self->map_size);
     if (rc == 0)
-        rc = mdb_env_open (self->env, dir, env_flags, 0600);
-    bool opened = rc == 0;
-    MDB_txn *txn = NULL;
+        rc = mdb_env_set_assert (self->env, on_assertion);
     if (rc == 0)
-        rc =
-            mdb_txn_begin (self->env, NULL, flags & KV_READONLY ? MDB_RDONLY : 0, &txn);
-    for (size_t i = 0; rc == 0 && i < n; i++) {
-        rc = mdb_dbi_open (txn, tables[i], flags & KV_READONLY ? 0 : MDB_CREATE,
-                           &self->dbi[i]);
-        if (rc == 0)
-            rc = mdb_set_compare (txn, self->dbi[i], compare_keys);
-        if (rc == MDB_NOTFOUND && flags & KV_READONLY) {
-            self->dbi[i] = MISSING;
-            rc = 0;
+        rc = mdb_env_open (self->env, dir, flags, 0600);
+    if (rc == 0)
+        rc = mdb_env_get_fd (self->env, &self->fd);
+    if (rc == 0 && !self->page_size && (rc = read_head (self->path, &head)) == 0)
+        rc = take_head (self, &head); /* LMDB has created the file */
+    return rc;
+}
+
+/* A new copy has no free pages, so it can be read in the order of the file. */
+static int adopt_copy (kv_t *self)
+{
+    uint8_t *block = memory_zalloc (MAP_UNIT);
+    int rc = 0;
+
+    for (uint64_t at = 0; rc == 0 && at < self->size; at += MAP_UNIT) {
+        const size_t len = self->size - at < MAP_UNIT ? self->size - at : MAP_UNIT;
+        const ssize_t n = pread (self->fd, block, len, (off_t)at);
+
+        rc = n < 0 ? errno : (size_t)n < len ? kv_condemn (self, "it is truncated") : 0;
+        for (size_t i = 0; rc == 0 && i < len; i += self->page_size)
+            kv_sums_set (self->sums, (at + i) / self->page_size,
+                         kv_sum (block + i, self->page_size));
+        page_cache_read (self->fd, at, at + len);
+    }
+    free (block);
+    return rc;
+}
+
+/* Computes the missing checksums, except for those that would delay a start. */
+static int step_adopt (kv_txn_t *txn, void *saved_meta)
+{
+    kv_t *self = txn->kv;
+
+    if (kv_sums_end (self->sums) && !txn->unchecked) {
+        kv_follow (txn, saved_meta);
+        return 0;
+    }
+    if (self->flags & KV_READONLY)
+        return 0;
+    if (self->size > KV_SMALL)
+        return txn->meta.trees[DB_TREE_FREE].root == DB_NO_PAGE ? adopt_copy (self) : 0;
+    posix_fadvise (self->fd, 0, 0, POSIX_FADV_WILLNEED);
+    return kv_verify_all (txn, NULL);
+}
+
+static int step_open_tables (kv_txn_t *txn, void *unused)
+{
+    kv_t *self = txn->kv;
+
+    (void)unused;
+    kv_verify_catalog (txn);
+    for (size_t i = 0; i < self->n; i++) {
+        int rc = mdb_dbi_open (txn->mdb, self->names[i], 0, &self->dbi[i]);
+
+        if (rc == MDB_NOTFOUND && txn->write) {
+            kv_verify_free_list (txn);
+            txn->written++;
+            rc = mdb_dbi_open (txn->mdb, self->names[i], MDB_CREATE, &self->dbi[i]);
         }
-    }
-    if (rc == 0)
-        rc = mdb_txn_commit (txn);
-    else if (txn)
-        mdb_txn_abort (txn);
-    if (rc != 0) {
-        if (opened)
-            kv_fail_write (self, err, rc, dir);
+        if (rc == 0)
+            mdb_set_compare (txn->mdb, self->dbi[i], db_compare);
+        else if (rc == MDB_NOTFOUND)
+            self->dbi[i] = KV_MISSING;
         else
-            kv_fail (err, rc, dir);
-        kv_close (&self);
+            return rc;
     }
-    return self;
+    return 0;
+}
+
+/* The checksums are read first, so that a running writer cannot put them ahead. */
+static int open_files (kv_t *self, const char *dir, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/" SUMS_FILE, dir);
+    kv_stamp_t saved;
+
+    self->sums = kv_sums_load (path, self->map_size / DB_PAGE_MIN, &saved);
+    free (path);
+    int rc = self->sums ? compare_with_sums (self, &saved) : ENOMEM;
+    if (rc == 0)
+        rc = open_environment (self, dir);
+    if (rc != 0)
+        return kv_fail_write (self, err, rc, dir);
+    kv_txn_t *txn = kv_begin (self, !(self->flags & KV_READONLY), err);
+    if (!txn)
+        return err->code;
+    if (self->adopted)
+        rc = kv_run (txn, step_adopt, &saved.meta);
+    if (rc == 0)
+        rc = kv_run (txn, step_open_tables, NULL);
+    if (rc == 0)
+        return kv_commit (self, &txn, err) < 0 ? wrap (err, "%s", dir) : DFS_OK;
+    kv_abort (&txn);
+    return kv_fail_write (self, err, rc, dir);
+}
+
+kv_t *kv_open (const char *dir, const char *const *tables, size_t n, uint64_t map_size,
+               int flags, dfs_error_t *err)
+{
+    dfs_error_t why;
+
+    assert (n <= KV_TABLES);
+    flags |= flags & KV_FILE ? KV_READONLY : 0;
+    if (!(flags & KV_READONLY) && mkdir (dir, 0700) < 0 && errno != EEXIST) {
+        fail_errno (err, "make directory %s", dir);
+        return NULL;
+    }
+    guard_install ();
+    guard_install_segv ();
+    /* A reader can catch another process while that writes a meta page. */
+    int tries = flags & KV_READONLY ? OPEN_TRIES : 1;
+    do {
+        kv_t *self = memory_zalloc (sizeof *self);
+
+        self->path = memory_printf ("%s%s", dir, flags & KV_FILE ? "" : "/data.mdb");
+        self->fd = -1;
+        self->flags = flags;
+        self->n = n;
+        self->names = tables;
+        self->fixed_map = map_size != KV_MAP_DISK;
+        self->map_size = choose_map_size (dir, self->path, map_size);
+        pthread_mutex_init (&self->committing, NULL);
+        pthread_mutex_init (&self->lock, NULL);
+        self->opened = open_files (self, dir, &why) == DFS_OK;
+        if (self->opened)
+            return self;
+        kv_close (&self);
+    } while (why.code == DFS_EDAMAGED && --tries > 0);
+    fail_from (err, why.code, &why);
+    return NULL;
 }
 
 void kv_close (kv_t **self_p)
@@ -301,10 +427,32 @@ void kv_close (kv_t **self_p)
     kv_t *self = *self_p;
     if (!self)
         return;
+    if (self->opened && !self->damaged && !(self->flags & KV_READONLY))
+        kv_sums_save (self->sums, &self->stamp, true);
     if (self->env)
-        mdb_env_close (self->env);
+        kv_close_environment (self);
+    kv_sums_destroy (&self->sums);
+    pthread_mutex_destroy (&self->committing);
+    pthread_mutex_destroy (&self->lock);
+    free (self->path);
     free (self);
     *self_p = NULL;
+}
+
+bool kv_adopted (const kv_t *self)
+{
+    return self->adopted;
+}
+
+int kv_forget (const char *dir, dfs_error_t *err)
+{
+    char *path = memory_printf ("%s/" SUMS_FILE, dir);
+    const bool absent =
+        access (path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
+    const int rc = absent ? DFS_OK : io_unlink (path, err);
+
+    free (path);
+    return rc;
 }
 
 MDB_env *kv_env (kv_t *self)
@@ -314,92 +462,12 @@ MDB_env *kv_env (kv_t *self)
 
 MDB_dbi kv_dbi (kv_t *self, size_t table)
 {
-    assert (table < self->n && self->dbi[table] != MISSING);
+    assert (table < self->n && self->dbi[table] != KV_MISSING);
     return self->dbi[table];
 }
 
 bool kv_has (kv_t *self, size_t table)
 {
     assert (table < self->n);
-    return self->dbi[table] != MISSING;
-}
-
-MDB_txn *kv_begin (kv_t *self, bool write, dfs_error_t *err)
-{
-    MDB_txn *txn = NULL;
-    /* A process that was killed while it read would keep every page since then from
-     * being used again. */
-    if (write)
-        mdb_reader_check (self->env, NULL);
-    int rc = mdb_txn_begin (self->env, NULL, write ? 0 : MDB_RDONLY, &txn);
-    if (rc != 0) {
-        kv_fail (err, rc, "begin database transaction");
-        return NULL;
-    }
-    return txn;
-}
-
-int kv_commit (kv_t *self, MDB_txn **txn_p, dfs_error_t *err)
-{
-    int rc = commit_hook ? commit_hook (commit_hook_arg) : 0;
-    if (rc != 0)
-        mdb_txn_abort (*txn_p);
-    else
-        rc = mdb_txn_commit (*txn_p);
-    *txn_p = NULL;
-    if (self->dirty_bytes)
-        memset (self->dirty_pages, 0, sizeof self->dirty_pages);
-    self->dirty_bytes = 0;
-    return rc ? kv_fail_write (self, err, rc, "commit database transaction") : DFS_OK;
-}
-
-void kv_abort (MDB_txn **txn_p)
-{
-    if (*txn_p)
-        mdb_txn_abort (*txn_p);
-    *txn_p = NULL;
-}
-
-/* LMDB does not write through the pointers it is given. */
-static MDB_val borrow (const void *data, size_t len)
-{
-    union {
-        const void *in;
-        void *out;
-    } p = {.in = data};
-    return (MDB_val){.mv_size = len, .mv_data = p.out};
-}
-
-int kv_get (kv_t *self, MDB_txn *txn, size_t table, const void *key, size_t key_len,
-            const void **value, size_t *len, dfs_error_t *err)
-{
-    MDB_val k = borrow (key, key_len);
-    MDB_val v;
-    int rc = mdb_get (txn, self->dbi[table], &k, &v);
-    if (rc == MDB_NOTFOUND)
-        return 0;
-    if (rc != 0)
-        return kv_fail (err, rc, "database read");
-    *value = v.mv_data;
-    *len = v.mv_size;
-    return 1;
-}
-
-int kv_put (kv_t *self, MDB_txn *txn, size_t table, const void *key, size_t key_len,
-            const void *value, size_t len, dfs_error_t *err)
-{
-    MDB_val k = borrow (key, key_len);
-    MDB_val v = borrow (value, len);
-    int rc = mdb_put (txn, self->dbi[table], &k, &v, 0);
-    return rc ? kv_fail_write (self, err, rc, "database write") : DFS_OK;
-}
-
-int kv_del (kv_t *self, MDB_txn *txn, size_t table, const void *key, size_t key_len,
-            dfs_error_t *err)
-{
-    MDB_val k = borrow (key, key_len);
-    int rc = mdb_del (txn, self->dbi[table], &k, NULL);
-    if (rc == MDB_NOTFOUND)
-        return 0;
-    return rc ? kv_fail_write (self, err, rc, "database delete") : 1;
+    return self->dbi[table] != KV_MISSING;
 }

@@ -12,7 +12,8 @@
 
 /* Writes the last committed state to the empty file FD, without syncing it. Fails with
  * DFS_ENOSPC before it writes anything if the copy would not fit, and with
- * DFS_ECANCELED soon after *CANCEL becomes nonzero. CANCEL may be NULL. */
+ * DFS_ECANCELED soon after *CANCEL becomes nonzero. CANCEL may be NULL. A page that
+ * fails its check gives DFS_EDAMAGED, and makes KV damaged. */
 int kv_copy (kv_t *kv, int fd, const atomic_int *cancel, dfs_error_t *err);
 
 #endif

@@ -12,6 +12,9 @@ common_libcommon_a_SOURCES = \
 	common/host.c common/host.h \
 	common/kv.c common/kv.h \
 	common/kv_copy.c common/kv_copy.h \
+	common/kv_cursor.c common/kv_page.h common/kv_private.h \
+	common/kv_sums.c common/kv_sums.h \
+	common/kv_tree.c common/kv_txn.c \
 	common/page_cache.c common/page_cache.h \
 	common/list.h \
 	common/log.c common/log.h \
@@ -78,6 +81,9 @@ t_unit_common_resolve_LDADD = $(common_libs) $(CMOCKA_LIBS)
 UNIT_TESTS += t/unit/common/kv_copy
 t_unit_common_kv_copy_SOURCES = t/unit/common/kv_copy.c
 t_unit_common_kv_copy_LDADD = $(common_libs) $(CMOCKA_LIBS)
+UNIT_TESTS += t/unit/common/kv_damage
+t_unit_common_kv_damage_SOURCES = t/unit/common/kv_damage.c
+t_unit_common_kv_damage_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_kv_SOURCES = t/unit/common/kv.c
 t_unit_common_kv_LDADD = $(common_libs) $(CMOCKA_LIBS)
 t_unit_common_daemon_SOURCES = t/unit/common/daemon.c

@@ -91,6 +91,10 @@ test_expect_success 'that check finds an unused function, and accepts an inlined
     )
 '
 
+test_expect_success 'only common/kv*.c call LMDB, so that every access is verified' '
+    sources | grep -v "^common/kv" | xargs grep -nowE "mdb_[a-z0-9_]+|kv_private" | grep -v mdb_strerror | none
+'
+
 test_expect_success 'the core does no I/O' '
     grep -nE "#include <(zmq|czmq|pthread|fcntl|sys/socket|lmdb)" -r broker/core | none
 '

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "broker/namespace/db/catalog.h"
 #include "broker/namespace/db/format_level.h"
@@ -12,6 +13,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/records/recent_changes.h"
 #include "common/clock.h"
+#include "common/memory.h"
 #include "msgs/level.h"
 
 #define SCRATCH_BUDGET (256 << 20)  /* several times what the largest entry takes */
@@ -44,6 +46,27 @@ static int load (namespace_t *self, dfs_error_t *err)
     return rc;
 }
 
+/* Pages without a checksum are taken on trust, so only the state hash can vouch for
+ * them. A large namespace leaves that to the daily check, which then begins at once. */
+static int check_adopted (namespace_t *self, dfs_error_t *err)
+{
+    unsigned __int128 sum = self->sum;
+    dfs_error_t why = {0};
+
+    if (!kv_adopted (self->view.kv))
+        return DFS_OK;
+    char *progress = memory_printf ("%s/" RECORD_SCAN_FILE, self->dir);
+    unlink (progress);
+    free (progress);
+    if (namespace_size (self) <= KV_SMALL &&
+        state_hash_sum (&self->view, &sum, &why) == 0 && sum != self->sum) {
+        fail (&why, DFS_EDAMAGED,
+              "the hash of the records differs from the stored hash");
+        kv_forget (self->dir, NULL); /* the next start must not trust the pages */
+    }
+    return why.code < 0 ? fail_from (err, why.code, &why) : DFS_OK;
+}
+
 namespace_t *namespace_open (const char *dir, dfs_error_t *err)
 {
     namespace_t *self = calloc (1, sizeof *self);
@@ -61,7 +84,8 @@ namespace_t *namespace_open (const char *dir, dfs_error_t *err)
     self->view.catalog = &self->catalog;
     self->view.cursors = self->cursors;
     self->view.kv = kv_open (self->dir, table_names, T_COUNT, KV_MAP_DISK, 0, err);
-    if (!self->view.kv || state_begin (self, err) < 0 || load (self, err) < 0) {
+    if (!self->view.kv || state_begin (self, err) < 0 || load (self, err) < 0 ||
+        check_adopted (self, err) < 0) {
         namespace_abandon (&self);
         wrap (err, "cannot open the metadata database");
     } else {
@@ -160,6 +184,15 @@ int namespace_commit (namespace_t *self, dfs_error_t *err)
     uncommitted_clear (&self->uncommitted);
     readers_tidy (self, clock_mono ());
     return 0;
+}
+
+int namespace_confirm (namespace_t *self, dfs_error_t *err)
+{
+    view_t *view = &self->view;
+    const int rc = view->txn ? kv_confirm (view->txn, err) : kv_damage (view->kv, err);
+
+    view->broken |= rc < 0;
+    return rc;
 }
 
 uint64_t namespace_ahead (namespace_t *self, uint64_t want)

@@ -76,6 +76,10 @@ int namespace_inspect (const char *dir, namespace_summary_t *out, dfs_error_t *e
 int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation,
                      dfs_error_t *err);
 
+/* Verifies again the pages that were read since the last call. The owner calls this
+ * before it passes results on. Returns DFS_OK or DFS_EDAMAGED. */
+int namespace_confirm (namespace_t *self, dfs_error_t *err);
+
 /* Index and term of the last entry applied; of the last one durable on disk. */
 uint64_t namespace_applied (const namespace_t *self);
 uint64_t namespace_term (const namespace_t *self);

@@ -51,7 +51,6 @@ typedef struct selfcheck {
     /* The storage thread sets these two before it passes the turn. */
     record_scan_t from;
     uint64_t delay;
-    dfs_error_t read_error; /* set before the turn is passed back */
 } selfcheck_t;
 
 /* --- the file --- */
@@ -135,9 +134,9 @@ static void *run (void *arg)
 
     while (wait_for_mail (self, (int)((self->delay + PAUSE_FACTOR * busy) / MS))) {
         const uint64_t start = clock_mono ();
+        dfs_error_t ignored; /* the step itself meets any lasting error */
 
-        self->read_error.code = DFS_OK;
-        record_scan_prefetch (ns, &self->from, &self->read_error);
+        record_scan_prefetch (ns, &self->from, &ignored);
         busy = clock_mono () - start;
         atomic_store (&self->ready, true);
         storage_push (self->storage, mail_new (MAIL_CHECKED, sizeof (mail_checked_t)));
@@ -156,25 +155,23 @@ static void finish (selfcheck_t *self, int result, const dfs_error_t *err)
     self->scanning = false;
     self->delay = PERIOD;
     memset (record_scan_of (self->storage->tables.ns), 0, sizeof (record_scan_t));
-    if (result < 0) {
+    if (result < 0)
         log_error ("namespace_unread", "err=\"%s\"", err->text);
-        return;
-    }
     self->saved.altered = result == SCAN_ALTERED;
-    self->saved.finished = self->saved.altered ? 0 : clock_wall ();
+    self->saved.finished = result == SCAN_INTACT ? clock_wall () : 0;
     save (self);
     mailbox_push (self->storage->config.out,
-                  mail_checked_new (self->saved.altered, false));
+                  mail_checked_new (result != SCAN_INTACT, false));
 }
 
 void selfcheck_step (selfcheck_t *self)
 {
     /* The mail may come from the check of a namespace that was closed since. */
-    if (!self || !atomic_exchange (&self->ready, false))
+    if (!self || self->storage->broken || !atomic_exchange (&self->ready, false))
         return;
     namespace_t *ns = self->storage->tables.ns;
-    dfs_error_t err = self->read_error;
-    const int result = err.code < 0 ? err.code : record_scan_step (ns, &err);
+    dfs_error_t err;
+    const int result = record_scan_step (ns, &err);
 
     if (result == SCAN_CONTINUES) {
         if (!self->scanning)
@@ -204,7 +201,7 @@ selfcheck_t *selfcheck_new (storage_t *storage)
     selfcheck_t *self = memory_zalloc (sizeof *self);
 
     self->storage = storage;
-    self->path = memory_printf ("%s/namespace/check", storage->config.dir);
+    self->path = memory_printf ("%s/namespace/" RECORD_SCAN_FILE, storage->config.dir);
     load (self);
     if (self->saved.altered) /* a restart must not hide the result */
         mailbox_push (storage->config.out, mail_checked_new (true, false));

@@ -135,7 +135,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         out->rows[out->n].result = result;
         out->n++;
     }
-    return DFS_OK;
+    return namespace_confirm (self->tables.ns, err);
 }
 
 /* Takes the mail. */

@@ -86,6 +86,8 @@ void storage_do_job (storage_t *self, job_t *job)
         return;
     }
     lookup_job (&self->tables, job);
+    if (namespace_confirm (self->tables.ns, &err) < 0)
+        job_refuse (job, DFS_EUNAVAIL, err.text);
     steps_prefetch (self, job);
     mailbox_push (self->config.out, job);
 }

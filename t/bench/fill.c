@@ -305,7 +305,7 @@ static void print_result (fill_t *self)
     for (size_t table = 0; table < T_COUNT; table++) {
         MDB_stat stat = {0};
 
-        mdb_stat (view->txn, kv_dbi (view->kv, table), &stat);
+        kv_stat (view->txn, table, &stat);
         printf ("%s\"%s\": %zu", table ? ", " : "", table_names[table],
                 stat.ms_psize * (stat.ms_branch_pages + stat.ms_leaf_pages +
                                  stat.ms_overflow_pages));

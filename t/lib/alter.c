@@ -16,7 +16,7 @@ static void die (const char *what)
     exit (1);
 }
 
-static void amend (kv_t *kv, MDB_txn *txn, unsigned __int128 more)
+static void amend (kv_t *kv, kv_txn_t *txn, unsigned __int128 more)
 {
     uint8_t hash[16], packed[4096];
     const void *value;
@@ -45,18 +45,18 @@ int main (int argc, char **argv)
     dfs_error_t err;
     uint8_t key[64], packed[65536];
     char dir[4096];
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
     MDB_val k, v;
 
     if (argc < 2)
         die ("usage: alter DIRECTORY-OF-A-BROKER [kept]");
     snprintf (dir, sizeof dir, "%s/namespace", argv[1]);
     kv_t *kv = kv_open (dir, table_names, T_COUNT, 1ULL << 40, 0, &err);
-    MDB_txn *txn = kv ? kv_begin (kv, true, &err) : NULL;
+    kv_txn_t *txn = kv ? kv_begin (kv, true, &err) : NULL;
     if (!txn)
         die (err.text);
-    if (mdb_cursor_open (txn, kv_dbi (kv, T_INODE), &cursor) ||
-        mdb_cursor_get (cursor, &k, &v, MDB_LAST) || k.mv_size > sizeof key)
+    if (kv_cursor_open (txn, T_INODE, &cursor) ||
+        kv_cursor_get (cursor, &k, &v, MDB_LAST) || k.mv_size > sizeof key)
         die ("no inode");
     size_t key_len = k.mv_size;
     memcpy (key, k.mv_data, key_len);
@@ -69,7 +69,7 @@ int main (int argc, char **argv)
     if (dfs__rec_inode__get_packed_size (inode) > sizeof packed)
         die ("the inode is too long");
     size_t len = dfs__rec_inode__pack (inode, packed);
-    mdb_cursor_close (cursor);
+    kv_cursor_close (cursor);
     dfs__rec_inode__free_unpacked (inode, NULL);
     if (kv_put (kv, txn, T_INODE, key, key_len, packed, len, &err) < 0)
         die (err.text);

@@ -34,7 +34,7 @@ struct ledger {
     ledger_summary_t committed;
 
     pthread_mutex_t writer; /* guards the rest, which is the open update */
-    MDB_txn *txn;
+    kv_txn_t *txn;
     ledger_summary_t draft;
     change_log_t changes;
     dfs_error_t failure;
@@ -86,25 +86,25 @@ static void pack_key (const object_t *object, uint8_t key[ROW_KEY])
 }
 
 /* Reads the first row at or after FROM, or only after it if SKIP is set. */
-static int seek_row (ledger_t *self, MDB_txn *txn, const object_t *from, bool skip,
+static int seek_row (ledger_t *self, kv_txn_t *txn, const object_t *from, bool skip,
                      row_t *row, dfs_error_t *err)
 {
     uint8_t key[ROW_KEY + 1] = {0};
     MDB_val k = {.mv_size = skip ? ROW_KEY + 1 : ROW_KEY, .mv_data = key}, v;
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
 
     pack_key (from, key);
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_CHUNKS), &cursor);
+    int rc = kv_cursor_open (txn, INDEX_CHUNKS, &cursor);
     if (rc == 0) {
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
-        mdb_cursor_close (cursor);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+        kv_cursor_close (cursor);
     }
     if (rc != 0)
-        return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, "read a row");
+        return rc == MDB_NOTFOUND ? 0 : kv_fail_write (self->kv, err, rc, "read a row");
     return unpack_value (v.mv_data, v.mv_size, row, sizeof *row, err);
 }
 
-static int step_in_key (ledger_t *self, MDB_txn *txn, const copykey_t *key, row_t *row,
+static int step_in_key (ledger_t *self, kv_txn_t *txn, const copykey_t *key, row_t *row,
                         dfs_error_t *err)
 {
     object_t from = {.key = *key, .id = row->state ? row->object.id : 0};
@@ -124,7 +124,7 @@ static int load (ledger_t *self, const char *path, const uint8_t disk_id[16],
     size_t len;
 
     self->kv = kv_open (path, tables, sizeof tables / sizeof *tables, MAP_SIZE, 0, err);
-    MDB_txn *txn = self->kv ? kv_begin (self->kv, false, err) : NULL;
+    kv_txn_t *txn = self->kv ? kv_begin (self->kv, false, err) : NULL;
     if (!txn)
         return err->code;
     int rc = kv_get (self->kv, txn, INDEX_META, SUMMARY_KEY, sizeof SUMMARY_KEY, &value,
@@ -202,7 +202,7 @@ ledger_summary_t ledger_summary (ledger_t *self)
 int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t *err)
 {
     dfs_error_t why;
-    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    kv_txn_t *txn = kv_begin (self->kv, false, &why);
     int rc = txn ? seek_row (self, txn, after ? after : &(object_t){0}, after != NULL,
                              row, &why)
                  : why.code;
@@ -211,20 +211,20 @@ int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t 
     return rc < 0 ? index_failure (&why, err) : rc;
 }
 
-static int seek_standby (ledger_t *self, MDB_txn *txn, const object_t *after,
+static int seek_standby (ledger_t *self, kv_txn_t *txn, const object_t *after,
                          row_t *row, dfs_error_t *err)
 {
     uint8_t key[ROW_KEY + 1] = {0};
     MDB_val k = {.mv_size = sizeof key, .mv_data = key}, v;
     MDB_cursor_op op = after ? MDB_SET_RANGE : MDB_FIRST;
-    MDB_cursor *cursor;
-    int found = 0, rc = mdb_cursor_open (txn, kv_dbi (self->kv, STANDBY), &cursor);
+    kv_cursor_t *cursor;
+    int found = 0, rc = kv_cursor_open (txn, STANDBY, &cursor);
 
     if (rc != 0)
         return kv_fail (err, rc, "read the standby objects");
     if (after)
         pack_key (after, key);
-    for (; found == 0 && (rc = mdb_cursor_get (cursor, &k, &v, op)) == 0;
+    for (; found == 0 && (rc = kv_cursor_get (cursor, &k, &v, op)) == 0;
          op = MDB_NEXT) {
         const void *value;
         size_t len;
@@ -236,7 +236,7 @@ static int seek_standby (ledger_t *self, MDB_txn *txn, const object_t *after,
         if (found == 1)
             found = row->state == ROW_STANDBY;
     }
-    mdb_cursor_close (cursor);
+    kv_cursor_close (cursor);
     return rc == 0 || rc == MDB_NOTFOUND
                ? found
                : kv_fail (err, rc, "read the standby objects");
@@ -246,7 +246,7 @@ int ledger_next_standby (ledger_t *self, const object_t *after, row_t *row,
                          dfs_error_t *err)
 {
     dfs_error_t why;
-    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    kv_txn_t *txn = kv_begin (self->kv, false, &why);
     int rc = txn ? seek_standby (self, txn, after, row, &why) : why.code;
 
     kv_abort (&txn);
@@ -256,7 +256,7 @@ int ledger_next_standby (ledger_t *self, const object_t *after, row_t *row,
 int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err)
 {
     dfs_error_t why;
-    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    kv_txn_t *txn = kv_begin (self->kv, false, &why);
     int rc = txn ? 1 : why.code;
 
     row->state = 0;
@@ -266,25 +266,27 @@ int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *
     return rc < 0 ? index_failure (&why, err) : rc;
 }
 
-static int read_oldest (ledger_t *self, MDB_txn *txn, row_t *row, dfs_error_t *err)
+static int read_oldest (ledger_t *self, kv_txn_t *txn, row_t *row, dfs_error_t *err)
 {
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
     MDB_val k, v;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_QUARANTINE), &cursor);
+    int rc = kv_cursor_open (txn, INDEX_QUARANTINE, &cursor);
 
     if (rc == 0) {
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_FIRST);
-        mdb_cursor_close (cursor);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_FIRST);
+        kv_cursor_close (cursor);
     }
     if (rc != 0)
-        return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, "read the quarantine");
+        return rc == MDB_NOTFOUND
+                   ? 0
+                   : kv_fail_write (self->kv, err, rc, "read the quarantine");
     return unpack_value (v.mv_data, v.mv_size, row, sizeof *row, err);
 }
 
 int ledger_oldest (ledger_t *self, row_t *row, dfs_error_t *err)
 {
     dfs_error_t why;
-    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    kv_txn_t *txn = kv_begin (self->kv, false, &why);
     int rc = txn ? read_oldest (self, txn, row, &why) : why.code;
 
     kv_abort (&txn);
@@ -295,7 +297,7 @@ int ledger_changes (ledger_t *self, uint64_t first, store_change_t *out, size_t 
                     dfs_error_t *err)
 {
     dfs_error_t why;
-    MDB_txn *txn = kv_begin (self->kv, false, &why);
+    kv_txn_t *txn = kv_begin (self->kv, false, &why);
     int rc = txn ? changes_read (self->kv, txn, first, out, max, &why) : why.code;
 
     kv_abort (&txn);

@@ -117,18 +117,18 @@ static int look (policy_use_t *use, view_t *view, arena_t *arena, size_t *max,
                  dfs_error_t *err)
 {
     enum table table = looked[use->table];
-    MDB_cursor *cursor = table_cursor (view, table, err);
+    kv_cursor_t *cursor = table_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k = {.mv_size = use->at.len, .mv_data = use->at.key}, v;
-    int rc = mdb_cursor_get (cursor, &k, &v, use->at.len ? MDB_SET_RANGE : MDB_FIRST);
+    int rc = kv_cursor_get (cursor, &k, &v, use->at.len ? MDB_SET_RANGE : MDB_FIRST);
     for (; rc == 0 && *max > 0;
-         (*max)--, rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
+         (*max)--, rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) {
         arena_reset (arena);
         void *rec = protobuf_c_message_unpack (type_of (table), arena_allocator (arena),
                                                v.mv_size, v.mv_data);
         if (!rec) {
-            mdb_cursor_close (cursor);
+            kv_cursor_close (cursor);
             return broken (view, err, DFS_EDAMAGED, table_names[table], 0);
         }
         count_one (use, table, rec);
@@ -137,7 +137,7 @@ static int look (policy_use_t *use, view_t *view, arena_t *arena, size_t *max,
         use->at.len = k.mv_size;
         memcpy (use->at.key, k.mv_data, k.mv_size);
     }
-    mdb_cursor_close (cursor);
+    kv_cursor_close (cursor);
     if (rc == 0)
         return 1;
     return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, table_names[table]);

@@ -69,17 +69,19 @@ int namespace_chunks_between (namespace_t *self, const uint8_t from[32],
     last.part = UINT16_MAX;
     copykey_pack (&first, key);
     copykey_pack (&last, end);
-    MDB_cursor *cursor = table_cursor (&self->view, T_CHUNK, err);
+    kv_cursor_t *cursor = table_cursor (&self->view, T_CHUNK, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k = {.mv_size = sizeof key, .mv_data = key}, v;
-    rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && n < max && k.mv_size == COPYKEY_LEN &&
            memcmp (k.mv_data, end, sizeof end) <= 0) {
         copykey_unpack (k.mv_data, &out[n++]);
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
-    mdb_cursor_close (cursor);
+    rc = table_end_scan (&self->view, T_CHUNK, cursor, rc, err);
+    if (rc < 0)
+        return rc;
     return (int)n;
 }
 
@@ -123,11 +125,11 @@ int namespace_chunks (namespace_t *self, const copykey_t *after, chunk_row_t *ou
         return rc;
     if (after)
         copykey_pack (after, key);
-    MDB_cursor *cursor = table_cursor (&self->view, T_CHUNK, err);
+    kv_cursor_t *cursor = table_cursor (&self->view, T_CHUNK, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k = {.mv_size = sizeof key, .mv_data = key}, v;
-    rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && n < max) {
         Dfs__RecChunk *rec = k.mv_size == COPYKEY_LEN
                                  ? dfs__rec_chunk__unpack (NULL, v.mv_size, v.mv_data)
@@ -139,10 +141,12 @@ int namespace_chunks (namespace_t *self, const copykey_t *after, chunk_row_t *ou
             chunk_describe (&self->view, rec, &out[n++].facts);
         }
         dfs__rec_chunk__free_unpacked (rec, NULL);
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
     bool damaged = rc == 0 && n < max;
-    mdb_cursor_close (cursor);
+    rc = table_end_scan (&self->view, T_CHUNK, cursor, rc, err);
+    if (rc < 0)
+        return rc;
     return damaged ? fail (err, DFS_EDAMAGED, "cannot decode a chunk record") : (int)n;
 }
 
@@ -193,20 +197,22 @@ int namespace_reclaim_rows (namespace_t *self, enum chunk_list list,
         len = reclaim_drop_key (key, &after->key, after->worker);
     else if (after)
         len = reclaim_key (key, after->index, &after->key);
-    MDB_cursor *cursor = table_cursor (&self->view, tables[list], err);
+    kv_cursor_t *cursor = table_cursor (&self->view, tables[list], err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k = {.mv_size = len, .mv_data = key}, v;
-    rc = mdb_cursor_get (cursor, &k, &v, after ? MDB_SET_RANGE : MDB_FIRST);
+    rc = kv_cursor_get (cursor, &k, &v, after ? MDB_SET_RANGE : MDB_FIRST);
     if (rc == 0 && after && k.mv_size == len && memcmp (k.mv_data, key, len) == 0)
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     bool good = true;
     while (good && rc == 0 && n < max) {
         good = read_row (list, &k, &v, &out[n]);
         n += good;
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
-    mdb_cursor_close (cursor);
+    rc = table_end_scan (&self->view, tables[list], cursor, rc, err);
+    if (rc < 0)
+        return rc;
     return good ? (int)n : fail (err, DFS_EDAMAGED, "cannot decode a reclaim record");
 }
 

@@ -27,22 +27,21 @@ int catalog_all (view_t *view, enum table table, const ProtobufCMessageDescripto
     *out = arena_alloc (arena, size * sizeof **out + 1);
     if (!*out)
         return refuse (err, DFS_ENOMEM);
-    MDB_cursor *cursor = table_cursor (view, table, err);
+    kv_cursor_t *cursor = table_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k, v;
     int rc = 0;
-    while (*n < size && mdb_cursor_get (cursor, &k, &v, MDB_NEXT) == 0) {
+    while (*n < size && (rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
         void *rec = protobuf_c_message_unpack (type, arena_allocator (arena), v.mv_size,
                                                v.mv_data);
         if (!rec) {
-            rc = broken (view, err, DFS_EDAMAGED, table_names[table], *n);
-            break;
+            kv_cursor_close (cursor);
+            return broken (view, err, DFS_EDAMAGED, table_names[table], *n);
         }
         (*out)[(*n)++] = rec;
     }
-    mdb_cursor_close (cursor);
-    return rc;
+    return table_end_scan (view, table, cursor, rc, err);
 }
 
 static uint64_t posix_key (bool group, uint32_t id)

@@ -12,12 +12,12 @@
 #include "msgs/level.h"
 
 #define DATA_FILE "data.mdb"
+#define FILE_MAP  (1 << 30) /* kv_open enlarges it for a larger file */
 
-static int read_state (const MDB_val *value, const char *path, uint64_t *index,
+static int read_state (const void *value, size_t len, const char *path, uint64_t *index,
                        dfs_error_t *err)
 {
-    Dfs__RecState *state =
-        dfs__rec_state__unpack (NULL, value->mv_size, value->mv_data);
+    Dfs__RecState *state = dfs__rec_state__unpack (NULL, len, value);
     if (!state)
         return fail (err, DFS_EDAMAGED,
                      "%s: the state record of the metadata is malformed", path);
@@ -28,10 +28,10 @@ static int read_state (const MDB_val *value, const char *path, uint64_t *index,
     return rc;
 }
 
-static int read_cluster (const MDB_val *value, const char *path, uint8_t id[16],
-                         dfs_error_t *err)
+static int read_cluster (const void *value, size_t len, const char *path,
+                         uint8_t id[16], dfs_error_t *err)
 {
-    Dfs__RecSeed *seed = dfs__rec_seed__unpack (NULL, value->mv_size, value->mv_data);
+    Dfs__RecSeed *seed = dfs__rec_seed__unpack (NULL, len, value);
     if (!seed || seed->cluster_id.len != 16) {
         if (seed)
             dfs__rec_seed__free_unpacked (seed, NULL);
@@ -44,51 +44,37 @@ static int read_cluster (const MDB_val *value, const char *path, uint8_t id[16],
 }
 
 /* What the environment that is the file PATH says of itself. */
-static int read_file (MDB_env *env, const char *path, uint64_t *index, uint8_t id[16],
-                      dfs_error_t *err)
+static int read_file (kv_t *kv, kv_txn_t *txn, const char *path, uint64_t *index,
+                      uint8_t id[16], dfs_error_t *err)
 {
-    MDB_txn *txn = NULL;
-    MDB_dbi dbi;
-    MDB_val key = {5, (void *)"state"}, seed = {4, (void *)"seed"}, value;
-    int rc = mdb_env_set_maxdbs (env, T_COUNT);
-    /* LMDB raises this to the size of the data. Its default is the writer's map. */
+    const void *value;
+    size_t len;
+    int rc = 0;
+
+    if (kv_has (kv, T_META))
+        rc = kv_get (kv, txn, T_META, "state", 5, &value, &len, err);
     if (rc == 0)
-        rc = mdb_env_set_mapsize (env, 1);
-    if (rc == 0)
-        rc = mdb_env_open (env, path, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, 0600);
-    if (rc == 0)
-        rc = mdb_txn_begin (env, NULL, MDB_RDONLY, &txn);
-    if (rc == 0)
-        rc = mdb_dbi_open (txn, table_names[T_META], 0, &dbi);
-    if (rc == 0)
-        rc = mdb_get (txn, dbi, &key, &value);
-    int code = rc == 0 ? read_state (&value, path, index, err)
-               : rc == MDB_NOTFOUND
-                   ? fail (err, DFS_EAGAIN, "%s has no metadata yet", path)
-                   : kv_fail (err, rc, path);
-    if (code == DFS_OK && id) {
-        memset (id, 0, 16);
-        rc = mdb_get (txn, dbi, &seed, &value);
-        if (rc == 0)
-            code = read_cluster (&value, path, id, err);
-        else if (rc != MDB_NOTFOUND)
-            code = kv_fail (err, rc, path);
-    }
-    if (txn)
-        mdb_txn_abort (txn);
-    return code;
+        return fail (err, DFS_EAGAIN, "%s has no metadata yet", path);
+    if (rc > 0)
+        rc = read_state (value, len, path, index, err);
+    if (rc < 0 || !id)
+        return rc;
+    memset (id, 0, 16);
+    rc = kv_get (kv, txn, T_META, "seed", 4, &value, &len, err);
+    return rc > 0 ? read_cluster (value, len, path, id, err) : rc;
 }
 
 int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[16],
                           dfs_error_t *err)
 {
-    MDB_env *env;
-    int rc = mdb_env_create (&env);
-    if (rc != 0)
-        return kv_fail (err, rc, path);
-    rc = read_file (env, path, index, cluster_id, err);
-    mdb_env_close (env);
-    return rc;
+    dfs_error_t why;
+    kv_t *kv = kv_open (path, table_names, T_META + 1, FILE_MAP, KV_FILE, &why);
+    kv_txn_t *txn = kv ? kv_begin (kv, false, &why) : NULL;
+    const int rc = txn ? read_file (kv, txn, path, index, cluster_id, &why) : why.code;
+
+    kv_abort (&txn);
+    kv_close (&kv);
+    return rc < 0 ? fail_from (err, rc, &why) : DFS_OK;
 }
 
 int namespace_copy (namespace_t *self, const char *path, uint64_t *index,
@@ -120,7 +106,11 @@ int namespace_put (const char *dir, const char *path, dfs_error_t *err)
     if (asprintf (&where, "%s/namespace", dir) < 0 ||
         asprintf (&file, "%s/" DATA_FILE, where) < 0)
         abort ();
-    int rc = io_rename (path, file, err);
+    int rc = kv_forget (where, err);
+    if (rc == DFS_OK)
+        rc = io_sync_dir (where, err);
+    if (rc == DFS_OK)
+        rc = io_rename (path, file, err);
     if (rc == DFS_OK)
         rc = io_sync_dir (where, err);
     free (where);

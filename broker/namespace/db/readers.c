@@ -15,7 +15,7 @@ enum { KEPT = 32 };
                           */
 
 typedef struct kept {
-    MDB_txn *txn; /* NULL: free */
+    kv_txn_t *txn; /* NULL: free */
     uint64_t index;
     uint64_t used;
 } kept_t;
@@ -119,9 +119,9 @@ void readers_tidy (namespace_t *ns, uint64_t now)
     pthread_mutex_unlock (&ns->lock);
 }
 
-static MDB_txn *take_kept (namespace_reader_t *self, uint64_t index)
+static kv_txn_t *take_kept (namespace_reader_t *self, uint64_t index)
 {
-    MDB_txn *txn = NULL;
+    kv_txn_t *txn = NULL;
     pthread_mutex_lock (&self->ns->lock);
     for (int i = 0; !txn && i < KEPT; i++)
         if (self->kept[i].txn && self->kept[i].index == index) {
@@ -178,15 +178,16 @@ int reader_take (namespace_reader_t *self, uint64_t index, snapshot_t *out,
 
 void reader_give (namespace_reader_t *self, snapshot_t *snapshot, bool keep)
 {
-    MDB_txn *drop = snapshot->view.txn;
+    kv_txn_t *drop = snapshot->view.txn;
     snapshot->view.txn = NULL;
+    kv_confirm (drop, NULL); /* the owner asks for the result before it replies */
     if (keep && !snapshot->view.broken) {
         pthread_mutex_lock (&self->ns->lock);
         kept_t *slot = &self->kept[0]; /* a free one, or the one used longest ago */
         for (int i = 0; i < KEPT && slot->txn; i++)
             if (!self->kept[i].txn || self->kept[i].used < slot->used)
                 slot = &self->kept[i];
-        MDB_txn *old = slot->txn;
+        kv_txn_t *old = slot->txn;
         *slot = (kept_t){.txn = drop, .index = snapshot->index, .used = clock_mono ()};
         pthread_mutex_unlock (&self->ns->lock);
         drop = old;
@@ -237,9 +238,7 @@ void namespace_reader_end (namespace_reader_t *self)
 {
     namespace_t *asked = self->asked;
 
-    for (int i = 0; i < T_COUNT; i++)
-        if (asked->cursors[i])
-            mdb_cursor_close (asked->cursors[i]);
+    kv_confirm (asked->view.txn, NULL);
     memset (asked->cursors, 0, sizeof asked->cursors);
     kv_abort (&asked->view.txn);
 }

@@ -32,14 +32,14 @@ void record_scan_adjust (record_scan_t *self, uint32_t table, const void *key,
 
 /* Advances through the current table until *BUDGET is used up. Returns LMDB's code,
  * which is MDB_NOTFOUND at the end of the table. */
-static int read_table (record_scan_t *self, MDB_cursor *cursor, size_t *budget)
+static int read_table (record_scan_t *self, kv_cursor_t *cursor, size_t *budget)
 {
     MDB_val k = {self->key_len, self->key}, v;
-    int rc = mdb_cursor_get (cursor, &k, &v, self->key_len ? MDB_SET_RANGE : MDB_FIRST);
+    int rc = kv_cursor_get (cursor, &k, &v, self->key_len ? MDB_SET_RANGE : MDB_FIRST);
 
     if (rc == 0 && is_behind (self, self->table, k.mv_data, k.mv_size))
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
-    for (; rc == 0; rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
+    for (; rc == 0; rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) {
         const size_t size = k.mv_size + v.mv_size + RECORD_OVERHEAD;
 
         if (k.mv_size == 0 || k.mv_size > sizeof self->key)
@@ -55,23 +55,23 @@ static int read_table (record_scan_t *self, MDB_cursor *cursor, size_t *budget)
     return rc;
 }
 
-static int advance (record_scan_t *self, kv_t *kv, MDB_txn *txn, dfs_error_t *err)
+static int advance (record_scan_t *self, kv_t *kv, kv_txn_t *txn, dfs_error_t *err)
 {
     size_t budget = RECORD_SCAN_STEP;
 
     while (budget > 0 && self->table < T_COUNT) {
-        MDB_cursor *cursor;
-        int rc = mdb_cursor_open (txn, kv_dbi (kv, self->table), &cursor);
+        kv_cursor_t *cursor;
+        int rc = kv_cursor_open (txn, self->table, &cursor);
 
         if (rc == 0) {
             rc = read_table (self, cursor, &budget);
-            mdb_cursor_close (cursor);
+            kv_cursor_close (cursor);
         }
         if (rc == MDB_NOTFOUND) {
             self->table++;
             self->key_len = 0;
         } else if (rc != 0)
-            return kv_fail (err, rc, table_names[self->table]);
+            return kv_fail_write (kv, err, rc, table_names[self->table]);
     }
     return DFS_OK;
 }
@@ -94,7 +94,7 @@ int record_scan_step (namespace_t *ns, dfs_error_t *err)
 int record_scan_prefetch (namespace_t *ns, const record_scan_t *from, dfs_error_t *err)
 {
     record_scan_t copy = *from;
-    MDB_txn *txn = kv_begin (ns->view.kv, false, err);
+    kv_txn_t *txn = kv_begin (ns->view.kv, false, err);
 
     if (!txn)
         return err->code;

@@ -10,6 +10,7 @@
 #include "broker/namespace/namespace.h"
 
 #define RECORD_SCAN_STEP (32 * 1024) /* bytes of records in one step */
+#define RECORD_SCAN_FILE "check"     /* holds the progress, next to data.mdb */
 
 /* A scan that has not begun is all zeros. */
 typedef struct record_scan {

@@ -175,8 +175,8 @@ typedef struct ways {
 
 typedef struct view {
     kv_t *kv;
-    MDB_txn *txn;
-    MDB_cursor **cursors; /* one per table, kept as long as TXN; NULL for readers */
+    kv_txn_t *txn;
+    kv_cursor_t **cursors; /* one per table, kept as long as TXN; NULL for readers */
     uint64_t at; /* 0: now; else names and inodes as they were after that log index */
     uint64_t at_ns;      /* its log time; 0: not known */
     uint32_t asker;      /* a walk goes no way that this user may not see; 0: any */
@@ -207,7 +207,7 @@ struct namespace_reader;
 struct namespace
 {
     view_t view; /* txn: the open write transaction */
-    MDB_cursor
+    kv_cursor_t
         *cursors[T_COUNT]; /* made on demand, ended by LMDB with the transaction */
     char *dir;
     uint64_t applied;

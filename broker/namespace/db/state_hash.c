@@ -66,15 +66,14 @@ static int sum_table (view_t *view, enum table table, unsigned __int128 *sum,
 {
     if (!table_exists (view, table))
         return 0;
-    MDB_cursor *cursor = table_cursor (view, table, err);
+    kv_cursor_t *cursor = table_cursor (view, table, err);
     if (!cursor)
         return err->code;
     MDB_val k, v;
     int rc;
-    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0)
+    while ((rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0)
         *sum += state_hash_stored (table, &k, &v);
-    mdb_cursor_close (cursor);
-    return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, table_names[table]);
+    return table_end_scan (view, table, cursor, rc, err);
 }
 
 int state_hash_sum (view_t *view, unsigned __int128 *sum, dfs_error_t *err)

@@ -86,15 +86,22 @@ static int lmdb_failed (view_t *view, int rc, enum table table, dfs_error_t *err
     return kv_fail_write (view->kv, err, rc, table_names[table]);
 }
 
+int table_end_scan (view_t *view, enum table table, kv_cursor_t *cursor, int rc,
+                    dfs_error_t *err)
+{
+    kv_cursor_close (cursor);
+    return rc == 0 || rc == MDB_NOTFOUND ? 0 : lmdb_failed (view, rc, table, err);
+}
+
 bool table_exists (view_t *view, enum table table)
 {
     return kv_has (view->kv, table);
 }
 
-MDB_cursor *table_cursor (view_t *view, enum table table, dfs_error_t *err)
+kv_cursor_t *table_cursor (view_t *view, enum table table, dfs_error_t *err)
 {
-    MDB_cursor *cursor = NULL;
-    int rc = mdb_cursor_open (view->txn, kv_dbi (view->kv, table), &cursor);
+    kv_cursor_t *cursor = NULL;
+    int rc = kv_cursor_open (view->txn, table, &cursor);
     if (rc != 0) {
         lmdb_failed (view, rc, table, err);
         return NULL;
@@ -104,7 +111,7 @@ MDB_cursor *table_cursor (view_t *view, enum table table, dfs_error_t *err)
 
 /* The cursor that the owner keeps for TABLE: a key beside the last one is found without
  * going down from the root, and what was found is changed in place. */
-static MDB_cursor *kept_cursor (view_t *view, enum table table, dfs_error_t *err)
+static kv_cursor_t *kept_cursor (view_t *view, enum table table, dfs_error_t *err)
 {
     if (!view->cursors[table])
         view->cursors[table] = table_cursor (view, table, err);
@@ -119,13 +126,15 @@ int table_fetch (view_t *view, enum table table, const void *key, size_t key_len
     int rc;
     if (!table_exists (view, table))
         return 0;
-    if (view->cursors) {
-        MDB_cursor *cursor = kept_cursor (view, table, err);
-        if (!cursor)
-            return err ? err->code : DFS_EINTERNAL;
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_SET);
-    } else
-        rc = mdb_get (view->txn, kv_dbi (view->kv, table), &k, &v);
+    if (!view->cursors) {
+        rc = kv_get (view->kv, view->txn, table, key, key_len, value, len, err);
+        view->broken |= rc < 0;
+        return rc;
+    }
+    kv_cursor_t *cursor = kept_cursor (view, table, err);
+    if (!cursor)
+        return err ? err->code : DFS_EINTERNAL;
+    rc = kv_cursor_get (cursor, &k, &v, MDB_SET);
     if (rc == MDB_NOTFOUND)
         return 0;
     if (rc != 0)
@@ -152,7 +161,7 @@ int table_read (view_t *view, enum table table, const void *key, size_t key_len,
     return 1;
 }
 
-static MDB_cursor *borrow_cursor (view_t *view, enum table table, dfs_error_t *err)
+static kv_cursor_t *borrow_cursor (view_t *view, enum table table, dfs_error_t *err)
 {
     return view->cursors ? kept_cursor (view, table, err)
                          : table_cursor (view, table, err);
@@ -163,13 +172,13 @@ int table_seek (view_t *view, enum table table, const void *key, size_t key_len,
 {
     if (!table_exists (view, table))
         return 0;
-    MDB_cursor *cursor = borrow_cursor (view, table, err);
+    kv_cursor_t *cursor = borrow_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     *found = borrow (key, key_len);
-    int rc = mdb_cursor_get (cursor, found, value, key_len ? MDB_SET_RANGE : MDB_FIRST);
+    int rc = kv_cursor_get (cursor, found, value, key_len ? MDB_SET_RANGE : MDB_FIRST);
     if (!view->cursors)
-        mdb_cursor_close (cursor);
+        kv_cursor_close (cursor);
     if (rc == MDB_NOTFOUND)
         return 0;
     return rc ? lmdb_failed (view, rc, table, err) : 1;
@@ -180,15 +189,15 @@ int table_before (view_t *view, enum table table, const void *key, size_t key_le
 {
     if (!table_exists (view, table))
         return 0;
-    MDB_cursor *cursor = borrow_cursor (view, table, err);
+    kv_cursor_t *cursor = borrow_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     *found = borrow (key, key_len);
-    int rc = mdb_cursor_get (cursor, found, value, MDB_SET_RANGE);
-    rc =
-        mdb_cursor_get (cursor, found, value, rc == MDB_NOTFOUND ? MDB_LAST : MDB_PREV);
+    int rc = kv_cursor_get (cursor, found, value, MDB_SET_RANGE);
+    if (rc == 0 || rc == MDB_NOTFOUND)
+        rc = kv_cursor_get (cursor, found, value, rc ? MDB_LAST : MDB_PREV);
     if (!view->cursors)
-        mdb_cursor_close (cursor);
+        kv_cursor_close (cursor);
     if (rc == MDB_NOTFOUND)
         return 0;
     return rc ? lmdb_failed (view, rc, table, err) : 1;
@@ -199,9 +208,9 @@ size_t table_size (view_t *view, enum table table)
     MDB_stat stat;
     if (!table_exists (view, table))
         return 0;
-    int rc = mdb_stat (view->txn, kv_dbi (view->kv, table), &stat);
-    assert (rc == 0);
-    return stat.ms_entries;
+    int rc = kv_stat (view->txn, table, &stat);
+    view->broken |= rc != 0;
+    return rc == 0 ? stat.ms_entries : 1;
 }
 
 /* Records how a write to TABLE affects locks. IN_HISTORY is the effect if the table
@@ -243,7 +252,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
     ns->view.ways_epoch += table == T_ACL || table == T_USER;
     note_effect (ns, table, how == PUT_ANY ? LOCKS_REWRITE : LOCKS_RETIRE);
     note_chunk (ns, table, key, key_len);
-    MDB_cursor *cursor = kept_cursor (view, table, err);
+    kv_cursor_t *cursor = kept_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     unsigned flags = MDB_NOOVERWRITE;
@@ -264,13 +273,12 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
     note_write (ns, table, key, key_len, delta);
     MDB_val k = borrow (key, key_len);
     MDB_val v = borrow (value, len);
-    int rc = mdb_cursor_put (cursor, &k, &v, flags);
+    int rc = kv_cursor_put (cursor, &k, &v, flags);
     if (rc == MDB_KEYEXIST)
         return table_broken (view, err, DFS_EDAMAGED, table,
                              "the key of a new record is a duplicate or out of order");
     if (rc != 0)
         return lmdb_failed (view, rc, table, err);
-    kv_note_write (view->kv, cursor, len);
     op->records++;
     return 0;
 }
@@ -312,10 +320,9 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
                              "the record to delete is missing");
     note_write (op->ns, table, key, key_len,
                 -state_hash_record (table, key, key_len, old, len));
-    rc = mdb_cursor_del (op->view->cursors[table], 0);
+    rc = kv_cursor_del (op->view->cursors[table]);
     if (rc != 0)
         return lmdb_failed (op->view, rc, table, err);
-    kv_note_write (op->view->kv, op->view->cursors[table], 0);
     op->records++;
     return 0;
 }

@@ -24,9 +24,14 @@ int table_seek (view_t *view, enum table table, const void *key, size_t key_len,
                 MDB_val *found, MDB_val *value, dfs_error_t *err);
 int table_before (view_t *view, enum table table, const void *key, size_t key_len,
                   MDB_val *found, MDB_val *value, dfs_error_t *err);
-/* Number of records. */
+/* Returns the number of records. After an error the view is broken, and the result is
+ * 1, so that no caller takes the table for empty. */
 size_t table_size (view_t *view, enum table table);
-MDB_cursor *table_cursor (view_t *view, enum table table, dfs_error_t *err);
+kv_cursor_t *table_cursor (view_t *view, enum table table, dfs_error_t *err);
+/* Closes CURSOR, whose last move has returned LMDB's code RC. Returns 0, or a negative
+ * code if that was an error. */
+int table_end_scan (view_t *view, enum table table, kv_cursor_t *cursor, int rc,
+                    dfs_error_t *err);
 /* False only where the environment is read without being opened for writing: an older
  * program did not make the table. It cannot have a cursor. */
 bool table_exists (view_t *view, enum table table);

@@ -257,12 +257,12 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
 {
     if (!table_exists (view, table))
         return 0;
-    MDB_cursor *cursor = table_cursor (view, table, err);
+    kv_cursor_t *cursor = table_cursor (view, table, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k, v;
     int rc;
-    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
+    while ((rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
         fprintf (file, "%s ", table_names[table]);
         if (key_fits (table, k.mv_size))
             print_key (file, table, k.mv_data, k.mv_size);
@@ -290,8 +290,7 @@ static int dump_table (view_t *view, enum table table, FILE *file, dfs_error_t *
             fprintf (file, ": %" PRIu64, get_be64 (v.mv_data));
         fputs ("\n", file);
     }
-    mdb_cursor_close (cursor);
-    return rc == MDB_NOTFOUND ? 0 : kv_fail (err, rc, table_names[table]);
+    return table_end_scan (view, table, cursor, rc, err);
 }
 
 int namespace_dump (const char *dir, FILE *file, dfs_error_t *err)

@@ -30,12 +30,12 @@ int fsck_each (fsck_t *f, enum table table, const ProtobufCMessageDescriptor *ty
 {
     if (!table_exists (&f->view, table))
         return 0;
-    MDB_cursor *cursor = table_cursor (&f->view, table, f->err);
+    kv_cursor_t *cursor = table_cursor (&f->view, table, f->err);
     if (!cursor)
         return f->err->code;
     MDB_val k, v;
     int rc;
-    while ((rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
+    while ((rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0) {
         arena_reset (f->arena);
         void *rec = NULL;
         if (type)
@@ -47,8 +47,7 @@ int fsck_each (fsck_t *f, enum table table, const ProtobufCMessageDescriptor *ty
         else
             check (f, k.mv_data, k.mv_size, rec);
     }
-    mdb_cursor_close (cursor);
-    return rc == MDB_NOTFOUND ? 0 : kv_fail (f->err, rc, table_names[table]);
+    return table_end_scan (&f->view, table, cursor, rc, f->err);
 }
 
 static int check_hash (fsck_t *f, const Dfs__RecState *state)
@@ -168,7 +167,9 @@ int namespace_fsck (const char *dir, void (*fault) (const char *text, void *arg)
     f.scratch = arena_new (256 * 1024 * 1024);
     f.digest = digest_new ();
     f.map = tally_new ();
-    int rc = f.view.txn ? run (&f) : f.err->code;
+    int rc = f.view.txn ? kv_check (f.view.txn, f.err) : f.err->code;
+    if (rc == DFS_OK)
+        rc = run (&f);
     kv_abort (&f.view.txn);
     kv_close (&f.view.kv);
     tally_destroy (&f.map);

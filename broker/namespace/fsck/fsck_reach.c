@@ -29,13 +29,13 @@ static void push (dirs_t *stack, uint64_t id)
 static int reach_dir (fsck_t *f, dirs_t *stack, uint64_t dir)
 {
     uint8_t key[KEY_MAX];
-    MDB_cursor *cursor = table_cursor (&f->view, T_DENTRY, f->err);
+    kv_cursor_t *cursor = table_cursor (&f->view, T_DENTRY, f->err);
     if (!cursor)
         return f->err->code;
     MDB_val k = {.mv_size = key_id (key, dir), .mv_data = key}, v;
-    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     for (; rc == 0 && memcmp (k.mv_data, key, 8) == 0;
-         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
+         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) {
         arena_reset (f->arena);
         Dfs__RecDentry *dentry =
             dfs__rec_dentry__unpack (arena_allocator (f->arena), v.mv_size, v.mv_data);
@@ -48,7 +48,7 @@ static int reach_dir (fsck_t *f, dirs_t *stack, uint64_t dir)
             push (stack, dentry->inode);
         }
     }
-    mdb_cursor_close (cursor);
+    kv_cursor_close (cursor);
     return rc == 0 || rc == MDB_NOTFOUND ? 0 : kv_fail (f->err, rc, "dentry");
 }
 

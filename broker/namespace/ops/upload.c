@@ -42,15 +42,17 @@ static int may_begin (op_t *op, dfs_error_t *err)
 {
     uint8_t key[KEY_MAX];
     key_id (key, op->session);
-    MDB_cursor *cursor = table_cursor (op->view, T_UPLOAD, err);
+    kv_cursor_t *cursor = table_cursor (op->view, T_UPLOAD, err);
     if (!cursor)
         return err ? err->code : DFS_EINTERNAL;
     MDB_val k = {.mv_size = 8, .mv_data = key}, v;
     unsigned n = 0;
-    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     for (; rc == 0 && memcmp (k.mv_data, key, 8) == 0; n++)
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
-    mdb_cursor_close (cursor);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
+    rc = table_end_scan (op->view, T_UPLOAD, cursor, rc, err);
+    if (rc < 0)
+        return rc;
     return n < UPLOADS_PER_SESSION ? 0
                                    : fail_reason (err, DFS_EAGAIN, REASON_UPLOAD_LIMIT);
 }

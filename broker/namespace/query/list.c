@@ -251,7 +251,7 @@ static int list (lister_t *l, const place_t *at)
     l->levels = arena_alloc (l->arena, (LIST_DEPTH + 1) * sizeof *l->levels);
     l->out->entries = arena_alloc (l->arena, l->limit * sizeof *l->out->entries);
     l->cursor = table_cursor (l->view, T_DENTRY, l->err);
-    MDB_cursor *kept[T_COUNT] = {0};
+    kv_cursor_t *kept[T_COUNT] = {0};
     l->view->cursors = kept; /* many look-ups beside each other */
     int rc = DFS_ENOMEM;
     if (!l->levels || !l->out->entries)
@@ -268,10 +268,10 @@ static int list (lister_t *l, const place_t *at)
             rc = l->asked->objects ? list_objects (l, at->inode) : fill (l);
     }
     if (l->cursor)
-        mdb_cursor_close (l->cursor);
+        kv_cursor_close (l->cursor);
     for (int i = 0; i < T_COUNT; i++)
         if (kept[i])
-            mdb_cursor_close (kept[i]);
+            kv_cursor_close (kept[i]);
     l->view->cursors = NULL;
     arena_destroy (&own);
     return rc;

@@ -107,7 +107,7 @@ static int seek_history (lister_t *l, MDB_val *k, MDB_val *v)
 
 static int seek_current (lister_t *l, MDB_val *k, MDB_val *v)
 {
-    const int rc = mdb_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
+    const int rc = kv_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
 
     if (rc == 0 || rc == MDB_NOTFOUND)
         return rc == 0;

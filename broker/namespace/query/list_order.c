@@ -52,7 +52,7 @@ static int check_cursor (lister_t *l, int rc, const MDB_val *k)
 static int next (lister_t *l, MDB_val *k, MDB_val *v)
 {
     if (!l->view->at)
-        return check_cursor (l, mdb_cursor_get (l->cursor, k, v, MDB_NEXT), k);
+        return check_cursor (l, kv_cursor_get (l->cursor, k, v, MDB_NEXT), k);
     int rc = list_history_next (l, k, v);
     return rc == 1 ? is_wanted (l, k) : rc;
 }
@@ -69,9 +69,9 @@ static int seek (lister_t *l, const char *after, size_t len, bool inclusive, MDB
         return found == 1 ? is_wanted (l, k) : found;
     }
     *k = (MDB_val){.mv_size = n, .mv_data = key};
-    int rc = mdb_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
+    int rc = kv_cursor_get (l->cursor, k, v, MDB_SET_RANGE);
     if (rc == 0 && !inclusive && k->mv_size == n && memcmp (k->mv_data, key, n) == 0)
-        rc = mdb_cursor_get (l->cursor, k, v, MDB_NEXT);
+        rc = kv_cursor_get (l->cursor, k, v, MDB_NEXT);
     return check_cursor (l, rc, k);
 }
 

@@ -40,7 +40,7 @@ typedef struct lister {
     arena_t *scratch; /* holds one record at a time */
     arena_t *arena;   /* holds the reply */
     const Dfs__List *asked;
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
     history_names_t then; /* at a point in time: the name found last */
     level_t *levels;
     size_t depth; /* levels in use */

@@ -351,12 +351,12 @@ size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *f
     size_t n = 0, looked = 0;
     if (state_begin (self, NULL) < 0)
         return 0;
-    MDB_cursor *cursor = table_cursor (&self->view, T_SESSION, NULL);
+    kv_cursor_t *cursor = table_cursor (&self->view, T_SESSION, NULL);
     if (!cursor)
         return 0;
     MDB_val k = {.mv_size = key_id (key, *from), .mv_data = key}, v;
     uint64_t tombstone = time_ns > TOMBSTONE_NS ? time_ns - TOMBSTONE_NS : 0;
-    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
+    int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
         if (looked % 256 == 0)
             arena_reset (self->scratch);
@@ -364,10 +364,10 @@ size_t namespace_idle_sessions (namespace_t *self, uint64_t time_ns, uint64_t *f
             arena_allocator (self->scratch), v.mv_size, v.mv_data);
         if (rec && rec->seen_ns < (rec->expired ? tombstone : time_ns))
             out[n++] = get_be64 (k.mv_data);
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
     *from = rc == 0 ? get_be64 (k.mv_data) : 0;
-    mdb_cursor_close (cursor);
+    table_end_scan (&self->view, T_SESSION, cursor, rc, NULL);
     return n;
 }
 
@@ -386,20 +386,20 @@ size_t namespace_lockers (namespace_t *self, namespace_place_t *at, uint64_t *ou
     MDB_val k, v;
     if (state_begin (self, NULL) < 0 || table_size (&self->view, T_LOCK) == 0)
         return at->len = 0;
-    MDB_cursor *cursor = table_cursor (&self->view, T_LOCK, NULL);
+    kv_cursor_t *cursor = table_cursor (&self->view, T_LOCK, NULL);
     if (!cursor)
         return 0;
     k = (MDB_val){.mv_size = at->len, .mv_data = at->key};
-    int rc = mdb_cursor_get (cursor, &k, &v, at->len ? MDB_SET_RANGE : MDB_FIRST);
+    int rc = kv_cursor_get (cursor, &k, &v, at->len ? MDB_SET_RANGE : MDB_FIRST);
     for (; rc == 0 && n < max && looked < SESSIONS_LOOKED; looked++) {
         uint64_t session = get_be64 ((const uint8_t *)k.mv_data + 8);
         if (!has_number (out, n, session))
             out[n++] = session;
-        rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
     at->len = rc == 0 ? k.mv_size : 0;
     memcpy (at->key, k.mv_data, at->len);
-    mdb_cursor_close (cursor);
+    table_end_scan (&self->view, T_LOCK, cursor, rc, NULL);
     return n;
 }
 

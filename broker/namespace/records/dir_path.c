@@ -31,11 +31,11 @@ static int scan_for_name (path_builder_t *builder, enum table table, int max,
 {
     size_t tail = table == T_PAST_DENTRY ? 9 : 0;
     uint8_t key[KEY_MAX];
-    MDB_cursor *cursor = table_cursor (builder->view, table, builder->err);
+    kv_cursor_t *cursor = table_cursor (builder->view, table, builder->err);
     if (!cursor)
         return builder->err->code;
     MDB_val k = {.mv_size = key_id (key, parent), .mv_data = key}, v;
-    int rc = mdb_cursor_get (cursor, &k, &v, MDB_SET_RANGE), found = 0;
+    int rc = kv_cursor_get (cursor, &k, &v, MDB_SET_RANGE), found = 0;
     for (int i = 0; rc == 0 && !found && i < max; i++) {
         if (memcmp (k.mv_data, key, 8) != 0 || k.mv_size <= 8 + tail)
             break;
@@ -47,10 +47,10 @@ static int scan_for_name (path_builder_t *builder, enum table table, int max,
         if (found)
             memcpy (out, (const uint8_t *)k.mv_data + 8, *len);
         else
-            rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT);
+            rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT);
     }
-    mdb_cursor_close (cursor);
-    return found;
+    rc = table_end_scan (builder->view, table, cursor, rc, builder->err);
+    return rc < 0 ? rc : found;
 }
 
 /* Works like scan_for_name for an existing directory, and caches the name. Gateways

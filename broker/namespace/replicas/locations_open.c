@@ -13,6 +13,7 @@
 
 #include "broker/namespace/replicas/locations_private.h"
 #include "common/io.h"
+#include "common/kv.h"
 #include "common/log.h"
 #include "common/memory.h"
 
@@ -74,8 +75,10 @@ static int delete_previous (const char *path, dfs_error_t *err)
 static int delete_all (const char *path, const dfs_error_t *why, dfs_error_t *err)
 {
     log_info ("locations_renewed", "dir=%s why=\"%s\"", path, why->text);
-    const int rc = delete_previous (path, err);
+    int rc = kv_forget (path, err);
 
+    if (rc == DFS_OK)
+        rc = delete_previous (path, err);
     return rc < 0 ? rc : delete_environment (path, err);
 }
 
@@ -172,7 +175,7 @@ static int begin_migration (const char *path, dfs_error_t *err)
         return DFS_OK;
     previous_close (&previous);
     log_info ("locations_migrating", "dir=%s", path);
-    if (delete_previous (path, err) < 0 ||
+    if (delete_previous (path, err) < 0 || kv_forget (path, err) < 0 ||
         io_mkdir (join (to, path, PREVIOUS), 0700, err) < 0 ||
         io_rename (join (from, path, "/data.mdb"),
                    join (to, path, PREVIOUS "/data.mdb"), err) < 0 ||

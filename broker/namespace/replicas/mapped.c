@@ -4,7 +4,6 @@
 #include "broker/namespace/replicas/mapped.h"
 
 #include <assert.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -24,15 +23,11 @@
 
 struct mapped {
     kv_t *kv;
-    MDB_txn *txn;
-    const char *const *tables;
+    kv_txn_t *txn;
     size_t n_tables;
-    MDB_dbi dbis[MAPPED_TABLES];
-    MDB_cursor *cursors[MAPPED_TABLES];
+    kv_cursor_t *cursors[MAPPED_TABLES];
     enum mapped_mode mode;
     dfs_error_t failure;
-    bool wrecked; /* a fault has interrupted a change to LMDB's own structures */
-    mapped_t *next_wreck;
     /* The arguments of the running step, which it replaces with its result. */
     size_t table;
     size_t key_len, len;
@@ -40,10 +35,6 @@ struct mapped {
     uint8_t value[CHECKSUM + MAPPED_VALUE_MAX];
     bool exact; /* the record that was found has the requested key */
 };
-
-/* LMDB cannot close an environment after a fault in a write, because its transaction
- * still points to cursors on the abandoned stack. Such environments stay here. */
-static _Atomic (mapped_t *) wrecks;
 
 /* Returns 0, MDB_NOTFOUND or another LMDB code. */
 typedef int (step_f) (mapped_t *self);
@@ -63,7 +54,7 @@ int mapped_damaged (mapped_t *self, const char *what, dfs_error_t *err)
 }
 
 /* Returns 1 if STEP succeeds, 0 if it finds no record, or a negative code. */
-static int run (mapped_t *self, step_f *step, bool writes, dfs_error_t *err)
+static int run (mapped_t *self, step_f *step, dfs_error_t *err)
 {
     guard_t guard;
 
@@ -71,7 +62,6 @@ static int run (mapped_t *self, step_f *step, bool writes, dfs_error_t *err)
         return mapped_failure (self, err);
     if (sigsetjmp (*guard_begin (&guard), 0)) {
         guard_end (&guard);
-        self->wrecked = writes;
         return mapped_damaged (self, "a page is missing or malformed", err);
     }
     const int rc = step (self);
@@ -86,34 +76,16 @@ static int run (mapped_t *self, step_f *step, bool writes, dfs_error_t *err)
 
 /* --- opening and committing --- */
 
-static void on_assertion (MDB_env *env, const char *text)
-{
-    (void)env;
-    (void)text;
-    guard_escape ();
-}
-
 static int step_begin (mapped_t *self)
 {
     const bool write = self->mode == MAPPED_WRITE;
     int rc = 0;
 
     self->txn = kv_begin (self->kv, write, &self->failure);
-    for (size_t i = 0; self->txn && rc == 0 && i < self->n_tables; i++) {
-        rc = mdb_dbi_open (self->txn, self->tables[i], write ? MDB_CREATE : 0,
-                           &self->dbis[i]);
-        if (rc == 0)
-            rc = mdb_cursor_open (self->txn, self->dbis[i], &self->cursors[i]);
-    }
-    return rc == MDB_NOTFOUND ? MDB_INCOMPATIBLE : rc;
-}
-
-static void close_cursors (mapped_t *self)
-{
-    for (size_t i = 0; i < self->n_tables; i++) {
-        mdb_cursor_close (self->cursors[i]);
-        self->cursors[i] = NULL;
-    }
+    for (size_t i = 0; self->txn && rc == 0 && i < self->n_tables; i++)
+        rc = kv_has (self->kv, i) ? kv_cursor_open (self->txn, i, &self->cursors[i])
+                                  : MDB_INCOMPATIBLE;
+    return rc;
 }
 
 mapped_t *mapped_open (const char *dir, const char *const *tables, size_t n,
@@ -122,17 +94,11 @@ mapped_t *mapped_open (const char *dir, const char *const *tables, size_t n,
     mapped_t *self = memory_zalloc (sizeof *self);
 
     assert (n <= MAPPED_TABLES);
-    guard_install ();
-    guard_install_segv ();
-    self->tables = tables;
     self->n_tables = n;
     self->mode = mode;
-    /* Without tables, kv_open reads only the two header pages, which it verifies. */
-    self->kv = kv_open (dir, NULL, 0, KV_MAP_DISK,
+    self->kv = kv_open (dir, tables, n, KV_MAP_DISK,
                         mode == MAPPED_WRITE ? 0 : KV_READONLY, &self->failure);
-    if (self->kv)
-        mdb_env_set_assert (kv_env (self->kv), on_assertion);
-    if (run (self, step_begin, mode == MAPPED_WRITE, err) < 0)
+    if (run (self, step_begin, err) < 0)
         mapped_close (&self);
     return self;
 }
@@ -144,11 +110,6 @@ void mapped_close (mapped_t **self_p)
     *self_p = NULL;
     if (!self)
         return;
-    if (self->wrecked) {
-        self->next_wreck = atomic_exchange (&wrecks, self);
-        return;
-    }
-    close_cursors (self);
     kv_abort (&self->txn);
     kv_close (&self->kv);
     free (self);
@@ -157,9 +118,8 @@ void mapped_close (mapped_t **self_p)
 static uint64_t free_space (const mapped_t *self)
 {
     struct statvfs fs;
-    int fd = -1;
+    const int fd = kv_fd (self->kv);
 
-    mdb_env_get_fd (kv_env (self->kv), &fd);
     return fstatvfs (fd, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
 }
 
@@ -182,13 +142,12 @@ uint64_t mapped_dirty_bytes (const mapped_t *self)
 
 static int step_commit (mapped_t *self)
 {
-    close_cursors (self);
     return kv_commit (self->kv, &self->txn, &self->failure) < 0 ? 0 : step_begin (self);
 }
 
 int mapped_commit (mapped_t *self, dfs_error_t *err)
 {
-    const int rc = run (self, step_commit, true, err);
+    const int rc = run (self, step_commit, err);
 
     return rc < 0 ? rc : DFS_OK;
 }
@@ -232,10 +191,10 @@ static int compare (const MDB_val *a, const MDB_val *b)
  * absence of a key is therefore believed only if both of its neighbors are intact. */
 static int step_seek (mapped_t *self)
 {
-    MDB_cursor *cursor = self->cursors[self->table];
+    kv_cursor_t *cursor = self->cursors[self->table];
     const MDB_val wanted = {.mv_size = self->key_len, .mv_data = self->key};
     MDB_val key = wanted, value = {0}, left, left_value;
-    const int rc = mdb_cursor_get (cursor, &key, &value, MDB_SET_RANGE);
+    const int rc = kv_cursor_get (cursor, &key, &value, MDB_SET_RANGE);
 
     if (rc != 0 && rc != MDB_NOTFOUND)
         return rc;
@@ -244,7 +203,7 @@ static int step_seek (mapped_t *self)
     self->exact = rc == 0 && compare (&key, &wanted) == 0;
     if (!self->exact) {
         const int before =
-            mdb_cursor_get (cursor, &left, &left_value, rc == 0 ? MDB_PREV : MDB_LAST);
+            kv_cursor_get (cursor, &left, &left_value, rc == 0 ? MDB_PREV : MDB_LAST);
 
         if (before != 0 && before != MDB_NOTFOUND)
             return before;
@@ -273,7 +232,7 @@ int mapped_seek (mapped_t *self, size_t table, const void *key, size_t key_len,
                  mapped_record_t *out, dfs_error_t *err)
 {
     set_key (self, table, key, key_len);
-    const int rc = run (self, step_seek, false, err);
+    const int rc = run (self, step_seek, err);
 
     if (rc > 0)
         *out = (mapped_record_t){.key = self->key,
@@ -293,16 +252,13 @@ int mapped_get (mapped_t *self, size_t table, const void *key, size_t key_len,
 
 static int step_put (mapped_t *self)
 {
-    MDB_cursor *cursor = self->cursors[self->table];
+    kv_cursor_t *cursor = self->cursors[self->table];
     MDB_val key = {.mv_size = self->key_len, .mv_data = self->key};
     MDB_val value = {.mv_size = self->len, .mv_data = self->value};
 
     put_le32 (self->value, checksum (self->table, &key, self->value + CHECKSUM,
                                      self->len - CHECKSUM));
-    const int rc = mdb_cursor_put (cursor, &key, &value, 0);
-    if (rc == 0)
-        kv_note_write (self->kv, cursor, self->len);
-    return rc;
+    return kv_cursor_put (cursor, &key, &value, 0);
 }
 
 int mapped_put (mapped_t *self, size_t table, const void *key, size_t key_len,
@@ -312,19 +268,14 @@ int mapped_put (mapped_t *self, size_t table, const void *key, size_t key_len,
     set_key (self, table, key, key_len);
     memmove (self->value + CHECKSUM, value, len);
     self->len = CHECKSUM + len;
-    const int rc = run (self, step_put, true, err);
+    const int rc = run (self, step_put, err);
 
     return rc < 0 ? rc : rc == 0 ? mapped_damaged (self, "a write has failed", err) : 0;
 }
 
 static int step_delete (mapped_t *self)
 {
-    MDB_cursor *cursor = self->cursors[self->table];
-    const int rc = mdb_cursor_del (cursor, 0);
-
-    if (rc == 0)
-        kv_note_write (self->kv, cursor, 0);
-    return rc;
+    return kv_cursor_del (self->cursors[self->table]);
 }
 
 int mapped_delete (mapped_t *self, size_t table, const void *key, size_t key_len,
@@ -334,7 +285,7 @@ int mapped_delete (mapped_t *self, size_t table, const void *key, size_t key_len
     int rc = mapped_get (self, table, key, key_len, &record, err);
 
     if (rc > 0)
-        rc = run (self, step_delete, true, err);
+        rc = run (self, step_delete, err);
     return rc < 0    ? rc
            : rc == 0 ? mapped_damaged (self, "a record is missing", err)
                      : 0;
@@ -343,7 +294,7 @@ int mapped_delete (mapped_t *self, size_t table, const void *key, size_t key_len
 static int step_count (mapped_t *self)
 {
     MDB_stat stat = {0};
-    const int rc = mdb_stat (self->txn, self->dbis[self->table], &stat);
+    const int rc = kv_stat (self->txn, self->table, &stat);
 
     self->len = stat.ms_entries;
     return rc;
@@ -352,5 +303,5 @@ static int step_count (mapped_t *self)
 uint64_t mapped_count (mapped_t *self, size_t table)
 {
     self->table = table;
-    return run (self, step_count, false, NULL) > 0 ? self->len : 0;
+    return run (self, step_count, NULL) > 0 ? self->len : 0;
 }

@@ -49,13 +49,13 @@ static int count_snapshots (view_t *view, bool readers, size_t max, size_t *n,
     *n = 0;
     if (table_size (view, T_SNAPSHOT) < max)
         return 0;
-    MDB_cursor *cursor = table_cursor (view, T_SNAPSHOT, err);
+    kv_cursor_t *cursor = table_cursor (view, T_SNAPSHOT, err);
     if (!cursor)
         return err->code;
-    while (mdb_cursor_get (cursor, &k, &v, MDB_NEXT) == 0)
+    int rc;
+    while ((rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) == 0)
         *n += (((const char *)k.mv_data)[8] == READER_PREFIX) == readers;
-    mdb_cursor_close (cursor);
-    return 0;
+    return table_end_scan (view, T_SNAPSHOT, cursor, rc, err);
 }
 
 /* Returns DFS_EPRUNED unless the state after log index AT is complete for every policy

@@ -17,7 +17,7 @@ static void open_reader (world_t *w)
     namespace_t *ns = w->fx.ns;
 
     assert_ok (state_begin (ns, NULL));
-    assert_int_equal (mdb_env_set_flags (mdb_txn_env (ns->view.txn), MDB_NOSYNC, 1), 0);
+    assert_int_equal (mdb_env_set_flags (kv_env (ns->view.kv), MDB_NOSYNC, 1), 0);
     assert_ok (namespace_commit (ns, NULL));
     w->reader = namespace_reader_new (ns, NULL);
     assert_non_null (w->reader);

@@ -460,7 +460,7 @@ static void test_kv (void **state)
     static const char *const tables[] = {"a", "b"};
     kv_t *kv = kv_open (dir, tables, 2, 1 << 24, 0, &err);
     assert_non_null (kv);
-    MDB_txn *txn = kv_begin (kv, true, &err);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
     assert_int_equal (kv_put (kv, txn, 1, "k", 1, "value", 5, &err), 0);
     const void *v;
     size_t len;
@@ -476,6 +476,7 @@ static void test_kv (void **state)
     kv_abort (&txn);
     kv_close (&kv);
     char path[64];
+    kv_forget (dir, NULL);
     snprintf (path, sizeof path, "%s/data.mdb", dir);
     unlink (path);
     snprintf (path, sizeof path, "%s/lock.mdb", dir);

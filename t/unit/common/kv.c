@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "common/kv.h"
+#include "common/kv_private.h"
 #include "common/rng.h"
 #include "common/units.h"
 #include "t/lib/skip.h"
@@ -29,6 +29,7 @@ static bool own_mounts;
 static void clean (const char *dir)
 {
     char path[100];
+    kv_forget (dir, NULL);
     snprintf (path, sizeof path, "%s/data.mdb", dir);
     unlink (path);
     snprintf (path, sizeof path, "%s/lock.mdb", dir);
@@ -42,7 +43,7 @@ static int write_some (kv_t *kv, unsigned n, size_t len, int fill, dfs_error_t *
     int rc = 0;
     assert_non_null (value);
     memset (value, fill, len);
-    MDB_txn *txn = kv_begin (kv, true, err);
+    kv_txn_t *txn = kv_begin (kv, true, err);
     assert_non_null (txn);
     for (unsigned i = 0; rc == 0 && i < n; i++)
         rc = kv_put (kv, txn, 0, &i, sizeof i, value, len, err);
@@ -65,7 +66,7 @@ static int reader (const char *dir, const int go[2], const int told[2])
     if (read (go[0], &byte, 1) != 1)
         return 2;
     kv_t *kv = kv_open (dir, tables, 1, MAP, KV_READONLY, NULL);
-    MDB_txn *txn = kv ? kv_begin (kv, false, NULL) : NULL;
+    kv_txn_t *txn = kv ? kv_begin (kv, false, NULL) : NULL;
     if (!txn || kv_get (kv, txn, 0, &key, sizeof key, &value, &len, NULL) != 1)
         return 3;
     if (write (told[1], "r", 1) != 1 || read (go[0], &byte, 1) != 1)
@@ -236,8 +237,8 @@ static void keys_sort_as_lmdb_sorts_them (void **state)
     assert_non_null (mkdtemp (dir));
     kv_t *kv = kv_open (dir, tables, 1, MAP, 0, &err);
     assert_non_null (kv);
-    MDB_txn *txn = kv_begin (kv, false, &err);
-    assert_int_equal (mdb_dbi_open (txn, NULL, 0, &plain), 0);
+    kv_txn_t *txn = kv_begin (kv, false, &err);
+    assert_int_equal (mdb_dbi_open (txn->mdb, NULL, 0, &plain), 0);
     rng_seed (&rng, 1);
     for (int i = 0; i < 100000; i++) {
         uint8_t one[20], other[sizeof one];
@@ -248,8 +249,8 @@ static void keys_sort_as_lmdb_sorts_them (void **state)
         }
         const MDB_val a = {1 + rng_below (&rng, sizeof one), one};
         const MDB_val b = {1 + rng_below (&rng, sizeof one), other};
-        int ours = mdb_cmp (txn, kv_dbi (kv, 0), &a, &b);
-        int theirs = mdb_cmp (txn, plain, &a, &b);
+        int ours = mdb_cmp (txn->mdb, kv_dbi (kv, 0), &a, &b);
+        int theirs = mdb_cmp (txn->mdb, plain, &a, &b);
         assert_int_equal (ours < 0, theirs < 0);
         assert_int_equal (ours > 0, theirs > 0);
     }

@@ -67,7 +67,7 @@ static int teardown (void **state)
 /* Writes or deletes N random keys in one transaction, the same in tables A and B. */
 static void change (unsigned n)
 {
-    MDB_txn *txn = kv_begin (kv, true, NULL);
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
 
     while (n--) {
         const size_t len = rng_below (&rng, rng_below (&rng, 5) ? 300 : VALUE_MAX);
@@ -104,7 +104,7 @@ static uint64_t size_of (const char *name)
 /* Compares table A of FIRST with table B of SECOND. */
 static void expect_same (kv_t *first, kv_t *second)
 {
-    MDB_txn *a = kv_begin (first, false, NULL), *b = kv_begin (second, false, NULL);
+    kv_txn_t *a = kv_begin (first, false, NULL), *b = kv_begin (second, false, NULL);
 
     for (uint64_t i = 0; i < KEYS; i++) {
         const void *x = NULL, *y = NULL;
@@ -138,6 +138,8 @@ static void expect_exact_copy (void)
     char *live = memory_strdup (path_of ("live/data.mdb"));
     assert_int_equal (rename (path_of ("copy/data.mdb"), live), 0);
     free (live);
+    assert_int_equal (kv_forget (path_of ("live"), NULL), DFS_OK);
+    assert_int_equal (kv_forget (path_of ("copy"), NULL), DFS_OK);
     kv = kv_open (path_of ("live"), tables, TABLES, GIB, KV_NOSYNC, NULL);
 }
 
@@ -147,7 +149,7 @@ static void copy_is_complete_and_compact (void **state)
     (void)state;
     expect_exact_copy ();
     for (unsigned round = 0; round < 4; round++) {
-        MDB_txn *reader = round % 2 ? kv_begin (kv, false, NULL) : NULL;
+        kv_txn_t *reader = round % 2 ? kv_begin (kv, false, NULL) : NULL;
 
         change (3000);
         for (int i = 0; i < 100; i++)
@@ -160,7 +162,7 @@ static void copy_is_complete_and_compact (void **state)
 
 static void copy_lacks_deleted_records (void **state)
 {
-    MDB_txn *txn = kv_begin (kv, true, NULL);
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
     size_t len;
     void *data;
 

@@ -99,29 +99,29 @@ uint64_t changes_keep_from (uint64_t first, uint64_t next, uint64_t replicas,
     return next > first + kept ? next - kept : first;
 }
 
-static int prune (kv_t *kv, MDB_txn *txn, uint64_t first, size_t max, dfs_error_t *err)
+static int prune (kv_t *kv, kv_txn_t *txn, uint64_t first, size_t max, dfs_error_t *err)
 {
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_CHANGES, &cur);
     if (rc != 0)
-        return kv_fail (err, rc, "prune the change records of the index");
+        return kv_fail_write (kv, err, rc, "prune the change records of the index");
     MDB_val k, v;
     for (size_t i = 0; i < max; i++) {
-        rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
+        rc = kv_cursor_get (cur, &k, &v, MDB_FIRST);
         uint64_t seq = rc == 0 && k.mv_size == 8 ? get_be64 (k.mv_data) : 0;
         if (rc != 0 || seq >= first)
             break;
-        rc = mdb_cursor_del (cur, 0);
+        rc = kv_cursor_del (cur);
         if (rc != 0)
             break;
     }
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     if (rc != 0 && rc != MDB_NOTFOUND)
         return kv_fail_write (kv, err, rc, "prune the change records of the index");
     return DFS_OK;
 }
 
-int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, uint64_t first,
+int changes_write (kv_t *kv, kv_txn_t *txn, const change_log_t *log, uint64_t first,
                    dfs_error_t *err)
 {
     for (size_t i = 0; i < log->n; i++) {
@@ -136,70 +136,70 @@ int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, uint64_t fir
     return prune (kv, txn, first, log->n + PRUNE_STEP, err);
 }
 
-int changes_first (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
+int changes_first (kv_t *kv, kv_txn_t *txn, uint64_t next, uint64_t *first,
                    dfs_error_t *err)
 {
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_CHANGES, &cur);
     if (rc != 0)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     MDB_val k, v;
     store_change_t change = {.seq = next};
-    rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
+    rc = kv_cursor_get (cur, &k, &v, MDB_FIRST);
     int code = rc == 0 ? unpack (&k, &v, &change, err) : DFS_OK;
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     if (rc != 0 && rc != MDB_NOTFOUND)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     *first = change.seq;
     return code;
 }
 
-int changes_last_gap (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
+int changes_last_gap (kv_t *kv, kv_txn_t *txn, uint64_t next, uint64_t *first,
                       dfs_error_t *err)
 {
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_CHANGES, &cur);
     if (rc != 0)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     MDB_val k, v;
-    rc = mdb_cursor_get (cur, &k, &v, MDB_LAST);
+    rc = kv_cursor_get (cur, &k, &v, MDB_LAST);
     while (rc == 0) {
         uint64_t seq = k.mv_size == 8 ? get_be64 (k.mv_data) : 0;
         if (seq + 1 != next)
             break;
         next--;
-        rc = mdb_cursor_get (cur, &k, &v, MDB_PREV);
+        rc = kv_cursor_get (cur, &k, &v, MDB_PREV);
     }
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     if (rc != 0 && rc != MDB_NOTFOUND)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     *first = next;
     return DFS_OK;
 }
 
-int changes_read (kv_t *kv, MDB_txn *txn, uint64_t first, store_change_t *out,
+int changes_read (kv_t *kv, kv_txn_t *txn, uint64_t first, store_change_t *out,
                   size_t max, dfs_error_t *err)
 {
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (kv, INDEX_CHANGES), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_CHANGES, &cur);
     if (rc != 0)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     uint64_t key;
     put_be64 (&key, first);
     MDB_val k = {.mv_size = sizeof key, .mv_data = &key};
     MDB_val v;
     int n = 0;
     int code = DFS_OK;
-    rc = mdb_cursor_get (cur, &k, &v, MDB_SET_RANGE);
+    rc = kv_cursor_get (cur, &k, &v, MDB_SET_RANGE);
     while (rc == 0 && n < (int)max) {
         code = unpack (&k, &v, &out[n], err);
         if (code < 0 || out[n].seq != first + (uint64_t)n)
             break;
         n++;
-        rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT);
+        rc = kv_cursor_get (cur, &k, &v, MDB_NEXT);
     }
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     if (rc != 0 && rc != MDB_NOTFOUND)
-        return kv_fail (err, rc, "read the change records of the index");
+        return kv_fail_write (kv, err, rc, "read the change records of the index");
     return code < 0 ? code : n;
 }

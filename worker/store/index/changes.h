@@ -33,16 +33,16 @@ void change_log_free (change_log_t *self);
 uint64_t changes_keep_from (uint64_t first, uint64_t next, uint64_t replicas,
                             uint64_t minimum);
 /* Adds LOG, and deletes a bounded number of the changes below FIRST. */
-int changes_write (kv_t *kv, MDB_txn *txn, const change_log_t *log, uint64_t first,
+int changes_write (kv_t *kv, kv_txn_t *txn, const change_log_t *log, uint64_t first,
                    dfs_error_t *err);
 /* *FIRST = number of the oldest, NEXT when there is none. */
-int changes_first (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
+int changes_first (kv_t *kv, kv_txn_t *txn, uint64_t next, uint64_t *first,
                    dfs_error_t *err);
 /* *FIRST = lowest number from which all up to NEXT - 1 are there. */
-int changes_last_gap (kv_t *kv, MDB_txn *txn, uint64_t next, uint64_t *first,
+int changes_last_gap (kv_t *kv, kv_txn_t *txn, uint64_t next, uint64_t *first,
                       dfs_error_t *err);
 /* From FIRST on, without gaps; returns the number. */
-int changes_read (kv_t *kv, MDB_txn *txn, uint64_t first, store_change_t *out,
+int changes_read (kv_t *kv, kv_txn_t *txn, uint64_t first, store_change_t *out,
                   size_t max, dfs_error_t *err);
 
 #endif

@@ -59,7 +59,7 @@ static void row_pack (uint64_t when, const uint8_t packed[COPYKEY_LEN],
 }
 
 /* Adds or deletes the row of ENTRY in the table of hot replicas, if it has one. */
-static int write_hot_row (index_t *self, MDB_txn *txn,
+static int write_hot_row (index_t *self, kv_txn_t *txn,
                           const uint8_t packed[COPYKEY_LEN], const entry_t *entry,
                           bool add, dfs_error_t *err)
 {
@@ -74,7 +74,7 @@ static int write_hot_row (index_t *self, MDB_txn *txn,
 }
 
 /* Keeps the other tables in step with an entry that is about to be written. */
-static int write_row (index_t *self, MDB_txn *txn, const uint8_t packed[COPYKEY_LEN],
+static int write_row (index_t *self, kv_txn_t *txn, const uint8_t packed[COPYKEY_LEN],
                       const entry_t *entry, dfs_error_t *err)
 {
     const void *value;
@@ -99,7 +99,7 @@ static int write_row (index_t *self, MDB_txn *txn, const uint8_t packed[COPYKEY_
     return rc < 0 ? rc : write_hot_row (self, txn, packed, entry, true, err);
 }
 
-static int write_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
+static int write_entries (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     size_t pos = 0;
     copykey_t key;
@@ -125,7 +125,7 @@ static int write_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
 static int write_all (index_t *self, dfs_error_t *err)
 {
     dfs_error_t mine = {0};
-    MDB_txn *txn = kv_begin (self->kv, true, &mine);
+    kv_txn_t *txn = kv_begin (self->kv, true, &mine);
     if (!txn)
         return fail (err, mine.code, "index: %s", mine.text);
     int rc = write_entries (self, txn, &mine);

@@ -33,7 +33,7 @@ static int state_unpack (index_t *self, const uint8_t *p, size_t len, dfs_error_
 
 static int load_state (index_t *self, dfs_error_t *err)
 {
-    MDB_txn *txn = kv_begin (self->kv, false, err);
+    kv_txn_t *txn = kv_begin (self->kv, false, err);
     if (!txn)
         return err->code;
     const void *value;
@@ -52,11 +52,24 @@ static int load_state (index_t *self, dfs_error_t *err)
     return rc;
 }
 
+static int fail_broken (index_t *self, dfs_error_t *err)
+{
+    atomic_store (&self->broken, true);
+    return fail (err, DFS_EIO, "cannot read the index: the disk is missing or damaged");
+}
+
 int index_fault (index_t *self, const guard_t *guard, dfs_error_t *err)
 {
     guard_end (guard);
-    atomic_store (&self->broken, true);
-    return fail (err, DFS_EIO, "cannot read the index: the disk is missing or damaged");
+    return fail_broken (self, err);
+}
+
+int index_result (index_t *self, int rc, dfs_error_t *err)
+{
+    if (!self->kv || kv_damage (self->kv, err) == DFS_OK)
+        return rc;
+    atomic_store (&self->damaged, true);
+    return kv_faulted (self->kv) ? fail_broken (self, err) : DFS_EDAMAGED;
 }
 
 bool index_broken (const index_t *self)
@@ -112,13 +125,13 @@ index_t *index_open (const char *dir, const uint8_t disk_id[16], dfs_error_t *er
 typedef struct wreck {
     struct wreck *next;
     kv_t *kv;
-    MDB_txn *reader;
-    MDB_cursor *cursor;
+    kv_txn_t *reader;
+    kv_cursor_t *cursor;
 } wreck_t;
 
 static _Atomic (wreck_t *) wrecks;
 
-void index_leave_wreck (kv_t *kv, MDB_txn *reader, MDB_cursor *cursor)
+void index_leave_wreck (kv_t *kv, kv_txn_t *reader, kv_cursor_t *cursor)
 {
     wreck_t *wreck = malloc (sizeof *wreck);
     assert (wreck);
@@ -136,8 +149,7 @@ void index_close (index_t **self_p)
     if (self->broken) {
         index_leave_wreck (self->kv, self->reader, self->cursor);
     } else {
-        if (self->reader)
-            mdb_txn_abort (self->reader);
+        kv_abort (&self->reader);
         kv_close (&self->kv);
     }
     entry_table_destroy (&self->hot);
@@ -153,6 +165,9 @@ void index_close (index_t **self_p)
 int index_wipe (const char *dir, dfs_error_t *err)
 {
     static const char *const names[] = {"data.mdb", "lock.mdb"};
+    const int forgotten = kv_forget (dir, err);
+    if (forgotten < 0)
+        return forgotten;
     for (size_t i = 0; i < 2; i++) {
         char path[512];
         snprintf (path, sizeof path, "%s/%s", dir, names[i]);
@@ -172,20 +187,20 @@ position_t index_position (const index_t *self)
 /* --- entries --- */
 
 /* A read transaction of the newest checkpoint; index_rest after use. */
-static MDB_txn *read_txn (index_t *self, dfs_error_t *err)
+static kv_txn_t *read_txn (index_t *self, dfs_error_t *err)
 {
     if (!self->reader) {
         self->reader = kv_begin (self->kv, false, err);
         return self->reader;
     }
-    int rc = mdb_txn_renew (self->reader);
+    int rc = kv_renew (self->reader);
     if (rc == 0)
         return self->reader;
     kv_fail (err, rc, "read the index");
     return NULL;
 }
 
-static int get_cold (index_t *self, MDB_txn *txn, const copykey_t *key, entry_t *entry,
+static int get_cold (index_t *self, kv_txn_t *txn, const copykey_t *key, entry_t *entry,
                      dfs_error_t *err)
 {
     uint8_t packed[COPYKEY_LEN];
@@ -210,11 +225,11 @@ static const entry_t *get_memory (const index_t *self, const copykey_t *key)
 static int get_stored (index_t *self, const copykey_t *key, entry_t *entry,
                        dfs_error_t *err)
 {
-    MDB_txn *txn = read_txn (self, err);
+    kv_txn_t *txn = read_txn (self, err);
     if (!txn)
         return err ? err->code : DFS_EIO;
     int rc = get_cold (self, txn, key, entry, err);
-    mdb_txn_reset (txn);
+    kv_reset (txn);
     return rc;
 }
 
@@ -282,11 +297,11 @@ void index_trim (index_t *self, uint64_t seq)
 static int stored_changes (index_t *self, uint64_t first, store_change_t *out,
                            size_t max, dfs_error_t *err)
 {
-    MDB_txn *txn = read_txn (self, err);
+    kv_txn_t *txn = read_txn (self, err);
     if (!txn)
         return err ? err->code : DFS_EIO;
     int n = changes_read (self->kv, txn, first, out, max, err);
-    mdb_txn_reset (txn);
+    kv_reset (txn);
     return n;
 }
 
@@ -306,7 +321,7 @@ int index_changes (index_t *self, uint64_t first, store_change_t *out, size_t ma
 
 static int close_gaps_stored (index_t *self, dfs_error_t *err)
 {
-    MDB_txn *txn = kv_begin (self->kv, false, err);
+    kv_txn_t *txn = kv_begin (self->kv, false, err);
     if (!txn)
         return err ? err->code : DFS_EIO;
     int rc = changes_last_gap (self->kv, txn, self->position.next_seq, &self->first_seq,
@@ -325,22 +340,22 @@ int index_close_gaps (index_t *self, dfs_error_t *err)
 static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
                            entry_t *entries, size_t max, dfs_error_t *err)
 {
-    MDB_txn *txn = read_txn (self, err);
+    kv_txn_t *txn = read_txn (self, err);
     if (!txn)
         return err ? err->code : DFS_EIO;
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_QUARANTINE), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_QUARANTINE, &cur);
     if (rc != 0) {
-        mdb_txn_reset (txn);
+        kv_reset (txn);
         return kv_fail (err, rc, "scan the quarantine");
     }
     self->cursor = cur;
     MDB_val k, v;
     int n = 0;
-    rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
+    rc = kv_cursor_get (cur, &k, &v, MDB_FIRST);
     if (rc == MDB_NOTFOUND || (rc == 0 && k.mv_size == ROW_LEN))
         self->quarantined_from = rc == 0 ? get_be64 (k.mv_data) : UINT64_MAX;
-    for (; rc == 0 && n < (int)max; rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT)) {
+    for (; rc == 0 && n < (int)max; rc = kv_cursor_get (cur, &k, &v, MDB_NEXT)) {
         if (k.mv_size != ROW_LEN)
             continue;
         if (get_be64 (k.mv_data) >= before)
@@ -353,9 +368,9 @@ static int expired_stored (index_t *self, uint64_t before, copykey_t *keys,
             continue;
         n += entry_quarantined (&entries[n]) && entries[n].dropped < before;
     }
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     self->cursor = NULL;
-    mdb_txn_reset (txn);
+    kv_reset (txn);
     return rc != 0 && rc != MDB_NOTFOUND ? kv_fail (err, rc, "scan the quarantine") : n;
 }
 
@@ -374,13 +389,13 @@ int index_expired (index_t *self, uint64_t before, copykey_t *keys, entry_t *ent
 static int walk_stored (index_t *self, const copykey_t *after, copykey_t *keys,
                         entry_t *entries, size_t max, dfs_error_t *err)
 {
-    MDB_txn *txn = read_txn (self, err);
+    kv_txn_t *txn = read_txn (self, err);
     if (!txn)
         return err ? err->code : DFS_EIO;
-    MDB_cursor *cur;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_CHUNKS), &cur);
+    kv_cursor_t *cur;
+    int rc = kv_cursor_open (txn, INDEX_CHUNKS, &cur);
     if (rc != 0) {
-        mdb_txn_reset (txn);
+        kv_reset (txn);
         return kv_fail (err, rc, "scan the index");
     }
     self->cursor = cur;
@@ -391,17 +406,17 @@ static int walk_stored (index_t *self, const copykey_t *after, copykey_t *keys,
     int bad = DFS_OK;
     if (after) {
         copykey_pack (after, packed);
-        rc = mdb_cursor_get (cur, &k, &v, MDB_SET_RANGE);
+        rc = kv_cursor_get (cur, &k, &v, MDB_SET_RANGE);
         if (rc == 0 && k.mv_size == COPYKEY_LEN) {
             copykey_t here;
             copykey_unpack (k.mv_data, &here);
             if (copykey_cmp (&here, after) == 0)
-                rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT);
+                rc = kv_cursor_get (cur, &k, &v, MDB_NEXT);
         }
     } else {
-        rc = mdb_cursor_get (cur, &k, &v, MDB_FIRST);
+        rc = kv_cursor_get (cur, &k, &v, MDB_FIRST);
     }
-    for (; rc == 0 && n < (int)max; rc = mdb_cursor_get (cur, &k, &v, MDB_NEXT)) {
+    for (; rc == 0 && n < (int)max; rc = kv_cursor_get (cur, &k, &v, MDB_NEXT)) {
         if (k.mv_size != COPYKEY_LEN) {
             bad = fail_damaged (self, "key", err);
             break;
@@ -419,9 +434,9 @@ static int walk_stored (index_t *self, const copykey_t *after, copykey_t *keys,
             entries[n] = *newer;
         n++;
     }
-    mdb_cursor_close (cur);
+    kv_cursor_close (cur);
     self->cursor = NULL;
-    mdb_txn_reset (txn);
+    kv_reset (txn);
     if (bad < 0)
         return bad;
     if (rc != 0 && rc != MDB_NOTFOUND)

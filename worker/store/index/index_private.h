@@ -15,8 +15,8 @@
 
 struct index {
     kv_t *kv;
-    MDB_txn *reader;    /* reset between uses */
-    MDB_cursor *cursor; /* of a walk that is under way */
+    kv_txn_t *reader;    /* reset between uses */
+    kv_cursor_t *cursor; /* of a walk that is under way */
     uint8_t disk_id[16];
     position_t position; /* of the checkpoint */
     atomic_bool broken;  /* its file cannot be read any more: LMDB is not touched */
@@ -49,18 +49,20 @@ struct index {
 void index_usage_count (index_t *self, const copykey_t *key, const entry_t *entry,
                         int sign);
 /* Loads the counters of the checkpoint, or counts its entries. */
-int index_usage_load (index_t *self, MDB_txn *txn, dfs_error_t *err);
+int index_usage_load (index_t *self, kv_txn_t *txn, dfs_error_t *err);
 /* Saves the frozen counters. */
-int index_usage_write (index_t *self, MDB_txn *txn, dfs_error_t *err);
+int index_usage_write (index_t *self, kv_txn_t *txn, dfs_error_t *err);
 
 /* Load and save the volume stats and the upkeep record. */
-int index_upkeep_load (index_t *self, MDB_txn *txn, dfs_error_t *err);
-int index_upkeep_write (index_t *self, MDB_txn *txn, dfs_error_t *err);
+int index_upkeep_load (index_t *self, kv_txn_t *txn, dfs_error_t *err);
+int index_upkeep_write (index_t *self, kv_txn_t *txn, dfs_error_t *err);
 
 /* Keeps the handles of a broken index reachable, because freeing them would fault. */
-void index_leave_wreck (kv_t *kv, MDB_txn *reader, MDB_cursor *cursor);
+void index_leave_wreck (kv_t *kv, kv_txn_t *reader, kv_cursor_t *cursor);
 /* Ends the guard of a call that met a fault; DFS_EIO. */
 int index_fault (index_t *self, const guard_t *guard, dfs_error_t *err);
+/* Returns RC, or an error if the database has found damage. */
+int index_result (index_t *self, int rc, dfs_error_t *err);
 
 /* Everything that touches LMDB: CALL gives an int, negative when the file is gone. */
 #define INDEX_GUARDED(self, err, call)                                                 \
@@ -70,7 +72,7 @@ int index_fault (index_t *self, const guard_t *guard, dfs_error_t *err);
             return index_fault (self, &guard_, err);                                   \
         int result_ = call;                                                            \
         guard_end (&guard_);                                                           \
-        return result_;                                                                \
+        return index_result (self, result_, err);                                      \
     } while (0)
 
 static inline bool entry_quarantined (const entry_t *entry)

@@ -12,11 +12,11 @@ typedef struct side_read {
     size_t from_len;           /* 0: start at the first row */
     size_t max;
     index_row_t *rows; /* NULL for a prefetch */
-    MDB_txn *txn;
-    MDB_cursor *cursor;
+    kv_txn_t *txn;
+    kv_cursor_t *cursor;
 } side_read_t;
 
-static void prefetch_entry (index_t *self, MDB_txn *txn, const uint8_t *packed_key)
+static void prefetch_entry (index_t *self, kv_txn_t *txn, const uint8_t *packed_key)
 {
     const void *value;
     size_t len;
@@ -32,9 +32,9 @@ static int read_rows (index_t *self, side_read_t *read, dfs_error_t *err)
 
     if (!(read->txn = kv_begin (self->kv, false, err)))
         return err->code;
-    int rc = mdb_cursor_open (read->txn, kv_dbi (self->kv, read->table), &read->cursor);
+    int rc = kv_cursor_open (read->txn, read->table, &read->cursor);
     while (rc == 0 && n < read->max &&
-           (rc = mdb_cursor_get (read->cursor, &k, &v, op)) == 0) {
+           (rc = kv_cursor_get (read->cursor, &k, &v, op)) == 0) {
         const uint8_t *key = k.mv_data;
 
         op = MDB_NEXT;
@@ -49,7 +49,7 @@ static int read_rows (index_t *self, side_read_t *read, dfs_error_t *err)
         n++;
     }
     if (read->cursor)
-        mdb_cursor_close (read->cursor);
+        kv_cursor_close (read->cursor);
     read->cursor = NULL;
     kv_abort (&read->txn);
     return rc == 0 || rc == MDB_NOTFOUND ? (int)n : kv_fail (err, rc, "read the index");

@@ -48,7 +48,7 @@ static uint32_t record_checksum (const void *key, size_t key_len, const uint8_t 
 }
 
 /* Returns 1 if the record exists, has LEN bytes and is intact; 0 or an error. */
-static int get_record (index_t *self, MDB_txn *txn, const void *key, size_t key_len,
+static int get_record (index_t *self, kv_txn_t *txn, const void *key, size_t key_len,
                        const uint8_t **value, size_t len, dfs_error_t *err)
 {
     const void *found;
@@ -63,7 +63,7 @@ static int get_record (index_t *self, MDB_txn *txn, const void *key, size_t key_
 }
 
 /* The last four bytes of VALUE receive the CRC. */
-static int put_record (index_t *self, MDB_txn *txn, const void *key, size_t key_len,
+static int put_record (index_t *self, kv_txn_t *txn, const void *key, size_t key_len,
                        uint8_t *value, size_t len, dfs_error_t *err)
 {
     put_le32 (value + len - 4, record_checksum (key, key_len, value, len));
@@ -72,17 +72,17 @@ static int put_record (index_t *self, MDB_txn *txn, const void *key, size_t key_
 
 /* --- loading --- */
 
-static int load_stats (index_t *self, MDB_txn *txn, dfs_error_t *err)
+static int load_stats (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     uint8_t first = 'v';
     MDB_val k = {.mv_size = 1, .mv_data = &first}, v;
     size_t cap = 0;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_META), &self->cursor);
+    int rc = kv_cursor_open (txn, INDEX_META, &self->cursor);
 
     if (rc != 0)
         return kv_fail (err, rc, "read volumes from the index");
-    for (rc = mdb_cursor_get (self->cursor, &k, &v, MDB_SET_RANGE); rc == 0;
-         rc = mdb_cursor_get (self->cursor, &k, &v, MDB_NEXT)) {
+    for (rc = kv_cursor_get (self->cursor, &k, &v, MDB_SET_RANGE); rc == 0;
+         rc = kv_cursor_get (self->cursor, &k, &v, MDB_NEXT)) {
         const uint8_t *key = k.mv_data, *value = v.mv_data;
 
         if (k.mv_size != VOLUME_KEY || key[0] != 'v' || v.mv_size != STAT_PACKED)
@@ -94,13 +94,13 @@ static int load_stats (index_t *self, MDB_txn *txn, dfs_error_t *err)
                             .live_bytes = get_le64 (value + 8),
                             .live_count = get_le64 (value + 16)};
     }
-    mdb_cursor_close (self->cursor);
+    kv_cursor_close (self->cursor);
     self->cursor = NULL;
     return rc == MDB_NOTFOUND ? DFS_OK
                               : kv_fail (err, rc, "read volumes from the index");
 }
 
-static int load_scrub (index_t *self, MDB_txn *txn, volume_stat_t *stat,
+static int load_scrub (index_t *self, kv_txn_t *txn, volume_stat_t *stat,
                        dfs_error_t *err)
 {
     uint8_t key[VOLUME_KEY];
@@ -114,7 +114,7 @@ static int load_scrub (index_t *self, MDB_txn *txn, volume_stat_t *stat,
     return rc;
 }
 
-int index_upkeep_load (index_t *self, MDB_txn *txn, dfs_error_t *err)
+int index_upkeep_load (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     const uint8_t *value;
     int rc = load_stats (self, txn, err);
@@ -138,7 +138,7 @@ int index_upkeep_load (index_t *self, MDB_txn *txn, dfs_error_t *err)
 
 /* --- saving --- */
 
-static int delete_volume (index_t *self, MDB_txn *txn, uint32_t number,
+static int delete_volume (index_t *self, kv_txn_t *txn, uint32_t number,
                           dfs_error_t *err)
 {
     uint8_t key[VOLUME_KEY];
@@ -150,7 +150,7 @@ static int delete_volume (index_t *self, MDB_txn *txn, uint32_t number,
 }
 
 /* OLD is what the table has for the volume, or NULL. */
-static int write_volume (index_t *self, MDB_txn *txn, const volume_stat_t *old,
+static int write_volume (index_t *self, kv_txn_t *txn, const volume_stat_t *old,
                          const volume_stat_t *stat, dfs_error_t *err)
 {
     uint8_t key[VOLUME_KEY], value[STAT_PACKED];
@@ -176,7 +176,7 @@ static int write_volume (index_t *self, MDB_txn *txn, const volume_stat_t *old,
     return put_record (self, txn, key, sizeof key, value, SCRUB_PACKED, err);
 }
 
-static int write_volumes (index_t *self, MDB_txn *txn, dfs_error_t *err)
+static int write_volumes (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     size_t old = 0, fresh = 0;
     int rc = DFS_OK;
@@ -195,7 +195,7 @@ static int write_volumes (index_t *self, MDB_txn *txn, dfs_error_t *err)
     return rc;
 }
 
-int index_upkeep_write (index_t *self, MDB_txn *txn, dfs_error_t *err)
+int index_upkeep_write (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     const upkeep_t *upkeep = &self->cold_upkeep;
     uint8_t value[UPKEEP_PACKED];

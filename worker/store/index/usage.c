@@ -49,7 +49,7 @@ const form_usage_t *index_usage (const index_t *self)
     return self->usage;
 }
 
-int index_usage_write (index_t *self, MDB_txn *txn, dfs_error_t *err)
+int index_usage_write (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     uint8_t value[USAGE_PACKED];
 
@@ -83,17 +83,17 @@ static bool unpack_usage (index_t *self, const uint8_t *value, size_t len)
     return true;
 }
 
-static int count_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
+static int count_entries (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
     MDB_val k, v;
-    int rc = mdb_cursor_open (txn, kv_dbi (self->kv, INDEX_CHUNKS), &cursor);
+    int rc = kv_cursor_open (txn, INDEX_CHUNKS, &cursor);
 
     if (rc != 0)
         return kv_fail (err, rc, "count the entries of the index");
     self->cursor = cursor;
-    for (rc = mdb_cursor_get (cursor, &k, &v, MDB_FIRST); rc == 0;
-         rc = mdb_cursor_get (cursor, &k, &v, MDB_NEXT)) {
+    for (rc = kv_cursor_get (cursor, &k, &v, MDB_FIRST); rc == 0;
+         rc = kv_cursor_get (cursor, &k, &v, MDB_NEXT)) {
         copykey_t key;
         entry_t entry;
 
@@ -104,7 +104,7 @@ static int count_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
         index_usage_count (self, &key, &entry, 1);
         self->unsaved = true;
     }
-    mdb_cursor_close (cursor);
+    kv_cursor_close (cursor);
     self->cursor = NULL;
     if (rc == 0)
         return fail (err, DFS_EDAMAGED, "index entry is damaged");
@@ -112,7 +112,7 @@ static int count_entries (index_t *self, MDB_txn *txn, dfs_error_t *err)
                               : kv_fail (err, rc, "count the entries of the index");
 }
 
-int index_usage_load (index_t *self, MDB_txn *txn, dfs_error_t *err)
+int index_usage_load (index_t *self, kv_txn_t *txn, dfs_error_t *err)
 {
     const void *value;
     size_t len;

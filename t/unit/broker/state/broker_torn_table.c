@@ -177,7 +177,7 @@ static void opening_after_a_crash_reads_few_pages (void **state)
 
 enum { OLD_META, OLD_DISK, OLD_COPY, OLD_TABLES };
 
-static uint64_t put_old_copy (kv_t *kv, MDB_txn *txn, uint64_t n, uint32_t disk,
+static uint64_t put_old_copy (kv_t *kv, kv_txn_t *txn, uint64_t n, uint32_t disk,
                               bool lost)
 {
     const copykey_t key = fixture_key (n);
@@ -205,7 +205,7 @@ static void make_release_3 (groups_fixture_t *self, bool torn)
     unlink (self->file);
     snprintf (dir, sizeof dir, "%s/locations", self->ns->dir);
     kv_t *kv = kv_open (dir, tables, OLD_TABLES, 1 << 30, KV_NOSYNC, NULL);
-    MDB_txn *txn = kv_begin (kv, true, NULL);
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
     assert_ok (kv_put (kv, txn, OLD_META, "stamp", 5, stamp, sizeof stamp, NULL));
     for (uint32_t id = 1; id <= 4; id++) {
         uint64_t disk[14] = {(uint64_t)id << 32 | id, [3] = 1, CHUNKS, CHUNKS,

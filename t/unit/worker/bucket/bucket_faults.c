@@ -2,7 +2,7 @@
 /* Tests a bucket store against a server that fails, hangs, loses objects or returns
  * wrong bytes, and tests the scrub that finds such faults. Each case has a private
  * server. */
-#include "common/kv.h"
+#include "common/kv_private.h"
 #include "t/unit/worker/bucket/bucket_fixture.h"
 
 #include <arpa/inet.h>
@@ -326,8 +326,9 @@ static void a_standby_object_of_an_older_index_recovers (void **state)
     storetest_close (&f->t);
     snprintf (index, sizeof index, "%s/bucket-index", f->t.dirs[0]);
     kv_t *kv = kv_open (index, tables, 1, GIB, 0, &err);
-    MDB_txn *txn = kv_begin (kv, true, &err);
-    assert_int_equal (mdb_drop (txn, kv_dbi (kv, 0), 1), 0);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
+    txn->written++;
+    assert_int_equal (mdb_drop (txn->mdb, kv_dbi (kv, 0), 1), 0);
     assert_int_equal (kv_commit (kv, &txn, &err), DFS_OK);
     kv_close (&kv);
     flip_bit (object, 20 + 2 * BLOCK);

@@ -212,7 +212,7 @@ static usage_record_t swap_record (storetest_t *t, const usage_record_t *with)
     snprintf (path, sizeof path, "%s/index", t->dirs[0]);
     kv_t *kv = kv_open (path, tables, 4, GIB, 0, &err);
     assert_non_null (kv);
-    MDB_txn *txn = kv_begin (kv, true, &err);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
     assert_int_equal (kv_get (kv, txn, INDEX_META, "usage", 5, &value, &old.len, &err),
                       1);
     memcpy (old.bytes, value, old.len);

@@ -81,21 +81,21 @@ static void alter_record (ns_fixture_t *fx)
 {
     char dir[4200];
     dfs_error_t err;
-    MDB_cursor *cursor;
+    kv_cursor_t *cursor;
     MDB_val k, v;
     uint8_t value[4096];
     snprintf (dir, sizeof dir, "%s/namespace", fx->dir);
     kv_t *kv = kv_open (dir, table_names, T_COUNT, 1ULL << 40, 0, &err);
     assert_non_null (kv);
-    MDB_txn *txn = kv_begin (kv, true, &err);
-    assert_int_equal (mdb_cursor_open (txn, kv_dbi (kv, T_DENTRY), &cursor), 0);
-    assert_int_equal (mdb_cursor_get (cursor, &k, &v, MDB_FIRST), 0);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
+    assert_int_equal (kv_cursor_open (txn, T_DENTRY, &cursor), 0);
+    assert_int_equal (kv_cursor_get (cursor, &k, &v, MDB_FIRST), 0);
     assert_true (v.mv_size > 0 && v.mv_size <= sizeof value);
     memcpy (value, v.mv_data, v.mv_size);
     value[v.mv_size - 1] ^= 1;
     v.mv_data = value;
-    assert_int_equal (mdb_cursor_put (cursor, &k, &v, MDB_CURRENT), 0);
-    mdb_cursor_close (cursor);
+    assert_int_equal (kv_cursor_put (cursor, &k, &v, MDB_CURRENT), 0);
+    kv_cursor_close (cursor);
     assert_ok (kv_commit (kv, &txn, &err));
     kv_close (&kv);
 }

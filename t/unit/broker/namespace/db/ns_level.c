@@ -10,6 +10,7 @@
 #include "broker/namespace/db/tables.h"
 #include "broker/namespace/fsck/dump.h"
 #include "broker/namespace/fsck/fsck.h"
+#include "common/kv_private.h"
 #include "msgs/level.h"
 #include "t/unit/broker/namespace/ns_fixture.h"
 
@@ -204,9 +205,10 @@ static void a_missing_table_is_empty (void **state)
     snprintf (path, sizeof path, "%s/namespace", fx->dir);
     kv_t *kv = kv_open (path, table_names, T_COUNT, 1ULL << 40, 0, &err);
     assert_non_null (kv);
-    MDB_txn *txn = kv_begin (kv, true, &err);
-    assert_int_equal (mdb_drop (txn, kv_dbi (kv, T_DROP), 1), 0);
-    assert_int_equal (mdb_drop (txn, kv_dbi (kv, T_JOB), 1), 0);
+    kv_txn_t *txn = kv_begin (kv, true, &err);
+    assert_int_equal (mdb_drop (txn->mdb, kv_dbi (kv, T_DROP), 1), 0);
+    assert_int_equal (mdb_drop (txn->mdb, kv_dbi (kv, T_JOB), 1), 0);
+    txn->written++;
     assert_ok (kv_commit (kv, &txn, &err));
     kv_close (&kv);
     assert_int_equal (namespace_fsck (fx->dir, NULL, NULL, &err), 0);

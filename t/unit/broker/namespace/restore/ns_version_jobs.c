@@ -311,9 +311,9 @@ static void assert_detected (enum table table, const char *want)
     snprintf (path, sizeof path, "%s/namespace", fx->dir);
     view_t view = {.kv = kv_open (path, table_names, T_COUNT, KV_MAP_DISK, 0, NULL)};
     view.txn = kv_begin (view.kv, true, NULL);
-    MDB_cursor *cursor = table_cursor (&view, table, NULL);
-    assert_int_equal (mdb_cursor_get (cursor, &k, &v, MDB_LAST), 0);
-    assert_int_equal (mdb_cursor_del (cursor, 0), 0);
+    kv_cursor_t *cursor = table_cursor (&view, table, NULL);
+    assert_int_equal (kv_cursor_get (cursor, &k, &v, MDB_LAST), 0);
+    assert_int_equal (kv_cursor_del (cursor), 0);
     assert_ok (kv_commit (view.kv, &view.txn, NULL));
     kv_close (&view.kv);
     FILE *out = open_memstream (&text, &size);
