@@ -16,6 +16,7 @@
 #define KV_MISSING   ((MDB_dbi)-1)
 #define KV_PAGE_BITS (1 << 18) /* far more than the pages of one commit */
 #define KV_RECENT    256       /* pages that a transaction remembers */
+#define KV_USED      96        /* unconfirmed pages; they stay in the CPU's cache */
 
 struct kv {
     MDB_env *env;
@@ -69,7 +70,7 @@ struct kv_txn {
         size_t page;
         uint64_t round;
     } recent[KV_RECENT];
-    size_t n_used, used[KV_RECENT];
+    size_t n_used, used[KV_USED];
 };
 
 /* --- kv_tree.c: only for steps, except for the first two functions --- */

@@ -108,7 +108,7 @@ static bool use (kv_txn_t *txn, size_t number)
         return true;
     if (recent->page != number || recent->round < txn->first_round_of_tick)
         verify (txn, number);
-    if (txn->n_used == KV_RECENT)
+    if (txn->n_used == KV_USED)
         kv_verify_used (txn);
     txn->used[txn->n_used++] = recent->page = number;
     recent->round = txn->round;

@@ -161,12 +161,28 @@ static int find_map (kv_txn_t *txn)
     return rc;
 }
 
+/* An outdated lock file may hide readers from the writer, or hold the writer's lock
+ * forever. A reader shows which commit that file takes for the last one. */
+static int check_lock_file (kv_t *self)
+{
+    MDB_txn *reader;
+
+    if (mdb_txn_begin (self->env, NULL, MDB_RDONLY, &reader) != 0)
+        return 0;
+    const bool current = mdb_txn_id (reader) == self->stamp.meta.txn;
+    mdb_txn_abort (reader);
+    return current ? 0 : kv_condemn (self, "lock.mdb is not at the last commit");
+}
+
 static int step_begin (kv_txn_t *txn, void *unused)
 {
     kv_t *self = txn->kv;
 
     (void)unused;
+    read_meta (txn, 1); /* a truncated file faults here instead of inside LMDB */
     txn->fragile = true;
+    if (txn->write && check_lock_file (self) != 0)
+        return MDB_CORRUPTED;
     /* A process that was killed while it read would prevent the reuse of pages. */
     if (txn->write)
         mdb_reader_check (self->env, NULL);
@@ -277,6 +293,8 @@ static int step_commit (kv_txn_t *txn, void *unused)
         kv_verify_free_list (txn);
     kv_verify_used (txn);
     txn->fragile = true;
+    if (txn->write && check_lock_file (self) != 0)
+        return MDB_CORRUPTED;
     int rc = mdb_txn_commit (txn->mdb);
     txn->fragile = false;
     txn->mdb = NULL;

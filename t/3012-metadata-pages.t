@@ -16,8 +16,9 @@ undo () {
     test_might_fail dfs-cluster kill c b1 KILL && rm -r c/data/b1 && cp -a intact c/data/b1
 }
 tools_report_damage () {
-    fails_with 7 "data.mdb is damaged" dfs-broker --node b1 --fsck &&
-    fails_with 7 "data.mdb is damaged" dfs-broker --node b1 --dump
+    for tool in --fsck --dump; do
+        test_expect_code 7 dfs-broker --node b1 $tool >out 2>err && grep "data.mdb is damaged" err || return 1
+    done
 }
 
 test_expect_success 'a cluster stores a file' '

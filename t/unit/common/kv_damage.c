@@ -375,6 +375,22 @@ static void records_with_their_own_crc_change_the_checksum (void **state)
                           kv_sum (pages[1], DB_PAGE_MIN));
 }
 
+static void an_outdated_lock_file_does_not_block_the_writer (void **state)
+{
+    char path[64];
+
+    (void)state;
+    snprintf (path, sizeof path, "%s/lock.mdb", dir);
+    create (1);
+    kv_txn_t *txn = kv_begin (kv, true, NULL);
+    const image_t locked = take (path);
+    kv_abort (&txn);
+    assert_true (change (1));
+    inflict (path, OLDER, locked);
+    assert_false (change (1));
+    assert_true (reopen (0) && change (1) && read_all () && !wrong);
+}
+
 static void *check_until_stopped (void *stop)
 {
     while (!atomic_load ((atomic_bool *)stop)) {
@@ -412,6 +428,7 @@ int main (void)
         cmocka_unit_test (damage_after_a_check_is_found),
         cmocka_unit_test (large_databases_gain_checksums),
         cmocka_unit_test (records_with_their_own_crc_change_the_checksum),
+        cmocka_unit_test (an_outdated_lock_file_does_not_block_the_writer),
         cmocka_unit_test (readers_see_no_damage_during_commits),
     };
 

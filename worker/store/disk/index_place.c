@@ -302,7 +302,7 @@ static int enter_place (disk_t *self, const char *parent, dfs_error_t *err)
 static int open_files (disk_t *self, bool wipe, dfs_error_t *err)
 {
     const char *dir = self->place.dir;
-    int rc = wipe && has_index (dir) ? index_wipe (dir, err) : DFS_OK;
+    int rc = wipe ? index_wipe (dir, err) : DFS_OK;
 
     if (rc < 0)
         return rc;

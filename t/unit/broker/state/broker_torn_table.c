@@ -204,6 +204,7 @@ static void make_release_3 (groups_fixture_t *self, bool torn)
     locations_abandon (&self->tables.locations);
     unlink (self->file);
     snprintf (dir, sizeof dir, "%s/locations", self->ns->dir);
+    assert_ok (kv_forget (dir, NULL));
     kv_t *kv = kv_open (dir, tables, OLD_TABLES, 1 << 30, KV_NOSYNC, NULL);
     kv_txn_t *txn = kv_begin (kv, true, NULL);
     assert_ok (kv_put (kv, txn, OLD_META, "stamp", 5, stamp, sizeof stamp, NULL));
