@@ -19,6 +19,7 @@
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/io.h"
+#include "common/kv.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
@@ -70,6 +71,8 @@ static int begin_state (const backup_head_t *head, void *arg, dfs_error_t *err)
     snprintf (dir, sizeof dir, "%s/namespace", load->dir);
     int rc = io_mkdir (dir, 0700, err);
     if (rc < 0 && rc != DFS_EEXIST)
+        return rc;
+    if ((rc = kv_forget (dir, err)) < 0) /* the file may hold an earlier state */
         return rc;
     load->fd = io_open (load->data, O_WRONLY | O_CREAT | O_TRUNC, 0600, err);
     return load->fd < 0 ? load->fd : DFS_OK;
