@@ -51,6 +51,7 @@ common_libcommon_a_SOURCES = \
 	common/daemon/daemon.c common/daemon/daemon.h \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
 	common/daemon/fatal.c common/daemon/fatal.h \
+	common/daemon/restart.c common/daemon/restart.h \
 	common/daemon/recheck.c common/daemon/recheck.h
 common_libs = common/libcommon.a $(CRYPTO_LIBS) $(LMDB_LIBS) $(ISAL_LIBS) $(PROTOBUF_C_LIBS) $(XXHASH_LIBS)
 include_HEADERS += common/dfs_error.h

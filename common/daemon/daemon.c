@@ -21,6 +21,7 @@
 #include "common/clock.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/recheck.h"
+#include "common/daemon/restart.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/log_queue.h"
@@ -228,6 +229,7 @@ int daemon_run (const daemon_module_t *modules, void *ctx, int signal_fd, int fa
     if (rc == 0) {
         daemon_notify ("READY=1");
         log_info ("ready", NULL);
+        restart_note_ready ();
         recheck_start ();
         rc = wait_end (signal_fd, fatal_fd, ready_path, reload, ctx, err);
         recheck_stop ();
