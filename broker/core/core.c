@@ -340,8 +340,10 @@ static void tell_of_worker (core_t *core, worker_t *worker, int before)
         verify_worker_down (core, worker);
         repair_trim_worker_down (core, worker);
     }
+    /* A worker with a hung disk reports itself as read-only, and cannot refuse the
+     * chunks that it has already accepted. */
     if (worker_live (worker) && worker->synced)
-        grants_check_worker (core, worker, false);
+        grants_check_worker (core, worker, worker->condition == CONDITION_READ_ONLY);
     damage_worker_changed (core, worker, before);
     backlog_worker_changed (core, worker, before);
     drops_worker_changed (core, worker);

@@ -104,7 +104,8 @@ void repair_worker_changed (core_t *core, worker_t *worker, int before)
 {
     core->care->worker_changes = true;
     core->care->deaths |= worker->state == WORKER_DEAD && before != WORKER_DEAD;
-    if (!worker_live (worker))
+    if (!worker_live (worker) ||
+        (worker->condition == CONDITION_READ_ONLY && worker->repair_view.eligible))
         end_orders (core, worker->member.id);
     wake_jobs (core, worker);
 }

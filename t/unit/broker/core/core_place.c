@@ -373,6 +373,20 @@ static const core_placed_t *is_slow (cluster_core_t *c, uint64_t seconds)
     return NULL;
 }
 
+/* The client is told to send the chunk again, long before the grant times out. */
+static void test_leaves_a_hung_disk (void **state)
+{
+    cluster_core_t c;
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    const uint32_t first = cluster_put (&c, 1, 4 * MIB)->grant.targets[0];
+    cluster_beat (&c, first, CONDITION_READ_ONLY, 0, 0);
+    assert_int_equal (cluster_want (&c, ACTION_DURABLE)->u.durable.items[0].code,
+                      DFS_EAGAIN);
+    cluster_free (&c);
+}
+
 /* Where there is nobody else a disk that is slow is waited for, but not for ever. */
 static void test_waits_for_disks (void **state)
 {
@@ -881,6 +895,7 @@ int main (void)
         cmocka_unit_test (test_flaps_where_nobody_else_is),
         cmocka_unit_test (test_waits_for_the_silent),
         cmocka_unit_test (test_waits_for_disks),
+        cmocka_unit_test (test_leaves_a_hung_disk),
         cmocka_unit_test (test_too_few),
         cmocka_unit_test (test_nearly_full),
         cmocka_unit_test (test_durable),
