@@ -140,10 +140,9 @@ static int start_tables (void *ctx, dfs_error_t *err)
     self->settler = settler_new (self->notes);
     self->directory = directory_new ();
     self->epoch =
-        epoch_open ((const char *const *)self->node->data, self->node->n_data, err);
-    if (self->epoch)
-        self->zap = zap_new (self->ctx, err);
-    if (self->epoch && self->zap) {
+        epoch_open ((const char *const *)self->node->data, self->node->n_data);
+    self->zap = zap_new (self->ctx, err);
+    if (self->zap) {
         /* Before anything binds: the library never tries again after a refusal. */
         self->access = access_new (self->cluster->keys_dir, self->zap, self->directory);
         access_refresh (self->access);

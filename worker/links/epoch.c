@@ -7,11 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/hash/digest.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "worker/links/epoch.h"
 
-enum { PATH_LEN = 4096 };
+enum { PATH_LEN = 4096, TEXT_MAX = 64 };
 
 struct epoch {
     pthread_mutex_t lock; /* incarnation, term */
@@ -35,6 +36,16 @@ static void file_of (const char *dir, char path[PATH_LEN])
     snprintf (path, PATH_LEN, "%s/epoch", dir);
 }
 
+/* Returns the length. Release 0.4.0 and earlier read and write only the first line. */
+static size_t format (uint32_t incarnation, uint64_t term, char text[TEXT_MAX])
+{
+    const size_t len =
+        (size_t)sprintf (text, "%" PRIu32 " %" PRIu64 "\n", incarnation, term);
+
+    return len + (size_t)sprintf (text + len, "%08" PRIx32 "\n",
+                                  digest_crc32c (0, text, len));
+}
+
 /* 1 when DIR has one, 0 when it has none. */
 static int load (epoch_t *self, const char *dir, dfs_error_t *err)
 {
@@ -44,14 +55,17 @@ static int load (epoch_t *self, const char *dir, dfs_error_t *err)
         return 0;
     void *data;
     size_t len;
-    int rc = io_slurp (path, 64, &data, &len, err);
+    int rc = io_slurp (path, TEXT_MAX, &data, &len, err);
     if (rc < 0)
         return rc;
     uint32_t incarnation;
     uint64_t term;
     int n = sscanf (data, "%" SCNu32 " %" SCNu64 "\n", &incarnation, &term);
+    char text[TEXT_MAX];
+    const bool intact = n == 2 && len <= format (incarnation, term, text) &&
+                        memcmp (data, text, len) == 0 && text[len - 1] == '\n';
     free (data);
-    if (n != 2)
+    if (!intact)
         return fail (err, DFS_EDAMAGED, "%s: malformed epoch file", path);
     if (compare (incarnation, term, self->incarnation, self->term) > 0) {
         self->incarnation = incarnation;
@@ -60,25 +74,18 @@ static int load (epoch_t *self, const char *dir, dfs_error_t *err)
     return 1;
 }
 
-/* Reads those of all disks. One that is damaged is like one that is lost, as long as
- * another disk has it. */
-static int load_all (epoch_t *self, dfs_error_t *err)
+/* A damaged file counts as a lost one, and the leader supplies the epoch again. */
+static void load_all (epoch_t *self)
 {
-    int found = 0, worst = DFS_OK;
-    for (size_t i = 0; i < self->n; i++) {
-        dfs_error_t mine = {0};
-        int rc = load (self, self->dirs[i], &mine);
-        found += rc > 0;
-        if (rc < 0) {
+    dfs_error_t err = {0};
+
+    for (size_t i = 0; i < self->n; i++)
+        if (load (self, self->dirs[i], &err) < 0)
             log_warn ("epoch_unreadable", "disk=%s err=\"%s\"", self->dirs[i],
-                      mine.text);
-            worst = fail (err, rc, "%s", mine.text);
-        }
-    }
-    return found ? DFS_OK : worst;
+                      err.text);
 }
 
-epoch_t *epoch_open (const char *const *dirs, size_t n, dfs_error_t *err)
+epoch_t *epoch_open (const char *const *dirs, size_t n)
 {
     epoch_t *self = calloc (1, sizeof *self);
     assert (self);
@@ -90,8 +97,7 @@ epoch_t *epoch_open (const char *const *dirs, size_t n, dfs_error_t *err)
         self->dirs[self->n++] = strdup (dirs[i]);
         assert (self->dirs[i]);
     }
-    if (load_all (self, err) < 0)
-        epoch_close (&self);
+    load_all (self);
     return self;
 }
 
@@ -120,15 +126,14 @@ void epoch_get (epoch_t *self, uint32_t *incarnation, uint64_t *term)
 /* Every disk gets it, one is enough: a disk that failed must not stop the others. */
 static int keep (epoch_t *self, uint32_t incarnation, uint64_t term, dfs_error_t *err)
 {
-    char text[64];
-    int len =
-        snprintf (text, sizeof text, "%" PRIu32 " %" PRIu64 "\n", incarnation, term);
+    char text[TEXT_MAX];
+    const size_t len = format (incarnation, term, text);
     size_t kept = 0;
     int rc = fail (err, DFS_EIO, "cannot save the epoch in any data directory");
     for (size_t i = 0; i < self->n; i++) {
         char path[PATH_LEN];
         file_of (self->dirs[i], path);
-        int code = io_replace (path, text, (size_t)len, 0644, err);
+        int code = io_replace (path, text, len, 0644, err);
         if (code == DFS_OK)
             kept++;
         else {

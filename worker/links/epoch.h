@@ -12,9 +12,9 @@
 
 typedef struct epoch epoch_t;
 
-/* Reads the file `epoch` of each of DIRS (copied) and takes the highest. DFS_EDAMAGED
- * when one is there and cannot be read as an epoch. */
-epoch_t *epoch_open (const char *const *dirs, size_t n, dfs_error_t *err);
+/* Reads the file `epoch` of each of DIRS (copied) and takes the highest. A file that
+ * is damaged or unreadable is ignored. */
+epoch_t *epoch_open (const char *const *dirs, size_t n);
 void epoch_close (epoch_t **self_p);
 
 /* An order or a broker speaks with this epoch. Returns 0; a higher one than ever seen

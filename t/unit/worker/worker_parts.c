@@ -337,10 +337,9 @@ static void a_damaged_epoch_is_one_of_several (void **state)
     assert_non_null (mkdtemp (two));
     const char *const dirs[] = {one, two};
     for (int damaged = 0; damaged < 2; damaged++) {
-        dfs_error_t err = {0};
         write_epoch (dirs[damaged], "");
         write_epoch (dirs[1 - damaged], "2 7\n");
-        epoch_t *epoch = epoch_open (dirs, 2, &err);
+        epoch_t *epoch = epoch_open (dirs, 2);
         assert_non_null (epoch);
         uint32_t incarnation;
         uint64_t term;
@@ -363,7 +362,7 @@ static void epoch_never_goes_back (void **state)
     assert_non_null (mkdtemp (dir));
     const char *const dirs[] = {"/nonexistent-disk", dir};
     dfs_error_t err = {0};
-    epoch_t *epoch = epoch_open (dirs, 2, &err);
+    epoch_t *epoch = epoch_open (dirs, 2);
     assert_non_null (epoch);
     assert_int_equal (epoch_see (epoch, 1, 5, &err), DFS_OK);
     assert_int_equal (epoch_see (epoch, 1, 5, &err), DFS_OK);
@@ -371,7 +370,7 @@ static void epoch_never_goes_back (void **state)
     assert_int_equal (epoch_see (epoch, 2, 1, &err), DFS_OK);
     assert_int_equal (epoch_see (epoch, 1, 900, &err), DFS_ESTALE);
     epoch_close (&epoch);
-    epoch = epoch_open (dirs, 2, &err);
+    epoch = epoch_open (dirs, 2);
     uint32_t incarnation;
     uint64_t term;
     epoch_get (epoch, &incarnation, &term);
@@ -379,15 +378,24 @@ static void epoch_never_goes_back (void **state)
     assert_int_equal (term, 1);
     epoch_close (&epoch);
     /* Where it cannot be kept, it is not seen. */
-    epoch = epoch_open (dirs, 1, &err);
+    epoch = epoch_open (dirs, 1);
     assert_true (epoch_see (epoch, 3, 1, &err) < 0);
     epoch_get (epoch, &incarnation, &term);
     assert_int_equal (incarnation, 0);
     epoch_close (&epoch);
     snprintf (path, sizeof path, "%s/epoch", dir);
-    write_epoch (dir, "garbage");
-    assert_null (epoch_open (dirs, 2, &err));
-    assert_int_equal (err.code, DFS_EDAMAGED);
+    /* No flipped bit locks out the leader, whose epoch then repairs the file. */
+    for (int bit = 0; bit < 13 * 8; bit++) {
+        char text[14] = "";
+        FILE *file = fopen (path, "r");
+        assert_int_equal (fread (text, 1, sizeof text, file), 13);
+        fclose (file);
+        text[bit / 8] ^= (char)(1 << bit % 8);
+        write_epoch (dir, text);
+        epoch = epoch_open (dirs + 1, 1);
+        assert_int_equal (epoch_see (epoch, 2, 1, &err), DFS_OK);
+        epoch_close (&epoch);
+    }
     unlink (path);
     rmdir (dir);
 }
