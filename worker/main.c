@@ -3,10 +3,12 @@
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/daemon/daemon_options.h"
 #include "common/daemon/recheck.h"
+#include "common/daemon/restart.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
@@ -23,6 +25,7 @@ const char *argp_program_version = "dfs-worker " PACKAGE_VERSION;
 
 typedef struct options {
     daemon_options_t common;
+    char **argv;
     bool dump;
     bool rebuild_index;
     bool quarantine;
@@ -124,10 +127,34 @@ static void tune_memory (void)
     mallopt (M_TRIM_THRESHOLD, 32 * 1024 * 1024);
 }
 
+/* A daemon starts again instead if its only disk has a fault that may pass. */
 static int failure (const dfs_error_t *err)
 {
+    if (err->code !=
+        DFS_EDAMAGED) /* a start repairs all damage except that of a label */
+        restart_after (err);
     fprintf (stderr, "%sdfs-worker: %s\n", log_priority (LOG_ERROR), err->text);
     return dfs_error_status (err->code);
+}
+
+/* Adds the remedy to ERR if a used data directory DIR has no acceptable label. Only a
+ * person can tell a damaged label from the disk of another node. */
+static void add_label_remedy (const cluster_node_t *node, const char *dir,
+                              dfs_error_t *err)
+{
+    dfs_error_t why = *err;
+
+    if (!recheck_inode (dir, "dfs-lock"))
+        return;
+    if (why.code == DFS_ENOTMARKED)
+        fail (&why, DFS_ENOTMARKED, "%s has no disk label", dir);
+    else if (why.code != DFS_EDAMAGED && why.code != DFS_ECLUSTER &&
+             why.code != DFS_EVERSION)
+        return;
+    fail (err, why.code,
+          "%s; if its file dfs-mark was damaged, stop the worker, wait for repair, and "
+          "erase the disk with 'dfs-worker --node %s --format \"%s\" --force'",
+          why.text, node->name, dir);
 }
 
 static const metrics_server_family_t families[] = {
@@ -152,7 +179,7 @@ static int recheck_permissions (const char *dir, uint32_t last_volume, dfs_error
     return recheck_access (dir, names, err);
 }
 
-/* The store opens its disks only once, so a disk that is mounted late needs a restart.
+/* A disk that is mounted late needs a restart, and so does the index of a bucket.
  * A restart also releases a disk that only the sandbox still has mounted. A disk that
  * has failed is reported as such, and not here. */
 static int recheck_disks (watched_t *self, dfs_error_t *err)
@@ -173,6 +200,15 @@ static int recheck_disks (watched_t *self, dfs_error_t *err)
             fail (err, DFS_EAGAIN, "the disk %s has become available", dir);
             return RECHECK_RESTART;
         }
+        if (rc == DFS_OK && node->bucket.url && disks[i].fault == STORE_FAULT_INDEX) {
+            fail (err, DFS_EAGAIN, "%s", disks[i].trouble);
+            return RECHECK_RESTART;
+        }
+        if (rc == DFS_OK && disks[i].usable &&
+            memcmp (mark.disk_id, disks[i].id, sizeof mark.disk_id) != 0)
+            rc = fail (&why, DFS_ECLUSTER, "the disk label of %s has changed", dir);
+        if (rc < 0)
+            add_label_remedy (node, dir, &why);
         if (rc == DFS_OK && recheck_host_mount (dir, &self->devices[i], err) < 0)
             return RECHECK_RESTART;
         if (rc == DFS_OK)
@@ -217,6 +253,8 @@ static int run (worker_t *worker, const cluster_t *cluster, const cluster_node_t
                          worker_reload, &err);
     if (rc < 0)
         rc = fatal_first_error (worker_fatal (worker), &err);
+    if (rc == DFS_ECLUSTER && node->n_data == 1)
+        add_label_remedy (node, node->data[0], &err);
     if (rc == 0)
         daemon_end_in_time ();
     metrics_server_stop (&figures);
@@ -259,6 +297,17 @@ static bool run_offline (const cluster_t *cluster, const cluster_node_t *node,
     return true;
 }
 
+static int refuse_start (const cluster_t *cluster, const cluster_node_t *node,
+                         dfs_error_t *err)
+{
+    mark_t mark;
+
+    if (node->n_data == 1 &&
+        mark_expect (node->data[0], cluster->id, "worker", node->name, &mark, NULL) < 0)
+        add_label_remedy (node, node->data[0], err);
+    return failure (err);
+}
+
 static int with_config (const cluster_t *cluster, const options_t *options,
                         int signal_fd)
 {
@@ -279,6 +328,8 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     int rc;
     if (run_offline (cluster, node, options, &rc, &err))
         return rc < 0 ? failure (&err) : 0;
+    if (!options->common.check)
+        restart_enable (options->argv);
     tune_memory ();
     void *ctx = context_open ();
     worker_t *worker = worker_new (ctx, cluster, node, options->common.level);
@@ -287,7 +338,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
         worker_set_store (worker, bucket_open);
     if (worker_check (worker, &err) < 0 ||
         (node->bucket.url && bucket_check (&node->bucket, &err) < 0))
-        status = failure (&err);
+        status = refuse_start (cluster, node, &err);
     else if (!options->common.check)
         status = run (worker, cluster, node, signal_fd);
     worker_destroy (&worker);
@@ -297,7 +348,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
 
 int main (int argc, char **argv)
 {
-    options_t options = {0};
+    options_t options = {.argv = argv};
     dfs_error_t err = {0};
     io_standard ();
     daemon_options_parse (&options.common, &argp, &options, argc, argv);

@@ -140,8 +140,8 @@ X (DISK_STALLED, WARNING, BLOCKS, 10,
    "faulty.")
 X (DISK_FAILING, WARNING, BLOCKS, 0,
    "A disk of a worker has failed, or has lost files.",
-   "Check the kernel log. If the disk is intact, fix the cause and run 'dfs-cluster "
-   "restart DIR NAME'. Otherwise wait for repair, stop the worker, mount an empty "
+   "Check the kernel log. The worker uses the disk again when the cause is "
+   "fixed. Otherwise wait for repair, stop the worker, mount an empty "
    "disk, and run 'dfs-cluster replace DIR NAME'.")
 X (DISK_MISSING, WARNING, BLOCKS, 0,
    "A data directory of a worker is not mounted, or was deleted.",
@@ -149,14 +149,15 @@ X (DISK_MISSING, WARNING, BLOCKS, 0,
    "repair, and run 'dfs-cluster stop DIR NAME' and 'dfs-cluster replace DIR NAME'.")
 X (DISK_INDEX_DAMAGED, WARNING, DEGRADES, 0,
    "The chunk index of a disk is damaged, or was deleted.",
-   "Run 'dfs-cluster restart DIR NAME', which rebuilds the index from the volumes.")
+   "Wait while the worker rebuilds the index. If it does not, check the kernel log, "
+   "and run 'dfs-cluster restart DIR NAME'.")
 X (INDEX_DIRECTORY_FAULT, WARNING, NONE, 0,
    "The index directory of a worker is full, or the worker could not move an index to "
    "its configured place.",
    "Mount the directory that the key index names, make it writable, and free space in "
    "it. Then run 'dfs-cluster restart DIR NAME'.")
 X (DAMAGE_FOUND, WARNING, NONE, 0,
-   "A scrub or a read has found damaged replicas on a disk in the last 7 days.",
+   "A disk has had damage or errors three times, most recently in the last 7 days.",
    "Check the kernel log, and run 'dfs-client admin worker scrub NAME'. A scrub that "
    "finds no "
    "more damage ends this warning. Replace the disk if the damage recurs.")

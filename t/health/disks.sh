@@ -39,6 +39,15 @@ with_bad_disk () {
     export BADDISK=data/w1/ BADDISK_SAYS="$PWD/fault" && preload baddisk launch
 }
 
+replicated_on_bad_disk () {
+    configure --replicas 3 && with_bad_disk
+}
+
+# The worker does not reopen a disk on which it cannot create a file.
+refuse_writes () {
+    echo "grow EIO" >fault
+}
+
 hang_write () {
     echo "sync hang" >fault && random_file other 300000 2 && { dfs-client put --timeout 3 other /other || :; }
 }
@@ -48,13 +57,10 @@ age_scrub () {
     touch -d "70 days ago" c/data/w1/last-scrub && dfs-cluster restart c w1
 }
 
+# The disk has had two incidents before.
 find_damage () {
-    flip_bits w1 && dfs-client admin scrub w1 && wait_until 30 test -e c/data/w1/last-damage && dfs-cluster restart c w1
-}
-
-# The replicas of a deleted volume count as damage.
-scrub_until_clean () {
-    wait_until 30 status_says DAMAGE_FOUND && dfs-client admin scrub w1
+    truncate -s 2 c/data/w1/last-damage && touch -d yesterday c/data/w1/last-damage && flip_bits w1 && dfs-client admin scrub w1 &&
+        wait_until 30 grep "disk_incident .*count=3" c/logs/w1.log && dfs-cluster restart c w1
 }
 
 # bucket REPLICAS: /file has moved to the bucket of the worker "cold".

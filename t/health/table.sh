@@ -111,12 +111,13 @@ row DISK_FULL 'second_disk' 'fill_disk' 'rm disk/filler' object=w1:2 needs=MOUNT
 row DISK_READ_ONLY 'second_disk' 'echo 1 >"/sys/fs/ext4/$(mounts_device disk)/trigger_fs_error"' \
     'repair_disk && printed restart' object=w1:2 needs=MOUNTS,EXT4ERR
 row DISK_STALLED 'configure --replicas 3 && with_bad_disk' 'hang_write' 'rm fault' object=w1
-row DISK_FAILING 'replicated' 'rm c/data/w1/volumes/*.vol' 'printed restart && scrub_until_clean' object=w1
+row DISK_FAILING 'replicated_on_bad_disk' 'refuse_writes && rm c/data/w1/volumes/*.vol' 'rm fault' object=w1 manual
 row DISK_MISSING 'replicated' 'delete_in_use c/data/w1' 'printed stop && printed replace "replace=replace --go"' object=w1
-row DISK_MISSING.gradual 'replicated' 'rm c/data/w1/volumes/*.vol && wait_until 30 status_says DISK_FAILING && delete_in_use c/data/w1' \
+row DISK_MISSING.gradual 'replicated_on_bad_disk' \
+    'refuse_writes && rm c/data/w1/volumes/*.vol && wait_until 30 status_says DISK_FAILING && delete_in_use c/data/w1 && rm fault' \
     'printed stop && printed replace "replace=replace --go"' object=w1
 row DISK_MISSING.unmounted 'second_disk' 'umount -l disk' 'mount -o loop disk.img disk' object=w1:2 needs=MOUNTS manual
-row DISK_INDEX_DAMAGED 'replicated' 'rm -r c/data/w1/index' 'printed restart' object=w1
+row DISK_INDEX_DAMAGED 'replicated_on_bad_disk' 'refuse_writes && rm -r c/data/w1/index' 'rm fault && printed restart' object=w1
 row INDEX_DIRECTORY_FAULT 'with_index_directory' 'mv ssd unmounted && dfs-cluster restart c w1' \
     'mv unmounted ssd && printed restart' object=w1
 row DAMAGE_FOUND 'replicated' 'find_damage' 'printed scrub' object=w1

@@ -100,6 +100,12 @@ static size_t bucket_disks (store_t *store, store_disk_t *out, size_t max)
                               "until the listing ends");
     }
     bucket_describe_trouble (self, out);
+    /* The rebuild needs a listing, so it waits until the bucket can be read. */
+    if (ledger_damaged (self->ledger) && bucket_usable (self, ACCESS_READ, NULL) == 0) {
+        out->condition = CONDITION_READ_ONLY;
+        out->fault = STORE_FAULT_INDEX;
+        strcpy (out->trouble, "the index is damaged, or was deleted");
+    }
     return 1;
 }
 

@@ -345,6 +345,7 @@ void *bucket_monitor_main (void *arg)
 
     rng_secret (monitor.probed.digest, sizeof monitor.probed.digest);
     do {
+        ledger_check (self->ledger, NULL);
         set_probing (self, true);
         probe_label (self, &monitor);
         probe_next_object (self, &monitor);

@@ -2,12 +2,15 @@
 /* Implements ledger.h, for any thread. The tables have the numbers of a disk's index,
  * so that both share the code for the change sequence. Each value ends with a CRC32C.
  */
+#include <errno.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bytes.h"
+#include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -30,6 +33,9 @@ struct ledger {
     const store_config_t *config;
     kv_t *kv;
 
+    char path[PATH_MAX];
+    uint64_t inode; /* of the database file */
+    atomic_bool damaged;
     pthread_mutex_t lock; /* guards the next field, and is never held for I/O */
     ledger_summary_t committed;
 
@@ -47,8 +53,10 @@ static const char *const tables[] = {[INDEX_CHUNKS] = "objects",
                                      [STANDBY] = "standby"};
 
 /* Returns the failure WHY with a code that says nothing about a chunk. */
-static int index_failure (const dfs_error_t *why, dfs_error_t *err)
+static int index_failure (ledger_t *self, const dfs_error_t *why, dfs_error_t *err)
 {
+    if (why->code == DFS_EDAMAGED)
+        self->damaged = true;
     return fail (err, error_full (why->code) ? DFS_ENOSPC : DFS_EUNAVAIL,
                  "the local index failed: %s", why->text);
 }
@@ -73,8 +81,7 @@ static int unpack_value (const void *packed, size_t packed_len, void *value, siz
 {
     if (packed_len != len + 4 ||
         get_le32 ((const uint8_t *)packed + len) != digest_crc32c (0, packed, len))
-        return fail (err, DFS_EDAMAGED,
-                     "a record is damaged: run 'dfs-worker --rebuild-index'");
+        return fail (err, DFS_EDAMAGED, "a record is damaged");
     memcpy (value, packed, len);
     return 1;
 }
@@ -141,13 +148,13 @@ ledger_t *ledger_open (const store_config_t *config, const uint8_t disk_id[16],
                        bool wipe, dfs_error_t *err)
 {
     ledger_t *self = memory_zalloc (sizeof *self);
-    char path[PATH_MAX];
+    char *path = self->path;
     dfs_error_t why = {0};
 
     self->config = config;
     pthread_mutex_init (&self->lock, NULL);
     pthread_mutex_init (&self->writer, NULL);
-    snprintf (path, sizeof path, "%s/bucket-index", config->dirs[0]);
+    snprintf (path, sizeof self->path, "%s/bucket-index", config->dirs[0]);
     int rc = wipe ? 0 : load (self, path, disk_id, &why);
     if (rc == DFS_EDAMAGED || rc == DFS_EVERSION) {
         log_error ("index_damaged", "disk=%s err=\"%s\" action=rebuild",
@@ -168,8 +175,9 @@ ledger_t *ledger_open (const store_config_t *config, const uint8_t disk_id[16],
             .incarnation = rng_secret_u64 () >> 1 | 1, .first_seq = 1, .next_seq = 1};
         memcpy (self->committed.disk_id, disk_id, sizeof self->committed.disk_id);
     }
+    self->inode = recheck_inode (path, "data.mdb");
     if (rc < 0) {
-        index_failure (&why, err);
+        fail (err, rc, "the local index failed: %s", why.text);
         ledger_close (&self);
     }
     return self;
@@ -182,11 +190,30 @@ void ledger_close (ledger_t **self_p)
     if (!self)
         return;
     kv_close (&self->kv);
+    if (self->damaged) {
+        log_error ("index_damaged", "path=%s action=rebuild", self->path);
+        index_wipe (self->path, NULL);
+    }
     change_log_free (&self->changes);
     pthread_mutex_destroy (&self->lock);
     pthread_mutex_destroy (&self->writer);
     free (self);
     *self_p = NULL;
+}
+
+int ledger_check (ledger_t *self, dfs_error_t *err)
+{
+    const uint64_t inode = recheck_inode (self->path, "data.mdb");
+
+    if (inode ? inode != self->inode : errno == ENOENT)
+        self->damaged = true;
+    return self->damaged ? fail (err, DFS_EUNAVAIL, "it is damaged, or was deleted")
+                         : DFS_OK;
+}
+
+bool ledger_damaged (const ledger_t *self)
+{
+    return self->damaged;
 }
 
 /* --- reading --- */
@@ -208,7 +235,7 @@ int ledger_next (ledger_t *self, const object_t *after, row_t *row, dfs_error_t 
                  : why.code;
 
     kv_abort (&txn);
-    return rc < 0 ? index_failure (&why, err) : rc;
+    return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
 static int seek_standby (ledger_t *self, kv_txn_t *txn, const object_t *after,
@@ -250,7 +277,7 @@ int ledger_next_standby (ledger_t *self, const object_t *after, row_t *row,
     int rc = txn ? seek_standby (self, txn, after, row, &why) : why.code;
 
     kv_abort (&txn);
-    return rc < 0 ? index_failure (&why, err) : rc;
+    return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
 int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *err)
@@ -263,7 +290,7 @@ int ledger_find (ledger_t *self, const copykey_t *key, row_t *row, dfs_error_t *
     while (rc == 1 && row->state != ROW_LIVE)
         rc = step_in_key (self, txn, key, row, &why);
     kv_abort (&txn);
-    return rc < 0 ? index_failure (&why, err) : rc;
+    return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
 static int read_oldest (ledger_t *self, kv_txn_t *txn, row_t *row, dfs_error_t *err)
@@ -290,7 +317,7 @@ int ledger_oldest (ledger_t *self, row_t *row, dfs_error_t *err)
     int rc = txn ? read_oldest (self, txn, row, &why) : why.code;
 
     kv_abort (&txn);
-    return rc < 0 ? index_failure (&why, err) : rc;
+    return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
 int ledger_changes (ledger_t *self, uint64_t first, store_change_t *out, size_t max,
@@ -303,7 +330,7 @@ int ledger_changes (ledger_t *self, uint64_t first, store_change_t *out, size_t 
     kv_abort (&txn);
     if (first < ledger_summary (self).first_seq)
         return fail (err, DFS_ESTALE, "the requested changes are no longer kept");
-    return rc < 0 ? index_failure (&why, err) : rc;
+    return rc < 0 ? index_failure (self, &why, err) : rc;
 }
 
 /* --- updating --- */
@@ -339,7 +366,8 @@ int ledger_commit (ledger_t *self, dfs_error_t *err)
             DFS_OK &&
         put_value (self, INDEX_META, SUMMARY_KEY, sizeof SUMMARY_KEY, &self->draft,
                    sizeof self->draft) == DFS_OK &&
-        kv_commit (self->kv, &self->txn, why) == DFS_OK) {
+        kv_commit (self->kv, &self->txn, why) == DFS_OK &&
+        ledger_check (self, why) == DFS_OK) {
         pthread_mutex_lock (&self->lock);
         self->committed = self->draft;
         pthread_mutex_unlock (&self->lock);
@@ -348,7 +376,7 @@ int ledger_commit (ledger_t *self, dfs_error_t *err)
             config->changed (0, self->changes.v, self->changes.n, config->arg);
     }
     kv_abort (&self->txn);
-    int rc = has_failed (self) ? index_failure (why, err) : DFS_OK;
+    int rc = has_failed (self) ? index_failure (self, why, err) : DFS_OK;
     pthread_mutex_unlock (&self->writer);
     return rc;
 }

@@ -57,7 +57,12 @@ typedef struct ledger ledger_t;
  * with a new incarnation, if WIPE is set or it is damaged or of another disk. */
 ledger_t *ledger_open (const store_config_t *config, const uint8_t disk_id[16],
                        bool wipe, dfs_error_t *err);
+/* Deletes a damaged index, so that the next start rebuilds it. */
 void ledger_close (ledger_t **self_p);
+/* Fails if the index is damaged, which includes a deleted or replaced file. */
+int ledger_check (ledger_t *self, dfs_error_t *err);
+/* Returns true if any call has found damage. It does no I/O. */
+bool ledger_damaged (const ledger_t *self);
 
 /* --- reading the committed state --- */
 

@@ -12,29 +12,58 @@
 #define AWAY_NS   (60 * SEC) /* a restart takes less */
 enum { TICK_MS = 200, NAMES_MS = 20, NOTES_BURST = 1024, RESULTS_BURST = 64 };
 
-static void beat (broker_link_t *self)
-{
-    if (self->now < self->beat_at)
-        return;
-    bool asked = self->beat_at == 0;
-    self->beat_at = self->now + beat_interval (self);
-    /* A hello says which disks there are. */
-    if (store_give_up (self->config.store))
-        for (size_t i = 0; i < self->n; i++)
-            if (self->peers[i].connected) {
-                peer_close (self, &self->peers[i]);
-                self->peers[i].dial_at = self->now;
-            }
-    send_heartbeat (self, asked);
-}
-
-static void take_notes (broker_link_t *self)
+/* Returns false if more notes may be waiting. */
+static bool take_notes (broker_link_t *self)
 {
     note_t *note;
     for (int i = 0; i < NOTES_BURST && (note = notes_pop (self->config.notes)); i++) {
         send_note (self, note);
         note_destroy (&note);
     }
+    return !note;
+}
+
+/* Only a hello can tell a broker that a disk has come, gone or lost data. */
+static void reconnect_if_disks_differ (broker_link_t *self)
+{
+    store_disk_t disks[LINK_DISKS];
+    bool differ = false;
+
+    store_disks (self->config.store, disks, LINK_DISKS);
+    for (size_t i = 0; i < self->n_disks; i++)
+        differ |= disks[i].usable != self->disks[i].usable ||
+                  disks[i].incarnation != self->disks[i].incarnation;
+    for (size_t i = 0; differ && i < self->n; i++)
+        if (self->peers[i].connected) {
+            peer_close (self, &self->peers[i]);
+            self->peers[i].dial_at = self->now;
+        }
+}
+
+static void tend_disks (broker_link_t *self)
+{
+    const uint64_t replaced = store_heal (self->config.store);
+
+    if (store_give_up (self->config.store) || replaced)
+        reconnect_if_disks_differ (self);
+    /* The changes in memory may be those of a lost history. */
+    while (replaced && !take_notes (self))
+        continue;
+    for (size_t i = 0; i < self->n_disks; i++)
+        if (replaced >> i & 1) {
+            recent_destroy (&self->recent[i]);
+            self->recent[i] = recent_new ();
+        }
+}
+
+static void beat (broker_link_t *self)
+{
+    if (self->now < self->beat_at)
+        return;
+    bool asked = self->beat_at == 0;
+    self->beat_at = self->now + beat_interval (self);
+    tend_disks (self);
+    send_heartbeat (self, asked);
 }
 
 static void take_results (broker_link_t *self)

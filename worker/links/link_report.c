@@ -13,7 +13,7 @@
 
 #define DAY (86400 * SEC)
 
-enum { SCRUB_OVERDUE_DAYS = 60, DAMAGE_DAYS = 7, TROUBLE_MAX = 200 };
+enum { SCRUB_OVERDUE_DAYS = 60, TROUBLE_MAX = 200 };
 
 /* Returns whether DISK is a full SSD whose chunks can move down to an HDD. That is the
  * normal state of a tier, and the worker still accepts chunks. */
@@ -46,6 +46,7 @@ static enum condition_code code_of (const store_disk_t *disk)
         [STORE_FAULT_MISSING] = COND_DISK_MISSING,
         [STORE_FAULT_SLOW] = COND_DISK_STALLED,
         [STORE_FAULT_INDEX] = COND_DISK_INDEX_DAMAGED,
+        [STORE_FAULT_AUDIT] = COND_DISK_FAILING,
         [STORE_FAULT_INDEX_PLACE] = COND_INDEX_DIRECTORY_FAULT,
         [STORE_FAULT_BUCKET] = COND_BUCKET_FAILING,
         [STORE_FAULT_BUCKET_READ] = COND_BUCKET_UNREADABLE,
@@ -91,9 +92,9 @@ static void check_scrub (const broker_link_t *self, condition_list_t *list, size
 
     if (!disk->usable || disk->condition >= CONDITION_READ_ONLY)
         return;
-    if (disk->damaged_at && days_since (disk->damaged_at) < DAMAGE_DAYS)
+    if (disk->incidents >= STORE_INCIDENTS)
         add (self, list, i, COND_DAMAGE_FOUND,
-             "replicas were damaged or missing (see the log of the worker)");
+             "the disk has had repeated damage or errors (see the log of the worker)");
     if (disk->chunks > 0 && disk->scrubbed_at &&
         days_since (disk->scrubbed_at) >= SCRUB_OVERDUE_DAYS) {
         snprintf (text, sizeof text, "no scrub has been completed for %u days",

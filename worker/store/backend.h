@@ -15,7 +15,7 @@
     X (restore) X (reclaim) X (scrub) X (scrub_pass) X (scrub_state) X (changes) \
     X (inventory) X (disks) \
     /* The rest are NULL in a store without volumes, tiers and a cache. */ \
-    X (cache_counts) X (compact) X (acknowledge) X (move) X (give_up)
+    X (cache_counts) X (compact) X (acknowledge) X (move) X (give_up) X (heal)
 /* clang-format on */
 
 #define STORE_FIELD(name) __typeof__ (store_##name) *(name);
@@ -30,5 +30,9 @@ typedef struct store_backend {
 #define STORE_DISKS_FUNCTION(name) __typeof__ (store_##name) disks_##name;
 STORE_OPERATIONS (STORE_DISKS_FUNCTION)
 extern const store_backend_t disks_backend;
+
+/* Waits until the calls that take a store and have already begun have returned. It
+ * delays no other call. */
+void store_wait_for_calls (void);
 
 #endif

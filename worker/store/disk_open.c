@@ -20,7 +20,7 @@
 #define STAGING_SIZE  (1024 * 1024)
 #define STAGING_COUNT 8
 
-static void start_threads (disk_t *self)
+void disk_start (disk_t *self)
 {
     self->commit_runs = true;
     int rc = pthread_create (&self->commit_thread, NULL, commit_main, self);
@@ -30,7 +30,7 @@ static void start_threads (disk_t *self)
     assert (rc == 0);
 }
 
-static int open_all (disk_t *self, dfs_error_t *err)
+static int open_all (disk_t *self, const disk_t *before, dfs_error_t *err)
 {
     mark_t mark;
     char path[512];
@@ -50,20 +50,22 @@ static int open_all (disk_t *self, dfs_error_t *err)
     if (rc == 0)
         rc = disk_open_index (self, err);
     if (rc == 0)
-        rc = disk_recover (self, err);
+        rc = disk_recover (self, before, err);
     if (rc == 0)
         rc = disk_settle_index (self, err);
     return rc;
 }
 
-disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache)
+static disk_t *disk_new (const store_config_t *config, uint32_t number, cache_t *cache)
 {
+    static atomic_uint openings;
     disk_t *self = memory_zalloc (sizeof *self);
     self->config = config;
     self->number = number;
     self->staging = buf_pool_new (STAGING_SIZE, STAGING_COUNT);
     self->ring = config->no_ring ? NULL : ring_new (STAGING_COUNT);
     self->cache = cache;
+    self->cache_id = openings++;
     snprintf (self->dir, sizeof self->dir, "%s", config->dirs[number]);
     self->volume_size = config->volume_size ? config->volume_size : VOLUME_SIZE;
     self->capacity = config->capacity ? config->capacity[number] : 0;
@@ -93,8 +95,24 @@ disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache
     pthread_condattr_setclock (&attr, CLOCK_MONOTONIC);
     pthread_cond_init (&self->tend, &attr);
     pthread_condattr_destroy (&attr);
+    return self;
+}
+
+disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache,
+                   const disk_t *before)
+{
+    disk_t *self = disk_new (config, number, cache);
     dfs_error_t err = {0};
-    int rc = open_all (self, &err);
+
+    self->index_bad = before && before->index_bad;
+    int rc = open_all (self, before, &err);
+    if (self->index && (self->index_bad || index_damaged (self->index) ||
+                        index_broken (self->index))) {
+        disk_close (&self);
+        self = disk_new (config, number, cache);
+        self->index_bad = true;
+        rc = open_all (self, before, &err);
+    }
     if (rc < 0) {
         self->condition = CONDITION_FAILING;
         self->trouble_code = rc;
@@ -103,8 +121,9 @@ disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache
         return self;
     }
     self->usable = true;
+    if (before)
+        self->damage_found = true;
     disk_watch_start (self);
-    start_threads (self);
     return self;
 }
 
@@ -126,11 +145,8 @@ static void stop_threads (disk_t *self)
     pthread_join (self->commit_thread, NULL);
 }
 
-void disk_close (disk_t **self_p)
+void disk_stop (disk_t *self)
 {
-    disk_t *self = *self_p;
-    if (!self)
-        return;
     if (self->commit_runs) {
         stop_threads (self);
         if (self->progress_unsaved)
@@ -138,7 +154,7 @@ void disk_close (disk_t **self_p)
         if (self->condition == CONDITION_OK)
             disk_checkpoint (self, NULL);
     }
-    if (self->index_bad) {
+    if (self->index_bad && self->index) {
         char bad[512];
         snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
         io_replace (bad, "", 0, 0600, NULL);
@@ -148,12 +164,21 @@ void disk_close (disk_t **self_p)
         volume_trim (self, self->active);
     volume_close_all (self);
     disk_close_index (self);
+    io_close (self->lock_fd);
+    self->lock_fd = -1;
+}
+
+void disk_close (disk_t **self_p)
+{
+    disk_t *self = *self_p;
+    if (!self)
+        return;
+    disk_stop (self);
     entry_table_destroy (&self->leaving);
     entry_table_destroy (&self->renewing);
     batch_free (&self->fill);
     batch_free (&self->commit);
     free (self->replaced);
-    io_close (self->lock_fd);
     ring_destroy (&self->ring);
     buf_pool_destroy (&self->staging);
     pthread_mutex_destroy (&self->lock);

@@ -50,6 +50,7 @@ worker_store_libstore_a_SOURCES = \
 	worker/store/disk_open.c \
 	worker/store/dump.c \
 	worker/store/format.c \
+	worker/store/heal.c \
 	worker/store/stopped.c \
 	worker/store/store.c
 store_libs = worker/store/libstore.a $(msgs_libs) $(URING_LIBS)
@@ -64,7 +65,7 @@ UNIT_TESTS += t/unit/worker/store/store_record t/unit/worker/store/store_basic \
 	t/unit/worker/store/store_usage t/unit/worker/store/store_tiers \
 	t/unit/worker/store/store_tier_faults t/unit/worker/store/store_shards \
 	t/unit/worker/store/store_index_place t/unit/worker/store/store_scale \
-	t/unit/worker/store/store_flushes t/fuzz/record
+	t/unit/worker/store/store_flushes t/unit/worker/store/store_heal t/fuzz/record
 t_unit_worker_store_store_record_SOURCES = t/unit/worker/store/store_record.c
 t_unit_worker_store_store_record_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_basic_SOURCES = t/unit/worker/store/store_basic.c $(store_test_common)
@@ -108,6 +109,9 @@ t_unit_worker_store_store_fault_SOURCES = t/unit/worker/store/store_fault.c t/li
 t_unit_worker_store_store_fault_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_damage_SOURCES = t/unit/worker/store/store_damage.c $(store_test_common)
 t_unit_worker_store_store_damage_LDADD = $(store_libs) $(CMOCKA_LIBS)
+t_unit_worker_store_store_heal_SOURCES = t/unit/worker/store/store_heal.c $(store_test_common)
+t_unit_worker_store_store_heal_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=volume_check
+t_unit_worker_store_store_heal_LDADD = $(store_libs) $(CMOCKA_LIBS)
 t_unit_worker_store_store_golden_SOURCES = t/unit/worker/store/store_golden.c $(store_test_common)
 t_unit_worker_store_store_golden_LDADD = $(store_libs) $(CMOCKA_LIBS)
 EXTRA_DIST += t/data/store-1/dfs-mark t/data/store-1/store-state \

@@ -13,6 +13,7 @@
 #include "worker/store/records/scan.h"
 
 #define VERIFY_STEP (1024 * 1024)
+#define SAME_PLACE  (1024 * 1024)
 
 void store_fill_info (const disk_t *disk, const copykey_t *key, const entry_t *entry,
                       store_info_t *info)
@@ -40,7 +41,14 @@ void disk_damaged (disk_t *disk, const copykey_t *key, const entry_t *entry)
     log_error ("chunk_damaged", "disk=%s chunk=%s volume=%08x offset=%llu", disk->dir,
                copykey_text (key, text), entry->volume,
                (unsigned long long)entry->offset);
-    disk->damage_found = true;
+    /* One bad sector or one changed volume can damage many replicas. */
+    const position_t place = {.volume = entry->volume,
+                              .offset = entry->offset / SAME_PLACE};
+    if (!index_upkeep (disk->index)->audit_urgent &&
+        (place.volume != disk->damaged_place.volume ||
+         place.offset != disk->damaged_place.offset))
+        disk->damage_found = true;
+    disk->damaged_place = place;
     commit_note (disk, RECORD_DAMAGED, key, &now, now.birth, 0, NULL, NULL);
 }
 
@@ -133,6 +141,7 @@ store_chunk_t *disk_open_chunk (disk_t *disk, const copykey_t *key, int *code,
                 rc = DFS_EDAMAGED;
             }
         } else {
+            disk->handles++;
             chunk->next = chunk->volume->open;
             chunk->volume->open = chunk;
             if (chunk->entry.seal_volume)
@@ -157,7 +166,7 @@ static store_chunk_t *open_on_any_disk (store_t *self, const copykey_t *key,
     for (size_t i = 0; i < self->n; i++) {
         int code;
         dfs_error_t mine = {0};
-        if (!self->disks[i]->usable)
+        if (!disk_listed (self->disks[i]))
             continue;
         store_chunk_t *chunk = disk_open_chunk (self->disks[i], key, &code, &mine);
         if (chunk)
@@ -201,6 +210,7 @@ static void close_chunk (store_chunk_t *chunk)
     if (chunk->orphan)
         disk_let_go (chunk->disk, &chunk->info.key, &chunk->entry);
     volume_done (chunk->disk, chunk->volume);
+    chunk->disk->handles--;
     free_chunk (chunk);
 }
 
@@ -306,16 +316,18 @@ int disks_read (store_chunk_t *chunk, uint64_t offset, void *buf, size_t len,
     int rc = check_range (chunk, offset, len, err);
     if (rc < 0)
         return rc;
+    if (!disk->usable) /* a slow reader must not delay the reopening */
+        return fail (err, DFS_EUNAVAIL, "disk %s is not in use", disk->dir);
     if (!check)
         return disk_read_chunk (chunk, offset, buf, len, crcs, check, err);
-    if (cache_get (disk->cache, disk->number, seq, offset, buf, len)) {
+    if (cache_get (disk->cache, disk->cache_id, seq, offset, buf, len)) {
         if (crcs)
             memcpy (crcs, crcs_at (chunk, offset), chunk_blocks (len) * sizeof *crcs);
         return DFS_OK;
     }
     rc = disk_read_chunk (chunk, offset, buf, len, crcs, check, err);
     if (rc == DFS_OK)
-        cache_put (disk->cache, disk->number, seq, offset, buf, len);
+        cache_put (disk->cache, disk->cache_id, seq, offset, buf, len);
     return rc;
 }
 
@@ -390,7 +402,7 @@ static int verify_on_any_disk (store_t *self, const copykey_t *key, uint64_t *by
     dfs_error_t why = {0};
     for (size_t i = 0; i < self->n && result != DFS_OK; i++) {
         dfs_error_t mine = {0};
-        if (!self->disks[i]->usable)
+        if (!disk_listed (self->disks[i]))
             continue;
         int rc = disk_verify (self->disks[i], key, &count, &mine);
         if (rc == DFS_OK || (rc != DFS_ENOENT && result == DFS_ENOENT)) {

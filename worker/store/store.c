@@ -22,14 +22,17 @@ const store_backend_t disks_backend = {STORE_OPERATIONS (DISKS_ENTRY)};
  * others may have taken for a moment. */
 static disk_t *open_disk (const store_t *self, uint32_t number)
 {
-    disk_t *disk = disk_open (&self->config, number, self->cache);
+    disk_t *disk = disk_open (&self->config, number, self->cache, NULL);
+
     for (int i = 0; !disk->usable && error_kind (disk->trouble_code) == ERROR_AGAIN &&
                     i < OPEN_TRIES;
          i++) {
         disk_close (&disk);
         nanosleep (&(struct timespec){.tv_nsec = 200 * MS}, NULL);
-        disk = disk_open (&self->config, number, self->cache);
+        disk = disk_open (&self->config, number, self->cache, NULL);
     }
+    if (disk->usable)
+        disk_start (disk);
     return disk;
 }
 
@@ -79,8 +82,7 @@ store_t *store_open (const store_config_t *config, dfs_error_t *err)
     self->config = *config;
     self->cache = cache_new (config->cache_size);
     self->n = config->n_dirs;
-    self->disks = calloc (self->n, sizeof (disk_t *));
-    assert (self->disks);
+    pthread_mutex_init (&self->healing, NULL);
     open_disks (self);
     size_t usable = 0;
     for (size_t i = 0; i < self->n; i++)
@@ -100,11 +102,12 @@ void disks_close (store_t **self_p)
     store_t *self = *self_p;
     if (!self)
         return;
+    store_stop_healing (self);
     tiers_destroy (&self->tiers);
     moves_destroy (&self->moves);
     for (size_t i = 0; i < self->n; i++)
-        disk_close (&self->disks[i]);
-    free (self->disks);
+        disk_close (&(disk_t *){self->disks[i]});
+    pthread_mutex_destroy (&self->healing);
     cache_destroy (&self->cache);
     free (self);
     *self_p = NULL;
@@ -125,9 +128,12 @@ static int drop_on_disk (disk_t *disk, const copykey_t *key, uint64_t birth_limi
                          dfs_error_t *err)
 {
     entry_t entry;
-    int rc = DFS_ENOENT;
+
     pthread_mutex_lock (&disk->lock);
-    if (disk_find (disk, key, &entry, NULL) == 1) {
+    int rc = disk_find (disk, key, &entry, err);
+    if (rc == 0 || rc == DFS_EDAMAGED) {
+        rc = DFS_ENOENT;
+    } else if (rc == 1) {
         entry.birth = disk_newest_birth (disk, key, &entry);
         rc = entry.birth >= birth_limit ? DFS_ECONFLICT
                                         : commit_note (disk, RECORD_GONE, key, &entry,
@@ -145,7 +151,7 @@ int disks_drop (store_t *self, const copykey_t *key, uint64_t birth_limit,
     if (failure < 0)
         return failure;
     for (size_t i = 0; i < self->n; i++) {
-        int rc = self->disks[i]->usable
+        int rc = disk_listed (self->disks[i])
                      ? drop_on_disk (self->disks[i], key, birth_limit, err)
                      : DFS_ENOENT;
         dropped |= rc == DFS_OK;
@@ -230,11 +236,13 @@ int disks_inventory (store_t *self, uint32_t number, const copykey_t *after,
 }
 
 /* Locked. */
-static void describe (disk_t *disk, store_disk_t *out)
+void store_describe (disk_t *disk, store_disk_t *out)
 {
     if (disk->usable)
         disk_check_index (disk);
-    *out = (store_disk_t){.usable = disk->usable, .condition = disk->condition};
+    if (!disk->reopening)
+        *out = (store_disk_t){.usable = disk->usable};
+    out->condition = disk->condition;
     memcpy (out->dir, disk->dir, sizeof out->dir);
     memcpy (out->trouble, disk->trouble, sizeof out->trouble);
     memcpy (out->id, disk->id, sizeof out->id);
@@ -246,14 +254,21 @@ static void describe (disk_t *disk, store_disk_t *out)
         out->moved_up = atomic_load (&disk->moved_bytes);
     out->scrubbed_at = disk->scrubbed_at;
     out->damaged_at = disk->damaged_at;
+    out->incidents = disk->incidents;
     if (disk->trouble_code == DFS_ENOTMARKED ||
         (disk->vanished && disk->condition == CONDITION_FAILING))
         out->fault = STORE_FAULT_MISSING;
-    else if (disk->index_bad && disk->condition == CONDITION_OK)
+    else if (disk->index_bad && !disk->index_lost)
         out->fault = STORE_FAULT_INDEX;
+    else if (disk->condition == CONDITION_OK &&
+             index_upkeep (disk->index)->audit_urgent)
+        out->fault = STORE_FAULT_AUDIT;
     else if ((disk->place.fallback || disk->index_full) &&
              disk->condition == CONDITION_OK)
         out->fault = STORE_FAULT_INDEX_PLACE;
+    if (out->fault == STORE_FAULT_AUDIT)
+        strcpy (out->trouble,
+                "a volume has changed, and its replicas are being checked");
     if (out->fault == STORE_FAULT_INDEX_PLACE && disk->index_full)
         snprintf (out->trouble, sizeof out->trouble,
                   "the index directory %.200s is full", disk->place.parent);
@@ -284,10 +299,10 @@ bool disks_give_up (store_t *self)
         bool fails = held && disk->condition == CONDITION_FAILING;
         if (held)
             pthread_mutex_unlock (&disk->lock);
-        if (fails)
-            failed = disk;
-        else
+        if (!fails)
             other = true;
+        else if (clock_mono () >= disk->awaited_until)
+            failed = disk;
     }
     if (!failed || !other)
         return false;
@@ -304,10 +319,11 @@ size_t disks_disks (store_t *self, store_disk_t *out, size_t max)
         pthread_mutex_lock (&disk->saying);
         if (disk_try (disk)) {
             chunks_close_late (disk);
-            describe (disk, &disk->said);
+            store_describe (disk, &disk->said);
             pthread_mutex_unlock (&disk->lock);
         }
         out[i] = disk->said;
+        out[i].usable &= disk_listed (disk);
         pthread_mutex_unlock (&disk->saying);
         disk_tell_slow (disk, &out[i]);
     }

@@ -55,6 +55,7 @@ typedef struct store_config {
     const char
         *index_dir;     /* holds the indexes; NULL: each data directory has its own */
     bool rebuild_index; /* discard the indexes, and rebuild them from the volumes */
+    bool closing;       /* the store sets this atomically to interrupt a rebuild */
     uint8_t cluster_id[16];
     const char *node;
     uint64_t volume_size;   /* 0: 1 GiB */
@@ -254,11 +255,16 @@ enum store_fault {
     STORE_FAULT_MISSING, /* the directory or its label is absent */
     STORE_FAULT_SLOW,    /* a write is pending, which a busy disk may cause */
     STORE_FAULT_INDEX,
+    STORE_FAULT_AUDIT,       /* the replicas that a volume has lost are not known yet */
     STORE_FAULT_INDEX_PLACE, /* the index directory is full or unusable */
     STORE_FAULT_BUCKET,      /* the objects are still readable */
     STORE_FAULT_BUCKET_READ,
     STORE_FAULT_BUCKET_OWNER,
 };
+
+/* A disk is unreliable after so many incidents, if no pause between two of them has
+ * lasted STORE_INCIDENT_DAYS. An incident is damage or a reopening. */
+enum { STORE_INCIDENTS = 3, STORE_INCIDENT_DAYS = 7 };
 
 typedef struct store_disk {
     char dir[256];
@@ -280,6 +286,7 @@ typedef struct store_disk {
     uint32_t last_volume; /* the number of the newest volume, or 0 */
     uint64_t scrubbed_at; /* wall clock ns of the last complete scrub; 0: not known */
     uint64_t damaged_at;  /* of the last damage since a requested scrub found none */
+    uint32_t incidents;   /* up to DAMAGED_AT */
 } store_disk_t;
 
 size_t store_disks (store_t *self, store_disk_t *out, size_t max);
@@ -287,6 +294,10 @@ size_t store_disks (store_t *self, store_disk_t *out, size_t max);
  * is read as long as it can be. What a disk had that is left out does not count any
  * more. True when there was one. */
 bool store_give_up (store_t *self);
+/* Advances the reopening of failed disks, without waiting for them. One thread calls it
+ * regularly. Returns a bit for each disk that was left out or opened again. Such a disk
+ * may have a new incarnation, and changes for which `changed` was not called. */
+uint64_t store_heal (store_t *self);
 
 /* --- offline: the directory may not be in use; INDEX_DIR is as in the config --- */
 

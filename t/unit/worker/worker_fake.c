@@ -431,6 +431,12 @@ void store_acknowledge (store_t *self, uint32_t disk, uint64_t seq)
     (void)seq;
 }
 
+uint64_t store_heal (store_t *self)
+{
+    (void)self;
+    return 0;
+}
+
 bool store_give_up (store_t *self)
 {
     (void)self;

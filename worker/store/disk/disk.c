@@ -277,10 +277,9 @@ void disk_check_index (disk_t *self)
         char bad[512];
         snprintf (bad, sizeof bad, "%s/index-bad", self->dir);
         io_replace (bad, "", 0, 0600, NULL);
-        log_error ("index_damaged", "disk=%s action=rebuild-at-next-start", self->dir);
-        if (self->condition == CONDITION_OK)
-            snprintf (self->trouble, sizeof self->trouble,
-                      "the index is damaged; restart the worker to rebuild it");
+        log_error ("index_damaged", "disk=%s action=rebuild", self->dir);
+        if (!broken)
+            disk_fail (self, DFS_EIO, "the index is damaged");
     }
     if (broken && !self->index_lost) { /* the disk was pulled, or the file truncated */
         self->index_lost = true;
@@ -304,13 +303,16 @@ static void add_scrub_time (const disk_t *self, entry_t *entry)
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err)
 {
     if (!self->usable)
-        return fail (err, DFS_EIO, "disk %s is not in use: %s", self->dir,
+        return fail (err, DFS_EUNAVAIL, "disk %s is not in use: %s", self->dir,
                      self->trouble);
     if (entry_table_size (self->leaving) && entry_table_get (self->leaving, key))
         return 0;
     int rc = index_get (self->index, key, entry, err);
     if (rc < 0)
         disk_check_index (self);
+    if (rc < 0 && self->index_bad) /* the replica is probably intact */
+        return fail (err, DFS_EUNAVAIL, "the index of %s awaits its rebuild",
+                     self->dir);
     if (rc == 1 && entry->state != ENTRY_LIVE)
         return entry->state == ENTRY_DAMAGED
                    ? fail (err, DFS_EDAMAGED, "the replica is damaged")
@@ -350,7 +352,7 @@ static int search_disks (store_t *self, const copykey_t *key, disk_t **disk,
     int worst = 0;
     for (size_t i = 0; i < self->n; i++) {
         *disk = self->disks[i];
-        if (!(*disk)->usable)
+        if (!disk_listed (*disk))
             continue;
         dfs_error_t mine = {0};
         int rc = disk_lookup (*disk, key, entry, &mine);

@@ -30,6 +30,9 @@ typedef struct volume {
     unsigned refs;       /* users of the fds */
     unsigned inflight;   /* extents reserved and not yet sealed or freed */
     uint64_t end;        /* where the next item goes */
+    uint64_t size;       /* the file is at least so long, and exactly if FINAL is set */
+    uint64_t last_batch; /* the offset of its last durable batch; 0: not known */
+    bool final;
     uint64_t punched;    /* bytes below END given back to the file system */
     uint64_t live_bytes; /* of entries in the index */
     uint64_t live_count; /* places that index entries name */
@@ -96,6 +99,7 @@ typedef struct disk {
     uint64_t reserve;
     buf_pool_t *staging; /* aligned buffers for O_DIRECT */
     cache_t *cache;
+    uint32_t cache_id; /* new at each opening, after which change numbers may recur */
     int lock_fd;
     int disk_class; /* DISK_SSD or DISK_HDD */
 
@@ -103,6 +107,11 @@ typedef struct disk {
     atomic_uint_fast64_t acknowledged; /* the last change that the leader has applied */
     atomic_uint_fast64_t moved_bytes;  /* moved from here to the other class */
     atomic_bool has_hot; /* a copy may have become hot since the last scan */
+
+    /* heal.c: no lock */
+    atomic_uint handles;   /* open chunks and appends */
+    atomic_bool reopening; /* it is not usable, but the brokers still count it */
+    atomic_uint_fast64_t awaited_until; /* it is not given up before this time */
 
     /* patience: no lock */
     atomic_uint_fast64_t busy[DISK_WAITS]; /* clock_mono when a write began; 0: none */
@@ -140,8 +149,9 @@ typedef struct disk {
     bool index_full; /* its file system is not the disk's, and refused a checkpoint */
     bool progress_unsaved; /* the scrub has advanced since the last checkpoint */
     bool index_lost; /* its file cannot be read any more */
-    bool index_bad;  /* a flipped bit was met in it: rebuild at the next start */
-
+    bool index_bad;  /* it is damaged, and the next opening rebuilds it */
+    uint32_t changed_volume;  /* has failed volume_check; 0: none */
+    position_t damaged_place; /* of the last damaged replica */
     batch_t fill;   /* gathers */
     batch_t commit; /* commit thread only */
     size_t waiting; /* bytes at the start of `fill` that found no space before */
@@ -210,7 +220,8 @@ typedef struct disk {
     /* watch.c: no lock */
     atomic_uint_fast64_t scrubbed_at, damaged_at; /* as in store_disk_t */
     atomic_bool damage_found;                     /* but not yet recorded */
-    uint64_t index_inode, volumes_changed;        /* the keeper's */
+    atomic_uint incidents;
+    uint64_t index_inode, watched_volumes; /* the keeper's */
 } disk_t;
 
 /* A chunk that is open for reading. */
@@ -230,8 +241,14 @@ struct store_chunk {
 
 /* --- disk_open.c --- */
 
-/* Returns owned; never NULL: a disk that cannot be used says why. */
-disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache);
+/* Returns owned; never NULL: a disk that cannot be used says why. BEFORE is the stopped
+ * disk that this one replaces, or NULL. */
+disk_t *disk_open (const store_config_t *config, uint32_t number, cache_t *cache,
+                   const disk_t *before);
+/* Starts the threads of a usable disk. It does no I/O. */
+void disk_start (disk_t *self);
+/* Ends the threads, and closes all files. */
+void disk_stop (disk_t *self);
 void disk_close (disk_t **self_p);
 
 /* --- disk.c --- */
@@ -260,6 +277,11 @@ int disk_writable (const disk_t *self, dfs_error_t *err);
 /* Whether the file system of a disk that fails takes no change any more: then it is
  * read-only. NOT locked. */
 void disk_try_change (disk_t *self);
+/* Returns true if the brokers count the replicas of the disk. */
+static inline bool disk_listed (const disk_t *self)
+{
+    return self->usable || self->reopening;
+}
 /* The entry of a copy that may be served: 1, 0, negative. Locked. */
 int disk_find (disk_t *self, const copykey_t *key, entry_t *entry, dfs_error_t *err);
 /* As disk_find, but DFS_ETIMEOUT if the disk hangs. NOT locked. */
@@ -275,8 +297,8 @@ uint16_t disk_today (const disk_t *self);
 /* Replaces the read history of the live copy of KEY. The history is only a hint, so
  * this does nothing while checkpoints fail or lag. Locked. */
 void disk_set_history (disk_t *self, const copykey_t *key, read_history_t history);
-/* Marks a damaged index for a rebuild at the next start, and fails the disk if its
- * index cannot be read any more. Locked. */
+/* Fails the disk if its index is damaged or unreadable, and marks the index for a
+ * rebuild. Locked. */
 void disk_check_index (disk_t *self);
 /* Reads the incarnation, or starts a new one if the state file is missing or damaged.
  * NOT locked. */
@@ -382,6 +404,10 @@ int volume_list_all (disk_t *self, dfs_error_t *err);
 /* Reads the header of VOL once. A damaged one makes the volume `bad`, and one of
  * another disk or of a newer format is also an error. */
 int volume_check_header (disk_t *self, volume_t *vol, dfs_error_t *err);
+/* Fails the disk if the file of VOL was deleted, replaced, truncated or overwritten
+ * with an older copy. Without THOROUGH, it reads nothing if the size is as expected.
+ * The caller holds the lock. */
+int volume_check (disk_t *self, volume_t *vol, bool thorough, dfs_error_t *err);
 
 /* --- index_place.c: NOT locked --- */
 
@@ -441,7 +467,7 @@ int commit_release (disk_t *self, const copykey_t *key, const entry_t *entry,
 /* --- recover.c --- */
 
 /* Brings the index up to the volumes and finds the end. NOT locked, no thread yet. */
-int disk_recover (disk_t *self, dfs_error_t *err);
+int disk_recover (disk_t *self, const disk_t *before, dfs_error_t *err);
 
 /* --- direct_read.c --- */
 
@@ -475,7 +501,7 @@ int disk_verify (disk_t *self, const copykey_t *key, uint64_t *bytes, dfs_error_
 
 /* Loads the times of the last scrub and damage, before the threads start. */
 void disk_watch_start (disk_t *self);
-/* Checks for deleted files, and records new damage. Only the keeper calls it. */
+/* Checks for changed files, and records new damage. Only the keeper calls it. */
 void disk_watch (disk_t *self);
 /* Records the end of a complete scrub. */
 void disk_note_scrubbed (disk_t *self);

@@ -16,7 +16,7 @@ static int ask_kernel (const char *dir)
 
 bool store_classify_disks (store_t *self)
 {
-    bool usable[DISK_CLASSES] = {false};
+    bool labeled[DISK_CLASSES] = {false};
     /* A disk of unknown class joins the detected HDDs, if there are any. It could
      * otherwise attract all new replicas although it is no faster. */
     int unknown = DISK_SSD;
@@ -34,9 +34,9 @@ bool store_classify_disks (store_t *self)
         disk_t *disk = self->disks[i];
         if (disk->disk_class == DISK_AUTO)
             disk->disk_class = unknown;
-        usable[disk->disk_class] |= disk->usable;
+        labeled[disk->disk_class] |= disk->trouble_code != DFS_ENOTMARKED;
     }
-    bool tiered = usable[DISK_SSD] && usable[DISK_HDD];
+    bool tiered = labeled[DISK_SSD] && labeled[DISK_HDD];
     for (size_t i = 0; tiered && i < self->n; i++)
         log_info ("disk_class", "disk=%s class=%s", self->disks[i]->dir,
                   disk_class_name (self->disks[i]->disk_class));

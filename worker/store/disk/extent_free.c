@@ -28,7 +28,7 @@ static bool was_freed (const volume_t *vol, const extent_head_t *head)
 
 void volume_free_extent (disk_t *self, volume_t *vol, const extent_head_t *head)
 {
-    if (disk_writable (self, NULL) < 0)
+    if (disk_writable (self, NULL) < 0 || head->offset >= vol->end)
         return;
     /* The extent may have been freed before a crash. In that case, only the space that
      * the hole actually releases is counted. */

@@ -325,6 +325,7 @@ static int open_at (disk_t *self, const char *parent, const location_t *location
     if (is_damage (rc)) {
         log_error ("index_damaged", "disk=%s err=\"%s\" action=rebuild", self->dir,
                    err->text);
+        self->damage_found = true;
         rc = open_files (self, true, err);
     }
     if (rc < 0)
@@ -348,13 +349,16 @@ int disk_open_index (disk_t *self, dfs_error_t *err)
     char marker[PATH_SIZE], local[PATH_SIZE];
     dfs_error_t why = {0}, second = {0};
     location_t recorded;
-    const bool marked = access (join (marker, self->dir, "index-bad"), F_OK) == 0;
+    const bool marked =
+        self->index_bad || access (join (marker, self->dir, "index-bad"), F_OK) == 0;
     const bool discard = marked || self->config->rebuild_index;
     const location_t *location = discard ? NULL : &recorded;
     int rc = read_location (self->dir, &recorded, err);
 
     if (rc < 0)
         return rc;
+    self->index_bad = false;
+    self->damage_found = marked;
     if (marked)
         log_error ("index_damaged", "disk=%s err=\"marked as damaged\" action=rebuild",
                    self->dir);

@@ -11,10 +11,24 @@
 typedef struct moves moves_t;
 typedef struct tiers tiers_t;
 
+/* The reopening of one disk (heal.c). The times are of the monotonic clock. */
+typedef struct healer {
+    store_t *store;
+    pthread_t thread;
+    bool running;
+    disk_t *old, *fresh;
+    atomic_bool ready; /* FRESH waits to be installed */
+    uint64_t failed_at, retry_at, reopened_at;
+} healer_t;
+
 struct store {
     const store_backend_t *backend; /* NULL, which selects disks_backend */
     store_config_t config;
-    disk_t **disks;
+    /* A pointer stays valid during a call of store.h, and while the disk has handles.
+     */
+    disk_t *_Atomic disks[DISKS_MAX];
+    healer_t healers[DISKS_MAX];
+    pthread_mutex_t healing; /* guards the replacement of TIERS */
     size_t n;
     cache_t *cache;
     moves_t *moves; /* both are NULL unless the store has SSDs and HDDs */
@@ -28,7 +42,11 @@ struct store {
     atomic_uint n_recent_shards;
 };
 
-/* Sets the class of every disk. Returns true if both classes have a usable disk. */
+/* Interrupts the reopening of disks, and waits for its threads. */
+void store_stop_healing (store_t *self);
+/* The caller holds the lock of DISK, or the disk has no threads yet. */
+void store_describe (disk_t *disk, store_disk_t *out);
+/* Sets the class of every disk. Returns true if both classes have a labeled disk. */
 bool store_classify_disks (store_t *self);
 
 /* The disk that has a copy to serve: 1 with *DISK and *ENTRY, 0, negative (a disk that

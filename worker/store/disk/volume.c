@@ -215,9 +215,11 @@ void volume_trim (disk_t *self, volume_t *vol)
 {
     vol->small_run = 0;
     if (MAX (vol->allocated, vol->zeroed) <= vol->end ||
-        disk_writable (self, NULL) < 0 || !volume_use (self, vol->number, NULL))
+        disk_writable (self, NULL) < 0 || volume_check (self, vol, true, NULL) < 0 ||
+        !volume_use (self, vol->number, NULL))
         return;
-    io_ftruncate (vol->fd, vol->end, NULL); /* a hint: a start cuts it, too */
+    if (io_ftruncate (vol->fd, vol->end, NULL) == 0) /* a hint: a start cuts it, too */
+        vol->size = vol->end;
     vol->allocated = vol->zeroed = 0;
     volume_done (self, vol);
 }
@@ -254,6 +256,9 @@ int volume_take (disk_t *self, uint64_t len, volume_t **out, uint64_t *offset,
                  dfs_error_t *err)
 {
     volume_t *vol = self->active;
+    /* A write would give a truncated file its size back. */
+    if (vol && volume_check (self, vol, false, err) < 0)
+        return DFS_EIO;
     if (!vol || (vol->end > VOLUME_HEAD_LEN && vol->end + len > self->volume_size)) {
         int rc = volume_roll (self, err);
         if (rc < 0)

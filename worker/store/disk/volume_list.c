@@ -2,14 +2,17 @@
 /* Finds the volumes of a disk. A start lists the directory and reads the inodes, which
  * file systems keep close together. It opens only the newest volume, because each
  * header costs a seek. Recovery, compaction and the scrub check the headers of the
- * volumes that they read. No function here needs the disk's lock to be held. */
+ * volumes that they read. Only volume_check needs the disk's lock to be held. */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
+#include "common/daemon/recheck.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "worker/store/disk/disk.h"
@@ -63,6 +66,55 @@ int volume_check_header (disk_t *self, volume_t *vol, dfs_error_t *err)
     return rc < 0 ? rc : DFS_OK;
 }
 
+/* An older copy can have any size, because space is allocated ahead. */
+static bool lacks_last_batch (const disk_t *self, const volume_t *vol)
+{
+    scan_item_t item;
+
+    return vol->last_batch && vol->fd >= 0 &&
+           scan_at (vol->fd, self->id, vol->number, vol->last_batch, &item, NULL) ==
+               0 &&
+           item.kind != SCAN_BATCH;
+}
+
+/* Returns what has happened to the file PATH of VOL, or NULL. */
+static const char *find_change (disk_t *self, volume_t *vol, const char *path,
+                                bool thorough)
+{
+    const uint64_t expected = MAX (vol->size, vol->allocated);
+    struct statx st;
+
+    if (statx (AT_FDCWD, path, 0, STATX_SIZE, &st) < 0)
+        return errno == ENOENT || errno == ENOTDIR ? "deleted" : NULL;
+    if (vol->fd >= 0 && recheck_file (vol->fd, path, NULL) < 0)
+        return "replaced";
+    if (st.stx_size < expected)
+        return "truncated";
+    if ((vol->final && st.stx_size != expected) ||
+        ((thorough || st.stx_size != expected) && lacks_last_batch (self, vol)))
+        return "overwritten";
+    if (!thorough && vol != self->active && vol->refs == 0) {
+        vol->final = true;
+        vol->size = st.stx_size;
+    }
+    return NULL;
+}
+
+int volume_check (disk_t *self, volume_t *vol, bool thorough, dfs_error_t *err)
+{
+    char path[512];
+    dfs_error_t why;
+
+    volume_path (self, vol->number, path, sizeof path);
+    const char *change = find_change (self, vol, path, thorough);
+    if (!change)
+        return DFS_OK;
+    self->changed_volume = vol->number;
+    fail (&why, DFS_EIO, "the volume %s was %s", path, change);
+    disk_fail (self, DFS_EIO, why.text);
+    return fail_from (err, DFS_EIO, &why);
+}
+
 static int add_file (disk_t *self, uint32_t number, dfs_error_t *err)
 {
     char path[512];
@@ -73,6 +125,7 @@ static int add_file (disk_t *self, uint32_t number, dfs_error_t *err)
         return fail_errno (err, "%s", path);
     uint64_t size = (uint64_t)st.st_size, held = (uint64_t)st.st_blocks * 512;
     volume_t *vol = volume_add (self, number);
+    vol->size = size;
     vol->end = volume_align (size < VOLUME_HEAD_LEN ? VOLUME_HEAD_LEN : size);
     if (held < vol->end)
         vol->punched = (vol->end - held) & ~(uint64_t)(VOLUME_ALIGN - 1);

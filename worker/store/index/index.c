@@ -114,7 +114,8 @@ index_t *index_open (const char *dir, const uint8_t disk_id[16], dfs_error_t *er
     self->first_seq = 1;
     dfs_error_t mine = {0};
     if (open_guarded (self, dir, &mine) < 0) {
-        fail (err, mine.code, "index %s: %s", dir, mine.text);
+        fail (err, self->broken ? DFS_EDAMAGED : mine.code, "index %s: %s", dir,
+              mine.text);
         index_close (&self);
     }
     return self;

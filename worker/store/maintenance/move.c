@@ -127,6 +127,14 @@ static void remove_ended (moves_t *self)
     pthread_mutex_unlock (&self->lock);
 }
 
+void moves_forget_disk (moves_t *self, const disk_t *disk)
+{
+    for (size_t i = 0; i < self->n; i++)
+        if (self->list[i].from == disk || self->list[i].to == disk)
+            end_move (self, &self->list[i]);
+    remove_ended (self);
+}
+
 /* --- step 1: copy --- */
 
 /* Queues the record of the new copy, unless a drop has cancelled the move. A small

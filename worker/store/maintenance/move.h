@@ -19,6 +19,8 @@
 
 moves_t *moves_new (store_t *store);
 void moves_destroy (moves_t **self_p);
+/* Abandons the moves from and to DISK, as a crash would. The mover must be stopped. */
+void moves_forget_disk (moves_t *self, const disk_t *disk);
 
 /* Returns the number of moves in the batch. */
 size_t moves_count (const moves_t *self);

@@ -5,6 +5,8 @@
  * positions are part of the index, and a new round continues from them. */
 #include "worker/store/maintenance/scrub.h"
 
+#include <unistd.h>
+
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/units.h"
@@ -130,10 +132,12 @@ int disk_audit_urgently (disk_t *disk, dfs_error_t *err)
     pthread_mutex_lock (&disk->scrubbing);
     int rc = scrub_audit (disk, AUDIT_STEP, &spent, err);
     pthread_mutex_lock (&disk->lock);
-    if (rc != 0) /* after a failure, the next round continues the audit */
+    if (rc == 1)
         index_upkeep (disk->index)->audit_urgent = false;
     pthread_mutex_unlock (&disk->lock);
     pthread_mutex_unlock (&disk->scrubbing);
+    if (rc < 0) /* the keeper tries again at once */
+        sleep (1);
     return rc;
 }
 

@@ -37,7 +37,6 @@ static int audit_entry (disk_t *disk, const copykey_t *key, unsigned *missing,
     const bool live = disk_find (disk, key, &entry, NULL) == 1;
     if (live && !has_bytes (disk, &entry)) {
         rc = commit_note (disk, RECORD_GONE, key, &entry, entry.birth, 0, NULL, err);
-        disk->damage_found = true;
         ++*missing;
     } else if (live) {
         suspect =

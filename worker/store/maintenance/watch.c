@@ -1,19 +1,18 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Watches a disk for deleted files, and keeps the times of its last scrub and its last
- * damage as the modification times of two empty files. Those times are only reported,
- * so the files are not synced. On an idle disk, the checks use only cached inodes. */
-#include <dirent.h>
+/* Watches a disk for changed files. It keeps the times of the last scrub and the last
+ * incident as the modification times of two files, and the number of incidents as the
+ * size of the second one. No data depends on them, so the files are not synced. On an
+ * idle disk, the checks use only cached inodes. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/clock.h"
 #include "common/daemon/recheck.h"
-#include "common/io.h"
+#include "common/log.h"
 #include "common/units.h"
 #include "msgs/node.h"
 #include "worker/store/disk/disk.h"
@@ -24,7 +23,11 @@
 #define IDLE_RECORD                                                                    \
     (30ULL * 24 * 3600 * SEC) /* between records of scrubs that read nothing */
 
-enum { PATH_SIZE = 512 };
+enum {
+    PATH_SIZE = 512,
+    INCIDENT_SECONDS = 60, /* findings within this time are one incident */
+    VOLUMES_PER_TURN = 256,
+};
 
 static const char *path_of (const disk_t *self, const char *name, char path[PATH_SIZE])
 {
@@ -57,10 +60,31 @@ static uint64_t touch (const disk_t *self, const char *name)
     return clock_wall ();
 }
 
+static void count_incidents (disk_t *self)
+{
+    char path[PATH_SIZE];
+    struct stat st;
+
+    if (stat (path_of (self, DAMAGE_FILE, path), &st) < 0)
+        st = (struct stat){0};
+    const long long age = llabs ((long long)(clock_wall () / SEC) - st.st_mtime);
+    off_t count = age < STORE_INCIDENT_DAYS * 86400LL ? st.st_size : 0;
+
+    if (atomic_exchange (&self->damage_found, false) &&
+        (count == 0 || age >= INCIDENT_SECONDS)) {
+        touch (self, DAMAGE_FILE);
+        if (truncate (path, ++count) == 0)
+            log_warn ("disk_incident", "disk=%s count=%lld", self->dir,
+                      (long long)count);
+    }
+    self->incidents = (unsigned)count;
+    self->damaged_at = modified_at (self, DAMAGE_FILE);
+}
+
 void disk_watch_start (disk_t *self)
 {
     self->index_inode = recheck_inode (self->place.dir, INDEX_FILE);
-    self->damaged_at = modified_at (self, DAMAGE_FILE);
+    count_incidents (self);
     self->scrubbed_at = modified_at (self, SCRUB_FILE);
     if (!self->scrubbed_at || self->scrubbed_at > clock_wall ())
         self->scrubbed_at = touch (self, SCRUB_FILE);
@@ -80,64 +104,41 @@ void disk_forget_damage (disk_t *self, uint64_t since)
         return;
     unlink (path_of (self, DAMAGE_FILE, path));
     self->damaged_at = 0;
+    self->incidents = 0;
 }
 
-/* Returns the number of volumes without a file, or -1 if that is unknown. The caller
- * keeps compaction from removing a volume, and new volumes have higher numbers. */
-static long count_missing_volumes (disk_t *self)
+/* Checks the active volume, and the others in turn. */
+static void check_volumes (disk_t *self)
 {
-    char path[PATH_SIZE];
-    const char *name;
-    int rc;
-
-    pthread_mutex_lock (&self->lock);
-    long missing = (long)self->n_volumes;
-    const uint32_t last = missing ? self->volumes[missing - 1]->number : 0;
-    pthread_mutex_unlock (&self->lock);
-    DIR *dir = opendir (path_of (self, "volumes", path));
-    if (!dir)
-        return errno == ENOENT ? 1 : -1;
-    while ((rc = io_next_name (dir, &name, NULL)) == 1) {
-        char *end;
-        const unsigned long number = strtoul (name, &end, 16);
-
-        if (end != name + 8 || strcmp (end, ".vol") != 0 || number > last)
-            continue;
+    for (size_t i = 0, n = 0; i <= n && i < VOLUMES_PER_TURN; i++) {
         pthread_mutex_lock (&self->lock);
-        missing -= volume_find (self, (uint32_t)number) != NULL;
+        n = self->n_volumes;
+        if (n > 0)
+            volume_check (self, self->volumes[i ? self->watched_volumes++ % n : n - 1],
+                          false, NULL);
         pthread_mutex_unlock (&self->lock);
     }
-    closedir (dir);
-    return rc < 0 ? -1 : missing;
 }
 
 void disk_watch (disk_t *self)
 {
-    const uint64_t changed = modified_at (self, "volumes");
     const uint64_t index = recheck_inode (self->place.dir, INDEX_FILE);
     const bool index_gone = index ? index != self->index_inode : errno == ENOENT;
-    long missing = 0;
+    const bool volumes_gone = !recheck_inode (self->dir, "volumes") && errno == ENOENT;
     char path[PATH_SIZE];
     dfs_error_t err;
     const int rc = recheck_file_system (path_of (self, "dfs-lock", path), &err);
 
-    if (atomic_exchange (&self->damage_found, false))
-        self->damaged_at = touch (self, DAMAGE_FILE);
-    if (!changed || changed != self->volumes_changed) {
-        pthread_mutex_lock (&self->tending);
-        missing = count_missing_volumes (self);
-        pthread_mutex_unlock (&self->tending);
-        self->volumes_changed = missing < 0 ? 0 : changed;
-    }
+    count_incidents (self);
+    check_volumes (self);
     pthread_mutex_lock (&self->lock);
     if (rc < 0)
         disk_fail (self, rc, err.text);
-    if (missing > 0)
-        disk_fail (self, DFS_EIO, "a volume file was deleted");
+    if (volumes_gone)
+        disk_fail (self, DFS_EIO, "the directory of the volumes was deleted");
     if (index_gone && self->condition == CONDITION_OK) {
         self->index_bad = true;
-        strcpy (self->trouble,
-                "the index was deleted or replaced; restart the worker to rebuild it");
+        disk_fail (self, DFS_EIO, "the index was deleted or replaced");
     }
     pthread_mutex_unlock (&self->lock);
 }

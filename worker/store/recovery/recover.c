@@ -82,8 +82,14 @@ static int next_batch (walk_t *walk, scan_item_t *item, dfs_error_t *err)
         if (rc < 0)
             return rc;
         if (rc == 1) {
+            if (item->batch.number > walk->expect && walk->first && !disk->rebuilding) {
+                /* Only a rebuild accepts the replicas that were moved out of the gap.
+                 */
+                disk->index_bad = true;
+                return fail (err, DFS_EDAMAGED, "the index is older than a compaction");
+            }
             /* Compaction takes whole volumes away: numbers may jump between two. */
-            if (item->batch.number > walk->expect && !(disk->rebuilding && walk->first))
+            if (item->batch.number > walk->expect && !walk->first)
                 report (walk, "batches-missing", vol->number, walk->offset);
             walk->first = false;
             return 1;
@@ -171,6 +177,7 @@ static int apply (walk_t *walk, const batch_head_t *head, bool proven, dfs_error
         rc = fold_batch (walk, head, err);
     if (rc < 0 || good <= 0)
         return rc < 0 ? rc : good;
+    vol->last_batch = head->offset;
     disk->mark_volume = head->volume;
     disk->mark_end = head->offset + volume_align (head->length);
     disk->next_batch = head->number + 1;
@@ -189,6 +196,8 @@ static int walk_all (walk_t *walk, dfs_error_t *err)
     bool have = false;
     int rc;
     while ((rc = next_batch (walk, &item, err)) == 1) {
+        if (__atomic_load_n (&walk->disk->config->closing, __ATOMIC_RELAXED))
+            return fail (err, DFS_ECANCELED, "the worker is stopping");
         bool again = have && item.batch.number == last.number;
         if (have && !again && (rc = apply (walk, &last, true, err)) < 0)
             return rc;
@@ -226,6 +235,7 @@ static int cut (disk_t *disk, volume_t *vol, uint64_t end, dfs_error_t *err)
         disk->used -= vol->end - vol->punched;
         uint64_t held = (uint64_t)st.st_blocks * 512;
         vol->end = end;
+        vol->size = (uint64_t)st.st_size;
         vol->punched = held < end ? (end - held) & ~(uint64_t)4095 : 0;
         disk->used += vol->end - vol->punched;
     }
@@ -256,8 +266,55 @@ static int cut_tail (disk_t *disk, dfs_error_t *err)
 
 /* --- starting points --- */
 
-/* The keeper reports the replicas of a missing volume, while the others are served. */
-static void load_stats (disk_t *disk)
+/* Makes the keeper find the replicas that a volume has lost, while the others are
+ * served. */
+static void suspect_volume (disk_t *disk, uint32_t number, const char *what)
+{
+    volume_t *vol = volume_use (disk, number, NULL);
+
+    if (vol) {
+        vol->scrub.suspect = true;
+        /* A partial page would raise the same suspicion at every start. */
+        if (vol->size < vol->end && io_ftruncate (vol->fd, vol->end, NULL) == 0)
+            vol->size = vol->end;
+        volume_done (disk, vol);
+    }
+    index_upkeep (disk->index)->audit_state = AUDIT_WANTED;
+    index_upkeep (disk->index)->audit_urgent = true;
+    index_touch (disk->index);
+    disk->damage_found = true;
+    log_error ("volume_missing", "disk=%s volume=%08x what=%s", disk->dir, number,
+               what);
+}
+
+/* Looks for the batch that ends at the checkpoint POS. An older copy of the volume may
+ * be long enough, but has only allocated space there. */
+static int find_checkpoint (walk_t *walk, const position_t *pos, dfs_error_t *err)
+{
+    disk_t *disk = walk->disk;
+    volume_t *vol = volume_use (disk, pos->volume, err);
+    scan_item_t item = {.kind = SCAN_BAD, .offset = pos->offset};
+    int rc = DFS_OK;
+
+    if (!vol)
+        return err->code;
+    while (rc == 0 && item.kind == SCAN_BAD && item.offset > VOLUME_HEAD_LEN &&
+           pos->offset - item.offset < BATCH_MAX)
+        rc = scan_step (vol->fd, disk->id, vol->number, item.offset - VOLUME_ALIGN,
+                        &item, err);
+    volume_done (disk, vol);
+    if (item.kind == SCAN_BATCH && item.next == pos->offset) {
+        vol->last_batch = item.offset;
+    } else if (rc == 0) {
+        suspect_volume (disk, vol->number, "last-batch");
+        walk->lost = true;
+        disk->push = true; /* the next start must find a batch */
+    }
+    return rc;
+}
+
+/* A volume before that of the checkpoint no longer changes its size. */
+static void load_stats (disk_t *disk, uint32_t checkpoint_volume)
 {
     size_t n;
     const volume_stat_t *stats = index_volumes (disk->index, &n);
@@ -268,13 +325,12 @@ static void load_stats (disk_t *disk)
             vol->live_count = stats[i].live_count;
             vol->scrub = stats[i].scrub;
         }
-        if (stats[i].live_count && (!vol || vol->end < stats[i].end)) {
-            index_upkeep (disk->index)->audit_state = AUDIT_WANTED;
-            index_upkeep (disk->index)->audit_urgent = true;
-            index_touch (disk->index);
-            log_error ("volume_missing", "disk=%s volume=%08x what=%s", disk->dir,
-                       stats[i].number, vol ? "cut-short" : "file");
-        }
+        if (stats[i].live_count == 0)
+            continue;
+        if (!vol || vol->size < stats[i].end)
+            suspect_volume (disk, stats[i].number, vol ? "cut-short" : "file");
+        else if (vol->number < checkpoint_volume && vol->end > stats[i].end)
+            suspect_volume (disk, vol->number, "size");
     }
 }
 
@@ -366,7 +422,7 @@ static int finish (walk_t *walk, bool rebuilt, dfs_error_t *err)
     return rc;
 }
 
-int disk_recover (disk_t *disk, dfs_error_t *err)
+int disk_recover (disk_t *disk, const disk_t *before, dfs_error_t *err)
 {
     position_t pos = index_position (disk->index);
     bool fresh = pos.batch == 0 && disk->n_volumes == 0;
@@ -381,7 +437,7 @@ int disk_recover (disk_t *disk, dfs_error_t *err)
     }
     bool rebuilt = disk->rebuilding;
     if (rc == 0 && !rebuilt)
-        load_stats (disk);
+        load_stats (disk, pos.volume);
     if (rc == 0)
         rc = check_headers (disk, pos.volume, err);
     if (rc < 0)
@@ -396,11 +452,17 @@ int disk_recover (disk_t *disk, dfs_error_t *err)
             walk.volume++;
         walk.offset = pos.offset;
         walk.first = false;
+        rc = find_checkpoint (&walk, &pos, err);
     }
-    rc = walk_all (&walk, err);
+    if (rc == 0)
+        rc = walk_all (&walk, err);
     scan_free (&walk.batch);
     if (rc == 0)
         rc = cut_tail (disk, err);
+    if (rc == 0 && before && before->changed_volume)
+        suspect_volume (disk, before->changed_volume, "changed");
+    /* A change number that was reported must not get another meaning. */
+    walk.lost |= before && disk->next_seq < before->durable.next_seq;
     if (rc == 0)
         rc = finish (&walk, rebuilt, err);
     if (rc == 0 && walk.n_batches)

@@ -191,6 +191,7 @@ store_append_t *disks_begin (store_t *self, const store_new_t *what, uint64_t co
         free (append);
         return NULL;
     }
+    append->disk->handles++;
     append->disk->arriving += what->stored_len > BULK_MIN;
     if (what->key.part)
         shards_remember (self, append->disk, &what->key);
@@ -257,6 +258,7 @@ void append_finish (store_append_t *append)
         extent_place_t place = {.volume = append->volume, .offset = append->offset};
         reserve_free (disk, &append->rec, &place);
     }
+    disk->handles--;
     pthread_mutex_unlock (&disk->lock);
     if (seal && rc < 0 && config->done)
         config->done (append->cookie, rc, config->arg);
@@ -296,7 +298,7 @@ int disks_write (store_append_t *append, uint64_t offset, const void *data, size
             (unsigned long long)offset, len, (unsigned long long)total);
     disk_t *disk = append->disk;
     pthread_mutex_lock (&disk->lock);
-    int rc = append->failed;
+    int rc = disk->usable ? append->failed : DFS_EIO;
     pthread_mutex_unlock (&disk->lock);
     if (rc < 0)
         return fail (err, rc, "disk %s: an earlier write failed", disk->dir);

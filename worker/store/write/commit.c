@@ -220,6 +220,17 @@ static void refuse (disk_t *self, batch_t *batch, int code)
     batch_reset (batch);
 }
 
+/* Syncs VOL, and makes sure that the next start will find what was written to it. */
+static int sync_volume (disk_t *self, volume_t *vol, dfs_error_t *err)
+{
+    int rc = volume_sync (self, vol, err);
+
+    pthread_mutex_lock (&self->lock);
+    rc = rc < 0 ? rc : volume_check (self, vol, true, err);
+    pthread_mutex_unlock (&self->lock);
+    return rc;
+}
+
 /* Makes the bytes of sealed extents in volumes other than HOME durable. */
 static int sync_extents (disk_t *self, const volume_t *home, dfs_error_t *err)
 {
@@ -232,7 +243,7 @@ static int sync_extents (disk_t *self, const volume_t *home, dfs_error_t *err)
         for (size_t j = 0; j < i && !seen; j++)
             seen = self->commit.items[j].volume == vol;
         last = vol;
-        int rc = seen ? DFS_OK : volume_sync (self, vol, err);
+        int rc = seen ? DFS_OK : sync_volume (self, vol, err);
         if (rc < 0)
             return rc;
     }
@@ -291,6 +302,7 @@ static int prepare_next_commits (disk_t *self, const written_t *w, dfs_error_t *
         self->mark_volume == w->volume->number ? self->mark_end : VOLUME_HEAD_LEN;
 
     pthread_mutex_lock (&self->lock);
+    w->volume->size = MAX (w->volume->size, w->offset + w->length);
     int rc =
         volume_prepare_commits (self, w->volume, w->volume->end - previous_end, err);
     pthread_mutex_unlock (&self->lock);
@@ -356,7 +368,7 @@ static size_t publish (disk_t *self, const written_t *w, store_change_t *changes
     pthread_mutex_lock (&self->lock);
     self->waiting = 0;
     self->folding_volume = w->volume->number;
-    self->folding_offset = w->offset;
+    self->folding_offset = w->volume->last_batch = w->offset;
     disk_let_go_replaced (self);
     for (size_t i = 0; i < self->commit.n; i++) {
         batch_item_t *item = &self->commit.items[i];
@@ -421,9 +433,9 @@ static void run_batch (disk_t *self)
     if (rc == DFS_OK)
         rc = sync_extents (self, w.volume, &err);
     if (rc == DFS_OK)
-        rc = volume_sync (self, w.volume, &err);
+        rc = sync_volume (self, w.volume, &err);
     if (rc == DFS_OK)
-        rc = disk_check_present (self, w.volume, &err);
+        rc = disk_check_present (self, NULL, &err);
     disk_idle (self, DISK_COMMITS);
     self->sync_ns = clock_mono () - began;
     if (rc < 0) {

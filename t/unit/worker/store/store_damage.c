@@ -197,7 +197,7 @@ static void flipped_bits_in_the_index_are_found (void **state)
         storetest_t t;
         uint64_t victim = open_with_damaged_index (&t, IN_VALUE, &rng);
         int rc = storetest_check (&t, victim, size_of (victim));
-        assert_true (rc == DFS_OK || rc == DFS_EDAMAGED);
+        assert_true (rc == DFS_OK || rc == DFS_EUNAVAIL);
         expect_all_after_restart (&t);
     }
 }
@@ -216,7 +216,7 @@ static void the_scrubber_finds_damaged_index_keys (void **state)
         assert_int_equal (store_scrub (t.store, UINT64_MAX, UINT64_MAX, &err),
                           DFS_EDAMAGED);
         store_disks (t.store, &disk, 1);
-        assert_non_null (strstr (disk.trouble, "restart the worker"));
+        assert_non_null (strstr (disk.trouble, "the index is damaged"));
         expect_all_after_restart (&t);
     }
 }

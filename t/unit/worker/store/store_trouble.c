@@ -66,7 +66,7 @@ static void a_pulled_disk_takes_only_its_own (void **state)
     snprintf (path, sizeof path, "%s/index/data.mdb", t.dirs[0]);
     assert_int_equal (truncate (path, 0), 0);
     for (uint64_t i = 0; i < N; i++)
-        assert_int_equal (storetest_check (&t, i, LEN), at[i] == 0 ? DFS_EIO : 0);
+        assert_int_equal (storetest_check (&t, i, LEN), at[i] == 0 ? DFS_EUNAVAIL : 0);
     store_disk_t disks[2];
     assert_int_equal (store_disks (t.store, disks, 2), 2);
     assert_int_equal (disks[0].condition, CONDITION_FAILING);
