@@ -188,6 +188,8 @@ static int wait_end (int signal_fd, int fatal_fd, const char *ready_path,
                     reload (ctx);
                 continue;
             }
+            if (info.ssi_pid != (uint32_t)getpid ())
+                restart_note_stopping ();
             log_info ("stopping", "signal=%u from=%u", info.ssi_signo, info.ssi_pid);
             return DFS_OK;
         }

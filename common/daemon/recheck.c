@@ -40,7 +40,7 @@ void recheck_set (recheck_f *check, void *arg)
     state.check = check;
     state.arg = arg;
     if (!realpath ("/proc/self/exe", state.program))
-        state.program[0] = 0;
+        strcpy (state.program, "/proc/self/exe");
 }
 
 static void record (int rc, const dfs_error_t *err)

@@ -23,9 +23,10 @@
 #define VARIABLE          "DFS_RESTARTED"
 #define PAUSE_STEP        (200 * MS)
 #define PAUSE_MAX         (2 * SEC)
+#define STARTED_AFTER     (2 * SEC) /* a shorter run counts as a failed start */
 #define STABLE_AFTER      (60 * SEC) /* a run of this length resets the counters */
 #define CRASHES_MAX       4
-#define FAILED_STARTS_MAX 3
+#define FAILED_STARTS_MAX 5
 #define DIGITS            10
 
 enum counter {
@@ -43,7 +44,7 @@ static struct {
     pid_t pid;
     pthread_t main_thread;
     atomic_uint_fast64_t ready_at;
-    atomic_bool crashed, dumped;
+    atomic_bool stopping, crashed, dumped;
     unsigned counters[COUNTERS];
     char variable[sizeof VARIABLE + (size_t)COUNTERS * (DIGITS + 1) + 1];
 } state = {.variable = VARIABLE "="};
@@ -60,7 +61,11 @@ static sigset_t stop_signals (void)
 
 static void forget_if_stable (void)
 {
-    if (state.ready_at && clock_mono () - state.ready_at >= STABLE_AFTER)
+    const uint64_t ran = state.ready_at ? clock_mono () - state.ready_at : 0;
+
+    if (ran >= STARTED_AFTER)
+        state.counters[FAILED_STARTS] = 0;
+    if (ran >= STABLE_AFTER)
         state.counters[RESTARTS] = state.counters[CRASHES] = 0;
 }
 
@@ -112,8 +117,8 @@ static void record_crash (int number, const siginfo_t *info)
 static void on_crash (int number, siginfo_t *info, void *context)
 {
     (void)context;
-    if (info->si_code <= 0 && info->si_pid != state.pid)
-        die (number); /* another process has sent the signal */
+    if (state.stopping || (info->si_code <= 0 && info->si_pid != state.pid))
+        die (number); /* another process wants this one to end */
     if (!atomic_exchange (&state.crashed, true)) {
         record_crash (number, info);
         state.dumped = true;
@@ -178,15 +183,18 @@ void restart_enable (char **argv)
 void restart_note_ready (void)
 {
     state.ready_at = clock_mono ();
-    state.counters[FAILED_STARTS] = 0;
+}
+
+void restart_note_stopping (void)
+{
+    state.stopping = true;
 }
 
 /* At the first start, a missing or read-only directory is a configuration error. */
 static bool restart_helps (int code)
 {
     if (code == DFS_EDAMAGED)
-        return state.ready_at ||
-               (!state.systemd && ++state.counters[FAILED_STARTS] <= FAILED_STARTS_MAX);
+        return !state.systemd && ++state.counters[FAILED_STARTS] <= FAILED_STARTS_MAX;
     if (code == DFS_ENOENT)
         return state.ready_at;
     if (code == DFS_EROFS)
@@ -198,12 +206,12 @@ void restart_after (const dfs_error_t *err)
 {
     char text[600];
 
-    if (!state.argv || !restart_helps (err->code))
+    forget_if_stable ();
+    if (!state.argv || state.stopping || !restart_helps (err->code))
         return;
     log_error ("restarting", "why=%s", log_quote (text, sizeof text, err->text));
     if (state.systemd)
         _exit (EX_TEMPFAIL);
-    forget_if_stable ();
     state.counters[CRASHES] = 0;
     execute ();
     log_error ("restart_failed", "err=\"%s\"", strerror (errno));

@@ -4,7 +4,8 @@
  * program again, and keeps its ID. Under systemd it exits instead, because only a new
  * sandbox sees a disk that was mounted again. No state in memory survives either way.
  *
- * Only the main thread calls these functions. */
+ * The main thread calls these functions. If it hangs, another may call restart_after.
+ */
 #ifndef COMMON_DAEMON_RESTART_H
 #define COMMON_DAEMON_RESTART_H
 
@@ -16,6 +17,8 @@
 void restart_enable (char **argv);
 /* daemon_run reports that the start has succeeded. */
 void restart_note_ready (void);
+/* daemon_run reports that another process has asked the daemon to stop. */
+void restart_note_stopping (void);
 /* Call it with the error that has stopped the daemon or its start. It does not return
  * if the disk fails or is full, or if a file is damaged. It returns for other errors,
  * and for damage that several starts in a row have not repaired. */

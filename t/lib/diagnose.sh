@@ -3,7 +3,7 @@
 # printed and ran (a trace, under bash), what the cluster says of itself, the last lines of
 # each node's log. Sourced by cluster.sh, after sharness.
 
-diagnose_reports='Sanitizer|runtime error:|Assertion'
+diagnose_reports='Sanitizer|runtime error:|Assertion| crashed .*signal=SIG(SEGV|ABRT)'
 # DFS_TEST_TRACES names a directory that keeps the traces, for profiling.
 diagnose_cases=${DFS_TEST_TRACES:-$SHARNESS_TEST_DIRECTORY}/${0##*/}.trace
 

@@ -14,15 +14,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "common/daemon/daemon.h"
+#include "common/daemon/restart.h"
+#include "common/thread/thread.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/units.h"
@@ -271,9 +275,63 @@ static void test_log_unread (void **state)
     expect_end (rig, DFS_OK);
 }
 
-int main (void)
+static void *crash (void *arg)
 {
+    (void)arg;
+    abort ();
+}
+
+/* Acts as a daemon that prints one byte in each run, and then meets the fault ARGV[1].
+ */
+static int run_faulty (char **argv)
+{
+    pthread_t thread;
+
+    setrlimit (RLIMIT_CORE, &(struct rlimit){0});
+    daemon_signals ();
+    restart_enable (argv);
+    if (write (STDOUT_FILENO, "x", 1) != 1)
+        return 1;
+    if (strcmp (argv[1], "crash") == 0 && thread_start (&thread, 0, crash, NULL) == 0)
+        pthread_join (thread, NULL);
+    restart_after (&(dfs_error_t){
+        .code = strcmp (argv[1], "damage") == 0 ? DFS_EDAMAGED : DFS_ECONFIG});
+    return 2;
+}
+
+static void expect_runs (const char *fault, int runs, int expected_status)
+{
+    int out[2], status;
+    char bytes[16];
+
+    assert_int_equal (pipe (out), 0);
+    const pid_t pid = fork ();
+    if (pid == 0) {
+        dup2 (out[1], STDOUT_FILENO);
+        execl ("/proc/self/exe", "daemon", fault, NULL);
+        _exit (1);
+    }
+    close (out[1]);
+    assert_int_equal (waitpid (pid, &status, 0), pid);
+    assert_int_equal (status & ~WCOREFLAG, expected_status);
+    assert_int_equal (read (out[0], bytes, sizeof bytes), runs);
+    close (out[0]);
+}
+
+static void test_restarts_are_limited (void **state)
+{
+    (void)state;
+    expect_runs ("configuration", 1, W_EXITCODE (2, 0));
+    expect_runs ("damage", 6, W_EXITCODE (2, 0));
+    expect_runs ("crash", 5, W_EXITCODE (0, SIGABRT));
+}
+
+int main (int argc, char **argv)
+{
+    if (argc == 2 && strcmp (argv[0], "daemon") == 0)
+        return run_faulty (argv);
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test (test_restarts_are_limited),
         cmocka_unit_test_setup_teardown (test_signals, setup, teardown),
         cmocka_unit_test_setup_teardown (test_next_is_ready, setup, teardown),
         cmocka_unit_test_setup_teardown (test_failure, setup, teardown),
