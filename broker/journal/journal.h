@@ -91,6 +91,7 @@ typedef struct journal_peers {
 typedef struct journal_config {
     const char *dir;  /* marked data directory; the log is in DIR/journal */
     uint64_t applied; /* durable applied index of the namespace: replay starts behind */
+    bool discarded;   /* the namespace is empty after damage, so a copy is fetched */
     uint64_t segment_size;  /* the largest; 0: 64 MiB */
     uint64_t applied_term;  /* of the entry APPLIED; 0: not known */
     uint64_t trailing;      /* entries kept before the oldest needed one; 0: 16384 */
@@ -191,6 +192,7 @@ typedef struct journal_word {
     bool full;               /* no room: it leads only where nobody else has some */
     uint8_t master_key;      /* 7 bits, which only the reactor interprets */
     bool cannot_restart;     /* a file for the next start is missing or invalid */
+    bool damage_repeats;     /* see incidents_repeated */
     bool recheck_stalled;    /* the check of those files hangs */
     bool lacks_cache;        /* its metadata on a rotating disk exceeds the cache */
     bool locations_complete; /* all live workers have reported their replicas to it */

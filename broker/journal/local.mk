@@ -50,6 +50,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/engine_datagrams.c \
 	broker/journal/engine/engine_news.c \
 	broker/journal/engine/engine_orders.c \
+	broker/journal/engine/engine_refetch.c \
 	broker/journal/engine/engine_trim.c \
 	broker/journal/engine/journal_open.c \
 	broker/journal/engine/offline.c broker/journal/engine/offline.h \

@@ -239,6 +239,7 @@ static void note_program (known_t *known, uint32_t flags, const note_t *note)
     known->unconnected = (uint32_t)network;
     known->word.traffic_mbit = (uint32_t)(network >> 32);
     const uint8_t bits = len > at + 8 ? note->bytes[HELLO_SIZE + at + 8] : 0;
+    known->word.damage_repeats = bits & 64;
     known->word.cannot_restart = bits & 1;
     known->word.recheck_stalled = bits & 2;
     known->word.locations_complete = bits & 4;
@@ -364,6 +365,7 @@ void brokers_tick (journal_t *self, uint64_t now)
     pthread_mutex_lock (&self->lock);
     journal_word_t word = self->word;
     pthread_mutex_unlock (&self->lock);
+    word.unfit |= self->refetch.needed;
     put_le64 (hello + 64, word.index);
     memcpy (hello + 72, word.hash, sizeof word.hash);
     if (len == HELLO_SIZE && raft_driver_last (self->driver) > 1) {
@@ -376,6 +378,7 @@ void brokers_tick (journal_t *self, uint64_t now)
             hello[len + 9] = (uint8_t)(word.cannot_restart | word.recheck_stalled << 1 |
                                        word.locations_complete << 2 |
                                        word.lacks_cache << 3 | word.relays_fail << 4);
+            hello[len + 9] |= (uint8_t)(word.damage_repeats << 6);
             len += 10;
             if (len + 6 < HELLO_SIZE + JOURNAL_VERSION) {
                 put_le16 (hello + len, word.connectivity);

@@ -54,6 +54,7 @@ static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
     else if (known && known->id == out->id)
         out->trouble = known->trouble;
     if (out->self) {
+        out->word.unfit = self->refetch.needed;
         out->level = self->level;
         memcpy (out->version, self->version, sizeof out->version);
     } else if (known && known->id == out->id) {

@@ -87,12 +87,19 @@ void engine_take (journal_t *self, note_t *note, uint64_t now)
         brokers_set (self, note->brokers, note->n);
         break;
     case NOTE_FETCHED:
+        if (self->refetch.active) {
+            engine_refetch_done (self, note->cookie, now);
+            break;
+        }
         self->install_ready = true;
         self->install_state = note->cookie;
         self->refused[0] = 0;
         break;
     case NOTE_NOT_FETCHED:
-        engine_not_fetched (self, &note->err, now);
+        if (self->refetch.active)
+            engine_refetch_failed (self, &note->err, now);
+        else
+            engine_not_fetched (self, &note->err, now);
         break;
     }
 }
@@ -264,6 +271,7 @@ static void work (journal_t *self, round_t *round)
     if (now >= self->grace && !self->founding)
         raft_driver_tick (self->driver, now);
     engine_install_work (self, now);
+    engine_refetch_work (self, now);
     engine_trim (self, round->point_due || (round->point_done && round->point_saved),
                  now);
     integrity_work (self);

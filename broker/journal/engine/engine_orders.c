@@ -142,7 +142,9 @@ static void install (const raft_point_t *point, uint64_t from, void *arg)
     self->install_ready = self->install_failed = false;
     self->install_point = *point;
     log_info ("install", "index=%" PRIu64 " applied=%" PRIu64, point->index, applied);
-    if (applied >= point->index) {
+    if (self->refetch.active) { /* the leader repeats its snapshot */
+        self->install_failed = true;
+    } else if (applied >= point->index) {
         point_t next = {.at = *point, .state = applied};
         int rc = point_save (self->dir, POINT_NEXT, &next, &err);
         if (error_passes (rc)) {
@@ -220,6 +222,7 @@ void engine_install_work (journal_t *self, uint64_t now)
     reader_forget (self->reader);
     raft_driver_installed (self->driver, now);
     raft_driver_skip (self->driver, self->install_state);
+    self->refetch.needed = false;
     log_info ("installed", "index=%" PRIu64 " state=%" PRIu64, self->point.at.index,
               self->install_state);
 }
@@ -252,6 +255,7 @@ bool engine_start (journal_t *self, uint64_t now)
         .first = wal_first (self->wal),
         .last = wal_last (self->wal),
         .applied = self->start_applied,
+        .lacks_state = self->refetch.needed,
         .ops = {.save_vote = save_vote,
                 .append = append,
                 .read = read_log,

@@ -68,8 +68,11 @@ static int join (journal_t *self, const journal_config_t *config, dfs_error_t *e
         return fail (err, DFS_EDAMAGED,
                      "%s/vote is out of date: the journal has a later Raft term",
                      self->dir);
-    if (at->index > applied)
+    self->refetch.needed = at->index > applied || (config->discarded && last > 1);
+    if (self->refetch.needed && self->alone)
         return refuse (self, applied, err);
+    if (self->refetch.needed) /* the copy will be at least this recent */
+        applied = at->index;
     if (at->index &&
         !raft_driver_log_fits (at, first, last, wal_term (self->wal, at->index))) {
         /* The point of an installation that did not come to emptying the log. */

@@ -120,6 +120,15 @@ typedef struct transfer {
     bool held;      /* proposals are held, for the next try */
 } transfer_t;
 
+/* The state of engine_refetch.c. Times are in ms. */
+typedef struct refetch {
+    bool needed;       /* this broker has no state that its log continues */
+    bool active;       /* the transfer is running */
+    size_t turn;       /* the position of the last source among the brokers */
+    uint64_t any_from; /* from then on, the source need not be the leader */
+    uint64_t retry_at, pause;
+} refetch_t;
+
 struct journal {
     journal_events_t events;
     char dir[PATH_MAX];
@@ -192,6 +201,7 @@ struct journal {
     uint64_t conf_seen;     /* hash of the set that was last announced */
     change_t change;
     transfer_t transfer;
+    refetch_t refetch;
     bool founding;       /* not all are known to have the first set of brokers */
     uint64_t members_at; /* when they were last published */
 
@@ -258,6 +268,10 @@ void engine_install_work (journal_t *self, uint64_t now);
 void engine_trim (journal_t *self, bool due, uint64_t now);
 /* The state that was asked for is not here. */
 void engine_not_fetched (journal_t *self, const dfs_error_t *err, uint64_t now);
+/* engine_refetch.c. Starts the transfer when it is due, and takes its result. */
+void engine_refetch_work (journal_t *self, uint64_t now);
+void engine_refetch_done (journal_t *self, uint64_t state, uint64_t now);
+void engine_refetch_failed (journal_t *self, const dfs_error_t *err, uint64_t now);
 /* engine_news.c, from any thread. Releases the lock, and then wakes the engine if WAKE
  * is true. */
 void engine_unlock (journal_t *self, bool wake);

@@ -197,7 +197,7 @@ static size_t allowance (raft_driver_t *self)
         self->step_at = self->r.now;
         self->step_left = self->config.step_bytes;
     }
-    if (raft_driver_full (self))
+    if (raft_driver_full (self) || self->config.lacks_state)
         return 0;
     self->more = self->step_left == 0;
     size_t room = self->config.window_bytes - self->handed_bytes;

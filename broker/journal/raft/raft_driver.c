@@ -204,7 +204,8 @@ void raft_driver_calm (raft_driver_t *self, bool calm)
 /* Its timeout would make it ask for votes. */
 static bool sits_out (const raft_driver_t *self)
 {
-    return (self->stuck || self->abstains || self->floor.term) &&
+    return (self->stuck || self->abstains || self->floor.term ||
+            self->config.lacks_state) &&
            self->role != JOURNAL_LEADER;
 }
 
@@ -262,8 +263,8 @@ static void receive_part (raft_driver_t *self, uint64_t now, struct raft_message
 static void receive_entries (raft_driver_t *self, uint64_t now, struct raft_message *m)
 {
     guard_compacted (&self->r, &m->append_entries);
-    /* Entries cost memory until they are applied, so a follower that catches up must not
-     * run far ahead of its state machine. The leader sends the entries again. */
+    /* Entries cost memory until they are applied, so a follower that catches up must
+     * not run far ahead of its state machine. The leader sends the entries again. */
     if (self->r.commit_index > self->seen + self->config.backlog) {
         m->append_entries.n_entries = 0;
         m->append_entries.entries = NULL;

@@ -72,6 +72,8 @@ typedef struct raft_driver_config {
     uint64_t first; /* of the log; last = first - 1 when it is empty */
     uint64_t last;
     uint64_t applied; /* deliver committed entries behind this one */
+    /* Until raft_driver_skip, nothing is delivered and the broker is no candidate. */
+    bool lacks_state;
     raft_driver_ops_t ops;
 } raft_driver_config_t;
 

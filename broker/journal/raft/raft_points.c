@@ -108,6 +108,7 @@ bool driver_ignores_snapshot (raft_driver_t *self, uint64_t now,
 
 void raft_driver_skip (raft_driver_t *self, uint64_t index)
 {
+    self->config.lacks_state = false;
     if (index > self->applied)
         self->applied = index;
 }

@@ -74,8 +74,37 @@ void install (broker_t *b, const raft_point_t *point, uint64_t state)
     trim_log (b, last_of (b));
     b->first = point->index + 1;
     b->point = *point;
+    b->lacks_state = false;
     b->saved_applied = state;
     b->saved_hash = world.hashes[state - world.base];
+}
+
+void discard_state (broker_t *b)
+{
+    for (unsigned i = 1; i <= world.config->brokers; i++)
+        if (world.brokers[i].lacks_state)
+            return;
+    b->lacks_state = world.config->states && b->saved_applied && chance (500);
+    if (b->lacks_state)
+        b->saved_applied = b->saved_hash = 0;
+}
+
+void refetch_state (broker_t *b)
+{
+    const broker_t *from = &world.brokers[between (1, world.config->brokers)];
+
+    if (raft_driver_role (b->driver) != JOURNAL_FOLLOWER)
+        violated ("broker %" PRIu64 " wants to lead without a state", b->id);
+    for (const disk_op_t *op = b->ops; op; op = op->next)
+        if (op->kind == OP_INSTALL)
+            return;
+    if (from == b || !from->up || from->saved_applied < b->point.index || chance (950))
+        return;
+    b->lacks_state = false;
+    b->applied = b->saved_applied = from->saved_applied;
+    b->hash = b->saved_hash = from->saved_hash;
+    raft_driver_skip (b->driver, b->applied);
+    raft_driver_go_on (b->driver, time_of (b));
 }
 
 bool has_flipped (const broker_t *b)

@@ -207,6 +207,16 @@ static void test_finds_a_lying_disk (void **state)
         .brokers = 3, .voters = 3, .commits = 400, .lying_disk = true});
 }
 
+/* A broker without a state stores entries and votes, but applies nothing. */
+static void test_lost_states (void **state)
+{
+    (void)state;
+    world_config_t config = {.brokers = 3, .voters = 3, .commits = 400, .states = true};
+    assert_int_equal (play ("lost states", config, 60), 0);
+    config.hides_loss = true;
+    expect_violation (config);
+}
+
 static void test_finds_forgotten_votes (void **state)
 {
     (void)state;
@@ -259,6 +269,7 @@ int main (void)
         cmocka_unit_test (test_damage),
         cmocka_unit_test (test_churn),
         cmocka_unit_test (test_growth),
+        cmocka_unit_test (test_lost_states),
         cmocka_unit_test (test_follower_reads),
         cmocka_unit_test (test_finds_a_lying_disk),
         cmocka_unit_test (test_finds_forgotten_votes),

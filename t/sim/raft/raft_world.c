@@ -58,6 +58,7 @@ void start_broker (broker_t *b)
     b->up = true;
     b->run++;
     b->group = 0;
+    discard_state (b);
     b->applied = b->saved_applied;
     b->hash = b->saved_hash;
     const stored_t *at = entry_of (b, b->point.index);
@@ -89,6 +90,7 @@ void start_broker (broker_t *b)
         .first = b->first,
         .last = last_of (b),
         .applied = b->saved_applied,
+        .lacks_state = b->lacks_state && !world.config->hides_loss,
         .ops = orders_of (b),
     };
     dfs_error_t err;
@@ -182,6 +184,8 @@ static void disk_done (broker_t *b)
 /* The state machine commits, and sometimes that is announced. */
 static void save (broker_t *b)
 {
+    if (b->lacks_state)
+        refetch_state (b);
     if (b->hangs_until > world.now) {
         later ((unsigned)(b->hangs_until - world.now), SAVE, b);
         return;

@@ -39,6 +39,7 @@ typedef struct world_config {
     bool churn;       /* change who is a voter */
     bool disks;       /* they fill up, hang, fail */
     bool clocks;      /* they jump; processes stand still */
+    bool states;      /* a broker starts without its state, and fetches a copy */
     bool restored;    /* the log goes on where that of a restored cluster does */
     bool replace; /* brokers lose data and are replaced, while there are spare ones */
     bool rollback; /* finally, a follower starts from an old copy of its disk */
@@ -47,6 +48,7 @@ typedef struct world_config {
     /* Faults that the checks must notice. */
     enum plant plant;
     bool lying_disk; /* says "durable" before it is so */
+    bool hides_loss; /* the driver is not told that the state is missing */
     bool lost_votes; /* a crash forgets term and vote */
 } world_config_t;
 

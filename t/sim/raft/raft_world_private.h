@@ -61,6 +61,7 @@ typedef struct broker {
     uint64_t paused_until; /* it stands still */
     uint64_t full_until;   /* its disk has no room */
     uint64_t hangs_until;  /* its state machine does not go on */
+    bool lacks_state;      /* it waits for a copy; this survives a crash */
     bool member;           /* one of the voters that are to be */
     bool rolls_back;       /* at its next start */
     bool lost;             /* its data is; it does not come back */
@@ -122,6 +123,10 @@ void cut_log (broker_t *b, uint64_t index);
 void trim_log (broker_t *b, uint64_t index);
 void store (broker_t *b, uint64_t index, const stored_t *entries, size_t n);
 void install (broker_t *b, const raft_point_t *point, uint64_t state);
+/* May discard the state of B before its start. One broker at most lacks its state. */
+void discard_state (broker_t *b);
+/* May give B the state of another broker. */
+void refetch_state (broker_t *b);
 void free_op (disk_op_t *op);
 /* The disk takes all that waits at once, and that again when it is done. */
 void start_disk (broker_t *b);
