@@ -53,6 +53,7 @@ struct broker {
     uint64_t disk; /* id of the data directory's disk */
     peerlist_t *peers;
     fence_t fence;
+    heal_t heal;
     restart_check_t restart;
     char ready[128];
 };
@@ -68,6 +69,8 @@ broker_t *broker_new (void *zmq, const cluster_t *cluster, const cluster_node_t 
     self->node = node;
     self->level = level;
     self->lock_fd = -1;
+    self->heal.dir = node->data[0];
+    self->heal.has_peers = cluster->n_brokers > 1;
     self->fatal = fatal_new ();
     pthread_mutex_init (&self->sync, NULL);
     pthread_mutex_init (&self->reading, NULL);
@@ -157,6 +160,8 @@ static int on_take_state (const char *path, uint64_t index, void *arg, dfs_error
     self->restart.database = 0;
     const int rc = storage_install (self->storage, path, index, err);
     restart_check_note_database (&self->restart);
+    if (rc == DFS_OK)
+        heal_finish (&self->heal);
     return rc;
 }
 
@@ -204,48 +209,20 @@ static int on_address (const char *name, char *host, size_t cap, uint16_t *port,
 
 /* --- modules --- */
 
-/* A key that is not where the configuration says is an error of that. */
-static int load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
-                      keypair_t *keys, dfs_error_t *err)
-{
-    int rc = keys_hmac_load (cluster->keys_dir, master, err);
-    if (rc == DFS_OK && cluster->secure)
-        rc = keys_load_secret (cluster->keys_dir, "broker", name, keys, err);
-    if (rc == DFS_ENOENT)
-        rc = err->code = DFS_ECONFIG;
-    return rc;
-}
-
-int broker_check (const cluster_t *cluster, const cluster_node_t *node,
-                  dfs_error_t *err)
-{
-    uint8_t master[32];
-    keypair_t keys;
-    mark_t mark;
-
-    if (access (node->data[0], F_OK) < 0)
-        return DFS_OK;
-    int rc = load_keys (cluster, node->name, master, &keys, err);
-    OPENSSL_cleanse (master, sizeof master);
-    OPENSSL_cleanse (&keys, sizeof keys);
-    if (rc < 0)
-        return rc;
-    return mark_expect (node->data[0], cluster->id, "broker", node->name, &mark, err);
-}
-
 static int start_node (void *ctx, dfs_error_t *err)
 {
     broker_t *self = ctx;
     const cluster_t *cluster = self->cluster;
     mark_t mark;
 
+    heal_label (&self->heal, cluster->id, self->node->name);
     self->lock_fd = broker_take_directory (cluster, self->node, &mark, err);
     if (self->lock_fd < 0)
         return self->lock_fd;
     memcpy (&self->disk, mark.disk_id, sizeof self->disk);
     self->disk = le64toh (self->disk) & INT64_MAX;
     uint8_t master[32];
-    int rc = load_keys (cluster, self->node->name, master, &self->id.keys, err);
+    int rc = broker_load_keys (cluster, self->node->name, master, &self->id.keys, err);
     if (rc < 0)
         return rc;
     keys_derive (master, KEYS_GRANT, self->grant_key);
@@ -269,6 +246,7 @@ static int start_node (void *ctx, dfs_error_t *err)
                                       .node = self->node,
                                       .fatal = self->fatal,
                                       .master_keys = self->master_keys,
+                                      .heal = &self->heal,
                                       .lock_fd = self->lock_fd};
     return DFS_OK;
 }
@@ -280,6 +258,7 @@ static void stop_node (void *ctx)
     mailbox_destroy (&self->mail, mail_free);
     master_keys_destroy (&self->master_keys);
     zap_destroy (&self->zap);
+    heal_label (&self->heal, self->cluster->id, self->node->name);
     if (self->lock_fd >= 0)
         close (self->lock_fd);
 }
@@ -309,11 +288,15 @@ static int start_storage (void *ctx, dfs_error_t *err)
         .read_log = on_read_log,
         .measured = on_measured,
         .failed = give_up,
+        .fault = &self->heal.fault,
         .arg = self};
 
     memcpy (config.cluster_id, self->cluster->id, sizeof config.cluster_id);
     memcpy (config.handle_key, self->handle_key, sizeof config.handle_key);
+    heal_make_space (&self->heal);
     self->storage = storage_open (&config, err);
+    if (!self->storage)
+        heal_storage_closed (&self->heal);
     restart_check_note_database (&self->restart);
     return self->storage ? DFS_OK : err->code;
 }
@@ -321,6 +304,7 @@ static int start_storage (void *ctx, dfs_error_t *err)
 static void stop_storage (void *ctx)
 {
     storage_close (&((broker_t *)ctx)->storage);
+    heal_storage_closed (&((broker_t *)ctx)->heal);
 }
 
 static int start_links (void *ctx, dfs_error_t *err)
@@ -380,6 +364,7 @@ static int start_journal (void *ctx, dfs_error_t *err)
                                           .failed = give_up,
                                           .arg = self}};
 
+    config.discarded = heal_resume (&self->heal, config.applied);
     /* A single broker listens too, so that others can be added without a restart. */
     config.peers = (journal_peers_t){
         .zmq = self->zmq,
@@ -482,6 +467,7 @@ void broker_reload (void *ctx)
     if (self->level < 0)
         log_set_level (cluster->log_level);
     log_set_slow (cluster->slow_ns);
+    self->heal.has_peers = cluster->n_brokers > 1;
     links_reload (self->links, cluster);
     if (peerlist_reload (self->peers, &err) < 0)
         log_error ("reload_failed", "err=\"%s\"", err.text);
@@ -496,4 +482,10 @@ void broker_reload (void *ctx)
 fatal_t *broker_fatal (const broker_t *self)
 {
     return self->fatal;
+}
+
+bool broker_restart (broker_t *self, dfs_error_t *err)
+{
+    heal_restart (&self->heal, err);
+    return err->code == DFS_EDAMAGED && !self->heal.has_peers && self->lock_fd >= 0;
 }

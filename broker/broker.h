@@ -7,6 +7,7 @@
 #include "broker/restore.h"
 #include "common/daemon/daemon.h"
 #include "common/daemon/fatal.h"
+#include "msgs/auth/keys.h"
 #include "msgs/config/cluster.h"
 
 typedef struct broker broker_t;
@@ -26,6 +27,13 @@ void broker_reload (void *self);
 /* Where its threads say that they give up. */
 fatal_t *broker_fatal (const broker_t *self);
 
+/* Restarts the broker that ERR has stopped. If that would not help, it returns true
+ * when only a backup can replace the metadata. */
+bool broker_restart (broker_t *self, dfs_error_t *err);
+
+/* Loads the keys of the broker NAME. A missing key is DFS_ECONFIG. */
+int broker_load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
+                      keypair_t *keys, dfs_error_t *err);
 /* Looks at the keys and the mark of its data directory, if that is on this host. */
 int broker_check (const cluster_t *cluster, const cluster_node_t *node,
                   dfs_error_t *err);

@@ -102,6 +102,7 @@ dist_man_MANS += doc/man/dfs-broker.8
 bin_PROGRAMS += broker/dfs-broker
 broker_dfs_broker_SOURCES = common/daemon/getpid.c broker/main.c broker/broker.c broker/broker.h \
 	broker/data_dir.c broker/fence.c broker/fence.h \
+	broker/heal.c broker/heal.h \
 	broker/restart_check.c broker/restart_check.h \
 	broker/restore.c broker/restore.h broker/peerlist.c broker/peerlist.h broker/context.c broker/context.h
 broker_dfs_broker_LDADD = common/libmetrics_server.a $(broker_libs) $(MICROHTTPD_LIBS)

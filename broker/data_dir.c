@@ -3,6 +3,7 @@
  * not serving. The functions run on the main thread. */
 #include <errno.h>
 #include <inttypes.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -15,6 +16,34 @@
 #include "common/daemon/recheck.h"
 #include "common/io.h"
 #include "common/memory.h"
+
+int broker_load_keys (const cluster_t *cluster, const char *name, uint8_t master[32],
+                      keypair_t *keys, dfs_error_t *err)
+{
+    int rc = keys_hmac_load (cluster->keys_dir, master, err);
+    if (rc == DFS_OK && cluster->secure)
+        rc = keys_load_secret (cluster->keys_dir, "broker", name, keys, err);
+    if (rc == DFS_ENOENT)
+        rc = err->code = DFS_ECONFIG;
+    return rc;
+}
+
+int broker_check (const cluster_t *cluster, const cluster_node_t *node,
+                  dfs_error_t *err)
+{
+    uint8_t master[32];
+    keypair_t keys;
+    mark_t mark;
+
+    if (access (node->data[0], F_OK) < 0)
+        return DFS_OK;
+    int rc = broker_load_keys (cluster, node->name, master, &keys, err);
+    OPENSSL_cleanse (master, sizeof master);
+    OPENSSL_cleanse (&keys, sizeof keys);
+    if (rc < 0)
+        return rc;
+    return mark_expect (node->data[0], cluster->id, "broker", node->name, &mark, err);
+}
 
 int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
                            mark_t *mark, dfs_error_t *err)

@@ -9,8 +9,10 @@
 #include "broker/broker.h"
 #include "broker/context.h"
 #include "broker/namespace/fsck/dump.h"
+#include "broker/restart_check.h"
 #include "common/daemon/daemon_options.h"
 #include "common/daemon/recheck.h"
+#include "common/daemon/restart.h"
 #include "common/io.h"
 #include "common/log.h"
 #include "common/metrics/metrics_server.h"
@@ -22,6 +24,7 @@ const char *argp_program_version = "dfs-broker " PACKAGE_VERSION;
 
 typedef struct options {
     daemon_options_t common;
+    char **argv;
     bool dump;
     bool fsck;
     bool inspect, recover, set_aside;
@@ -251,8 +254,18 @@ static const metrics_server_family_t families[] = {
     {0},
 };
 
+static void name_backup (const cluster_t *cluster, const cluster_node_t *node)
+{
+    fprintf (stderr,
+             "%sdfs-broker: no other broker has the metadata: to restore the backup "
+             "that the workers keep in their 'names' directories, run 'dfs-broker "
+             "--config \"%s\" --node %s --set-aside' and 'dfs-cluster recover --apply "
+             "\"%s\"'\n",
+             log_priority (LOG_ERROR), cluster->path, node->name, cluster->dir);
+}
+
 static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
-                int signal_fd)
+                char **argv, int signal_fd)
 {
     metrics_server_t *figures = NULL;
     char ready_path[4200];
@@ -260,6 +273,8 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
 
     log_setup (node->name, level < 0 ? cluster->log_level : (unsigned)level);
     log_set_slow (cluster->slow_ns);
+    restart_enable (argv);
+    restart_check_watch_locks ();
     broker_t *broker = broker_new (broker_context_open (), cluster, node, level);
     snprintf (ready_path, sizeof ready_path, "%s/%s.ready", cluster->run_dir,
               node->name);
@@ -272,6 +287,8 @@ static int run (const cluster_t *cluster, const cluster_node_t *node, int level,
                          broker_reload, &err);
     if (rc < 0)
         rc = fatal_first_error (broker_fatal (broker), &err);
+    if (rc < 0 && broker_restart (broker, &err))
+        name_backup (cluster, node);
     if (rc == 0)
         daemon_end_in_time ();
     metrics_server_stop (&figures);
@@ -299,7 +316,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
         return check (cluster, node);
     if (!options->dump && !options->fsck && !options->restore && !options->inspect &&
         !options->set_aside)
-        return run (cluster, node, options->common.level, signal_fd);
+        return run (cluster, node, options->common.level, options->argv, signal_fd);
     daemon_is_none ();
     if (options->dump || options->fsck)
         return options->dump ? dump (node) : fsck (cluster, node);
@@ -313,7 +330,7 @@ static int with_config (const cluster_t *cluster, const options_t *options,
 
 int main (int argc, char **argv)
 {
-    options_t options = {0};
+    options_t options = {.argv = argv};
     dfs_error_t err;
 
     io_standard ();

@@ -3,6 +3,7 @@
 #ifndef BROKER_RESTART_CHECK_H
 #define BROKER_RESTART_CHECK_H
 
+#include "broker/heal.h"
 #include "broker/journal/journal.h"
 #include "broker/state/master_keys.h"
 #include "common/daemon/fatal.h"
@@ -13,6 +14,7 @@ typedef struct restart_check {
     const cluster_node_t *node;
     fatal_t *fatal;
     master_keys_t *master_keys;
+    const heal_t *heal;
     journal_t *journal;
     int lock_fd;
     uint64_t device;
@@ -22,5 +24,8 @@ typedef struct restart_check {
 /* Records that the broker has opened the present namespace file. Any thread. */
 void restart_check_note_database (restart_check_t *self);
 void restart_check_start (restart_check_t *self, journal_t *journal);
+/* Starts a thread for the life of the process, which restarts the broker if a damaged
+ * lock file of LMDB has blocked another thread. */
+void restart_check_watch_locks (void);
 
 #endif

@@ -50,6 +50,7 @@ common_libcommon_a_SOURCES = \
 	common/metrics/metrics.c common/metrics/metrics.h common/metrics/metric_table.h \
 	common/daemon/daemon.c common/daemon/daemon.h \
 	common/daemon/daemon_options.c common/daemon/daemon_options.h \
+	common/daemon/incidents.c common/daemon/incidents.h \
 	common/daemon/fatal.c common/daemon/fatal.h \
 	common/daemon/restart.c common/daemon/restart.h \
 	common/daemon/recheck.c common/daemon/recheck.h

@@ -19,12 +19,10 @@ test_expect_success 'a missing key degrades the health until it is back' '
     mv away/* c/keys && wait_until 60 health_is ok
 '
 
-test_expect_success 'the loss of single files is reported, also while nothing is written' '
-    mv c/data/b1/namespace/data.mdb c/data/w1/volumes/*.vol away &&
-    rm -r c/data/w2/index &&
-    wait_until 60 notes "b1: a restart would fail" "DISK_FAILING.*w1: .*deleted" "DISK_INDEX_DAMAGED.*w2: " &&
-    mv away/data.mdb c/data/b1/namespace &&
-    mv away/*.vol c/data/w1/volumes && dfs-cluster restart c && wait_until 60 health_is ok && all_verified_soon
+test_expect_success 'the loss of single files is noticed and repaired, also while nothing is written' '
+    rm c/data/b3/journal/0000000000000001.wal c/data/w1/volumes/*.vol &&
+    wait_until 60 grep "deleted, replaced.*01.wal" c/logs/b3.log && wait_until 60 grep -i "deleted" c/logs/w1.log &&
+    wait_until 60 test -e c/data/b3/damage && wait_until 60 health_is ok && copies_verified 2
 '
 
 test_expect_success 'a worker acknowledges nothing in a directory that is gone, and uses it when it is back' '
@@ -33,11 +31,10 @@ test_expect_success 'a worker acknowledges nothing in a directory that is gone, 
     mv away/w1 c/data && wait_until 60 health_is ok && dfs-client put other /after && all_verified_soon
 '
 
-test_expect_success 'a broker stops when its directory is deleted, and notices a journal that is replaced by a copy' '
+test_expect_success 'a broker stops when its directory is deleted, and restarts when its journal is replaced by a copy' '
     dfs-client admin brokers transfer b1 && delete_in_use c/data/b3 && wait_until 60 has_ended b3 &&
     mv c/data/b2/journal away && cp -a away/journal c/data/b2 &&
-    { dfs-client mkdir --timeout 3 /unknown || :; } &&
-    wait_until 60 grep "deleted, replaced or unmounted" c/logs/b2.log
+    dfs-client mkdir /kept && grep "restarting .*deleted, replaced or unmounted" c/logs/b2.log
 '
 
 test_done

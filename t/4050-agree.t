@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MPL-2.0
-test_description="A broker whose namespace is not that of the others is found, and mended; so is a clock that is wrong"
+test_description="A broker whose namespace is not that of the others is found and repairs itself; a wrong clock is found too"
 . "${srcdir:-.}/t/lib/cluster.sh"
 C=$PWD/c/cluster.cfg
 
@@ -15,12 +15,8 @@ files_go_on () {
     files_n=$((${files_n:-0} + 1)) && echo $files_n >file && dfs-client put file /f$files_n &&
     dfs-client cat /f$files_n >out && test_cmp file out
 }
-votes () {
-    test "$(broker_field "$1" voter)" = true
-}
-mend () {
-    dfs-cluster stop c "$1" && rm -rf "c/data/$1" && mkdir "c/data/$1" && dfs-cluster mark --new c "$1" && dfs-cluster start c "$1" &&
-    dfs-client admin brokers replace "$1" && wait_until 60 health_is ok && wait_until 60 votes "$1" && files_go_on
+has_healed () {
+    grep -q namespace_set_aside "c/logs/$1.log" && test ! -e "c/data/$1/namespace.damaged" && health_is ok
 }
 
 # the wall clock of what is run is so many seconds ahead
@@ -36,23 +32,23 @@ test_expect_success 'three brokers' '
     cluster_up c --brokers 3 --workers 3 --chunk-size 64KiB --history 1s && wait_until 60 health_is ok && files_go_on
 '
 
+# A directory in the place of state.part keeps the broker from fetching a copy.
 test_expect_success 'one applied an entry in another way: the next hash in the log finds it, the others serve on' '
-    b=$(who_follows | head -n 1) && echo $b >b && alter $b kept && files_go_on &&
-    wait_until 60 grep -q namespace_differs c/logs/$b.log && wait_until 60 said "metadata of broker $b differs from that of the other brokers" &&
-    dfs-client status >text && cat text && files_go_on && wait_until 10 health_is degraded
+    b=$(who_follows | head -n 1) && mkdir c/data/$b/state.part && alter $b kept && files_go_on &&
+    wait_until 60 grep -q state_not_fetched c/logs/$b.log && wait_until 60 said "metadata of broker $b is damaged or differs" &&
+    cat text && files_go_on && wait_until 60 health_is degraded && test -s c/data/$b/namespace.damaged/data.mdb
 '
 
 test_expect_success LONG 'it does not lead, whoever asks it to' '
-    b=$(cat b) && test_must_fail dfs-client admin brokers transfer $b && test "$(leader)" != $b && files_go_on
+    test_must_fail dfs-client admin brokers transfer $b && test "$(leader)" != $b && files_go_on
 '
 
-test_expect_success 'it is replaced, and believed again' '
-    mend "$(cat b)"
+test_expect_success 'it fetches a copy by itself, and may lead again' '
+    rmdir c/data/$b/state.part && wait_until 60 has_healed $b && wait_until 60 leads_when_asked $b && files_go_on
 '
 
-test_expect_success LONG 'the leader itself has other records: it finds that by itself, and hands over' '
-    b=$(who_leads) && alter $b && test_might_fail dfs-client admin brokers transfer $b && wait_until 60 grep -q namespace_altered c/logs/$b.log &&
-    wait_until 60 said "metadata of broker $b differs from that of the other brokers" && test "$(leader)" != $b && files_go_on && mend $b
+test_expect_success 'a broker whose records do not match its own hash finds that, and heals' '
+    b=$(printf "b1\nb2\n" | grep -v $b | head -n 1) && alter $b && wait_until 60 has_healed $b && files_go_on
 '
 
 only_clock_is_wrong () {

@@ -237,15 +237,23 @@ static void take_mail (links_t *self, mail_t *mail)
     mail_free (mail);
 }
 
-static void drain_mail (links_t *self)
+/* Returns false once the storage has failed. Its mail may then come from damaged data,
+ * so the reactor ends without another reply, and clients fail over as after a crash. */
+static bool drain_mail (links_t *self)
 {
     for (int i = 0; i < MAIL_MAX; i++) {
         mail_t *mail = mailbox_pop (self->config.mail);
+        if (storage_failed (self->storage)) {
+            if (mail) /* it is freed when the storage threads have ended */
+                mailbox_push (self->config.mail, mail);
+            return false;
+        }
         if (!mail)
-            return;
+            break;
         take_mail (self, mail);
         look_at_fitness (self);
     }
+    return true;
 }
 
 /* --- time --- */
@@ -405,7 +413,8 @@ void *links_run (void *arg)
             read_monitor (self, &self->heartbeats);
         if (items[ITEM_ANNOUNCE_MONITOR].revents)
             read_monitor (self, &self->announce);
-        drain_mail (self);
+        if (!drain_mail (self))
+            break;
         if (items[ITEM_PULSE].revents)
             backend_receive_heartbeats (self);
         if (items[ITEM_BACK].revents)

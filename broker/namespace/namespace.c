@@ -200,6 +200,16 @@ uint64_t namespace_ahead (namespace_t *self, uint64_t want)
     return kv_ahead (self->view.kv, want);
 }
 
+int namespace_damage (const namespace_t *self, dfs_error_t *err)
+{
+    return kv_damage (self->view.kv, err);
+}
+
+bool namespace_broken (const namespace_t *self)
+{
+    return self->view.broken;
+}
+
 uint64_t namespace_size (const namespace_t *self)
 {
     return kv_size (self->view.kv);

@@ -103,6 +103,10 @@ uint64_t namespace_dirty_bytes (const namespace_t *self);
 int namespace_commit (namespace_t *self, dfs_error_t *err);
 /* As kv_ahead: bytes by which commits may still grow its file. */
 uint64_t namespace_ahead (namespace_t *self, uint64_t want);
+/* As kv_damage. Any thread may call this function. */
+int namespace_damage (const namespace_t *self, dfs_error_t *err);
+/* Returns true if an error has made the namespace unusable until it is reopened. */
+bool namespace_broken (const namespace_t *self);
 /* As kv_size. */
 uint64_t namespace_size (const namespace_t *self);
 /* True when there is something to commit. */

@@ -100,6 +100,7 @@ void steps_tell (storage_t *self)
 {
     uint64_t wake;
 
+    storage_check_reads (self);
     if (!self->stepped)
         return;
     self->stepped = false;

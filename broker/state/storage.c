@@ -44,7 +44,7 @@ void storage_give_up (storage_t *self, const dfs_error_t *err)
     /* Who stops on a full disk has it all in the log. */
     bool stops = error_full (err->code) && atomic_load (&self->stopping);
     if (!self->broken && !stops)
-        self->config.failed (err, self->config.arg);
+        storage_fail (self, STORAGE_NO_FAULT, err);
     self->broken = true;
 }
 
@@ -67,6 +67,7 @@ void storage_push_directory (storage_t *self, uint64_t asked)
     dfs_error_t err;
     mail_directory_t *mail = lookup_directory (&self->tables, asked, &err);
 
+    storage_check_reads (self);
     if (mail)
         mailbox_push (self->config.out, mail);
     else
@@ -135,7 +136,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         out->rows[out->n].result = result;
         out->n++;
     }
-    return namespace_confirm (self->tables.ns, err);
+    return DFS_OK;
 }
 
 /* Takes the mail. */
@@ -153,11 +154,15 @@ static void apply (storage_t *self, mail_entries_t *mail)
         mail_free (&out->head);
         if (!storage_wait_for_room (self, &err)) {
             mail_free (&mail->head);
+            if (!storage_failed (self) && err.code != DFS_EIO &&
+                err.code != DFS_EROFS && !error_full (err.code))
+                storage_fail (self, STORAGE_ENTRY_FAILED, &err);
             storage_give_up (self, &err);
             return;
         }
         out = new_applied (mail->n);
     }
+    storage_check_reads (self);
     list_push (&self->kept, &mail->node);
     if (self->dirty_since == 0)
         self->dirty_since = clock_mono ();
@@ -184,6 +189,7 @@ static void do_change (storage_t *self, mail_change_t *mail)
         storage_commit (self); /* the reader sees only committed records */
     else
         lookup_change (&self->tables, mail);
+    storage_check_reads (self);
     mailbox_push (for_reader ? self->reader_in : self->config.out, mail);
 }
 
@@ -254,6 +260,7 @@ static bool do_mail (storage_t *self, mail_t *mail)
         break;
     case MAIL_CHORES:
         lookup_chores (&self->tables, (mail_chores_t *)mail);
+        storage_check_reads (self);
         mailbox_push (self->config.out, mail);
         break;
     case MAIL_CHANGE:
@@ -303,7 +310,7 @@ static void close_tables (storage_t *self)
     storage_close_readers (self);
     locations_close (&self->tables.locations);
     storage_lock_swap (self); /* a backup may be copying it */
-    namespace_close (&self->tables.ns);
+    storage_close_namespace (self, true);
     pthread_mutex_unlock (&self->swap);
 }
 
@@ -378,6 +385,7 @@ storage_t *storage_open (const storage_config_t *config, dfs_error_t *err)
     self->reader_in = mailbox_new ();
     sem_init (&self->opened, 0, 0);
     pthread_mutex_init (&self->swap, NULL);
+    pthread_rwlock_init (&self->watch_lock, NULL);
     if (pthread_create (&self->thread, NULL, storage_main, self))
         abort ();
     self->running = true;
@@ -432,6 +440,9 @@ void storage_close (storage_t **self_p)
     actions_destroy (&self->actions);
     sem_destroy (&self->opened);
     pthread_mutex_destroy (&self->swap);
+    pthread_rwlock_destroy (&self->watch_lock);
+    if (self->config.fault)
+        *self->config.fault = self->fault;
     free (self);
     *self_p = NULL;
 }

@@ -12,6 +12,14 @@
 
 typedef struct storage storage_t;
 
+/* What the failure of the storage thread says about the namespace. */
+enum storage_fault {
+    STORAGE_NO_FAULT,
+    STORAGE_READ_FAILED,  /* the cause may be damage, or a bug that all brokers have */
+    STORAGE_ENTRY_FAILED, /* likewise, and a restart would meet it again */
+    STORAGE_DAMAGED,      /* a checksum, the state hash or a majority has proved it */
+};
+
 typedef struct storage_config {
     const char *dir; /* marked data directory */
     uint8_t cluster_id[16];
@@ -28,9 +36,10 @@ typedef struct storage_config {
                      void *each_arg, void *arg, dfs_error_t *err);
     /* As journal_measure, every few seconds on the backup thread; may be NULL. */
     void (*measured) (uint64_t namespace_bytes, void *arg);
-    /* The broker cannot go on; called once, on the storage thread. */
+    /* The broker cannot go on; called once, on any thread. */
     void (*failed) (const dfs_error_t *err, void *arg);
     void *arg;
+    enum storage_fault *fault; /* set by storage_close or a failed open; may be NULL */
 } storage_config_t;
 
 /* Opens the tables and runs the threads. DFS_ECLUSTER when the namespace in the
@@ -75,6 +84,13 @@ int storage_check (const storage_t *self, const char *path, uint64_t index,
                    dfs_error_t *err);
 /* Any thread: from now on the namespace is not copied for others, or is again. */
 void storage_doubt (storage_t *self, bool doubted);
+/* Any thread: stops the broker, because its namespace is proved to be wrong. A broker
+ * with peers then replaces the namespace (broker/heal.h). */
+void storage_condemn (storage_t *self, const char *why);
+/* Any thread: returns true if the broker is stopping after a failure or damage. Mail
+ * from the storage threads is valid only if this function returns false after the mail
+ * was received. */
+bool storage_failed (storage_t *self);
 /* Any thread: the broker ends, and nothing waits for room on the disk any more. To be
  * called before anybody is waited for who may wait for the storage thread. */
 void storage_hurry (storage_t *self);

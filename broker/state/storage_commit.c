@@ -110,7 +110,7 @@ void storage_commit (storage_t *self)
 {
     self->dirty_since = self->growth = 0;
     self->catalog_changed = false;
-    if (self->broken || !self->tables.ns) {
+    if (self->broken || !self->tables.ns || storage_failed (self)) {
         self->tables.locations_since = 0;
         return;
     }

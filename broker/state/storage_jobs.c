@@ -50,6 +50,7 @@ void storage_do_job (storage_t *self, job_t *job)
     }
     dfs_error_t err;
     if (check_gateway (self->tables.ns, job, &err) < 0) {
+        storage_check_reads (self);
         job_refuse (job, err.code, err.text);
         mailbox_push (self->config.out, job);
         return;
@@ -86,9 +87,8 @@ void storage_do_job (storage_t *self, job_t *job)
         return;
     }
     lookup_job (&self->tables, job);
-    if (namespace_confirm (self->tables.ns, &err) < 0)
-        job_refuse (job, DFS_EUNAVAIL, err.text);
     steps_prefetch (self, job);
+    storage_check_reads (self);
     mailbox_push (self->config.out, job);
 }
 

@@ -63,6 +63,10 @@ struct storage {
     uint64_t applied_term;
     mail_directory_t *first; /* likewise, until it is taken */
     bool broken;             /* apply or commit failed: nothing more is done */
+    pthread_rwlock_t watch_lock; /* guards the next member */
+    namespace_t *watched;        /* the namespace while it is open */
+    _Atomic enum storage_fault fault;
+    atomic_bool failed;
     uint64_t dirty_since;    /* monotonic; 0: clean */
     uint64_t dirty_limit;    /* bytes that force a commit; 0 before the first one */
     bool catalog_changed;    /* members, users or policies are not committed */
@@ -164,6 +168,13 @@ void storage_recover_locations (storage_t *self);
 /* All that was kept is durable. */
 void storage_let_go (storage_t *self);
 /* storage_state.c. */
+/* Records FAULT, and stops the broker unless it has failed already. Any thread. */
+void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t *err);
+/* Verifies what this thread has read, and stops the broker if that has left the
+ * namespace unusable. Call it before results are mailed. */
+void storage_check_reads (storage_t *self);
+/* Commits the namespace if COMMIT is true and nothing has failed, and closes it. */
+void storage_close_namespace (storage_t *self, bool commit);
 /* Locks SWAP, and cancels a long copy that holds it. */
 void storage_lock_swap (storage_t *self);
 /* Opens the namespace anew as it is on the disk. */

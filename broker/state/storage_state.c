@@ -1,10 +1,74 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The namespace as a whole: opened, copied for another broker, replaced by the state
- * of one. */
+ * of one, or found to be damaged. */
 #include <semaphore.h>
 #include <string.h>
 
 #include "broker/state/groups.h"
+
+void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t *err)
+{
+    const bool first = !atomic_exchange (&self->failed, true);
+
+    if (fault == STORAGE_DAMAGED || (first && fault != STORAGE_NO_FAULT))
+        self->fault = fault;
+    if (first)
+        self->config.failed (err, self->config.arg);
+}
+
+void storage_condemn (storage_t *self, const char *why)
+{
+    dfs_error_t err;
+
+    fail (&err, DFS_EDAMAGED, "%s", why);
+    storage_fail (self, STORAGE_DAMAGED, &err);
+}
+
+bool storage_failed (storage_t *self)
+{
+    dfs_error_t err;
+
+    pthread_rwlock_rdlock (&self->watch_lock);
+    const int rc = self->watched ? namespace_damage (self->watched, &err) : DFS_OK;
+    pthread_rwlock_unlock (&self->watch_lock);
+    if (rc < 0)
+        storage_condemn (self, err.text);
+    return self->failed;
+}
+
+void storage_check_reads (storage_t *self)
+{
+    dfs_error_t err;
+
+    if (!self->broken)
+        namespace_confirm (self->tables.ns, &err);
+    if (storage_failed (self))
+        self->broken = true;
+    if (self->broken || !namespace_broken (self->tables.ns))
+        return;
+    self->broken = true;
+    fail (&err, DFS_EDAMAGED, "%s: a read of the metadata has failed",
+          self->config.dir);
+    storage_fail (self, STORAGE_READ_FAILED, &err);
+}
+
+static void watch (storage_t *self, namespace_t *ns)
+{
+    pthread_rwlock_wrlock (&self->watch_lock);
+    self->watched = ns;
+    pthread_rwlock_unlock (&self->watch_lock);
+}
+
+void storage_close_namespace (storage_t *self, bool commit)
+{
+    const bool failed = storage_failed (self);
+
+    watch (self, NULL);
+    if (commit && !failed)
+        namespace_close (&self->tables.ns);
+    else
+        namespace_abandon (&self->tables.ns);
+}
 
 /* LMDB's write transactions belong to the thread that began them: the tables are opened
  * and closed where they are used. */
@@ -15,8 +79,11 @@ int storage_open_namespace (storage_t *self, dfs_error_t *err)
     uint32_t incarnation;
 
     self->tables.ns = namespace_open (config->dir, err);
+    if (!self->tables.ns && err->code == DFS_EDAMAGED)
+        storage_condemn (self, err->text);
     if (!self->tables.ns)
         return err->code;
+    watch (self, self->tables.ns);
     if (namespace_seeded (self->tables.ns)) {
         namespace_identity (self->tables.ns, cluster_id, &incarnation);
         if (memcmp (cluster_id, config->cluster_id, sizeof cluster_id) != 0)
@@ -49,7 +116,7 @@ static int put_state (storage_t *self, const mail_install_t *mail, dfs_error_t *
     if (!self->broken)
         groups_doubt (&self->tables);
     storage_commit_locations (self);
-    namespace_close (&self->tables.ns);
+    storage_close_namespace (self, true);
     self->dirty_since = 0;
     self->growth = 0;
     storage_let_go (self);
@@ -72,7 +139,7 @@ int storage_reopen (storage_t *self, dfs_error_t *err)
     storage_stop_reader (self);
     storage_lock_swap (self);
     storage_close_readers (self);
-    namespace_abandon (&self->tables.ns);
+    storage_close_namespace (self, false);
     int rc = storage_open_namespace (self, err);
     pthread_mutex_unlock (&self->swap);
     if (rc >= 0)
@@ -101,7 +168,7 @@ int storage_copy (storage_t *self, const char *path, uint64_t *index, dfs_error_
     pthread_mutex_lock (&self->swap);
     int rc =
         !self->tables.ns ? fail (err, DFS_EUNAVAIL, "the metadata database is not open")
-        : self->doubted
+        : self->doubted || storage_failed (self)
             ? fail (
                   err, DFS_EDAMAGED,
                   "cannot copy the metadata of this broker, because it may be corrupt")

@@ -34,12 +34,16 @@ X (BROKER_DISK_FAULT, WARNING, BLOCKS, 0,
    "The journal or metadata disk of a broker is full or does not respond.",
    "Free space on the disk of broker NAME, or replace the disk if the kernel log "
    "shows errors.")
+X (BROKER_DISK_UNRELIABLE, WARNING, DEGRADES, 0,
+   "A broker has found damage in its files at least three times in a week.",
+   "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
+   "mount an empty disk, and run 'dfs-cluster replace --apply DIR NAME'. To keep the "
+   "disk, delete the file named damage in the data directory.")
 X (METADATA_DAMAGED, WARNING, BLOCKS, 0,
    "The metadata of a broker is corrupt, or differs from that of the other brokers.",
-   "Check the disk and the memory of the host. Then run 'dfs-cluster stop DIR NAME', "
-   "move the data directory away, and run 'dfs-cluster replace --apply DIR NAME'. If "
-   "it "
-   "is the only broker, restore a metadata backup.")
+   "Wait while broker NAME fetches a copy. If it makes no progress, check its log and "
+   "its free space, and start all brokers. If no broker has intact metadata, run "
+   "'dfs-cluster recover DIR'.")
 X (METADATA_EXCEEDS_CACHE, WARNING, NONE, 0,
    "The metadata of a broker is on a rotating disk and does not fit into the page "
    "cache, so requests wait for disk seeks.",

@@ -11,8 +11,14 @@ three_brokers () { # [INIT OPTION…]
 start_on_new_disk () { # BROKER
     dfs-cluster stop c "$1" && rm -r "c/data/$1" && dfs-cluster mark --new c "$1" && dfs-cluster start c "$1"
 }
+damage_metadata () { # BROKER
+    dfs-cluster stop c "$1" && echo damaged >"c/data/$1/namespace/data.mdb" && dfs-cluster start c "$1" &&
+        wait_until 60 test ! -e "c/data/$1/namespace.damaged"
+}
+# The directory state.part keeps the broker from fetching a copy.
 alter_metadata () { # BROKER
-    dfs-cluster stop c "$1" && "$builddir/t/lib/alter" "c/data/$1" kept && dfs-cluster start c "$1" && dfs-client mkdir /new
+    mkdir "c/data/$1/state.part" &&
+        dfs-cluster stop c "$1" && "$builddir/t/lib/alter" "c/data/$1" kept && dfs-cluster start c "$1" && dfs-client mkdir /new
 }
 
 # bad_disk_at DIRECTORY: starts three brokers. disk_fault then affects this directory of c/data.

@@ -28,7 +28,11 @@ row BROKER_STALLED 'three_brokers --base-port 9000' 'block_port 9014 && dfs-clie
     object=b3 needs=HOSTS
 row BROKER_DISK_FAULT 'bad_disk_at b1/namespace' 'disk_fault sync hang' 'rm fault' object=b1
 row BROKER_DISK_FAULT.journal 'bad_disk_at b3/journal' 'disk_fault sync hang' 'rm fault' object=b3
-row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'printed stop && mv c/data/b3 damaged && printed replace' object=b3
+row METADATA_DAMAGED 'three_brokers' 'alter_metadata b3' 'rmdir c/data/b3/state.part' object=b3 manual
+row BROKER_DISK_UNRELIABLE 'three_brokers && damage_metadata b3 && damage_metadata b3' 'damage_metadata b3' \
+    'printed stop && mv c/data/b3 damaged && printed replace' object=b3
+row BROKER_DISK_UNRELIABLE.kept 'three_brokers && damage_metadata b3 && damage_metadata b3' 'damage_metadata b3' \
+    'rm c/data/b3/damage' object=b3 manual
 row METADATA_EXCEEDS_CACHE 'rotating_disk b3' 'kernel_says /sys/fs/cgroup/system.slice/memory.max 65536' \
     'kernel_says /sys/fs/cgroup/system.slice/memory.max max' object=b3
 row METADATA_EXCEEDS_CACHE.host 'rotating_disk b1' 'kernel_says /proc/meminfo "MemAvailable: 16 kB"' 'rm kernel/proc/meminfo' object=b1
@@ -131,8 +135,7 @@ row BUCKET_NOT_OWNER 'bucket 2' 'replace_bucket_directory' 'printed stop && prin
 row RESTART_WOULD_FAIL 'cluster' 'chmod 644 c/keys/worker-w1_secret' 'chmod 600 c/keys/worker-w1_secret' object=w1
 row RESTART_WOULD_FAIL.permission 'unprivileged' 'chmod 400 c/data/w1/index/data.mdb' \
     'chmod 600 c/data/w1/index/data.mdb' object=w1
-row RESTART_WOULD_FAIL.database 'cluster --brokers 3' 'pick_follower && mv c/data/$follower/namespace/data.mdb .' \
-    'mv data.mdb c/data/$follower/namespace'
+row RESTART_WOULD_FAIL.database 'cluster' 'mv c/data/b1/namespace/data.mdb .' 'mv data.mdb c/data/b1/namespace' object=b1
 row RESTART_UNCHECKED 'cluster --brokers 3' 'pick_follower && hang_label $follower' 'release_label'
 row NODE_UNCHECKED 'release_3_cluster' 'start_old_worker' 'end_job $! && printed restart' object=w1 needs=OLD
 # Advice changes neither the result of --check nor the alarm.

@@ -89,6 +89,18 @@ static void add_lack_of_cache (condition_list_t *list, const char *name)
         name);
 }
 
+static void add_repeated_damage (const links_t *links, condition_list_t *list,
+                                 const char *name)
+{
+    const cluster_node_t *node = cluster_broker (links->config.cluster, name);
+
+    if (node)
+        condition_add (list, COND_BROKER_DISK_UNRELIABLE, name,
+                       "broker %s has found damage at least three times in a week, on "
+                       "the disk of %s:%s",
+                       name, node->host, node->data[0]);
+}
+
 static void check_self (links_t *links, const journal_stats_t *journal,
                         condition_list_t *list)
 {
@@ -103,6 +115,8 @@ static void check_self (links_t *links, const journal_stats_t *journal,
         (stall || code_of (journal->trouble) == COND_BROKER_DISK_FAULT))
         condition_add (list, COND_WRITES_REFUSED, NULL,
                        "writes are refused, because the leader cannot store metadata");
+    if (links->check->damage_repeats)
+        add_repeated_damage (links, list, name);
     if (links->check->lacks_cache)
         add_lack_of_cache (list, name);
     if (links->time.ahead)
@@ -133,6 +147,8 @@ static void check_peer (links_t *links, const journal_member_t *m,
                 ? "the metadata disk is full"
                 : "it waits for log entries that it has lost, or cannot install the "
                   "copy of the metadata that it needs to catch up");
+    if (m->word.damage_repeats)
+        add_repeated_damage (links, list, m->name);
     if (m->word.lacks_cache)
         add_lack_of_cache (list, m->name);
     if (m->clock_known && !links->time.ahead &&

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "broker/links/proposals/pending.h"
+#include "common/daemon/incidents.h"
 #include "common/daemon/recheck.h"
 #include "common/hash/digest.h"
 
@@ -22,6 +23,7 @@ void state_check_publish (links_t *links)
                            .hangs = links->stalled,
                            .full = links->disk_full,
                            .cannot_restart = self->cannot_restart,
+                           .damage_repeats = self->damage_repeats,
                            .recheck_stalled = self->recheck_stalled,
                            .lacks_cache = self->lacks_cache,
                            .locations_complete = self->locations_complete,
@@ -40,21 +42,24 @@ void state_check_publish (links_t *links)
     journal_say (links->journal, &word);
 }
 
-/* A single broker has no better replica to defer to, so it keeps serving and only
- * reports the problem. */
 static void update_fitness (links_t *links)
 {
     state_check_t *self = links->check;
     bool unfit =
         links->voters > 1 && (links->corrupt || self->diverged || self->suspect);
 
+    if (links->corrupt || self->diverged)
+        storage_condemn (links->storage, links->corrupt
+                                             ? "metadata records are corrupt on disk"
+                                             : "the metadata differs from that of a "
+                                               "majority of the brokers");
     if (unfit == links->unfit)
         return;
     links->unfit = unfit;
     if (unfit)
         log_error ("namespace_differs",
                    "index=%" PRIu64 " why=\"%s\" err=\"this broker will not lead or "
-                   "serve requests: replace it\"",
+                   "serve requests\"",
                    links->log_index,
                    links->corrupt ? "metadata records are corrupt on disk"
                    : self->diverged
@@ -97,8 +102,7 @@ void state_check_disk_result (links_t *links, const mail_checked_t *mail)
     } else if (mail->altered) {
         if (!links->corrupt)
             log_error ("namespace_altered",
-                       "err=\"metadata records are corrupt on disk: stop the broker "
-                       "and run 'dfs-broker --fsck' for details\"");
+                       "err=\"metadata records are corrupt on disk\"");
         links->corrupt = true;
     } else
         links->corrupt = false;
@@ -162,6 +166,10 @@ void state_check_tick (links_t *links)
 
     journal_stats (links->journal, &journal);
     compare_clocks (links, &journal);
+    if (self->damage_repeats != incidents_repeated ()) {
+        self->damage_repeats = !self->damage_repeats;
+        state_check_publish (links);
+    }
     const bool could_not_restart = self->cannot_restart;
     const bool was_stalled = self->recheck_stalled;
     self->recheck_stalled = recheck_stalled ();
@@ -203,17 +211,11 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
     hash_vote_t word = {.index = m->word.index};
 
     memcpy (word.hash, m->word.hash, sizeof word.hash);
-    if (m->self && links->corrupt && !links->unfit)
+    if (m->word.unfit || (m->self && links->unfit))
         return links_printf (
             links,
-            "the metadata of broker %s is corrupt on disk, so pruning and expiry are "
-            "suspended (stop the broker and run 'dfs-broker --fsck' for details)",
-            links->config.broker->name);
-    if (m->self ? links->unfit : m->word.unfit)
-        return links_printf (
-            links,
-            "the metadata of broker %s differs from that of the other brokers: the "
-            "broker will not lead or serve requests, and must be replaced",
+            "the metadata of broker %s is damaged or differs from that of the other "
+            "brokers: the broker will not lead or serve requests until it is repaired",
             m->name);
     if (!m->self && hash_votes_differs (&self->votes, &word))
         return links_printf (links,

@@ -17,6 +17,7 @@ typedef struct state_check {
     uint64_t index;          /* last applied entry */
     uint64_t proposed_at;    /* monotonic time of the last proposal of a hash */
     bool cannot_restart;     /* as last published */
+    bool damage_repeats;     /* likewise */
     bool recheck_stalled;    /* likewise */
     bool lacks_cache;        /* likewise */
     bool locations_complete; /* likewise; see location_check.h */

@@ -40,7 +40,10 @@ static const char *name_of (const finding_t *found)
 /* Returns true if the broker has metadata from before the recovery. */
 static bool is_outdated (const recovery_t *self, const finding_t *broker)
 {
-    return broker != self->first && broker->index &&
+    /* A broker that waits for a copy of the metadata has only its log. */
+    const bool has_log = broker->has_files && broker->state == FOUND_CHECKED;
+
+    return broker != self->first && (broker->index || (self->source && has_log)) &&
            (self->source || broker->incarnation < self->first->incarnation);
 }
 

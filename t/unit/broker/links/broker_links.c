@@ -335,7 +335,9 @@ static void start_rules (void **state)
     status = rig_stop (rig, SIGTERM);
     assert_true (WIFEXITED (status) && WEXITSTATUS (status) == 0);
 
-    /* A directory without its mark is named and left alone. */
+    /* A directory without its mark and the copy is named and left alone. */
+    snprintf (path, sizeof path, "%s/label.copy", rig->cluster->brokers[0].data[0]);
+    assert_int_equal (unlink (path), 0);
     snprintf (path, sizeof path, "%s/dfs-mark", rig->cluster->brokers[0].data[0]);
     assert_int_equal (unlink (path), 0);
     rig_spawn (rig);
