@@ -30,6 +30,7 @@ enum action_type {
     ACTION_VERIFY_REPLY, /* verify_reply: the reply to a Verify */
     /* Actions for the reactor itself. */
     ACTION_PROPOSE, /* propose: append a log entry; yields EVENT_PROPOSED */
+    ACTION_CONFIRM, /* confirm: ask the majority; yields EVENT_CONFIRMED */
     ACTION_LOG,     /* log: write a log message */
 };
 
@@ -223,6 +224,7 @@ typedef struct action {
     union {
         action_drop_order_t drop_order;
         action_propose_t propose;
+        uint64_t confirm; /* a log index; it replaces any earlier request */
         action_welcome_t welcome;
         action_ack_t ack;
         action_replicate_t replicate;

@@ -245,7 +245,7 @@ static void on_effect (core_t *core, const reclaim_effect_t *effect)
         break;
     case EFFECT_DROP:
         verify_dropped (core, &effect->key, effect->worker);
-        drops_added (core);
+        drops_added (core, effect->index);
         internal_event_add (
             core, (internal_event_t){.kind = INTERNAL_CHUNK, .key = effect->key});
         break;
@@ -297,6 +297,7 @@ static core_event_f *const hearers[][HEARERS] = {
     [EVENT_IDLE] = {changes_idle},
     [EVENT_EFFECTS] = {on_effects},
     [EVENT_PROPOSED] = {on_proposed},
+    [EVENT_CONFIRMED] = {drops_confirmed},
     [EVENT_REPAIR_RESUME] = {repair_resume, members_end_restart_waits},
     [EVENT_REBALANCE] = {balance_request},
     [EVENT_HOT] = {convert_hot},

@@ -40,6 +40,7 @@ enum event_type {
     /* of the log */
     EVENT_EFFECTS,  /* effects: of entries that were applied, before all else */
     EVENT_PROPOSED, /* proposed: what became of ACTION_PROPOSE */
+    EVENT_CONFIRMED, /* confirmed: a majority shares the state after that entry */
     /* of an operator */
     EVENT_REPAIR_RESUME, /* ends a hold of repair */
     EVENT_REBALANCE,     /* begin (or go on) now */
@@ -273,6 +274,7 @@ typedef struct event {
         event_verify_t verify;
         event_effects_t effects;
         event_proposed_t proposed;
+        uint64_t confirmed; /* a log index */
         copykey_t hot; /* of the chunk or one of its shards */
     } u;
 } event_t;

@@ -11,6 +11,7 @@ enum planted_bug {
     BUG_NO_GRACE,          /* condemned chunks are dropped at once */
     BUG_STUCK,             /* a copy order that failed is never tried again */
     BUG_NO_CONFIRMATION,   /* what was ordered counts as done */
+    BUG_NO_MAJORITY,       /* replicas are deleted on the leader's word alone */
     BUG_BALANCE_EVER,      /* workers are evened out without end */
     BUG_LIMIT_TOO_HIGH,    /* an order to drop takes younger copies too */
     BUG_CLOCK,             /* a clock in doubt does not stop reclaim */

@@ -288,8 +288,11 @@ int journal_read (journal_t *self, uint64_t from, uint64_t to, size_t max,
 void journal_say (journal_t *self, const journal_word_t *word)
 {
     pthread_mutex_lock (&self->lock);
+    const bool new_hash = word->index != self->word.index;
     self->word = *word;
     pthread_mutex_unlock (&self->lock);
+    if (new_hash)
+        engine_tell (self, engine_note_new (NOTE_HASH, NULL));
 }
 
 void journal_stats (journal_t *self, journal_stats_t *out)

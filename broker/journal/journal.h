@@ -52,7 +52,8 @@ typedef struct journal_events {
     /* Answer to journal_transfer and journal_replace; TEXT says why CODE < 0. May be
      * NULL. */
     void (*answered) (uint64_t cookie, int code, const char *text, void *arg);
-    /* Another set of voters is committed, or this broker's part in it. May be NULL. */
+    /* Another set of voters is committed, or this broker's part in it; or another
+     * broker has reported a new state hash. May be NULL. */
     void (*members) (void *arg);
     void *arg;
 } journal_events_t;
@@ -182,7 +183,8 @@ enum journal_trouble {
     JOURNAL_FULL     /* its state machine has no room to grow */
 };
 
-/* What a broker says to the others of its state machine, twice a second. */
+/* What a broker says to the others of its state machine, twice a second. A new
+ * hash is sent at once. */
 typedef struct journal_word {
     uint64_t index;          /* of HASH; 0: none */
     uint8_t hash[16];        /* of the state machine after that entry */

@@ -6,6 +6,7 @@
 
 #include "broker/links/act.h"
 #include "broker/links/clients/frontend.h"
+#include "broker/links/health/state_check.h"
 #include "broker/links/limits/throttle.h"
 #include "broker/links/membership/keyring.h"
 #include "broker/links/membership/registry.h"
@@ -275,6 +276,11 @@ static void close_conn (links_t *self, const action_t *action)
         backend_disconnect (self, conn);
 }
 
+static void confirm (links_t *self, const action_t *action)
+{
+    state_check_confirm (self, action->u.confirm);
+}
+
 static void write_log (links_t *self, const action_t *action)
 {
     const action_log_t *a = &action->u.log;
@@ -302,6 +308,7 @@ static act_f *const acts[] = {
     [ACTION_FETCHING] = act_fetching,
     [ACTION_VERIFY_REPLY] = frontend_verify_done,
     [ACTION_PROPOSE] = act_propose,
+    [ACTION_CONFIRM] = confirm,
     [ACTION_LOG] = write_log,
 };
 

@@ -79,6 +79,7 @@ struct links {
     bool leads;       /* the core acts as leader, and the directory is of this term */
     bool unfit;       /* the namespace is corrupt or has diverged (state_check.h) */
     bool was_unfit;   /* `unfit` when the role was last evaluated */
+    bool suspect;     /* it differs from the leader's, and no majority has decided */
     bool corrupt;     /* namespace records are corrupt on disk */
     bool stalled;     /* the metadata disk is not responding (stall.h) */
     bool disk_full;   /* the metadata disk is full or nearly full */

@@ -218,6 +218,7 @@ static void take_mail (links_t *self, mail_t *mail)
         break;
     case MAIL_MEMBERS:
         count_voters (self);
+        state_check_count_votes (self);
         break;
     case MAIL_DROPPED:
         pending_dropped (self, (mail_dropped_t *)mail);

@@ -38,6 +38,9 @@ typedef struct drops {
     uint64_t ended;       /* the time at which the last walk ended */
     uint64_t again;       /* the time at which the next walk is due */
     uint64_t added;       /* drops added since the walk began */
+    uint64_t confirmed;   /* a majority has the rows up to this log index */
+    uint64_t requested;   /* the highest index whose confirmation was requested */
+    uint64_t awaited;     /* the next walk waits for the confirmation of this index */
 } drops_t;
 
 static void begin_drops (core_t *core)
@@ -68,14 +71,41 @@ void drops_wake (core_t *core)
     core_ring (core, TIMER_DROPS);
 }
 
+static bool has_majority (const drops_t *self, uint64_t index)
+{
+    return index <= self->confirmed || PLANTED (BUG_NO_MAJORITY);
+}
+
+/* The next walk waits only for the first new row, so later ones cannot postpone it. */
+static void request_majority (core_t *core, uint64_t index)
+{
+    drops_t *self = core->drops;
+
+    if (self->awaited == 0)
+        self->awaited = index;
+    if (index <= self->requested)
+        return;
+    self->requested = index;
+    actions_add (core->out, ACTION_CONFIRM)->u.confirm = index;
+}
+
+void drops_confirmed (core_t *core, const event_t *event)
+{
+    if (core->leader && event->u.confirmed > core->drops->confirmed)
+        core->drops->confirmed = event->u.confirmed;
+    core_ring (core, TIMER_DROPS);
+}
+
 /* A walk reads the rows of absent workers too. If there are many, it waits until it has
  * as many new rows to order, or until its cost is small compared with the pause. */
-void drops_added (core_t *core)
+void drops_added (core_t *core, uint64_t index)
 {
     drops_t *self = core->drops;
     const uint64_t due =
         (self->walking ? core->now : self->ended) + self->skipped * SKIP_COST;
 
+    if (core->leader)
+        request_majority (core, index);
     if (++self->added >= self->skipped || self->skipped <= WALK_PAGE ||
         drops_full (core) || due <= core->now)
         drops_wake (core);
@@ -304,6 +334,8 @@ static bool visit_drop (core_t *core, const reclaim_row_t *row,
     } else if (!worker_live (worker) || !worker->synced) {
         worker->drops_skipped = true;
         self->skipped++;
+    } else if (!has_majority (self, row->index)) {
+        drops_added (core, row->index); /* it is left to the next walk */
     } else if (row->trim && is_last (core, row)) {
         self->held++;
     } else if (row->trim || !self->stopped) {
@@ -357,11 +389,12 @@ static void begin_walk (core_t *core)
             core_alarm (core, TIMER_DROPS, self->again);
         return;
     }
-    if (map_count (self->orders) > 0 || proposals_pending (core, on_proposed) > 0)
+    if (map_count (self->orders) > 0 || proposals_pending (core, on_proposed) > 0 ||
+        !has_majority (self, self->awaited))
         return;
     self->walking = true;
     self->walk.begun = self->unknown_workers = false;
-    self->held = self->added = self->skipped = 0;
+    self->held = self->added = self->skipped = self->awaited = 0;
     self->again = NEVER;
 }
 

@@ -3,7 +3,10 @@
  * list, after which it counts as deleted. This module walks the list, orders the
  * workers to delete the replicas, and proposes a second entry that removes the
  * confirmed rows. A trim never deletes the last live replica of a referenced chunk. The
- * module runs on the leader's storage thread. */
+ * module runs on the leader's storage thread.
+ *
+ * No other module orders a deletion. A row is ordered only after a majority of the
+ * brokers has confirmed this broker's state at or after the entry of that row. */
 #ifndef BROKER_CORE_CHUNKS_DROPS_H
 #define BROKER_CORE_CHUNKS_DROPS_H
 
@@ -11,8 +14,9 @@
 
 extern const core_part_t drops_part;
 
-/* Reports that a log entry has added a replica to the drop list. */
-void drops_added (core_t *core);
+/* Reports that the log entry INDEX has added a replica to the drop list. */
+void drops_added (core_t *core, uint64_t index);
+core_event_f drops_confirmed;
 /* Requests a walk, when this broker becomes the leader or reclaim resumes. */
 void drops_wake (core_t *core);
 /* Returns whether the list has grown so much that reclaim must stop adding to it. */

@@ -77,6 +77,9 @@ void engine_take (journal_t *self, note_t *note, uint64_t now)
             datagrams_import_key (self->datagrams, note->name, note->address,
                                   note->bytes, note->len);
         break;
+    case NOTE_HASH:
+        self->hello_at = now;
+        break;
     case NOTE_TRANSFER:
         brokers_ask_transfer (self, note, now);
         break;
@@ -228,8 +231,11 @@ void engine_show_members (journal_t *self, uint64_t now)
 
 static void publish (journal_t *self, uint64_t now)
 {
-    if (now >= self->members_at + MEMBERS_MS)
+    if (self->new_hash || now >= self->members_at + MEMBERS_MS)
         engine_show_members (self, now);
+    if (self->new_hash && self->events.members)
+        self->events.members (self->events.arg);
+    self->new_hash = false;
     uint64_t first = wal_first (self->wal), last = raft_driver_last (self->driver);
     uint64_t commit = raft_driver_committed (self->driver);
     pthread_mutex_lock (&self->lock);

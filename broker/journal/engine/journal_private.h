@@ -78,6 +78,7 @@ enum note_kind {
     NOTE_PACKET,
     NOTE_HELLO,
     NOTE_KEY,
+    NOTE_HASH, /* this broker has a new state hash to send */
     NOTE_TRANSFER,
     NOTE_REPLACE,
     NOTE_BROKERS,
@@ -204,6 +205,7 @@ struct journal {
     refetch_t refetch;
     bool founding;       /* not all are known to have the first set of brokers */
     uint64_t members_at; /* when they were last published */
+    bool new_hash;       /* a hello has brought one since */
 
     pthread_mutex_t lock; /* guards the rest */
     queue_t queues[2];

@@ -106,7 +106,7 @@ const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
 static bool can_serve (links_t *self, const session_t *session,
                        Dfs__Envelope__BodyCase body)
 {
-    bool healthy = !self->unfit && !self->stalled;
+    bool healthy = !self->unfit && !self->suspect && !self->stalled;
 
     if (session->on_follower)
         return frontend_follower_accepts (self, session, body);

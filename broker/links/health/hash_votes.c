@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Implements the hash comparison. The newest index on which a majority agrees decides
- * the verdict. */
+ * the verdict. A voter that agrees at one index also supports the earlier ones. */
 #include "broker/links/health/hash_votes.h"
 
 #include <string.h>
@@ -13,12 +13,20 @@ static bool same (const uint8_t a[16], const uint8_t b[16])
 void hash_votes_add (hash_votes_t *self, uint64_t index, const uint8_t own[16],
                      const uint8_t logged[16])
 {
+    /* An index that is listed twice would count its voters twice. */
+    if (index <= hash_votes_latest (self)->index)
+        return;
     hash_vote_t *vote = &self->own[self->n_own++ % HASH_VOTES_KEPT];
 
     vote->index = index;
     memcpy (vote->hash, own, sizeof vote->hash);
     if (!same (own, logged))
         self->mismatch_index = index;
+}
+
+const hash_vote_t *hash_votes_latest (const hash_votes_t *self)
+{
+    return &self->own[(self->n_own + HASH_VOTES_KEPT - 1) % HASH_VOTES_KEPT];
 }
 
 /* Returns how many of OTHERS report HASH for INDEX. */
@@ -35,13 +43,16 @@ static size_t count_votes (const hash_vote_t *others, size_t n, uint64_t index,
 enum hash_verdict hash_votes_verdict (hash_votes_t *self, const hash_vote_t *others,
                                       size_t n)
 {
-    size_t majority = (n + 1) / 2 + 1;
+    size_t majority = (n + 1) / 2 + 1, agreeing = 1;
     size_t kept = self->n_own < HASH_VOTES_KEPT ? self->n_own : HASH_VOTES_KEPT;
 
     for (size_t back = 1; back <= kept; back++) {
         const hash_vote_t *own = &self->own[(self->n_own - back) % HASH_VOTES_KEPT];
 
-        if (1 + count_votes (others, n, own->index, own->hash) >= majority) {
+        agreeing += count_votes (others, n, own->index, own->hash);
+        if (agreeing >= majority) {
+            if (own->index > self->confirmed)
+                self->confirmed = own->index;
             if (own->index >= self->mismatch_index)
                 self->mismatch_index = 0;
             break;

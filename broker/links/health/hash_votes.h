@@ -20,6 +20,7 @@ typedef struct hash_votes {
     hash_vote_t own[HASH_VOTES_KEPT]; /* ring buffer, indexed by n_own */
     size_t n_own;
     uint64_t mismatch_index; /* index of an unresolved mismatch with the log, or 0 */
+    uint64_t confirmed;      /* a majority had this state at or after that entry */
 } hash_votes_t;
 
 enum hash_verdict {
@@ -32,8 +33,11 @@ enum hash_verdict {
  * records for that index. */
 void hash_votes_add (hash_votes_t *self, uint64_t index, const uint8_t own[16],
                      const uint8_t logged[16]);
+/* Returns this broker's latest vote, whose index is 0 if there is none. */
+const hash_vote_t *hash_votes_latest (const hash_votes_t *self);
 /* Judges this broker's namespace against the latest votes of the N other voters. This
- * broker counts as one more voter, and a vote with index 0 is an abstention. */
+ * broker counts as one more voter, and a vote with index 0 is an abstention. The call
+ * also advances `confirmed`. */
 enum hash_verdict hash_votes_verdict (hash_votes_t *self, const hash_vote_t *others,
                                       size_t n);
 /* Returns true if this broker had a different hash than VOTE after the same entry. */

@@ -33,20 +33,17 @@ void state_check_publish (links_t *links)
                            .reads = (uint32_t)self->reads,
                            .master_key = links->key_word};
 
-    if (self->votes.n_own > 0) {
-        const hash_vote_t *own =
-            &self->votes.own[(self->votes.n_own - 1) % HASH_VOTES_KEPT];
-        word.index = own->index;
-        memcpy (word.hash, own->hash, sizeof word.hash);
-    }
+    const hash_vote_t *own = hash_votes_latest (&self->votes);
+
+    word.index = own->index;
+    memcpy (word.hash, own->hash, sizeof word.hash);
     journal_say (links->journal, &word);
 }
 
 static void update_fitness (links_t *links)
 {
     state_check_t *self = links->check;
-    bool unfit =
-        links->voters > 1 && (links->corrupt || self->diverged || self->suspect);
+    bool unfit = links->voters > 1 && (links->corrupt || self->diverged);
 
     if (links->corrupt || self->diverged)
         storage_condemn (links->storage, links->corrupt
@@ -61,10 +58,9 @@ static void update_fitness (links_t *links)
                    "index=%" PRIu64 " why=\"%s\" err=\"this broker will not lead or "
                    "serve requests\"",
                    links->log_index,
-                   links->corrupt ? "metadata records are corrupt on disk"
-                   : self->diverged
-                       ? "the metadata differs from that of a majority of the brokers"
-                       : "the metadata does not match the hash recorded in the log");
+                   links->corrupt
+                       ? "metadata records are corrupt on disk"
+                       : "the metadata differs from that of a majority of the brokers");
     else
         log_info ("namespace_agrees", "index=%" PRIu64, links->log_index);
     storage_doubt (links->storage, unfit);
@@ -78,8 +74,11 @@ void state_check_applied (links_t *links, const mail_applied_t *mail)
 
     self->index = mail->index;
     memcpy (self->hash, mail->hash, sizeof self->hash);
-    if (check->index == 0)
+    if (check->index == 0) {
+        if (self->reported < self->wanted)
+            state_check_count_votes (links);
         return;
+    }
     hash_votes_add (&self->votes, check->index, check->own, check->said);
     if (memcmp (check->own, check->said, sizeof check->own) != 0) {
         char own[33], said[33];
@@ -98,7 +97,7 @@ void state_check_disk_result (links_t *links, const mail_checked_t *mail)
 
     if (mail->replaced) {
         memset (&self->votes, 0, sizeof self->votes);
-        links->corrupt = self->diverged = self->suspect = false;
+        links->corrupt = self->diverged = links->suspect = false;
     } else if (mail->altered) {
         if (!links->corrupt)
             log_error ("namespace_altered",
@@ -109,19 +108,89 @@ void state_check_disk_result (links_t *links, const mail_checked_t *mail)
     update_fitness (links);
 }
 
-/* Proposes the current hash, unless the namespace has not changed since the last hash
- * entry. */
-static void propose_hash (links_t *links)
+/* --- votes --- */
+
+static void propose_hash (links_t *links, uint64_t interval)
 {
     state_check_t *self = links->check;
-    const pending_t *pending = links->pending;
 
-    if (!links_is_serving (links) || links->voters < 2 || pending->hash_in_flight ||
-        self->index <= pending->last_hash_entry ||
-        links->now - self->proposed_at < HASH_INTERVAL)
+    if (!links_is_serving (links) || links->voters < 2 || self->index == 0 ||
+        links->pending->hash_in_flight || links->now - self->proposed_at < interval)
         return;
     self->proposed_at = links->now;
     pending_propose_hash (links, self->index, self->hash);
+}
+
+void state_check_probe_log (links_t *links)
+{
+    propose_hash (links, HASH_INTERVAL);
+}
+
+/* Returns true unless the latest vote is decided, covers everything but its own entry,
+ * and no broker has started since. */
+static bool needs_vote (const state_check_t *self, const journal_stats_t *journal)
+{
+    for (size_t i = 0; i < journal->n_members; i++)
+        if (journal_can_succeed (&journal->members[i]) &&
+            journal->members[i].word.index == 0)
+            return true;
+    return self->index > self->votes.confirmed + 1;
+}
+
+/* Reports the progress of a confirmation that the core awaits. The next vote begins as
+ * soon as the previous one is decided, so the majority sets the pace. */
+static void serve_core (links_t *links, uint64_t confirmed)
+{
+    state_check_t *self = links->check;
+
+    if (self->reported >= self->wanted || links->corrupt || links->unfit)
+        return;
+    if (confirmed > self->reported) {
+        event_t event = {.type = EVENT_CONFIRMED, .u.confirmed = confirmed};
+
+        self->reported = confirmed;
+        links_step (links, &event);
+    }
+    if (confirmed < self->wanted && self->wanted <= self->index)
+        propose_hash (links, confirmed == hash_votes_latest (&self->votes)->index
+                                 ? 0
+                                 : HASH_INTERVAL);
+}
+
+/* The vote of an unfit broker counts too. A hash cannot match by accident, and earlier
+ * releases declare themselves unfit as soon as they differ from the leader. */
+void state_check_count_votes (links_t *links)
+{
+    state_check_t *self = links->check;
+    hash_vote_t others[JOURNAL_MEMBERS] = {0};
+    journal_stats_t journal;
+    size_t n = 0;
+
+    journal_stats (links->journal, &journal);
+    if (journal.part != JOURNAL_VOTER)
+        return;
+    for (size_t i = 0; i < journal.n_members; i++) {
+        const journal_member_t *m = &journal.members[i];
+
+        if (m->part != JOURNAL_VOTER || m->self)
+            continue;
+        others[n].index = m->word.index;
+        memcpy (others[n].hash, m->word.hash, sizeof others[n].hash);
+        n++;
+    }
+    const enum hash_verdict verdict = hash_votes_verdict (&self->votes, others, n);
+
+    self->diverged |= verdict == HASH_DIVERGED;
+    links->suspect = verdict == HASH_SUSPECT;
+    update_fitness (links);
+    serve_core (links, n == 0 ? links->log_index : self->votes.confirmed);
+}
+
+void state_check_confirm (links_t *links, uint64_t index)
+{
+    links->check->wanted = index;
+    links->check->reported = 0; /* the core forgets confirmations with its term */
+    state_check_count_votes (links);
 }
 
 /* --- time --- */
@@ -159,10 +228,7 @@ void state_check_compare_clocks (links_t *links)
 void state_check_tick (links_t *links)
 {
     state_check_t *self = links->check;
-    hash_vote_t others[JOURNAL_MEMBERS] = {0};
     journal_stats_t journal;
-    size_t n = 0;
-    bool votes = false;
 
     journal_stats (links->journal, &journal);
     compare_clocks (links, &journal);
@@ -181,26 +247,9 @@ void state_check_tick (links_t *links)
         self->cannot_restart != could_not_restart ||
         self->recheck_stalled != was_stalled || self->lacks_cache != lacked_cache)
         state_check_publish (links);
-    for (size_t i = 0; i < journal.n_members; i++) {
-        const journal_member_t *m = &journal.members[i];
-
-        if (m->part != JOURNAL_VOTER)
-            continue;
-        votes |= m->self;
-        if (m->self)
-            continue;
-        /* A broker that knows that it is unfit has no vote. */
-        others[n].index = m->word.unfit ? 0 : m->word.index;
-        memcpy (others[n].hash, m->word.hash, sizeof others[n].hash);
-        n++;
-    }
-    if (votes) {
-        enum hash_verdict verdict = hash_votes_verdict (&self->votes, others, n);
-        self->diverged |= verdict == HASH_DIVERGED;
-        self->suspect = verdict == HASH_SUSPECT;
-        update_fitness (links);
-    }
-    propose_hash (links);
+    state_check_count_votes (links);
+    if (needs_vote (self, &journal))
+        propose_hash (links, HASH_INTERVAL);
 }
 
 /* --- status notes --- */
@@ -220,7 +269,11 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
     if (!m->self && hash_votes_differs (&self->votes, &word))
         return links_printf (links,
                              "the metadata of broker %s differs from this broker's "
-                             "after log entry %" PRIu64,
-                             m->name, word.index);
+                             "after log entry %" PRIu64 "%s",
+                             m->name, word.index,
+                             word.index <= self->votes.confirmed
+                                 ? ""
+                                 : "; no chunk is deleted until a majority decides "
+                                   "which is right, so start all brokers and replace none");
     return NULL;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Checks that the brokers agree on the namespace and on the time. The leader regularly
  * writes its namespace hash into the log, and every broker compares it with its own. If
- * there are several voters, a broker whose namespace is corrupt or differs is *unfit*:
- * it neither leads nor serves requests. Only the reactor thread uses this module. */
+ * there are several voters, a broker whose namespace is corrupt or is outvoted is
+ * *unfit*: it neither leads nor serves requests. The same votes confirm the deletions
+ * of the core. Only the reactor thread uses this module. */
 #ifndef BROKER_LINKS_HEALTH_STATE_CHECK_H
 #define BROKER_LINKS_HEALTH_STATE_CHECK_H
 
@@ -23,7 +24,8 @@ typedef struct state_check {
     bool locations_complete; /* likewise; see location_check.h */
     uint64_t handover_at;    /* earliest time of that module's next handover */
     bool diverged;           /* a majority has a different namespace */
-    bool suspect;   /* differs from the log, but no majority has confirmed that */
+    uint64_t wanted;         /* the core awaits the confirmation of this entry */
+    uint64_t reported;       /* the confirmation that it has received since */
     uint64_t reads; /* pieces that this broker has ordered, as last published */
     /* The state of connectivity.c. The times are monotonic. */
     uint16_t connectivity;      /* this broker's rating */
@@ -39,6 +41,13 @@ void state_check_publish (links_t *links);
  * batch carried. */
 void state_check_applied (links_t *links, const mail_applied_t *mail);
 void state_check_disk_result (links_t *links, const mail_checked_t *mail);
+/* Judges this broker's namespace by the latest hashes of the other voters. */
+void state_check_count_votes (links_t *links);
+/* Sends EVENT_CONFIRMED to the core whenever a majority confirms this broker's state,
+ * until that covers the entry INDEX. A single voter is its own majority. */
+void state_check_confirm (links_t *links, uint64_t index);
+/* Makes a leader write an entry, so that the journal notices if its disk hangs. */
+void state_check_probe_log (links_t *links);
 /* Compares this broker's clock with the clocks of the other voters. */
 void state_check_compare_clocks (links_t *links);
 /* Compares clocks and hashes with the other voters. On the leader, it also proposes the

@@ -126,7 +126,6 @@ static void complete (links_t *links, pending_change_t *change, Dfs__OpResult *r
         report_proposed (links, change, code);
     } else if (change->hash_index) {
         self->hash_in_flight = false;
-        self->last_hash_entry = index > 0 ? index : self->last_hash_entry;
     } else {
         self->internal--;
         self->internal_members -= change->member;

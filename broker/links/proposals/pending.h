@@ -22,7 +22,6 @@ typedef struct pending {
     uint64_t in_flight;      /* maximum namespace growth of the unapplied proposals */
     size_t held_bytes;       /* memory of the requests that await the core's check */
     bool hash_in_flight;
-    uint64_t last_hash_entry; /* index of the last entry that recorded a state hash */
     size_t submitted;         /* changes that the journal still holds */
     /* The batch of this wakeup, and the changes that wait behind a preview. */
     uint8_t *bytes;

@@ -119,7 +119,8 @@ static bool can_serve (const links_t *self, const Dfs__Backup *request)
 
     return links_is_serving (self) ||
            (self->level >= FEATURE_FOLLOWER_BACKUPS && !request->after &&
-            !self->unfit && !self->stalled && (follows || request->has_copy));
+            !self->unfit && !self->suspect && !self->stalled &&
+            (follows || request->has_copy));
 }
 
 static int refuse (links_t *self, job_t *job, int code)

@@ -85,6 +85,29 @@ void test_reclaim (void **state)
     EXPECT (forgotten > 0);
 }
 
+/* The leader takes live chunks for garbage. None of them is deleted, however long the
+ * majority takes to outvote it, and the next leader reclaims the real garbage. */
+void test_diverged_leader (void **state)
+{
+    size_t endangered = 0;
+
+    (void)state;
+    FOR_SEEDS (12)
+    {
+        world_config_t config = reclaim_config (seed);
+        world_t *world = world_new (&config);
+
+        world_finish (world, 60 * SEC);
+        world_diverge (world);
+        world_run (world,
+                   world_now (world) + 8 * SEC + rng_below (world_rng (world), 30 * SEC));
+        endangered += world_outvote (world);
+        reclaim_settle (world, config.replicas);
+        world_destroy (&world);
+    }
+    EXPECT (endangered > 0);
+}
+
 /* Clients that vanish leave chunks that no file ever referred to. */
 void test_left_over (void **state)
 {

@@ -37,6 +37,7 @@ static void test_planted (void **state)
         [BUG_NO_GRACE] = test_reclaim,
         [BUG_STUCK] = test_storm,
         [BUG_NO_CONFIRMATION] = test_storm,
+        [BUG_NO_MAJORITY] = test_diverged_leader,
         [BUG_BALANCE_EVER] = test_rebalance,
         [BUG_LIMIT_TOO_HIGH] = test_storm,
         [BUG_CLOCK] = test_storm,
@@ -77,7 +78,7 @@ int main (void)
         cmocka_unit_test (test_rebalance), cmocka_unit_test (test_storm),
         cmocka_unit_test (test_stale),     cmocka_unit_test (test_disks_of_uploads),
         cmocka_unit_test (test_listings),  cmocka_unit_test (test_dead_worker),
-        cmocka_unit_test (test_planted),
+        cmocka_unit_test (test_planted),   cmocka_unit_test (test_diverged_leader),
     };
 
     core_planted = (int)cases_number ("SIM_BUG", 0);

@@ -35,6 +35,7 @@ void reclaim_fault (world_t *world, const world_config_t *config);
 
 /* Of one thing each (reclaim_cases.c), and of much at once (reclaim_storm.c). */
 void test_reclaim (void **state);
+void test_diverged_leader (void **state);
 void test_left_over (void **state);
 void test_dead_worker (void **state);
 void test_trim (void **state);

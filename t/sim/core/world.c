@@ -406,7 +406,7 @@ static void make_copies (world_t *self)
 
     self->bools = calloc (2 * all, sizeof *self->bools);
     self->bytes = calloc (all, sizeof *self->bytes);
-    self->words = calloc (3 * all, sizeof *self->words);
+    self->words = calloc (4 * all, sizeof *self->words);
     for (size_t i = 0; i < self->n_chunks; i++) {
         sim_chunk_t *chunk = &self->chunks[i];
 
@@ -416,6 +416,7 @@ static void make_copies (world_t *self)
         chunk->birth = self->words + i * w;
         chunk->rotten = self->words + all + i * w;
         chunk->limit = self->words + 2 * all + i * w;
+        chunk->dropped_at = self->words + 3 * all + i * w;
     }
 }
 

@@ -105,6 +105,12 @@ void world_cut_rack (world_t *self, size_t rack, bool cut);
 void world_vanish (world_t *self, size_t client);
 /* Another core leads from now on; the one before goes on for LINGER without knowing. */
 void world_new_leader (world_t *self, uint64_t linger);
+/* The leader loses the references of some chunks, which the other brokers keep. All
+ * clients must have finished. */
+void world_diverge (world_t *self);
+/* A broker of the majority takes over from that leader. Returns the number of needed
+ * replicas that were on the leader's drop list. */
+size_t world_outvote (world_t *self);
 void world_policy (world_t *self, uint32_t replicas);
 /* One copy on WORKER, of a chunk with others, is damaged: nobody knows. */
 void world_rot (world_t *self, size_t worker);

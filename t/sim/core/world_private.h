@@ -40,6 +40,8 @@ typedef struct sim_chunk {
     uint64_t since;  /* log time of either */
     uint64_t *limit; /* births before that count as gone; 0 none do */
     bool *trim;
+    uint64_t *dropped_at; /* the log index of the entry that set the limit */
+    uint64_t missed_refs; /* references that only the diverged leader lacks */
 } sim_chunk_t;
 
 /* The location table of a broker. */
@@ -138,6 +140,7 @@ struct world {
     uint64_t cores;   /* made so far */
     bool held;
     uint64_t hold_index;
+    uint64_t diverged; /* the first index at which the leader's state is wrong, or 0 */
     uint64_t forgotten; /* highest index of a condemnation whose record is gone */
     uint64_t log_index;
     uint64_t conns;
@@ -189,6 +192,8 @@ core_facts_t world_facts (sim_asker_t *asker);
 int world_reclaim_rows (const world_t *self, int list, const reclaim_row_t *after,
                         reclaim_row_t *out, size_t max);
 bool world_reclaim_action (world_t *self, const action_t *action);
+/* The other brokers compare their state after the entry INDEX with the leader's. */
+void world_confirm (world_t *self, uint64_t index);
 /* A reference more or less, by the entry that is applied now. */
 void world_take (world_t *self, size_t chunk);
 void world_drop (world_t *self, size_t chunk);

@@ -106,7 +106,7 @@ void world_check_gone (world_t *self, size_t id, size_t worker)
     (void)worker;
     for (size_t w = 0; w < self->config.workers; w++)
         n += chunk->stored[w] && chunk->rotten[w] == 0;
-    CHECK (self, chunk->refs == 0 || n >= 1);
+    CHECK (self, chunk->refs + chunk->missed_refs == 0 || n >= 1);
     CHECK (self, !files || !files->needs (files->arg, &key) || n >= 1);
     /* A trim never goes below what was asked for when it was decided: whoever died
      * since had a copy then. */
@@ -166,6 +166,7 @@ static void drop (world_t *self, size_t id, const core_reclaim_t *item,
     world_touch (self, chunk);
     chunk->limit[w] = item->limit;
     chunk->trim[w] = item->trim;
+    chunk->dropped_at[w] = self->log_index;
     effect (effects, self, EFFECT_DROP, id, item->worker, item->limit, item->trim);
 }
 
@@ -317,6 +318,7 @@ int world_reclaim_rows (const world_t *self, int list, const reclaim_row_t *afte
             row.worker = (uint32_t)w + 1;
             row.limit = chunk->limit[w];
             row.trim = chunk->trim[w];
+            row.index = chunk->dropped_at[w];
             if (row.limit > 0)
                 add_row (out, &n, max, drops, after, &row);
         }
@@ -329,9 +331,12 @@ int world_reclaim_rows (const world_t *self, int list, const reclaim_row_t *afte
 
 bool world_reclaim_action (world_t *self, const action_t *action)
 {
-    if (action->type != ACTION_PROPOSE)
+    if (action->type == ACTION_CONFIRM)
+        world_confirm (self, action->u.confirm);
+    else if (action->type == ACTION_PROPOSE)
+        propose (self, &action->u.propose);
+    else
         return false;
-    propose (self, &action->u.propose);
     return true;
 }
 

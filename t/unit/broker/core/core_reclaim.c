@@ -135,6 +135,26 @@ static void test_hold (void **state)
     cluster_free (&c);
 }
 
+/* A new leader orders only the rows that a majority has confirmed, trims included. */
+static void test_majority (void **state)
+{
+    cluster_core_t c;
+    const reclaim_row_t row = {
+        .key = cluster_key (1), .worker = 1, .limit = 90, .index = 95, .trim = true};
+
+    (void)state;
+    cluster_make (&c, NULL, 3, 2, 2, NULL);
+    cluster_know (&c, 1, 100, 1, 2, 1 << 2 | 1 << 3);
+    lead (&c, &row, 1);
+    assert_null (cluster_action (&c, ACTION_DROP_ORDER, 0));
+    assert_int_equal (cluster_want (&c, ACTION_CONFIRM)->u.confirm, 95);
+    cluster_step (&c, (event_t){.type = EVENT_CONFIRMED, .u.confirmed = 94});
+    assert_null (cluster_action (&c, ACTION_DROP_ORDER, 0));
+    cluster_step (&c, (event_t){.type = EVENT_CONFIRMED, .u.confirmed = 95});
+    cluster_want (&c, ACTION_DROP_ORDER);
+    cluster_free (&c);
+}
+
 /* --- trim --- */
 
 /* Chunks FIRST and FIRST + 1, one copy wanted, two there: on workers 1 and 2, on 3 and
@@ -545,6 +565,7 @@ int main (void)
         cmocka_unit_test (test_drop_from_two_disks),
         cmocka_unit_test (test_drop_of_removed),
         cmocka_unit_test (test_hold),
+        cmocka_unit_test (test_majority),
         cmocka_unit_test (test_trim),
         cmocka_unit_test (test_recount),
         cmocka_unit_test (test_wiped),

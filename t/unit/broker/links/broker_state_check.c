@@ -134,12 +134,36 @@ static void witnesses (void **state)
     assert_int_equal (hash_votes_verdict (&w, o, 2), HASH_OK);
 }
 
+static void confirmation_of_five (void **state)
+{
+    hash_votes_t w = {0};
+    hash_vote_t o[4] = {word (20, 1)};
+    (void)state;
+    add (&w, 10, 1, 1);
+    add (&w, 20, 1, 1);
+    add (&w, 20, 1, 1);
+    o[1] = o[2] = word (20, 2);
+    assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_OK);
+    assert_int_equal (w.confirmed, 0);
+    /* The slowest broker of the majority sets the index. */
+    o[3] = word (10, 1);
+    assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_OK);
+    assert_int_equal (w.confirmed, 10);
+    o[3] = word (20, 2);
+    assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_DIVERGED);
+    assert_int_equal (w.confirmed, 10);
+    o[3] = word (20, 1);
+    assert_int_equal (hash_votes_verdict (&w, o, 4), HASH_OK);
+    assert_int_equal (w.confirmed, 20);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (clocks_of_others),
         cmocka_unit_test (log_time_goes_on),
         cmocka_unit_test (witnesses),
+        cmocka_unit_test (confirmation_of_five),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("broker_state_check", tests, NULL, NULL);
