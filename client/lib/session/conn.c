@@ -155,7 +155,7 @@ static void redirect (conn_t *self, const Dfs__Status *status, uint64_t now)
     leader_failed (self->leader,
                    status->text ? status->text : dfs_error_text (status->code), false);
     if (status->leader && status->leader[0])
-        leader_hint (self->leader, status->leader);
+        leader_redirect (self->leader, status->leader);
     plan (self, now);
 }
 

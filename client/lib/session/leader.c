@@ -39,6 +39,8 @@ struct leader {
     char picked[64]; /* the name of the broker that was picked last */
     size_t failures; /* since the last announcement or reload */
     uint64_t loaded_at;
+    size_t hints;   /* followed since the last Welcome or the last full round */
+    size_t untried; /* attempts that remain of a round which ignores hints */
     size_t refusals;      /* of our key, by any, in a row */
 };
 
@@ -140,6 +142,7 @@ void leader_failed (leader_t *self, const char *why, bool silent)
     if (n == 0)
         return;
     self->failures++;
+    self->untried -= self->untried > 0;
     size_t len = strcspn (why, "(");
     while (len > 0 && why[len - 1] == ' ')
         len--;
@@ -180,6 +183,15 @@ int leader_hint (leader_t *self, const char *name)
             return 1;
         }
     return 0;
+}
+
+void leader_redirect (leader_t *self, const char *name)
+{
+    if (self->untried > 0 || !leader_hint (self, name) ||
+        ++self->hints < self->brokers.n)
+        return;
+    self->hints = 0;
+    self->untried = self->brokers.n;
 }
 
 void leader_missed (leader_t *self)
@@ -245,6 +257,7 @@ bool leader_reaches (leader_t *self, const char *name)
 
 void leader_answered (leader_t *self)
 {
+    self->hints = self->untried = 0;
     for (size_t i = 0; i < self->brokers.n; i++) {
         self->attempts[i].scouted = false;
         self->attempts[i].missed_at = 0;

@@ -50,6 +50,9 @@ bool leader_key (leader_t *self, enum leader_key key);
 /* NAME leads, the one picked last says. Returns 1 when that is another one that was not
  * silent just now, which is the next to be picked, else 0. */
 int leader_hint (leader_t *self, const char *name);
+/* Works like leader_hint for the name in a refusal. Hints can be outdated and form a
+ * cycle, so after several that led to no leader, every broker is tried once in turn. */
+void leader_redirect (leader_t *self, const char *name);
 
 #define LEADER_SCOUTED_MAX 16 /* brokers that the following functions consider */
 /* Records that the broker picked last has accepted no connection, or sent no reply. */

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "client/lib/session/leader.h"
 #include "client/lib/session/presence.h"
 #include "t/unit/client/lib/fake/lib_world.h"
 
@@ -263,6 +264,34 @@ static void test_known_not_to_run (void **state)
     cluster_destroy (&cluster);
 }
 
+/* Four brokers name each other or themselves as the leader, in every possible way. */
+static void test_wrong_hints (void **state)
+{
+    enum { N = 5 };
+    char names[N][2] = {"0", "1", "2", "3", "4"}, host[] = "127.0.0.1", path[4096];
+    cluster_node_t nodes[N];
+    const cluster_t cluster = {.path = path, .brokers = nodes, .n_brokers = N};
+
+    snprintf (path, sizeof path, "%s", path_in (*state, "five.cfg"));
+    for (size_t i = 0; i < N; i++)
+        nodes[i] = (cluster_node_t){.name = names[i], .host = host, .port = 1};
+    for (unsigned hints = 0; hints < 256; hints++) {
+        leader_t *leader = leader_new (&cluster, NULL);
+        leader_address_t at;
+        dfs_error_t err;
+
+        for (int tries = 0;; tries++) {
+            assert_true (tries <= N * N);
+            assert_int_equal (leader_pick (leader, &at, &err), 0);
+            if (strcmp (at.name, names[N - 1]) == 0)
+                break;
+            leader_failed (leader, "is not the leader", false);
+            leader_redirect (leader, names[hints >> 2 * (at.name[0] - '0') & 3]);
+        }
+        leader_destroy (&leader);
+    }
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
@@ -275,6 +304,7 @@ int main (void)
         CASE (test_fork),
         CASE (test_no_broker),
         CASE (test_patience),
+        CASE (test_wrong_hints),
         CASE (test_known_not_to_run),
     };
 
