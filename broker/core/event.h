@@ -38,8 +38,8 @@ enum event_type {
     EVENT_IDLE, /* nobody else needs the tables, or had them for long: one page of a
                    listing is stored (core_waits) */
     /* of the log */
-    EVENT_EFFECTS,  /* effects: of entries that were applied, before all else */
-    EVENT_PROPOSED, /* proposed: what became of ACTION_PROPOSE */
+    EVENT_EFFECTS,   /* effects: of entries that were applied, before all else */
+    EVENT_PROPOSED,  /* proposed: what became of ACTION_PROPOSE */
     EVENT_CONFIRMED, /* confirmed: a majority shares the state after that entry */
     /* of an operator */
     EVENT_REPAIR_RESUME, /* ends a hold of repair */

@@ -17,6 +17,7 @@
 #define TRAILING     16384
 #define ELECTION_MS  300
 #define HEARTBEAT_MS 50
+#define HANG_MS      5000
 #define SELF_ID      1
 #define LOG_BYTES    (2ull * 1024 * 1024 * 1024)
 
@@ -55,7 +56,7 @@ static void init (journal_t *self, const journal_config_t *config)
     self->trailing = config->trailing ? config->trailing : TRAILING;
     self->log_bytes = config->log_bytes ? config->log_bytes : LOG_BYTES;
     self->pinned = self->space_bytes = UINT64_MAX;
-    self->hang_ms = config->hang_ms;
+    self->hang_ms = config->hang_ms ? config->hang_ms : HANG_MS;
     self->window_bytes = config->window_bytes;
     self->election_ms = config->election_ms ? config->election_ms : ELECTION_MS;
     self->heartbeat_ms = config->heartbeat_ms ? config->heartbeat_ms : HEARTBEAT_MS;

@@ -206,6 +206,9 @@ typedef struct journal_word {
 /* Copied. An unfit broker, or one that hangs, hands the lead on as soon as there is
  * somebody to take it. */
 void journal_say (journal_t *self, const journal_word_t *word);
+/* Shows that the thread which serves clients is running. After the first call, several
+ * seconds without another one have the same effect as journal_word_t.hangs. */
+void journal_beat (journal_t *self);
 
 enum journal_part { JOURNAL_JOINER, JOURNAL_STANDBY, JOURNAL_VOTER };
 

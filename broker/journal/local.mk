@@ -48,6 +48,7 @@ broker_libjournal_a_SOURCES = \
 	broker/journal/engine/brokers_stats.c \
 	broker/journal/engine/engine.c \
 	broker/journal/engine/engine_datagrams.c \
+	broker/journal/engine/engine_hang.c \
 	broker/journal/engine/engine_news.c \
 	broker/journal/engine/engine_orders.c \
 	broker/journal/engine/engine_refetch.c \

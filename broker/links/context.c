@@ -110,7 +110,7 @@ bool links_other_voter_healthy (const links_t *self)
 const char *links_leader (const links_t *self)
 {
     if (self->role == JOURNAL_LEADER)
-        return self->config.broker->name;
+        return self->stalled && self->voters > 1 ? NULL : self->config.broker->name;
     return self->leader[0] ? self->leader : NULL;
 }
 

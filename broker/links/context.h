@@ -82,6 +82,7 @@ struct links {
     bool suspect;     /* it differs from the leader's, and no majority has decided */
     bool corrupt;     /* namespace records are corrupt on disk */
     bool stalled;     /* the metadata disk is not responding (stall.h) */
+    bool slow;        /* it is stalled, or too slow for the reads of a follower */
     bool disk_full;   /* the metadata disk is full or nearly full */
     uint8_t key_word; /* the state of the master keys (key_check.h) */
     uint64_t key_handover_at; /* monotonic: earliest time of the next handover */
@@ -178,7 +179,8 @@ bool links_is_serving (const links_t *self);
 bool links_is_replicated (const links_t *self);
 /* Returns true if another voter is reachable and reports no fault. */
 bool links_other_voter_healthy (const links_t *self);
-/* Returns the name of the leader, or NULL if this broker knows no leader. */
+/* Returns the name of the leader, or NULL if this broker knows no leader. A stalled
+ * broker does not name itself if another one could lead. */
 const char *links_leader (const links_t *self);
 
 /* These functions allocate from the scratch arena, and links_alloc zeroes the memory.

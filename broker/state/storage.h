@@ -53,6 +53,8 @@ mail_directory_t *storage_directory (storage_t *self);
 /* Any thread: since when the storage thread is at one thing (monotonic); 0: it waits
  * for mail, or puts a state in the place of another. */
 uint64_t storage_busy_since (const storage_t *self);
+/* Returns the same for the reader thread. */
+uint64_t storage_reader_busy_since (const storage_t *self);
 /* Any thread: what may be changed, as far as the disk has room. */
 enum storage_room {
     STORAGE_ROOM,  /* anything */

@@ -54,7 +54,7 @@ struct storage {
     atomic_uint listings; /* and histories that the reader has not read yet */
     struct selfcheck *selfcheck; /* runs as long as the reader does */
     atomic_bool doubted;         /* it is not copied for others */
-    atomic_uint_fast64_t busy_since;
+    atomic_uint_fast64_t busy_since, reader_busy_since;
     pthread_mutex_t swap; /* the namespace is not closed while it is copied */
     atomic_int copy_canceled; /* SWAP is wanted, or the broker is stopping */
     sem_t opened;         /* by the storage thread, or open_error says why not */

@@ -116,11 +116,17 @@ static void check_change (storage_t *self, mail_change_t *mail)
     mailbox_push (mail->commit.code > 0 ? self->reader_in : self->config.out, mail);
 }
 
+uint64_t storage_reader_busy_since (const storage_t *self)
+{
+    return atomic_load (&self->reader_busy_since);
+}
+
 static void *reader_main (void *arg)
 {
     storage_t *self = arg;
 
     for (;;) {
+        atomic_store (&self->reader_busy_since, 0);
         mail_t *mail = mailbox_wait (self->reader_in, -1);
         if (mail == NULL)
             continue;
@@ -128,6 +134,7 @@ static void *reader_main (void *arg)
             mail_free (mail);
             return NULL;
         }
+        atomic_store (&self->reader_busy_since, clock_mono ());
         if (mail->kind == MAIL_TOTALS)
             read_policy (self, (mail_totals_t *)mail);
         else if (mail->kind == MAIL_CHANGE)

@@ -136,6 +136,30 @@ void daemon_beat (void)
     atomic_store_explicit (&beat, BEAT_SEEN, memory_order_relaxed);
 }
 
+static atomic_bool touching;
+
+static void *touch_file (void *path)
+{
+    utimensat (AT_FDCWD, path, NULL, 0);
+    atomic_store (&touching, false);
+    return NULL;
+}
+
+/* The file system may be frozen, which must not stop the signals or the watchdog. */
+static void touch_in_background (const char *path)
+{
+    static char copy[PATH_MAX];
+    pthread_t thread;
+
+    if (atomic_exchange (&touching, true))
+        return;
+    strncpy (copy, path, sizeof copy - 1);
+    if (pthread_create (&thread, NULL, touch_file, copy) == 0)
+        pthread_detach (thread);
+    else
+        touch_file (copy);
+}
+
 /* Tells the watchdog that this daemon serves, if it has since the last time. Where
  * there is no systemd, the age of the ready file tells. */
 static void feed_watchdog (const char *ready_path)
@@ -146,7 +170,7 @@ static void feed_watchdog (const char *ready_path)
         seen == BEAT_NEVER) {
         daemon_notify ("WATCHDOG=1");
         if (ready_path)
-            utimensat (AT_FDCWD, ready_path, NULL, 0);
+            touch_in_background (ready_path);
     } else
         log_warn ("watchdog", "err=\"the daemon has made no progress since the last "
                               "watchdog notification\"");

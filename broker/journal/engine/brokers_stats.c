@@ -46,7 +46,7 @@ static void fill_member (journal_t *self, uint64_t now, journal_member_t *out)
     if (out->self)
         out->heard_ns = 0;
     else if (known && known->id == out->id && known->heard)
-        out->heard_ns = (now - known->heard) * MS;
+        out->heard_ns = now > known->heard ? (now - known->heard) * MS : 0;
     uint64_t timeout_ms =
         self->election_ms > 2 * HELLO_MS ? self->election_ms : 2 * HELLO_MS;
     if (out->self)
@@ -78,8 +78,8 @@ static bool is_stalled (journal_t *self, uint64_t now, const journal_member_t *m
 
     if (!known || known->id != m->id)
         return false;
-    if (self->role != JOURNAL_LEADER || !m->connected || !known->progress_at ||
-        m->match >= raft_driver_last (self->driver) ||
+    if (self->role != JOURNAL_LEADER || self->stuck || !m->connected ||
+        !known->progress_at || m->match >= raft_driver_last (self->driver) ||
         known->progress != m->match + m->copied)
         known->progress_at = now;
     known->progress = m->match + m->copied;

@@ -200,6 +200,7 @@ static void watch_fitness (journal_t *self, uint64_t now)
     self->no_room = self->word.full;
     pthread_mutex_unlock (&self->lock);
     raft_driver_abstain (self->driver, unfit);
+    hangs |= engine_owner_hangs (self, now);
     bool no_room = writer_stuck (self->writer);
     bool stuck = raft_driver_watch_disk (self->driver, now, no_room, hangs);
     if (stuck && !self->stuck)

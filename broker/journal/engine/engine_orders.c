@@ -29,7 +29,7 @@ static int save_vote (uint64_t term, uint64_t voted_for, void *arg)
     journal_t *self = arg;
     dfs_error_t err;
     self->vote = (vote_t){term, voted_for};
-    int rc = integrity_save_vote (self, &err);
+    int rc = engine_save_vote (self, &err);
     if (rc != DFS_OK)
         fail_with (self, &err, "cannot save the Raft term and vote");
     return rc;

@@ -161,8 +161,10 @@ struct journal {
     mailbox_t *wakeups; /* any item ends the engine's poll */
     atomic_uint_fast64_t applied;
     atomic_bool trims; /* the owner has had the chance to pin the log */
+    atomic_uint owner_checks; /* 1 + the checks since journal_beat; 0: never called */
 
     /* The engine's. */
+    uint64_t owner_check_at;
     raft_driver_t *driver;
     size_t appends;    /* ordered and not yet durable */
     uint64_t appended; /* highest index that was ever ordered */
@@ -266,6 +268,10 @@ bool engine_start (journal_t *self, uint64_t now);
 /* ENTRY NULL: if this broker is to write it. */
 void engine_found (journal_t *self, uint64_t now, const uint8_t *entry, size_t len);
 void engine_install_work (journal_t *self, uint64_t now);
+/* engine_hang.c. Makes `vote` durable, and keeps sending hellos until then. */
+int engine_save_vote (journal_t *self, dfs_error_t *err);
+/* Returns true if the calls of journal_beat have stopped. */
+bool engine_owner_hangs (journal_t *self, uint64_t now);
 /* Trims the log and saves a new point, if it is time or DUE is true. */
 void engine_trim (journal_t *self, bool due, uint64_t now);
 /* The state that was asked for is not here. */

@@ -106,7 +106,7 @@ const link_handler_entry_t *frontend_find_handler (Dfs__Envelope__BodyCase body)
 static bool can_serve (links_t *self, const session_t *session,
                        Dfs__Envelope__BodyCase body)
 {
-    bool healthy = !self->unfit && !self->suspect && !self->stalled;
+    bool healthy = !self->unfit && !self->suspect && !self->slow;
 
     if (session->on_follower)
         return frontend_follower_accepts (self, session, body);
@@ -414,8 +414,10 @@ int frontend_hello (links_t *self, conn_t *conn, job_t *job)
 int frontend_ping (links_t *self, conn_t *conn, job_t *job)
 {
     static Dfs__Ping ping = DFS__PING__INIT;
+    /* The client may be waiting for a request that is stuck on this broker's disk. */
+    const bool stuck = self->slow && !links_is_serving (self);
 
-    return links_is_replicated (self) && (!conn || !conn->session)
+    return links_is_replicated (self) && (!conn || !conn->session || stuck)
                ? reply_not_leader (self, job)
                : reply_with (self, job, &ping.base);
 }

@@ -32,7 +32,7 @@ bool frontend_follower_accepts (links_t *self, const session_t *session,
                                 Dfs__Envelope__BodyCase body)
 {
     return (is_lookup (body) || body == DFS__ENVELOPE__BODY_FETCH) && !self->unfit &&
-           !self->suspect && !self->stalled && !self->stopping &&
+           !self->suspect && !self->slow && !self->stopping &&
            may_use_follower (self, session);
 }
 

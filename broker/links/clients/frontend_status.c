@@ -12,7 +12,7 @@ int frontend_status (links_t *self, conn_t *conn, job_t *job)
 {
     (void)conn;
     job->refs++;
-    if (self->stalled)
+    if (self->slow && !links_is_serving (self))
         status_reply (self, job, &self->stall->last);
     else
         reads_request_totals (self, job, 0);

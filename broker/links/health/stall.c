@@ -12,6 +12,8 @@
  * limit counts ticks instead of time, because after a suspension of the process every
  * task would look old. */
 #define STALL_TICKS 10
+/* A follower gives up sooner, because its clients only move to another broker. */
+#define SLOW_TICKS 4
 /* interval between requests for totals on an idle log */
 #define IDLE_REFRESH (5 * SEC)
 
@@ -39,17 +41,29 @@ static void request_totals (links_t *links)
     storage_push (links->storage, mail_new (MAIL_TOTALS, sizeof (mail_totals_t)));
 }
 
+static unsigned count_ticks (stall_watch_t *self, uint64_t busy_since)
+{
+    self->stuck_ticks =
+        busy_since && busy_since == self->busy_since ? self->stuck_ticks + 1 : 0;
+    self->busy_since = busy_since;
+    return self->stuck_ticks;
+}
+
 void stall_tick (links_t *links)
 {
     stall_t *self = links->stall;
 
     check_space (links);
     uint64_t busy_since = storage_busy_since (links->storage);
+    const unsigned storage = count_ticks (&self->storage, busy_since);
+    const unsigned reader =
+        count_ticks (&self->reader, storage_reader_busy_since (links->storage));
+    const bool stalled = storage >= STALL_TICKS;
 
-    self->stuck_ticks =
-        busy_since && busy_since == self->busy_since ? self->stuck_ticks + 1 : 0;
-    self->busy_since = busy_since;
-    bool stalled = self->stuck_ticks >= STALL_TICKS;
+    journal_beat (links->journal);
+    links->slow = storage >= SLOW_TICKS || reader >= SLOW_TICKS;
+    if (storage > 0 || reader > 0)
+        state_check_probe_log (links);
     if (!stalled)
         request_totals (links);
     if (stalled == links->stalled)

@@ -9,10 +9,13 @@
 
 #include "broker/links/context.h"
 
+typedef struct stall_watch {
+    uint64_t busy_since;  /* start of a thread's task at the last tick; 0: idle */
+    unsigned stuck_ticks; /* consecutive ticks that found the same task */
+} stall_watch_t;
+
 typedef struct stall {
-    /* start of the storage thread's task at the last tick; 0: idle */
-    uint64_t busy_since;
-    unsigned stuck_ticks;  /* consecutive ticks that found the same task */
+    stall_watch_t storage, reader;
     uint64_t cached_at;    /* monotonic time at which `last` arrived; 0: never */
     mail_totals_t last;    /* latest totals from the storage thread */
     uint64_t requested_at; /* time and log index of the last request for totals */

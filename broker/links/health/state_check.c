@@ -267,13 +267,14 @@ char *state_check_broker_note (const links_t *links, const journal_member_t *m)
             "brokers: the broker will not lead or serve requests until it is repaired",
             m->name);
     if (!m->self && hash_votes_differs (&self->votes, &word))
-        return links_printf (links,
-                             "the metadata of broker %s differs from this broker's "
-                             "after log entry %" PRIu64 "%s",
-                             m->name, word.index,
-                             word.index <= self->votes.confirmed
-                                 ? ""
-                                 : "; no chunk is deleted until a majority decides "
-                                   "which is right, so start all brokers and replace none");
+        return links_printf (
+            links,
+            "the metadata of broker %s differs from this broker's "
+            "after log entry %" PRIu64 "%s",
+            m->name, word.index,
+            word.index <= self->votes.confirmed
+                ? ""
+                : "; no chunk is deleted until a majority decides "
+                  "which is right, so start all brokers and replace none");
     return NULL;
 }

@@ -39,8 +39,8 @@ struct leader {
     char picked[64]; /* the name of the broker that was picked last */
     size_t failures; /* since the last announcement or reload */
     uint64_t loaded_at;
-    size_t hints;   /* followed since the last Welcome or the last full round */
-    size_t untried; /* attempts that remain of a round which ignores hints */
+    size_t hints;         /* followed since the last Welcome or the last full round */
+    size_t untried;       /* attempts that remain of a round which ignores hints */
     size_t refusals;      /* of our key, by any, in a row */
 };
 

@@ -99,8 +99,8 @@ void test_diverged_leader (void **state)
 
         world_finish (world, 60 * SEC);
         world_diverge (world);
-        world_run (world,
-                   world_now (world) + 8 * SEC + rng_below (world_rng (world), 30 * SEC));
+        world_run (world, world_now (world) + 8 * SEC +
+                              rng_below (world_rng (world), 30 * SEC));
         endangered += world_outvote (world);
         reclaim_settle (world, config.replicas);
         world_destroy (&world);

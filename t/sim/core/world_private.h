@@ -140,7 +140,7 @@ struct world {
     uint64_t cores;   /* made so far */
     bool held;
     uint64_t hold_index;
-    uint64_t diverged; /* the first index at which the leader's state is wrong, or 0 */
+    uint64_t diverged;  /* the first index at which the leader's state is wrong, or 0 */
     uint64_t forgotten; /* highest index of a condemnation whose record is gone */
     uint64_t log_index;
     uint64_t conns;
