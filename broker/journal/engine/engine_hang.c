@@ -31,7 +31,7 @@ static void *write_vote (void *arg)
 {
     vote_job_t *job = arg;
 
-    job->code = vote_save (job->journal->dir, &job->journal->vote, job->err);
+    job->code = integrity_save_vote (job->journal, job->err);
     sem_post (&job->done);
     return NULL;
 }
