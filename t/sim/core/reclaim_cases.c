@@ -98,6 +98,7 @@ void test_diverged_leader (void **state)
         world_t *world = world_new (&config);
 
         world_finish (world, 60 * SEC);
+        world_run (world, world_now (world) + 5 * SEC); /* for the last removals */
         world_diverge (world);
         world_run (world, world_now (world) + 8 * SEC +
                               rng_below (world_rng (world), 30 * SEC));

@@ -106,7 +106,7 @@ void world_vanish (world_t *self, size_t client);
 /* Another core leads from now on; the one before goes on for LINGER without knowing. */
 void world_new_leader (world_t *self, uint64_t linger);
 /* The leader loses the references of some chunks, which the other brokers keep. All
- * clients must have finished. */
+ * clients must have finished their removals. */
 void world_diverge (world_t *self);
 /* A broker of the majority takes over from that leader. Returns the number of needed
  * replicas that were on the leader's drop list. */
