@@ -63,6 +63,8 @@ enum {
 
     FEATURE_IMPORT_RECORD = 5,   /* only a manager changes the record of an import */
     FEATURE_RESTORE_READERS = 5, /* a restore gives no user access to more content */
+    FEATURE_ERASE_NAMELESS = 5,  /* an erasure reaches records without a name */
+    FEATURE_UNDO = 5,            /* a refusal also undoes writes that are not counted */
     FEATURE_LOCKED_DRAFTS = 5,   /* object lock protects the synced data of a draft */
     FEATURE_OWNER_QUOTA = 5,     /* of a program: Stat has the quota of an owner */
 };

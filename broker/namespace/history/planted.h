@@ -15,6 +15,7 @@ enum planted_history {
     LOCK_BUG_EXPIRES_PATH,           /* these names expire with their own policy */
     LOCK_BUG_SHORTENS_AT_ONCE,       /* a shorter lock takes effect immediately */
     LOCK_BUG_LOSES_REPLICAS,         /* locked history follows a new policy */
+    LOCK_BUG_KEEPS_NAMELESS,         /* an erasure of the root only follows names */
     LOCK_BUG_TRUSTS_CLOCK,           /* the lock of a version ends at its date */
     LOCK_BUG_BYPASSES_COMPLIANCE,    /* a manager overrides compliance mode */
     LOCK_BUG_SHREDS_VERSIONS,        /* shredding ignores locked versions */

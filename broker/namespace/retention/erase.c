@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* The erase job walks depth first through the current and former names of a tree. The
- * job record holds the position, so a step can end after any history record. */
+ * job record holds the position, so a step can end after any history record. An erasure
+ * of the root then sweeps the history tables for records that no name leads to. */
 #include "broker/namespace/retention/erase.h"
 
 #include <string.h>
@@ -27,7 +28,10 @@
 /* In the job record, `sources` is the stack of directories, and `after` is the path of
  * the name that is being visited. For each directory, `made` holds the progress on the
  * visited name: NAME_DONE, NAME_CURRENT or a log index. The dentries that ended at or
- * before that index still have to be deleted. */
+ * before that index still have to be deleted.
+ *
+ * During the sweep, the only directory is 0, its progress is the table, and `after` is
+ * the next key. */
 enum {
     NAME_DONE = 0,     /* the name is finished, and the next name follows */
     NAME_CURRENT = 1,  /* the old dentries are done; the current inode follows */
@@ -44,6 +48,11 @@ typedef struct erase {
 
 /* --- deleting history records --- */
 
+static bool is_sweeping (const Dfs__RecJob *job)
+{
+    return job->sources[0] == 0;
+}
+
 /* Deletes the history record of KEY that log index END replaced, unless it is locked.
  * Returns 1 if it was deleted, 0 or a negative code. */
 static int drop (const erase_t *e, enum table table, const uint8_t *key, size_t len,
@@ -58,7 +67,8 @@ static int drop (const erase_t *e, enum table table, const uint8_t *key, size_t 
     if (record.is_directory && PLANTED_HISTORY (LOCK_BUG_ERASES_PATH))
         record.policies.n = 1;
     rc = lock_find (e->op, &record, &lock, err);
-    if (rc > 0 && e->state)
+    /* The sweep meets the locked records of the walk again. */
+    if (rc > 0 && e->state && !(is_sweeping (e->job) && e->state->report->has_path))
         erase_report_kept (e->op, e->job, &record, &lock);
     if (rc != 0)
         return rc < 0 ? rc : 0;
@@ -159,6 +169,54 @@ static int mark_pruned (const erase_t *e, uint64_t id, uint64_t end, dfs_error_t
     return inode_amend (e->op, id, rec, err);
 }
 
+/* Returns 0 if the sweep follows the walk that has just ended, and otherwise 1. */
+static int begin_sweep (const erase_t *e)
+{
+    Dfs__RecJob *job = e->job;
+
+    if (e->op->view->level < FEATURE_ERASE_NAMELESS || !e->state ||
+        e->state->emptied != ROOT_INODE || e->state->only_depth ||
+        PLANTED_HISTORY (LOCK_BUG_KEEPS_NAMELESS))
+        return 1;
+    job->n_sources = job->n_made = 1;
+    job->sources[0] = 0;
+    job->made[0] = T_PAST_INODE;
+    return 0;
+}
+
+/* Visits one history record. Returns 1 at the end, 0 or a negative code. */
+static int sweep (const erase_t *e, dfs_error_t *err)
+{
+    ProtobufCBinaryData *key = &e->job->after;
+    const bool is_name = e->job->made[0] == T_PAST_DENTRY;
+    const enum table table = is_name ? T_PAST_DENTRY : T_PAST_INODE;
+    Dfs__RecInode *now;
+    MDB_val k, v;
+    int rc = table_seek (e->op->view, table, key->data, key->len, &k, &v, err);
+
+    if (rc <= 0) {
+        e->job->made[0] = T_PAST_DENTRY;
+        key->len = 0;
+        return rc < 0 ? rc : is_name;
+    }
+    memcpy (key->data, k.mv_data, k.mv_size);
+    key->data[k.mv_size] = 0;
+    key->len = k.mv_size + 1;
+    const uint64_t id = get_be64 (key->data),
+                   end = ~get_be64 (key->data + k.mv_size - 8);
+    if (end > e->job->at)
+        return 0;
+    /* The roots of the namespace and of version trees keep their versions. */
+    arena_reset (e->op->ns->item);
+    rc = is_name ? 0 : inode_read (e->op->view, e->op->ns->item, id, &now, err);
+    if (rc < 0 || (rc > 0 && now->type == DFS__FILE_TYPE__FILE_DIRECTORY))
+        return rc < 0 ? rc : 0;
+    rc = drop (e, table, key->data, k.mv_size - 8 - is_name, end, err);
+    if (rc > 0 && is_name)
+        rc = mark_pruned (e, id, end, err);
+    return rc < 0 ? rc : 0;
+}
+
 /* Moves to the next name of the innermost directory, or leaves that directory if it has
  * no more names. Returns 1 at the end of the walk, 0 or a negative code. */
 static int next_name (const erase_t *e, dfs_error_t *err)
@@ -183,7 +241,7 @@ static int next_name (const erase_t *e, dfs_error_t *err)
         return rc < 0 ? rc : 0;
     job->n_sources = job->n_made = top;
     job->after.len = offset ? offset - 1 : 0;
-    return top == 0 ? erase_versions_begin (job) : 0;
+    return top == 0 && erase_versions_begin (job) && begin_sweep (e);
 }
 
 /* Returns 1 if the job must enter the deleted directory of DENTRY, which ended at END,
@@ -206,6 +264,33 @@ static int must_empty (const erase_t *e, const Dfs__RecDentry *dentry, uint64_t 
     const Dfs__RecInode *rec =
         dfs__rec_inode__unpack (arena_allocator (e->op->ns->item), len, value);
     return !rec || rec->restored < end;
+}
+
+/* Returns 1 if the deleted inode ID has history under the name that it got at log index
+ * MOVED, or under a later one. Returns 0 if all that has expired, or a negative code.
+ */
+static int has_later_name (const erase_t *e, uint64_t id, uint64_t moved,
+                           dfs_error_t *err)
+{
+    uint8_t key[KEY_MAX];
+    size_t n = key_id (key, id), len;
+    past_record_t last;
+    snapshot_row_t snapshot;
+    const void *value;
+    uint64_t end;
+
+    for (size_t i = 0; i < e->job->n_sources; i++)
+        if (e->job->sources[i] == id) /* former names can form a cycle */
+            return 1;
+    int rc = past_last (e->op->view, T_PAST_INODE, key, n, UINT64_MAX, &value, &len,
+                        &end, err);
+    if (rc <= 0 || end <= moved)
+        return rc < 0 ? rc : 0;
+    rc = past_record_find (e->op, T_PAST_INODE, key, n, end, &last, err);
+    if (rc <= 0 || last.table == T_DUE || last.since >= moved)
+        return rc < 0 ? rc : 1;
+    rc = past_record_snapshot (e->op, &last, false, &snapshot, err);
+    return rc <= 0 ? rc : snapshot.index >= moved;
 }
 
 /* Deletes the newest old dentry of KEY that ended at or before *AT, and advances *AT.
@@ -244,6 +329,10 @@ static int erase_old_dentry (const erase_t *e, const uint8_t *key, size_t n,
     /* The history of a moved inode belongs to its later name, which may be elsewhere.
      * An inode that still exists keeps its history. */
     bool moved = dentry->has_to_name && e->op->view->level >= FEATURE_ERASE_MOVED;
+    if (rc == 0 && moved && e->op->view->level >= FEATURE_ERASE_NAMELESS) {
+        rc = has_later_name (e, id, end, err);
+        moved = rc != 0;
+    }
     bool deleted = rc == 0 && !moved;
     bool down = deleted && dentry->type == DFS__FILE_TYPE__FILE_DIRECTORY &&
                 e->job->n_sources < JOB_DEPTH && e->job->after.len + 1 < PATH_MAX_LEN;
@@ -298,6 +387,8 @@ static int advance (const erase_t *e, dfs_error_t *err)
     uint8_t key[KEY_MAX];
 
     e->op->records++; /* bounds a step that writes nothing */
+    if (is_sweeping (job))
+        return sweep (e, err);
     if (*at == NAME_DONE)
         return next_name (e, err);
     size_t n = key_dentry (key, job->sources[top], job->after.data + offset,

@@ -14,8 +14,8 @@ enum { REPORTS_MAX = 4096 };
 static ProtobufCBinaryData visited_path (op_t *op, const Dfs__RecJob *job)
 {
     const uint8_t *slash = memchr (job->after.data, '/', job->after.len);
-    const size_t skipped = job->erase->only_depth ? job->after.len
-                           : !job->one_name       ? 0
+    const size_t skipped = job->erase->only_depth || !job->sources[0] ? job->after.len
+                           : !job->one_name                           ? 0
                            : slash ? (size_t)(slash - job->after.data) + 1
                                    : job->after.len;
     ProtobufCBinaryData path = {job->after.len - skipped, NULL};

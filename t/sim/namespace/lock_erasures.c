@@ -4,7 +4,9 @@
  * at or below its name. */
 #include <string.h>
 
+#include "broker/namespace/db/tables.h"
 #include "common/map.h"
+#include "msgs/features.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
 
@@ -17,7 +19,7 @@ typedef struct edge {
 } edge_t;
 
 struct erasure {
-    uint64_t job, up_to;
+    uint64_t job, up_to, index;
     uint64_t dir;
     const char *name; /* in DIR; if it is empty, the erasure begins at DIR itself */
     map_t *reach;     /* the inodes, during promises_erase */
@@ -69,7 +71,7 @@ static void add_erasure (world_t *w, const Dfs__OpErase *request, uint64_t job)
 
     assert_ok (namespace_stat (w->fx.ns, &where, *name ? STAT_FOLLOW : 0, w->fx.arena,
                                &dir, NULL));
-    const erasure_t erasure = {job, request->up_to, dir->inode, name, NULL};
+    const erasure_t erasure = {job, request->up_to, w->index, dir->inode, name, NULL};
     message_add (w->arena, w, erasures, arena_dup (w->arena, &erasure, sizeof erasure));
 }
 
@@ -86,6 +88,31 @@ static void find_reach (const world_t *w, erasure_t *self)
                 (edge->parent == self->dir && strcmp (edge->name, self->name) == 0))
                 map_put (self->reach, edge->inode, self);
         }
+    }
+}
+
+/* Unless it reports a lock, an erasure of the root leaves no old version of any file,
+ * with or without a name. */
+static void check_complete (world_t *w, const erasure_t *self,
+                            const Dfs__EraseReport *report)
+{
+    const uint64_t up_to =
+        self->up_to && self->up_to < self->index ? self->up_to : self->index;
+    uint8_t key[17] = {0};
+    MDB_val k, v;
+
+    if (namespace_level (w->fx.ns) < FEATURE_ERASE_NAMELESS ||
+        self->dir != ROOT_INODE || *self->name || report->has_path)
+        return;
+    while (table_seek (&w->fx.ns->view, T_PAST_INODE, key, sizeof key, &k, &v, NULL) >
+           0) {
+        const Dfs__RecInode *rec = dfs__rec_inode__unpack (
+            arena_allocator (w->fx.arena), v.mv_size, v.mv_data);
+        memcpy (key, k.mv_data, 16);
+        if (rec->type != DFS__FILE_TYPE__FILE_DIRECTORY && ~get_be64 (key + 8) <= up_to)
+            world_fail (w,
+                        "broken promise: the erasure has left a version of inode %llu",
+                        (unsigned long long)get_be64 (key));
     }
 }
 
@@ -106,6 +133,8 @@ void erasures_apply (world_t *w, uint64_t job)
                                         &state, NULL));
         if (state.running)
             w->erasures[n++] = erasure;
+        else
+            check_complete (w, erasure, state.erasure);
     }
     w->n_erasures = n;
 }

@@ -217,6 +217,36 @@ static void run_steps (world_t *w, int n)
     }
 }
 
+/* Erases the older history of the root, after the locks of policies have ended. One
+ * file has no name that ended early enough to lead to its first version. */
+static void erase_root (world_t *w)
+{
+    Dfs__OpErase *body = message_new (w->arena, op_erase);
+    Dfs__OpUnlink *unlink = message_new (w->arena, op_unlink);
+
+    for (int i = 0; i < 2; i++) {
+        Dfs__Op *op = hints_new_file (w, "/last");
+        message_set (op->commit, replace, true);
+        world_apply (w, ADMIN, op);
+    }
+    ns_text (&body->path, "/");
+    message_set (body, up_to, w->index);
+    ns_text (&unlink->path, "/last");
+    world_apply (w, ADMIN, world_op (w, unlink));
+    for (uint64_t passed = 0; passed <= DURATION_MAX; passed += HOUR) {
+        w->fx.time = w->time + HOUR;
+        world_apply (w, LEADER,
+                     world_op (w, message_new (w->arena, op_session_expire)));
+    }
+    uint64_t job = world_apply (w, ADMIN, world_op (w, body))->job;
+    while (job) { /* without the pruning that is due */
+        Dfs__OpJobStep *step = message_new (w->arena, op_job_step);
+        step->job = job;
+        step->max_records = 100;
+        job = world_apply (w, LEADER, world_op (w, step))->job;
+    }
+}
+
 /* Every third seed starts before the upgrade. A few have a directory that is too large
  * to restore, or also to remove, in one entry. Every other seed gets buckets as soon as
  * its format level allows them. */
@@ -244,6 +274,8 @@ static world_t *run (uint64_t seed, tally_t *tally)
         add_bucket (w);
     run_steps (w, large ? DRAWS / 6 : DRAWS / 2);
     world_reopen (w, true);
+    if (seed % 4 == 0)
+        erase_root (w);
     leader_settle (w);
     world_reopen (w, true);
     return w;
@@ -340,6 +372,7 @@ int main (void)
         PLANTED (LOCK_BUG_EXPIRES_PATH),
         PLANTED (LOCK_BUG_SHORTENS_AT_ONCE),
         PLANTED (LOCK_BUG_LOSES_REPLICAS),
+        PLANTED (LOCK_BUG_KEEPS_NAMELESS),
         PLANTED (LOCK_BUG_TRUSTS_CLOCK),
         PLANTED (LOCK_BUG_BYPASSES_COMPLIANCE),
         PLANTED (LOCK_BUG_SHREDS_VERSIONS),

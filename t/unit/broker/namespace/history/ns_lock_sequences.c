@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Short sequences for the faults that t/sim/namespace/lock_sim has found. They run in
  * its world, which checks all promises after each entry. */
+#include <string.h>
+
 #include "msgs/level.h"
 #include "msgs/transport/envelope.h"
 #include "t/sim/namespace/lock_sim.h"
@@ -189,6 +191,80 @@ static void a_file_without_a_name_cannot_be_replaced (void **state)
     assert_ok (submit (w, commit)); /* this keeps the inode */
 }
 
+static void move (world_t *w, const char *from, const char *to)
+{
+    Dfs__OpRename *body = message_new (w->arena, op_rename);
+
+    ns_text (&body->from, from);
+    ns_text (&body->to, to);
+    assert_ok (submit (w, body));
+}
+
+static void take_snapshot (world_t *w, const char *name)
+{
+    Dfs__OpSnapshot *body = message_new (w->arena, op_snapshot);
+
+    body->name = arena_dup (w->arena, name, strlen (name));
+    assert_ok (submit (w, body));
+}
+
+static void expire (world_t *w)
+{
+    retain_for (w, 0, 0);
+    w->fx.time += HOUR;
+    while (leader_work (w))
+        continue;
+}
+
+static void an_erasure_reaches_files_whose_later_names_have_expired (void **state)
+{
+    world_t *w = *state;
+
+    put (w, "/p/file");
+    put (w, "/p/dir/file");
+    take_snapshot (w, "first");
+    move (w, "/p/file", "/p/b");
+    move (w, "/p/dir", "/c");
+    remove_tree (w, "/p/b");
+    remove_tree (w, "/c");
+    expire (w);
+    assert_int_equal (history_records (w), 6);
+    erase (w, "/p");
+    assert_int_equal (history_records (w), 0);
+}
+
+static void a_later_name_in_a_snapshot_keeps_the_file (void **state)
+{
+    world_t *w = *state;
+
+    put (w, "/p/a");
+    take_snapshot (w, "first");
+    move (w, "/p/a", "/b");
+    move (w, "/b", "/c");
+    take_snapshot (w, "second");
+    const uint64_t then = w->index;
+    const node_t *node = tree_find (w->tree, "/c");
+    remove_tree (w, "/c");
+    expire (w);
+    erase (w, "/p");
+    assert_null (read_version (w, node, then, false));
+}
+
+static void an_erasure_of_the_root_reaches_files_without_any_name (void **state)
+{
+    world_t *w = *state;
+
+    put (w, "/p/dir/a");
+    take_snapshot (w, "first");
+    move (w, "/p/dir", "/b");
+    erase (w, "/p");
+    remove_tree (w, "/b");
+    expire (w);
+    assert_int_equal (history_records (w), 3);
+    erase (w, "/");
+    assert_int_equal (history_records (w), 0);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown (f, setup, teardown)
 
 int main (void)
@@ -199,6 +275,9 @@ int main (void)
             a_removed_snapshot_leaves_the_maximum_retention, setup_level_3, teardown),
         TEST (a_directory_without_versions_keeps_its_policies),
         TEST (a_file_without_a_name_cannot_be_replaced),
+        TEST (an_erasure_reaches_files_whose_later_names_have_expired),
+        TEST (a_later_name_in_a_snapshot_keeps_the_file),
+        TEST (an_erasure_of_the_root_reaches_files_without_any_name),
     };
 
     cmocka_set_message_output (CM_OUTPUT_TAP);
