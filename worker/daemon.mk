@@ -35,6 +35,7 @@ worker_libworker_a_SOURCES = \
 	worker/links/link_peer.c worker/links/link_private.h \
 	worker/links/link_report.c \
 	worker/links/link_send.c \
+	worker/links/backup_check.c worker/links/backup_check.h \
 	worker/links/metadata_backup.c worker/links/metadata_backup.h \
 	worker/links/notes.c worker/links/notes.h \
 	worker/links/peer_check.c worker/links/peer_check.h \

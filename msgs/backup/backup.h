@@ -96,4 +96,19 @@ typedef struct backup_visitor {
 int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *found,
                  dfs_error_t *err);
 
+/* The position of a check of the stored blocks, which starts with zeros. */
+typedef struct backup_cursor {
+    uint64_t at;
+    uint8_t chain[32];
+} backup_cursor_t;
+
+/* Reads about MAX bytes of the synced file FD from the disk, and advances CURSOR.
+ * Returns 0 once intact blocks have led to the offset END, 1 before that, or a negative
+ * code. */
+int backup_verify (int fd, backup_cursor_t *cursor, uint64_t end, uint64_t max,
+                   dfs_error_t *err);
+/* Sets IDS to those of the master key and the recovery key that open the backup FD, or
+ * to zeros if it is not encrypted. */
+int backup_key_ids (int fd, uint64_t ids[2], dfs_error_t *err);
+
 #endif

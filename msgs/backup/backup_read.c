@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Encodes and decodes the blocks of a backup, and reads a backup file. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -193,6 +194,58 @@ static bool read_block (int fd, uint64_t at, uint64_t size, const uint8_t chain[
     return digest_crc32c (0, data, block->len) == block->crc &&
            memcmp (block->prev_hash, block->kind == BLOCK_HEADER ? first : chain, 32) ==
                0;
+}
+
+/* Reads the block at CURSOR, which must be intact, and advances CURSOR. */
+static int next_block (int fd, backup_cursor_t *cursor, uint64_t end, block_t *block,
+                       uint8_t *data, dfs_error_t *err)
+{
+    const uint64_t at = cursor->at;
+    uint8_t head[BLOCK_HEAD];
+
+    fail (err, DFS_EDAMAGED, "the backup is damaged at byte %" PRIu64, at);
+    if (at > end || !read_block (fd, at, end, cursor->chain, head, block, data, err))
+        return err->code;
+    digest_sha256 (head, sizeof head, cursor->chain);
+    cursor->at += BLOCK_HEAD + block->len;
+    page_cache_read (fd, at, cursor->at);
+    return err->code = DFS_OK;
+}
+
+int backup_verify (int fd, backup_cursor_t *cursor, uint64_t end, uint64_t max,
+                   dfs_error_t *err)
+{
+    const uint64_t from = cursor->at;
+    uint8_t *data = memory_zalloc (BLOCK_MAX);
+    block_t block;
+    int rc = DFS_OK;
+
+    if (from == 0)
+        posix_fadvise (fd, 0, 0, POSIX_FADV_DONTNEED);
+    while (rc == DFS_OK && cursor->at != end && cursor->at - from < max)
+        rc = next_block (fd, cursor, end, &block, data, err);
+    free (data);
+    return rc < 0 ? rc : cursor->at != end;
+}
+
+int backup_key_ids (int fd, uint64_t ids[2], dfs_error_t *err)
+{
+    uint8_t *data = memory_zalloc (BLOCK_MAX);
+    backup_cursor_t cursor = {0};
+    block_t block = {0};
+    int rc = DFS_OK;
+
+    for (int i = 0; rc == DFS_OK && i < 2; i++) /* a key follows the start block */
+        rc = next_block (fd, &cursor, UINT64_MAX, &block, data, err);
+    Dfs__KeyGeneration *key = rc == DFS_OK && block.kind == BLOCK_KEY
+                                  ? dfs__key_generation__unpack (NULL, block.len, data)
+                                  : NULL;
+    ids[0] = key && key->master ? key->master->wrapping_key : 0;
+    ids[1] = key && key->recovery ? key->recovery->wrapping_key : 0;
+    if (key)
+        dfs__key_generation__free_unpacked (key, NULL);
+    free (data);
+    return rc;
 }
 
 int backup_read (int fd, const backup_visitor_t *visitor, backup_summary_t *found,

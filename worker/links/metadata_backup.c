@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #include "common/thread/thread_pool.h"
 #include "common/units.h"
 #include "msgs/backup/backup.h"
+#include "worker/links/backup_check.h"
 
 #define POLL_NS    (10 * SEC)
 #define RETRY_NS   SEC /* the first retry; the delay doubles up to POLL_NS */
@@ -33,6 +35,7 @@ struct metadata_backup {
     const char *const *dirs;
     size_t n;
     thread_pool_t *jobs;
+    atomic_bool stopping;
     pthread_mutex_t lock; /* guards the members that the link thread reads */
     Dfs__Backup next;
     uint64_t next_at;
@@ -41,12 +44,14 @@ struct metadata_backup {
     bool busy;
     dfs_error_t failure; /* stays until an update is complete */
     /* The members below belong to the job thread. */
-    char path[PATH_MAX], part[PATH_MAX + 8];
+    const char *dir;
+    char path[PATH_MAX], part[PATH_MAX + 8], previous[PATH_MAX + 16];
+    backup_check_t check, previous_check;
     int fd; /* -1 if no file is open */
     backup_t *backup;
     bool complete;         /* the open file is PATH rather than PART */
-    bool unreadable;       /* PATH exists, but its index is unknown */
-    uint64_t replaced;     /* the index of PATH while PART is written, or 0 */
+    bool unreadable;       /* PATH exists, but cannot be resumed */
+    uint64_t replaced;     /* the last known index of PATH, or 0 */
     uint64_t retry;        /* the last delay after a failure; 0 after a success */
     uint64_t initial_size; /* file size when the backup was completed or resumed */
     uint64_t synced_size;
@@ -56,6 +61,9 @@ struct metadata_backup {
 
 static void close_file (metadata_backup_t *self)
 {
+    if (self->complete && self->backup)
+        self->replaced = backup_index (self->backup);
+    self->check = self->previous_check = (backup_check_t){0};
     backup_destroy (&self->backup);
     if (self->fd >= 0)
         io_close (self->fd);
@@ -65,8 +73,6 @@ static void close_file (metadata_backup_t *self)
 
 static int begin_file (metadata_backup_t *self, dfs_error_t *err)
 {
-    if (self->complete && self->backup)
-        self->replaced = backup_index (self->backup);
     close_file (self);
     self->complete = false;
     self->fd = io_open (self->part, O_RDWR | O_CREAT | O_TRUNC, 0600, err);
@@ -86,11 +92,15 @@ static int open_file (metadata_backup_t *self, dfs_error_t *err)
             (int)sizeof self->path)
             continue;
         snprintf (self->part, sizeof self->part, "%s.part", self->path);
+        snprintf (self->previous, sizeof self->previous, "%s.previous", self->path);
+        self->replaced = self->dir == self->dirs[i] ? self->replaced : 0;
+        self->dir = self->dirs[i];
         self->fd = io_open (self->path, O_RDWR, 0, err);
         self->backup = self->fd < 0 ? NULL : backup_resume (self->fd, err);
         self->complete = self->backup != NULL;
         self->unreadable = !self->complete && self->fd != DFS_ENOENT;
         if (self->complete) {
+            io_unlink (self->part, NULL);
             self->initial_size = backup_written (self->backup);
             return DFS_OK;
         }
@@ -115,6 +125,7 @@ static int set_aside (metadata_backup_t *self, dfs_error_t *err)
         "path=\"%s\" err=\"the brokers may have older metadata than this backup\"",
         aside);
     self->replaced = 0;
+    io_unlink (self->previous, NULL); /* a recovery must not mix the two histories */
     return DFS_OK;
 }
 
@@ -137,6 +148,49 @@ static int set_aside_unreadable (metadata_backup_t *self, dfs_error_t *err)
     return rc;
 }
 
+static int read_back (metadata_backup_t *self, uint64_t size, dfs_error_t *err)
+{
+    backup_cursor_t cursor = {0};
+    int rc;
+
+    while ((rc = backup_verify (self->fd, &cursor, size, BACKUP_CHECK_STEP, err)) > 0)
+        if (atomic_load (&self->stopping))
+            return fail (err, DFS_ECANCELED, "this worker is stopping");
+    return rc < 0 ? wrap (err, "%s", self->part) : DFS_OK;
+}
+
+/* Gives the file that is about to be replaced another name, if it is still of use. */
+static int keep_replaced (metadata_backup_t *self, dfs_error_t *err)
+{
+    const bool superseded =
+        self->replaced &&
+        backup_supersedes (backup_index (self->backup), self->replaced);
+
+    if (self->unreadable)
+        return superseded ? DFS_OK : set_aside_unreadable (self, err);
+    if (!self->replaced || (access (self->path, F_OK) < 0 && errno == ENOENT))
+        return DFS_OK;
+    if (!superseded)
+        return set_aside (self, err);
+    io_unlink (self->previous, NULL);
+    /* A link leaves no moment without PATH, but some file systems have no links. */
+    return link (self->path, self->previous) == 0
+               ? DFS_OK
+               : io_rename (self->path, self->previous, err);
+}
+
+static int check_files (metadata_backup_t *self, dfs_error_t *err)
+{
+    const int rc = backup_check_name (self->complete ? self->path : self->part,
+                                      self->fd, backup_written (self->backup), err);
+
+    if (rc < 0 || !self->complete)
+        return rc;
+    if (backup_check_step (&self->check, self->fd, err) < 0)
+        return wrap (err, "%s", self->path);
+    return backup_check_previous (&self->previous_check, self->previous, self->fd, err);
+}
+
 /* Syncs the backup. A new backup then replaces the previous file. */
 static int commit_file (metadata_backup_t *self, dfs_error_t *err)
 {
@@ -147,11 +201,11 @@ static int commit_file (metadata_backup_t *self, dfs_error_t *err)
     self->synced_size = rc < 0 ? 0 : size;
     if (rc < 0 || self->complete)
         return rc;
-    if (self->unreadable)
-        rc = set_aside_unreadable (self, err);
-    else if (self->replaced &&
-             !backup_supersedes (backup_index (self->backup), self->replaced))
-        rc = set_aside (self, err);
+    rc = check_files (self, err);
+    if (rc == DFS_OK)
+        rc = read_back (self, size, err);
+    if (rc == DFS_OK)
+        rc = keep_replaced (self, err);
     if (rc == DFS_OK)
         rc = io_rename (self->part, self->path, err);
     if (rc == DFS_OK) {
@@ -161,11 +215,27 @@ static int commit_file (metadata_backup_t *self, dfs_error_t *err)
         log_info ("names_kept", "index=%llu bytes=%llu",
                   (unsigned long long)backup_index (self->backup),
                   (unsigned long long)self->initial_size);
+        rc = io_sync_dir (self->dir, err);
     }
     return rc;
 }
 
 /* --- the job thread --- */
+
+/* Reopens the file after the failure ERR, so that the next request matches its content.
+ * This cuts off a damaged end, and starts a new backup after any other damage. */
+static uint64_t reopen (metadata_backup_t *self, const dfs_error_t *err)
+{
+    dfs_error_t why;
+
+    close_file (self);
+    open_file (self, &why);
+    if (error_full (err->code) && self->complete &&
+        io_unlink (self->previous, NULL) == DFS_OK)
+        log_info ("names_previous_deleted", "path=\"%s\" why=\"%s\"", self->previous,
+                  err->text);
+    return FAILED;
+}
 
 /* Returns the delay until the next request, or FAILED. */
 static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *reply,
@@ -177,8 +247,9 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
         rc = open_file (self, err);
     if (rc < 0 || !reply)
         return rc < 0 ? FAILED : 0;
+    /* Other workers have the task. An old backup is better than none, so it stays. */
     if (reply->has_code && reply->code == DFS_EEXIST)
-        return POLL_NS; /* an old backup is better than none, so it stays */
+        return check_files (self, err) < 0 ? reopen (self, err) : POLL_NS;
     if (reply->has_code && reply->code == DFS_EPRUNED)
         return begin_file (self, err) < 0 ? FAILED : 0;
     if (reply->has_code && (reply->code == DFS_ENOTLEADER || reply->code == DFS_EAGAIN))
@@ -200,12 +271,8 @@ static uint64_t handle_reply (metadata_backup_t *self, const Dfs__BackupReply *r
     const bool first = !self->complete;
     if (rc >= 0)
         rc = commit_file (self, err);
-    if (rc < 0) { /* reopen the file, so that the next request matches its content */
-        dfs_error_t why;
-        close_file (self);
-        open_file (self, &why);
-        return FAILED;
-    }
+    if (rc < 0 || check_files (self, err) < 0)
+        return reopen (self, err);
     if (backup_written (self->backup) > 2 * self->initial_size + RESTART_GROWTH)
         return begin_file (self, err) < 0 ? FAILED : 0;
     return first ? 0 : POLL_NS; /* the next request confirms the copy to the leader */
@@ -347,6 +414,7 @@ void metadata_backup_destroy (metadata_backup_t **self_p)
 
     if (!self)
         return;
+    atomic_store (&self->stopping, true);
     thread_pool_destroy (&self->jobs);
     close_file (self);
     pthread_mutex_destroy (&self->lock);

@@ -2,7 +2,8 @@
 /* Keeps a backup of the metadata on this worker's disk, so that chunks can still be
  * mapped to files after the loss of all brokers. The brokers decide which workers keep
  * one, and serve them like any other backup client (doc/format/backup.md). A new
- * backup replaces the previous file only when it is complete and synced.
+ * backup replaces the previous file only when it is complete, synced and read back.
+ * That file stays as an earlier generation.
  *
  * Only the link thread calls these functions. A job thread writes the file. */
 #ifndef WORKER_LINKS_METADATA_BACKUP_H

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* A new backup is written to FILE.part and then renamed. The check runs dfs-broker. */
+/* A new backup is written to FILE.part, read back, and then renamed. The check
+ * runs dfs-broker. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -34,6 +35,7 @@ typedef struct writer {
     const char *file;
     char *target;     /* FILE with its symbolic links resolved */
     const char *part; /* temporary name, or NULL once the file is complete */
+    int fd;           /* of the file that is being written */
     bool append, follow;
     bool reported;
     int status;
@@ -106,11 +108,15 @@ static int open_locked (const char *path, int flags, dfs_error_t *err)
 }
 
 /* Renames the temporary file, which replaces the previous backup. */
-static int put_in_place (const writer_t *self, dfs_error_t *err)
+static int put_in_place (const writer_t *self, uint64_t bytes, dfs_error_t *err)
 {
     char *copy = memory_strdup (self->target);
-    int rc = keep_previous (self, err);
+    int rc = backup_verify (self->fd, &(backup_cursor_t){0}, bytes, UINT64_MAX, err);
 
+    if (rc < 0)
+        wrap (err, "cannot read back %s", self->part);
+    if (rc == 0)
+        rc = keep_previous (self, err);
     if (rc == 0)
         rc = io_rename (self->part, self->target, err);
     if (rc == 0)
@@ -126,7 +132,7 @@ static int on_caught_up (uint64_t version, uint64_t bytes, void *arg)
     writer_t *self = arg;
     dfs_error_t err;
 
-    if (self->part && put_in_place (self, &err) < 0) {
+    if (self->part && put_in_place (self, bytes, &err) < 0) {
         self->status = tool_fail (self->file, &err);
         return 1;
     }
@@ -144,6 +150,7 @@ static int write_to (dfs_t *dfs, writer_t *self, int fd, bool add, dfs_error_t *
     const dfs_backup_options_t options = {
         .add = add, .each = on_caught_up, .arg = self};
 
+    self->fd = fd;
     return dfs_backup (dfs, fd, &options, NULL, err);
 }
 

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: MPL-2.0 */
 /* Tests which requests a worker's metadata backup sends after errors and duplicate
- * replies. */
+ * replies, and how it repairs its files. */
+#include <fcntl.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <setjmp.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 #include <cmocka.h>
 
 #include "common/clock.h"
@@ -125,11 +128,126 @@ static void the_copy_goes_on_where_it_was (void **state)
     remove_tree (dir);
 }
 
+/* --- faults of the files --- */
+
+enum fault { FLIP_STATE, FLIP_END, TRUNCATE, DELETE, REPLACE, FAULTS };
+
+static const char *file_in (const char *dir, const char *name)
+{
+    static char path[100];
+
+    snprintf (path, sizeof path, "%s/%s", dir, name);
+    return path;
+}
+
+static void damage (const char *path, enum fault fault)
+{
+    const int fd = open (path, O_RDWR);
+    const off_t size = lseek (fd, 0, SEEK_END);
+
+    assert_true (size > 170);
+    if (fault == FLIP_STATE || fault == FLIP_END)
+        assert_int_equal (pwrite (fd, "!", 1, fault == FLIP_END ? size - 1 : 165), 1);
+    else
+        assert_int_equal (fault == TRUNCATE ? ftruncate (fd, size - 2) : unlink (path),
+                          0);
+    if (fault == REPLACE)
+        close (creat (path, 0600));
+    close (fd);
+}
+
+/* Returns the last index of an intact backup, or 0. */
+static uint64_t index_of (const char *path)
+{
+    const int fd = open (path, O_RDONLY);
+    backup_summary_t found;
+    dfs_error_t err;
+    const int rc = backup_read (fd, &(backup_visitor_t){0}, &found, &err);
+
+    close (fd);
+    return rc < 0 || found.cut ? 0 : found.index;
+}
+
+/* Waits until the last reply is processed, and skips the delay of the next request. */
+static uint64_t next_position (metadata_backup_t *names)
+{
+    Dfs__Backup ask;
+    const uint64_t far = UINT64_MAX / 2;
+
+    while (!metadata_backup_next_request (names, far, &ask))
+        poll (NULL, 0, 1);
+    return ask.after;
+}
+
+/* Plays a broker whose log ends at the even index LAST, until the backup has it all. */
+static void serve (metadata_backup_t *names, uint64_t last)
+{
+    for (uint64_t after = metadata_backup_position (names); after != last;
+         after = next_position (names))
+        if (after == 0)
+            give_state (names, last - 2);
+        else
+            give_entries (names, after + 1, after + 2, last);
+}
+
+static void begin_renewal (metadata_backup_t *names)
+{
+    Dfs__BackupReply reply = new_reply (0, 0);
+
+    reply.has_code = true;
+    reply.code = DFS_EPRUNED;
+    metadata_backup_reply (names, &reply);
+    assert_int_equal (next_position (names), 0);
+}
+
+static void damaged_files_are_replaced (void **state)
+{
+    char dir[] = "/tmp/worker-names-XXXXXX";
+    const char *dirs[] = {mkdtemp (dir)};
+    metadata_backup_t *names = metadata_backup_new (dirs, 1, NULL);
+    uint64_t last = 100;
+    dfs_error_t err;
+
+    (void)state;
+    next_position (names);
+    serve (names, last);
+    for (enum fault fault = 0; fault < FAULTS; fault++) {
+        const uint64_t earlier = last;
+
+        /* A new file that is damaged replaces nothing. */
+        begin_renewal (names);
+        give_state (names, last);
+        next_position (names);
+        damage (file_in (dir, "names.part"), fault);
+        give_entries (names, last + 1, last + 2, last + 2);
+        assert_int_equal (next_position (names), earlier);
+        assert_int_equal (index_of (file_in (dir, "names")), earlier);
+
+        begin_renewal (names);
+        serve (names, last += 10);
+        damage (file_in (dir, "names"), fault);
+        give_entries (names, last + 1, last + 2, last + 2);
+        assert_true (next_position (names) < last);
+        assert_true (metadata_backup_fails (names, &err));
+        serve (names, last += 10);
+        serve (names, last += 2);
+        assert_false (metadata_backup_fails (names, &err));
+        assert_int_equal (index_of (file_in (dir, "names")), last);
+        assert_int_equal (index_of (file_in (dir, "names.previous")), earlier);
+    }
+    damage (file_in (dir, "names.previous"), TRUNCATE);
+    serve (names, last + 2);
+    assert_int_equal (access (file_in (dir, "names.previous"), F_OK), -1);
+    metadata_backup_destroy (&names);
+    remove_tree (dir);
+}
+
 int main (void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test (names_are_asked_for_again_soon),
         cmocka_unit_test (the_copy_goes_on_where_it_was),
+        cmocka_unit_test (damaged_files_are_replaced),
     };
     cmocka_set_message_output (CM_OUTPUT_TAP);
     return cmocka_run_group_tests_name ("worker_names", tests, NULL, NULL);
