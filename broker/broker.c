@@ -147,10 +147,9 @@ static int on_copy_state (const char *path, uint64_t *index, void *arg,
     return storage_copy (((broker_t *)arg)->storage, path, index, err);
 }
 
-static int on_check_state (const char *path, uint64_t index, void *arg,
-                           dfs_error_t *err)
+static int on_check_state (const journal_copy_t *copy, void *arg, dfs_error_t *err)
 {
-    return storage_check (((broker_t *)arg)->storage, path, index, err);
+    return storage_check (((broker_t *)arg)->storage, copy, err);
 }
 
 static int on_take_state (const char *path, uint64_t index, void *arg, dfs_error_t *err)

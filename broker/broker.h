@@ -49,9 +49,10 @@ int broker_check_journal (const cluster_node_t *node, bool archived, dfs_error_t
 int broker_restore (const cluster_t *cluster, const cluster_node_t *node,
                     const restore_source_t *source, restore_result_t *found,
                     dfs_error_t *err);
-/* Prints how recent the metadata is, for dfs-cluster. The broker may be running. */
-int broker_inspect (const cluster_t *cluster, const cluster_node_t *node,
-                    dfs_error_t *err);
+/* Prints how recent the metadata is, for dfs-cluster. The broker may be running.
+ * With REPLAY, the version is the one that restore_replay reaches. */
+int broker_inspect (const cluster_t *cluster, const cluster_node_t *node, bool replay,
+                    uint64_t before, dfs_error_t *err);
 /* Checks that the data directory belongs to NODE, and locks it. Returns the descriptor
  * of the lock, or a negative code. */
 int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,

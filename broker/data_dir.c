@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <openssl/crypto.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -44,6 +45,8 @@ int broker_check (const cluster_t *cluster, const cluster_node_t *node,
         return rc;
     return mark_expect (node->data[0], cluster->id, "broker", node->name, &mark, err);
 }
+
+enum { STATUS_DAMAGED = 7 }; /* the exit status of DFS_EDAMAGED */
 
 int broker_take_directory (const cluster_t *cluster, const cluster_node_t *node,
                            mark_t *mark, dfs_error_t *err)
@@ -99,28 +102,59 @@ int broker_fsck (const cluster_t *cluster, const cluster_node_t *node, dfs_error
     return rc;
 }
 
-int broker_inspect (const cluster_t *cluster, const cluster_node_t *node,
-                    dfs_error_t *err)
+static void on_crash (int number)
+{
+    static const char text[] = "dfs-broker: the metadata or the log causes a crash\n";
+
+    (void)number;
+    _exit (write (STDERR_FILENO, text, sizeof text - 1) < 0 ? 1 : STATUS_DAMAGED);
+}
+
+/* Replaces the end of TAIL with the last entry that a recovery can reach. Sets *FAULT
+ * if the next one is the reason. */
+static int replay_log (const char *dir, uint64_t before, journal_tail_t *tail,
+                       const char **fault, dfs_error_t *err)
+{
+    restore_result_t result;
+    const int rc = restore_replay (dir, before, &result, err);
+    const bool unreadable = rc == DFS_EDAMAGED || rc == DFS_EIO || rc == DFS_ENOENT;
+
+    tail->index = result.index;
+    if (rc == DFS_OK || !result.index || !(unreadable || result.entry_failed))
+        return rc;
+    *fault = result.entry_failed ? " entry_fails=1" : " log_damaged=1";
+    fprintf (stderr, "dfs-broker: %s: %s\n", dir, err->text);
+    return DFS_OK;
+}
+
+int broker_inspect (const cluster_t *cluster, const cluster_node_t *node, bool replay,
+                    uint64_t before, dfs_error_t *err)
 {
     const char *dir = node->data[0];
     char *file = memory_printf ("%s/namespace/data.mdb", dir);
     namespace_summary_t state = {0};
     journal_tail_t tail = {0};
+    const char *fault = "";
     mark_t mark;
     const int lock_fd = broker_take_directory (cluster, node, &mark, err);
     int rc = lock_fd >= 0 || lock_fd == DFS_EINUSE ? DFS_OK : lock_fd;
 
+    signal (SIGSEGV, on_crash);
+    signal (SIGBUS, on_crash);
+    signal (SIGABRT, on_crash);
     if (lock_fd >= 0)
         close (lock_fd);
     if (rc == DFS_OK && (access (file, F_OK) == 0 || errno != ENOENT))
         rc = namespace_inspect (dir, &state, err);
     if (rc == DFS_OK && state.incarnation)
         rc = journal_read_tail (dir, state.applied, NULL, NULL, &tail, err);
+    if (replay && state.incarnation)
+        rc = replay_log (dir, before, &tail, &fault, err);
     if (rc == DFS_OK)
         printf ("%s incarnation=%" PRIu32 " term=%" PRIu64 " version=%" PRIu64
-                " time_ns=%" PRIu64 " superseded=%d voters=%s\n",
+                " time_ns=%" PRIu64 " superseded=%d%s voters=%s\n",
                 node->name, state.incarnation, tail.term, tail.index, state.time_ns,
-                fence_is_superseded (dir), tail.voters + 1);
+                fence_is_superseded (dir), fault, tail.voters + 1);
     free (file);
     return rc;
 }

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -27,7 +28,8 @@ typedef struct options {
     char **argv;
     bool dump;
     bool fsck;
-    bool inspect, recover, set_aside;
+    bool inspect, replay, recover, set_aside;
+    uint64_t before;
     const char *restore;
     const char *check_backup;
     const char *recovery_key;
@@ -40,6 +42,8 @@ enum {
     OPT_CHECK_BACKUP,
     OPT_RECOVERY_KEY,
     OPT_INSPECT,
+    OPT_REPLAY,
+    OPT_BEFORE,
     OPT_RECOVER,
     OPT_SET_ASIDE
 };
@@ -55,6 +59,14 @@ static const struct argp_option option_table[] = {
     {"r", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
     {"re", 0, NULL, OPTION_ALIAS | OPTION_HIDDEN, NULL, 0},
     {"inspect", OPT_INSPECT, NULL, 0, "Print how recent the metadata is and exit", 0},
+    {"replay", OPT_REPLAY, NULL, 0,
+     "Apply the log to a verified copy of the metadata, print how far that gets and "
+     "exit",
+     0},
+    {"before", OPT_BEFORE, "ENTRY", 0,
+     "Make --restore, --sole-voter, --replay or --check-backup stop before this log "
+     "entry",
+     0},
     {"sole-voter", OPT_RECOVER, NULL, 0,
      "Make this broker the only voter of a new metadata log and exit", 0},
     {"set-aside", OPT_SET_ASIDE, NULL, 0,
@@ -119,7 +131,8 @@ static int check_backup (const options_t *options)
     cluster_destroy (&cluster);
     if (rc < 0)
         return failure (&why);
-    rc = restore_check (options->check_backup, keys.n ? &keys : NULL, &found, &err);
+    rc = restore_check (options->check_backup, keys.n ? &keys : NULL, options->before,
+                        &found, &err);
     key_list_clear (&keys);
     if (rc < 0)
         return backup_failure (&err, &why);
@@ -132,6 +145,12 @@ static int check_backup (const options_t *options)
             (unsigned long long)found.entries, (unsigned long long)found.cut,
             found.encrypted ? " encrypted=1" : "", found.locked ? " locked=1" : "");
     return fflush (stdout) == 0 ? 0 : 1;
+}
+
+static error_t usage_error (const char *text)
+{
+    fprintf (stderr, "dfs-broker: %s\n", text);
+    return EINVAL;
 }
 
 static error_t parse_option (int key, char *arg, struct argp_state *state)
@@ -147,6 +166,19 @@ static error_t parse_option (int key, char *arg, struct argp_state *state)
         break;
     case OPT_INSPECT:
         o->inspect = true;
+        break;
+    case OPT_REPLAY:
+        o->inspect = o->replay = true;
+        break;
+    case OPT_BEFORE:
+        o->before = strtoull (arg, NULL, 10);
+        if (o->before < 2 || o->before > INT64_MAX || arg[strspn (arg, "0123456789")])
+            return usage_error ("--before needs the number of a log entry, from 2 on");
+        break;
+    case ARGP_KEY_END:
+        if (o->before && !o->restore && !o->recover && !o->replay && !o->check_backup)
+            return usage_error ("--before needs --restore, --sole-voter, --replay or "
+                                "--check-backup");
         break;
     case OPT_RECOVER:
         o->recover = o->set_aside = true;
@@ -222,7 +254,8 @@ static int restore (const cluster_t *cluster, const cluster_node_t *node,
     int fd = file ? io_open (file, O_RDONLY, 0, &err) : -1;
     if (file && fd < 0)
         return failure (&err);
-    const restore_source_t source = {file, fd, &keys, options->set_aside};
+    const restore_source_t source = {file, fd, &keys, options->set_aside,
+                                     options->before};
     int rc = file ? load_keys (recovery_key, cluster, &keys, &why) : DFS_OK;
     daemon_as_owner (node->data[0]);
     if (rc == DFS_OK)
@@ -323,7 +356,8 @@ static int with_config (const cluster_t *cluster, const options_t *options,
     if (!options->inspect && (options->restore || options->recover))
         return restore (cluster, node, options);
     daemon_as_owner (node->data[0]);
-    const int rc = options->inspect ? broker_inspect (cluster, node, &err)
+    const int rc = options->inspect ? broker_inspect (cluster, node, options->replay,
+                                                      options->before, &err)
                                     : broker_restore (cluster, node, NULL, NULL, &err);
     return rc < 0 ? failure (&err) : 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Loads a backup into a temporary directory by writing its copy of the namespace and
- * applying its log entries. A restore then renames the result into place. */
+/* Loads a backup or a broker's own metadata into a temporary directory. A restore then
+ * renames the result into place. */
 #include "broker/restore.h"
 
 #include <errno.h>
@@ -10,33 +10,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "broker/journal/engine/offline.h"
 #include "broker/namespace/fsck/fsck.h"
-#include "common/arena.h"
+#include "broker/restore_load.h"
 #include "common/bytes.h"
 #include "common/clock.h"
 #include "common/io.h"
-#include "common/kv.h"
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/units.h"
-
-#define RESULT_ARENA (8 * 1024 * 1024)
-#define COMMIT_EVERY 4096 /* log entries per commit */
-
-typedef struct load {
-    const char *dir;
-    char data[PATH_MAX + 32]; /* the path of the namespace's data file */
-    int fd;                   /* open while that file is being written */
-    uint64_t written;
-    backup_head_t head;
-    namespace_t *ns;
-    arena_t *arena;
-    uint64_t entries;
-} load_t;
 
 /* --- directories --- */
 
@@ -56,161 +42,6 @@ static int remove_tree (const char *path, dfs_error_t *err)
     return fail_errno (err, "cannot remove %s", path);
 }
 
-/* --- the parts of a backup --- */
-
-static int begin_state (const backup_head_t *head, void *arg, dfs_error_t *err)
-{
-    load_t *load = arg;
-    char dir[PATH_MAX + 16];
-
-    if (load->fd >= 0)
-        io_close (load->fd);
-    namespace_close (&load->ns);
-    load->head = *head;
-    load->written = load->entries = 0;
-    snprintf (dir, sizeof dir, "%s/namespace", load->dir);
-    int rc = io_mkdir (dir, 0700, err);
-    if (rc < 0 && rc != DFS_EEXIST)
-        return rc;
-    if ((rc = kv_forget (dir, err)) < 0) /* the file may hold an earlier state */
-        return rc;
-    load->fd = io_open (load->data, O_WRONLY | O_CREAT | O_TRUNC, 0600, err);
-    return load->fd < 0 ? load->fd : DFS_OK;
-}
-
-static int write_state (const void *data, size_t len, void *arg, dfs_error_t *err)
-{
-    load_t *load = arg;
-    uint64_t index = 0;
-
-    int rc = io_pwrite (load->fd, data, len, load->written, err);
-    load->written += len;
-    if (rc < 0 || load->written < load->head.size)
-        return rc;
-    rc = io_fsync (load->fd, err);
-    io_close (load->fd);
-    load->fd = -1;
-    if (rc == DFS_OK)
-        rc = namespace_file_index (load->data, &index, NULL, err);
-    if (rc == DFS_OK && index != load->head.index)
-        rc = fail (
-            err, DFS_EDAMAGED,
-            "the metadata in the backup is at log entry %llu, but its header says %llu",
-            (unsigned long long)index, (unsigned long long)load->head.index);
-    if (rc < 0)
-        return rc;
-    load->ns = namespace_open (load->dir, err);
-    return load->ns ? DFS_OK : err->code;
-}
-
-static int apply_entry (const backup_entry_t *entry, void *arg, dfs_error_t *err)
-{
-    load_t *load = arg;
-    namespace_check_t check;
-    Dfs__OpResult *result;
-
-    arena_reset (load->arena);
-    int rc = namespace_apply (load->ns, entry->index, entry->term, entry->data,
-                              entry->len, load->arena, &result, err);
-    if (rc < 0)
-        return wrap (err, "cannot apply log entry %llu",
-                     (unsigned long long)entry->index);
-    if (namespace_checked (load->ns, &check) &&
-        memcmp (check.own, check.said, sizeof check.own) != 0)
-        return fail (err, DFS_EDAMAGED,
-                     "after log entry %llu, the hash of the metadata differs from the "
-                     "hash recorded in the log",
-                     (unsigned long long)check.index);
-    return ++load->entries % COMMIT_EVERY == 0 ? namespace_commit (load->ns, err)
-                                               : DFS_OK;
-}
-
-static void summarize (const load_t *load, restore_result_t *out)
-{
-    uint32_t incarnation;
-
-    *out = (restore_result_t){.index = namespace_applied (load->ns),
-                              .time_ns = namespace_time (load->ns),
-                              .entries = load->entries};
-    namespace_identity (load->ns, out->cluster_id, &incarnation);
-    namespace_totals (load->ns, &out->totals);
-}
-
-/* Builds DIR/namespace from the backup FILE, which is open as FD. On success, LOAD->ns
- * is open. */
-static int load_backup (load_t *load, int fd, const char *file, const key_list_t *keys,
-                        const char *dir, restore_result_t *out, dfs_error_t *err)
-{
-    const backup_visitor_t use = {begin_state, write_state, apply_entry, load, keys};
-    backup_summary_t found;
-
-    *load = (load_t){.dir = dir, .fd = -1, .arena = arena_new (RESULT_ARENA)};
-    snprintf (load->data, sizeof load->data, "%s/namespace/data.mdb", dir);
-    int rc = backup_read (fd, &use, &found, err);
-    if (rc == DFS_OK && (!load->ns || !namespace_seeded (load->ns)))
-        rc = fail (err, DFS_EDAMAGED,
-                   "the backup is damaged or truncated at byte %llu, before the end of "
-                   "its full copy of the metadata",
-                   (unsigned long long)found.end);
-    if (rc == DFS_OK && found.damaged)
-        rc = fail (
-            err, DFS_EDAMAGED,
-            "the backup is damaged at byte %llu: it is intact up to log entry %llu",
-            (unsigned long long)found.end, (unsigned long long)found.index);
-    if (rc == DFS_OK)
-        rc = namespace_commit (load->ns, err);
-    if (rc < 0)
-        return wrap (err, "%s", file);
-    summarize (load, out);
-    out->cut = found.cut;
-    out->encrypted = found.encrypted;
-    const ProtobufCBinaryData *recovery = &namespace_cluster_keys (load->ns)->recovery;
-    if (recovery->len == SECRET_LEN)
-        out->recovery_key = keywrap_id (recovery->data);
-    return DFS_OK;
-}
-
-static int apply_own_entry (const journal_entry_t *entry, void *arg, dfs_error_t *err)
-{
-    return apply_entry (&(backup_entry_t){.index = entry->index,
-                                          .term = entry->term,
-                                          .data = entry->data,
-                                          .len = entry->len},
-                        arg, err);
-}
-
-/* Builds PART/namespace from the namespace and the complete log in DIR. A follower
- * cannot know which of its last entries the lost leader has acknowledged. */
-static int load_own (load_t *load, const char *dir, const char *part,
-                     restore_result_t *out, dfs_error_t *err)
-{
-    journal_tail_t tail;
-    uint64_t applied = 0;
-
-    *load = (load_t){.dir = part, .fd = -1, .arena = arena_new (RESULT_ARENA)};
-    snprintf (load->data, sizeof load->data, "%s/namespace/data.mdb", part);
-    if (begin_state (&(backup_head_t){0}, load, err) < 0)
-        return err->code;
-    namespace_t *own = namespace_open (dir, err);
-    int rc = own ? namespace_copy (own, load->data, &applied, err) : err->code;
-    namespace_abandon (&own);
-    load->ns = rc < 0 ? NULL : namespace_open (part, err);
-    if (!load->ns ||
-        journal_read_tail (dir, applied, apply_own_entry, load, &tail, err) < 0 ||
-        namespace_commit (load->ns, err) < 0)
-        return err->code;
-    summarize (load, out);
-    return DFS_OK;
-}
-
-static void unload (load_t *load)
-{
-    if (load->fd >= 0)
-        io_close (load->fd);
-    namespace_abandon (&load->ns);
-    arena_destroy (&load->arena);
-}
-
 /* --- check --- */
 
 static void print_fault (const char *text, void *arg)
@@ -219,10 +50,21 @@ static void print_fault (const char *text, void *arg)
     printf ("%s\n", text);
 }
 
+/* Checks the namespace in DIR, which was loaded from FILE. */
+static int check_records (const char *dir, const char *file, dfs_error_t *err)
+{
+    const int rc = namespace_fsck (dir, print_fault, NULL, err);
+
+    return rc <= 0
+               ? rc
+               : fail (err, DFS_EDAMAGED,
+                       "%s: the metadata is inconsistent (errors found: %d)", file, rc);
+}
+
 /* Returns 1 if the backup is encrypted and its checksums are right, 0 if it is not
  * encrypted, or a negative code. */
-static int check_encrypted (int fd, const char *file, restore_result_t *out,
-                            dfs_error_t *err)
+static int check_encrypted (int fd, const char *file, uint64_t before,
+                            restore_result_t *out, dfs_error_t *err)
 {
     static const backup_visitor_t none = {0};
     backup_summary_t found;
@@ -230,6 +72,12 @@ static int check_encrypted (int fd, const char *file, restore_result_t *out,
 
     if (!found.encrypted)
         return 0;
+    if (before && found.index + 1 >= before)
+        found.damaged = false;
+    if (rc == DFS_OK && before && found.head.index >= before)
+        rc = fail (err, DFS_EPRUNED,
+                   "the copy of the metadata already includes log entry %llu",
+                   (unsigned long long)before);
     if (rc == DFS_OK && (found.damaged || found.index == 0))
         rc = fail (err, DFS_EDAMAGED, "the backup is damaged or truncated at byte %llu",
                    (unsigned long long)found.end);
@@ -260,8 +108,8 @@ static int make_scratch (const char *file, bool encrypted, char dir[PATH_MAX],
                        encrypted ? "in" : "next to", encrypted ? tmp : file);
 }
 
-int restore_check (const char *file, const key_list_t *keys, restore_result_t *out,
-                   dfs_error_t *err)
+int restore_check (const char *file, const key_list_t *keys, uint64_t before,
+                   restore_result_t *out, dfs_error_t *err)
 {
     char dir[PATH_MAX];
     load_t load;
@@ -270,7 +118,7 @@ int restore_check (const char *file, const key_list_t *keys, restore_result_t *o
     int fd = io_open (file, O_RDONLY, 0, err);
     if (fd < 0)
         return fd;
-    int rc = check_encrypted (fd, file, out, err);
+    int rc = check_encrypted (fd, file, before, out, err);
     const bool locked = rc > 0 && !keys;
     if (rc >= 0 && !locked)
         rc = make_scratch (file, rc > 0, dir, err);
@@ -278,15 +126,48 @@ int restore_check (const char *file, const key_list_t *keys, restore_result_t *o
         io_close (fd);
         return rc < 0 ? rc : DFS_OK;
     }
-    rc = load_backup (&load, fd, file, keys, dir, out, err);
-    unload (&load);
+    const restore_source_t source = {file, fd, keys, .before = before};
+    rc = restore_load (&load, &source, NULL, dir, out, err);
+    restore_unload (&load);
     io_close (fd);
     if (rc == DFS_OK)
-        rc = namespace_fsck (dir, print_fault, NULL, err);
-    if (rc > 0)
-        rc = fail (err, DFS_EDAMAGED,
-                   "%s: the metadata is inconsistent (errors found: %d)", file, rc);
+        rc = check_records (dir, file, err);
     remove_tree (dir, &ignored);
+    return rc;
+}
+
+/* A replay may run next to a broker, so a lock on DIR itself protects its files. Takes
+ * that lock, and deletes what an interrupted replay has left. Returns the descriptor.
+ */
+static int lock_replay (const char *dir, int how, char part[PATH_MAX], dfs_error_t *err)
+{
+    const int fd = io_open (dir, O_RDONLY | O_DIRECTORY, 0, err);
+
+    snprintf (part, PATH_MAX, "%s/replay.part", dir);
+    if (fd >= 0 && (flock (fd, how) == 0 || errno != EWOULDBLOCK))
+        remove_tree (part, NULL);
+    return fd;
+}
+
+int restore_replay (const char *dir, uint64_t before, restore_result_t *out,
+                    dfs_error_t *err)
+{
+    char part[PATH_MAX];
+    load_t load = {.fd = -1};
+    const int lock = lock_replay (dir, LOCK_EX, part, err);
+
+    *out = (restore_result_t){0};
+    if (lock < 0)
+        return lock;
+    int rc = io_mkdir (part, 0700, err);
+    if (rc == DFS_OK)
+        rc = restore_load (&load, &(restore_source_t){.before = before}, dir, part, out,
+                           err);
+    restore_unload (&load);
+    if (rc == DFS_OK && load.disputed && (rc = check_records (part, dir, err)) < 0)
+        out->index = 0;
+    remove_tree (part, NULL);
+    io_close (lock);
     return rc;
 }
 
@@ -337,7 +218,10 @@ int restore_finish (const char *dir, dfs_error_t *err)
 {
     static const char *const names[] = {"locations", "journal", "namespace"};
     char path[PATH_MAX + 32], previous[32];
+    const int lock = lock_replay (dir, LOCK_EX | LOCK_NB, path, NULL);
 
+    if (lock >= 0)
+        io_close (lock);
     snprintf (path, sizeof path, "%s/restore.ready", dir);
     if (access (path, F_OK) == 0) {
         snprintf (path, sizeof path, "%s/witness", dir); /* it describes the old log */
@@ -408,15 +292,15 @@ int restore_into (const restore_source_t *source, const char *dir, const mark_t 
         remove_tree (part, err) < 0 || io_mkdir (part, 0700, err) < 0)
         return err->code;
     log_info ("restore_begins", "file=%s dir=%s", file, dir);
-    int rc = source->file
-                 ? load_backup (&load, source->fd, file, source->keys, part, out, err)
-                 : load_own (&load, dir, part, out, err);
+    int rc = restore_load (&load, source, dir, part, out, err);
     if (rc == DFS_OK && memcmp (out->cluster_id, mark->cluster_id, 16) != 0)
         rc =
             fail (err, DFS_ECLUSTER, "%s: the backup belongs to another cluster", file);
     if (rc == DFS_OK)
         rc = renew (&load, part, mark, &index, err);
-    unload (&load);
+    restore_unload (&load);
+    if (rc == DFS_OK && load.disputed)
+        rc = check_records (part, file, err);
     if (rc == DFS_OK)
         rc = move (dir, "restore.part", dir, "restore.ready", err);
     if (rc == DFS_OK)

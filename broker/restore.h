@@ -16,24 +16,31 @@ typedef struct restore_result {
     uint64_t entries; /* log entries after the copy of the namespace */
     uint64_t cut;     /* ignored bytes at the end, left by a crash */
     uint64_t recovery_key; /* the ID of the key in force, or 0 */
+    bool entry_failed;     /* the log entry after INDEX cannot be applied */
     bool encrypted;
     bool locked; /* no key was given, so TIME_NS is that of the file, and there are no
                     totals */
     namespace_totals_t totals;
 } restore_result_t;
 
-/* Loads the backup FILE into a temporary directory next to it, compares the namespace
- * with the hashes in its log entries, and checks every record. Prints each fault, and
+/* Loads the backup FILE into a temporary directory next to it, up to the log entry
+ * BEFORE unless that is 0, and checks every record. Prints each fault, and
  * returns DFS_EDAMAGED if the backup is damaged or inconsistent. An encrypted backup is
  * loaded below $TMPDIR instead. Without KEYS, only its checksums are verified. */
-int restore_check (const char *file, const key_list_t *keys, restore_result_t *out,
-                   dfs_error_t *err);
+int restore_check (const char *file, const key_list_t *keys, uint64_t before,
+                   restore_result_t *out, dfs_error_t *err);
+/* Applies the log of the broker in DIR to a temporary copy of its namespace. The broker
+ * may be running. Even after a failure, OUT->index is the last entry that a recovery
+ * can reach, or 0. */
+int restore_replay (const char *dir, uint64_t before, restore_result_t *out,
+                    dfs_error_t *err);
 
 typedef struct restore_source {
     const char *file; /* a backup, or NULL for the broker's own metadata and log */
     int fd;           /* of FILE */
     const key_list_t *keys; /* may be NULL */
     bool set_aside;         /* existing metadata is moved away, and is no error */
+    uint64_t before;        /* the first log entry to leave out, or 0 */
 } restore_source_t;
 
 /* Restores SOURCE into the data directory DIR, and starts a new metadata log there. The

@@ -16,6 +16,7 @@ common_libcommon_a_SOURCES = \
 	common/kv_sums.c common/kv_sums.h \
 	common/kv_tree.c common/kv_txn.c \
 	common/page_cache.c common/page_cache.h \
+	common/kv_verify.c common/kv_verify.h \
 	common/list.h \
 	common/log.c common/log.h \
 	common/log_queue.c common/log_queue.h \

@@ -19,7 +19,7 @@ for programs in "$srcdir"/t/data/release-*-root.tar.xz; do
     '
 
     test_expect_success "a backup of format level $release is restored with its appended entries" '
-        rm -r c/data/b1 && dfs-cluster label --new c b1 && dfs-broker --node b1 --restore backup && opens_as appended
+        rm -r c/data/b1 && dfs-cluster label --new c b1 && dfs-broker --node b1 --restore backup 2>err && ! grep hash_differs err && opens_as appended
     '
 done
 

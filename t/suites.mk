@@ -55,7 +55,7 @@ EXTENDED_TESTS += t/4020-chaos.t t/4030-replace.t t/4040-partition.t t/4047-hand
 
 # Metadata backups and recovery
 SHELL_TESTS += t/3600-resurrect.t t/6530-backup.t
-EXTENDED_TESTS += t/3610-survivor.t t/6531-slow-copies.t
+EXTENDED_TESTS += t/3610-survivor.t t/3620-damaged-sources.t t/6531-slow-copies.t
 
 # Transport security, users, permissions and keys
 SHELL_TESTS += t/4000-strangers.t t/4100-sealed.t t/4300-people.t t/4310-rights.t t/4320-keys.t \

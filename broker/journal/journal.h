@@ -63,6 +63,16 @@ typedef struct journal_broker {
     uint8_t key[32]; /* CURVE public key, with security */
 } journal_broker_t;
 
+/* A copy of the state machine that is to be verified. */
+typedef struct journal_copy {
+    const char *path;
+    uint64_t index;
+    bool own; /* this broker has made it */
+    /* Gets the bytes of each read, and returns false to cancel. May be NULL. */
+    bool (*progress) (size_t bytes, void *arg);
+    void *arg;
+} journal_copy_t;
+
 /* How brokers reach each other; zeroed for a broker alone. */
 typedef struct journal_peers {
     void *zmq;                          /* context (borrowed) */
@@ -81,7 +91,7 @@ typedef struct journal_peers {
     int (*copy_state) (const char *path, uint64_t *index, void *arg, dfs_error_t *err);
     /* Likewise: refuses what take_state could not take, touching nothing. May be NULL.
      */
-    int (*check_state) (const char *path, uint64_t index, void *arg, dfs_error_t *err);
+    int (*check_state) (const journal_copy_t *copy, void *arg, dfs_error_t *err);
     /* Likewise: replaces the state machine by the file PATH, of INDEX, durably; it is
      * the one before or this one whenever the process ends. `committed` goes on behind
      * INDEX. */

@@ -159,6 +159,7 @@ static void reload (links_t *self, mail_reload_t *mail)
 /* JOB comes back to whoever asked. */
 static void take_job (links_t *self, job_t *job)
 {
+    backend_backup_review (self, job);
     if (job->retain && !job->worker) /* backend_backup_pin covers the workers */
         journal_retain (self->journal, job->retain);
     if (job->worker)

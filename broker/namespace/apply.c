@@ -20,6 +20,7 @@
 #include "broker/namespace/db/principal.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/stored_reason.h"
+#include "broker/namespace/db/undo.h"
 #include "broker/namespace/history/time_index.h"
 #include "broker/namespace/job_step.h"
 #include "broker/namespace/lifecycle/expiry.h"
@@ -38,6 +39,8 @@
 #include "broker/namespace/retention/prune.h"
 #include "broker/namespace/retention/retention.h"
 #include "broker/namespace/retention/snapshot.h"
+#include "common/log.h"
+#include "msgs/features.h"
 #include "msgs/level.h"
 #include "msgs/operation.h"
 
@@ -86,11 +89,29 @@ static int authorize (op_t *op, const Dfs__Entry *entry, const Dfs__Op *what,
     return rc < 0 ? rc : permissions_check_op (op, what, err);
 }
 
+/* Undoes the writes of a refused operation. Earlier releases stop at such an entry, so
+ * no broker has another result. However, they continue if `records` counts none of the
+ * writes, and those must stay at their levels. */
+static int roll_back (op_t *op, int code, const dfs_error_t *why, dfs_error_t *err)
+{
+    if (op->records == 0 &&
+        (op->ns->undo.len == 0 || namespace_level (op->ns) < FEATURE_UNDO))
+        return 0;
+    /* A fault of this broker's disk must not become the result of the entry. */
+    if (code == DFS_EDAMAGED || code == DFS_EIO || code == DFS_ESYS ||
+        code == DFS_EINTERNAL)
+        return fail_from (err, code, why);
+    log_warn ("operation_undone", "index=%llu code=%s", (unsigned long long)op->index,
+              dfs_error_name (code));
+    return undo_apply (op, err);
+}
+
 /* Runs the operation; what it refuses becomes the result. */
 static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
 {
     dfs_error_t refusal = {0};
     const Dfs__Op *what = readable (op, entry->op);
+    undo_begin (op->ns);
     op->view->changing = what && what->op_case != DFS__OP__OP_RESTORE;
     int rc = authorize (op, entry, what, &refusal);
     if (rc == 0 && entry->old_gateway)
@@ -108,11 +129,9 @@ static int decide (op_t *op, const Dfs__Entry *entry, dfs_error_t *err)
         return refusal.code < 0 ? refusal.code : DFS_EINTERNAL;
     }
     if (rc < 0) {
-        if (op->records > 0) /* a refusal changes nothing: ours to have seen before */
-            return broken (
-                op->view, err, DFS_EINTERNAL,
-                "internal error: an operation was refused after it had changed records",
-                op->index);
+        const int undone = roll_back (op, rc, &refusal, err);
+        if (undone < 0)
+            return undone;
         Dfs__OpResult *result = op->result;
         op_set_refusal (op, rc, &refusal);
         result->has_job = result->has_version = result->has_inode = result->has_size =
@@ -287,6 +306,18 @@ int namespace_apply (namespace_t *ns, uint64_t index, uint64_t term, const void 
     state_hash_remember (ns);
     rc = hand_over (arena, result, err);
     return rc < 0 || !attr ? rc : tell_attributes (ns, op.user, arena, *result, err);
+}
+
+int namespace_entry_failed (uint64_t index, dfs_error_t *err)
+{
+    const unsigned long long n = index;
+
+    if (error_full (err->code) || err->code == DFS_EVERSION)
+        return wrap (err, "cannot apply log entry %llu", n);
+    return wrap (err,
+                 "cannot apply log entry %llu (if it fails on every broker, run "
+                 "'dfs-cluster recover --before %llu DIR')",
+                 n, n);
 }
 
 int namespace_preview (namespace_t *ns, const void *data, size_t len, dfs_error_t *err)

@@ -19,6 +19,8 @@ broker_libnamespace_a_SOURCES = \
 	broker/namespace/db/readers.c broker/namespace/db/readers.h \
 	broker/namespace/db/record_scan.c broker/namespace/db/record_scan.h \
 	broker/namespace/db/uncommitted.c broker/namespace/db/uncommitted.h \
+	broker/namespace/db/undo.c broker/namespace/db/undo.h \
+	broker/namespace/db/verify.c broker/namespace/db/verify.h \
 	broker/namespace/db/stored_reason.c broker/namespace/db/stored_reason.h \
 	broker/namespace/db/state.c broker/namespace/db/state.h \
 	broker/namespace/db/state_hash.c broker/namespace/db/state_hash.h \
@@ -324,6 +326,12 @@ UNIT_TESTS += t/unit/broker/namespace/db/ns_hash
 t_unit_broker_namespace_db_ns_hash_SOURCES = t/unit/broker/namespace/db/ns_hash.c \
 	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
 t_unit_broker_namespace_db_ns_hash_LDADD = $(ns_libs)
+
+UNIT_TESTS += t/unit/broker/namespace/db/ns_recovery
+t_unit_broker_namespace_db_ns_recovery_SOURCES = t/unit/broker/namespace/db/ns_recovery.c \
+	t/unit/broker/namespace/ns_random_ops.c t/unit/broker/namespace/ns_random_ops.h $(ns_fixture)
+t_unit_broker_namespace_db_ns_recovery_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=audit_record_op
+t_unit_broker_namespace_db_ns_recovery_LDADD = $(ns_libs)
 
 UNIT_TESTS += t/unit/broker/namespace/db/ns_level
 t_unit_broker_namespace_db_ns_level_SOURCES = t/unit/broker/namespace/db/ns_level.c \

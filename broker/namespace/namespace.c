@@ -109,6 +109,7 @@ void namespace_abandon (namespace_t **self_p)
     recent_changes_destroy (&self->changed);
     recent_changes_destroy (&self->changed_versions);
     free (self->moves);
+    free (self->undo.data);
     arena_destroy (&self->scratch);
     arena_destroy (&self->item);
     arena_destroy (&self->leaf);

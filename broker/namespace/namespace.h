@@ -56,6 +56,9 @@ int namespace_copy (namespace_t *self, const char *path, uint64_t *index,
 int namespace_copy_unless (namespace_t *self, const char *path,
                            const _Atomic int *cancel, uint64_t *index,
                            dfs_error_t *err);
+/* The same for the namespace in DIR, which another process may have open. */
+int namespace_copy_from (const char *dir, const char *path, uint64_t *index,
+                         dfs_error_t *err);
 /* Applied index of such a file, and the cluster it is of (zeros before the seed; may be
  * NULL); DFS_EDAMAGED, DFS_EVERSION. */
 int namespace_file_index (const char *path, uint64_t *index, uint8_t cluster_id[16],
@@ -79,6 +82,8 @@ int namespace_renew (namespace_t *self, uint64_t index, uint32_t incarnation,
 /* Verifies again the pages that were read since the last call. The owner calls this
  * before it passes results on. Returns DFS_OK or DFS_EDAMAGED. */
 int namespace_confirm (namespace_t *self, dfs_error_t *err);
+/* Adds the log INDEX and the remedy to ERR, an error of namespace_apply. */
+int namespace_entry_failed (uint64_t index, dfs_error_t *err);
 
 /* Index and term of the last entry applied; of the last one durable on disk. */
 uint64_t namespace_applied (const namespace_t *self);

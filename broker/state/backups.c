@@ -100,6 +100,11 @@ static int make_copy (const char *path, uint64_t *index, void *arg, dfs_error_t 
     return storage_copy (arg, path, index, err);
 }
 
+static int check_copy (const journal_copy_t *copy, void *arg, dfs_error_t *err)
+{
+    return storage_check (arg, copy, err);
+}
+
 static void skip_entry (const journal_entry_t *entry, void *arg)
 {
     (void)entry;
@@ -164,7 +169,7 @@ static int serve_state (backups_t *self, const job_t *job, Dfs__BackupReply *rep
                       err);
     if (rc == DFS_OK)
         encrypt_piece (self, copy->index, reply->offset, arena, &reply->piece);
-    return rc;
+    return rc == DFS_EDAMAGED ? DFS_EAGAIN : rc; /* the next request gets a new copy */
 }
 
 /* --- log entries --- */
@@ -327,8 +332,11 @@ backups_t *backups_new (storage_t *storage)
     self->storage = storage;
     self->key_arena = arena_new (MIB);
     char *path = memory_printf ("%s/backup.copy", storage->config.dir);
-    self->copier = copier_new (&(copier_config_t){
-        .path = path, .event = "backup_begins", .make = make_copy, .arg = storage});
+    self->copier = copier_new (&(copier_config_t){.path = path,
+                                                  .event = "backup_begins",
+                                                  .make = make_copy,
+                                                  .check = check_copy,
+                                                  .arg = storage});
     free (path);
     self->in = mailbox_new ();
     if (pthread_create (&self->thread, NULL, run, self))

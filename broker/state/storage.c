@@ -115,8 +115,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
         storage_begins (self);
         if (namespace_apply (self->tables.ns, e->index, e->term, e->data, e->len,
                              out->arena, &result, err) < 0)
-            return wrap (err, "cannot apply log entry %llu",
-                         (unsigned long long)e->index);
+            return namespace_entry_failed (e->index, err);
         self->growth += storage_growth (e->len);
         groups_follow_entry (&self->tables);
         if (e->index > self->told_effects) /* else it is applied again */

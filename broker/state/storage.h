@@ -81,9 +81,9 @@ void storage_push_lookup (storage_t *self, job_t *job);
 int storage_copy (storage_t *self, const char *path, uint64_t *index, dfs_error_t *err);
 int storage_install (storage_t *self, const char *path, uint64_t index,
                      dfs_error_t *err);
-/* What storage_install would refuse, found without touching what is there. */
-int storage_check (const storage_t *self, const char *path, uint64_t index,
-                   dfs_error_t *err);
+/* Verifies a copy, before it is sent or installed. Damage in the broker's own copy is
+ * also reported as a failure of the storage. */
+int storage_check (storage_t *self, const journal_copy_t *copy, dfs_error_t *err);
 /* Any thread: from now on the namespace is not copied for others, or is again. */
 void storage_doubt (storage_t *self, bool doubted);
 /* Any thread: stops the broker, because its namespace is proved to be wrong. A broker

@@ -4,6 +4,7 @@
 #include <semaphore.h>
 #include <string.h>
 
+#include "broker/namespace/db/verify.h"
 #include "broker/state/groups.h"
 
 void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t *err)
@@ -13,7 +14,7 @@ void storage_fail (storage_t *self, enum storage_fault fault, const dfs_error_t 
     if (fault == STORAGE_DAMAGED || (first && fault != STORAGE_NO_FAULT))
         self->fault = fault;
     if (first)
-        self->config.failed (err, self->config.arg);
+        storage_condemn (self, err->text);
 }
 
 void storage_condemn (storage_t *self, const char *why)
@@ -183,8 +184,8 @@ void storage_doubt (storage_t *self, bool doubted)
     atomic_store (&self->doubted, doubted);
 }
 
-int storage_check (const storage_t *self, const char *path, uint64_t index,
-                   dfs_error_t *err)
+static int check_identity (const storage_t *self, const char *path, uint64_t index,
+                           dfs_error_t *err)
 {
     static const uint8_t unseeded[16];
     uint64_t found = 0;
@@ -203,12 +204,22 @@ int storage_check (const storage_t *self, const char *path, uint64_t index,
     return DFS_OK;
 }
 
+int storage_check (storage_t *self, const journal_copy_t *copy, dfs_error_t *err)
+{
+    const int rc =
+        namespace_verify (copy->path, copy->index, copy->progress, copy->arg, err);
+
+    if (rc == DFS_EDAMAGED && copy->own)
+        self->config.failed (err, self->config.arg);
+    return rc < 0 ? rc : check_identity (self, copy->path, copy->index, err);
+}
+
 int storage_install (storage_t *self, const char *path, uint64_t index,
                      dfs_error_t *err)
 {
     sem_t done;
 
-    int rc = storage_check (self, path, index, err);
+    int rc = check_identity (self, path, index, err);
     if (rc < 0)
         return rc;
     sem_init (&done, 0, 0);

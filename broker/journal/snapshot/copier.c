@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Runs the thread that makes a copy, and hands its result to the owner by mail. */
+/* Runs the thread that makes a copy, and hands its result to the owner by mail. The
+ * checksums are taken before the copy is verified, so no damage can fall in between. */
 #include "broker/journal/snapshot/copier.h"
 
 #include <errno.h>
@@ -7,6 +8,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 
@@ -21,7 +23,7 @@
 #include "common/units.h"
 
 #define KEEP_NS (60 * SEC)
-#define BLOCK   (512 * KIB)
+#define BLOCK   (64 * KIB) /* each block has a checksum */
 
 typedef struct result {
     copy_info_t info;
@@ -40,6 +42,7 @@ struct copier {
     int fd;                     /* of the finished copy, or -1 */
     atomic_uint_fast64_t bytes; /* read from all copies */
     atomic_bool stopping;
+    uint32_t *crcs; /* of the file up to each block; the thread has them while BUSY */
 };
 
 static int read_piece (copier_t *self, int fd, void *out, size_t len, uint64_t offset,
@@ -58,6 +61,7 @@ static int checksum (copier_t *self, result_t *result)
     copy_info_t *info = &result->info;
     int rc = DFS_OK;
 
+    self->crcs = memory_zalloc ((info->size / BLOCK + 2) * sizeof *self->crcs);
     for (uint64_t at = 0; rc == DFS_OK && at < info->size; at += BLOCK) {
         const size_t len = MIN (BLOCK, info->size - at);
 
@@ -65,9 +69,18 @@ static int checksum (copier_t *self, result_t *result)
                  ? fail (&result->err, DFS_ECANCELED, "this broker is stopping")
                  : read_piece (self, result->fd, block, len, at, &result->err);
         info->crc = digest_crc32c (info->crc, block, len);
+        self->crcs[at / BLOCK + 1] = info->crc;
     }
     free (block);
     return rc;
+}
+
+static bool note_progress (size_t bytes, void *arg)
+{
+    copier_t *self = arg;
+
+    atomic_fetch_add (&self->bytes, bytes);
+    return !atomic_load (&self->stopping);
 }
 
 static void *make_copy (void *arg)
@@ -79,8 +92,12 @@ static void *make_copy (void *arg)
 
     result->fd = rc < 0 ? rc : io_open (self->path, O_RDONLY, 0, err);
     rc = result->fd < 0 ? result->fd : io_size (result->fd, &result->info.size, err);
-    if (rc == DFS_OK && self->config.checksum)
+    if (rc == DFS_OK)
         rc = checksum (self, result);
+    const journal_copy_t copy = {self->path, result->info.index, true, note_progress,
+                                 self};
+    if (rc == DFS_OK && self->config.check)
+        rc = self->config.check (&copy, self->config.arg, err);
     err->code = rc;
     mailbox_push (self->results, result);
     return NULL;
@@ -126,9 +143,21 @@ int copier_get (copier_t *self, int wait_ms, dfs_error_t *err)
 int copier_read (copier_t *self, void *out, size_t len, uint64_t offset,
                  dfs_error_t *err)
 {
-    const int rc = read_piece (self, self->fd, out, len, offset, err);
+    const uint64_t first = offset / BLOCK, end = howmany (offset + len, BLOCK);
+    const size_t n = MIN (end * BLOCK, self->info.size) - first * BLOCK;
+    uint8_t *blocks = memory_realloc (NULL, n + 1);
+    int rc = read_piece (self, self->fd, blocks, n, first * BLOCK, err);
 
     self->info.used_at = clock_mono ();
+    if (rc == DFS_OK && digest_crc32c (self->crcs[first], blocks, n) != self->crcs[end])
+        rc = fail (err, DFS_EDAMAGED, "%s was altered on the disk", self->path);
+    if (rc == DFS_OK)
+        memcpy (out, blocks + offset % BLOCK, len);
+    else {
+        log_warn ("copy_discarded", "err=\"%s\"", err->text);
+        copier_discard (self);
+    }
+    free (blocks);
     return rc;
 }
 
@@ -141,6 +170,8 @@ void copier_discard (copier_t *self)
     io_unlink (self->path, NULL);
     self->fd = -1;
     self->info = (copy_info_t){0};
+    free (self->crcs);
+    self->crcs = NULL;
 }
 
 /* An error stays in the mailbox for as long as a receiver may come to collect it. */

@@ -11,16 +11,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/error.h"
+#include "broker/journal/journal.h"
 
 typedef struct copier copier_t;
 
 typedef struct copier_config {
     const char *path;  /* of the file; an existing one is deleted */
     const char *event; /* static; logged for each finished copy */
-    bool checksum;     /* compute the CRC of each copy */
     /* Writes the file PATH, and sets *INDEX to its log index. */
     int (*make) (const char *path, uint64_t *index, void *arg, dfs_error_t *err);
+    /* Verifies that file before anybody reads it. May be NULL. */
+    int (*check) (const journal_copy_t *copy, void *arg, dfs_error_t *err);
     void *arg;
 } copier_config_t;
 
@@ -43,6 +44,7 @@ bool copier_busy (const copier_t *self);
  * copy is finished, DFS_EAGAIN if it is still being made, or the reason why it failed.
  */
 int copier_get (copier_t *self, int wait_ms, dfs_error_t *err);
+/* Fails, and deletes the copy, if the file has changed since it was verified. */
 int copier_read (copier_t *self, void *out, size_t len, uint64_t offset,
                  dfs_error_t *err);
 /* Deletes the finished copy, if there is one. */

@@ -214,7 +214,7 @@ lane_t *lane_new (const lane_config_t *config, dfs_error_t *err)
     snprintf (path, sizeof path, "%s/state.copy", config->data);
     self->copier = copier_new (&(copier_config_t){.path = path,
                                                   .event = "state_copied",
-                                                  .checksum = true,
+                                                  .check = config->hooks.check_state,
                                                   .make = config->hooks.copy_state,
                                                   .arg = config->hooks.arg});
     snprintf (self->part_path, sizeof self->part_path, "%s/state.part", config->data);

@@ -39,6 +39,7 @@ typedef struct fetch {
     uint32_t crc; /* of what is here */
     uint32_t whole;
     uint64_t heard;
+    uint64_t checked, told; /* bytes read back, and when the sender last learned that */
 } fetch_t;
 
 static bool stopped (lane_t *self)
@@ -186,13 +187,26 @@ static int get_all (fetch_t *f, dfs_error_t *err)
     return DFS_OK;
 }
 
-/* Reads the file back, and reports the progress to the sender once a second. */
+/* Reports the progress of the checks to the sender once a second. */
+static bool note_checked (size_t bytes, void *arg)
+{
+    fetch_t *f = arg;
+
+    f->checked += bytes;
+    if (clock_mono () > f->told + SEC) {
+        f->told = clock_mono ();
+        ask (f, LANE_CHECKING, f->checked);
+    }
+    return !closing (f->lane);
+}
+
+/* Reads the file back. */
 static int checksum (fetch_t *f, uint32_t *crc, dfs_error_t *err)
 {
     uint8_t *buf = malloc (LANE_PIECE);
     if (!buf)
         abort ();
-    uint64_t told = clock_mono ();
+    f->told = clock_mono ();
     int rc = DFS_OK;
     *crc = 0;
     for (uint64_t at = 0; rc == DFS_OK && at < f->size; at += LANE_PIECE) {
@@ -202,10 +216,7 @@ static int checksum (fetch_t *f, uint32_t *crc, dfs_error_t *err)
         if (rc == DFS_OK)
             *crc = digest_crc32c (*crc, buf, n);
         page_cache_read (f->fd, at, at + n);
-        if (clock_mono () > told + SEC) {
-            told = clock_mono ();
-            ask (f, LANE_CHECKING, at);
-        }
+        note_checked (n, f);
     }
     free (buf);
     return rc;
@@ -227,9 +238,9 @@ static int install (fetch_t *f, bool *fatal, dfs_error_t *err)
                      "the metadata received from broker %s has a wrong checksum",
                      f->from);
     /* Nothing is touched yet: what cannot be taken is refused here. */
+    const journal_copy_t copy = {self->part_path, f->index, false, note_checked, f};
     if (self->config.hooks.check_state)
-        rc = self->config.hooks.check_state (self->part_path, f->index,
-                                             self->config.hooks.arg, err);
+        rc = self->config.hooks.check_state (&copy, self->config.hooks.arg, err);
     if (rc != DFS_OK)
         return wrap (err, "cannot use the metadata received from broker %s", f->from);
     point_t next = {.at = f->point, .state = f->index};

@@ -39,6 +39,9 @@ int backend_parse_store (const Dfs__Store *in, core_store_t *out, dfs_error_t *e
 /* Sends a worker the backup data that the storage thread has read, and releases the
  * reference to JOB. */
 void backend_backup_done (links_t *self, job_t *job);
+/* Withholds the last piece of a copy of the namespace in the reply of JOB, until a
+ * majority has confirmed that state. JOB may be any request of a client or a worker. */
+void backend_backup_review (const links_t *self, job_t *job);
 /* Tells the journal which entries the backups of the workers still need. */
 void backend_backup_pin (links_t *self);
 /* Makes the workers update their backups within a second. */

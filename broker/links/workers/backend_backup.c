@@ -6,10 +6,12 @@
 #include <sys/param.h>
 
 #include "broker/links/clients/reads.h"
+#include "broker/links/health/state_check.h"
 #include "broker/links/membership/registry.h"
 #include "broker/links/transport/reply.h"
 #include "broker/links/workers/backend.h"
 #include "common/memory.h"
+#include "msgs/backup/backup_cipher.h"
 #include "msgs/features.h"
 
 #define BACKUP_WORKERS 3
@@ -158,6 +160,32 @@ int backend_backup (links_t *self, conn_t *conn, job_t *job)
     job->worker = conn->worker;
     reads_submit (self, job);
     return DFS_OK;
+}
+
+/* If only one entry follows the confirmed one, it is the entry with that hash. */
+static bool is_confirmed (const links_t *self, uint64_t index)
+{
+    const uint64_t confirmed = self->check->votes.confirmed;
+
+    return (self->leads && self->voters < 2) || index <= confirmed ||
+           (index == confirmed + 1 && index == self->log_index);
+}
+
+void backend_backup_review (const links_t *self, job_t *job)
+{
+    if (job->answer.body_case != DFS__ENVELOPE__BODY_BACKUP_REPLY)
+        return;
+    const Dfs__BackupReply *reply = job->answer.backup_reply;
+    if (!reply->copy || is_confirmed (self, reply->index))
+        return;
+    const size_t len =
+        reply->key ? backup_cipher_plain_length (reply->piece.len) : reply->piece.len;
+    /* A follower that has taken part in no vote cannot expect one. */
+    const bool waits = self->leads || self->check->votes.confirmed;
+    if (reply->offset + len == reply->size)
+        job_refuse (
+            job, waits ? DFS_EAGAIN : DFS_ENOTLEADER,
+            "no majority of the brokers has confirmed this copy of the metadata yet");
 }
 
 void backend_backup_done (links_t *self, job_t *job)

@@ -9,6 +9,7 @@
 #include "broker/namespace/db/tables.h"
 #include "common/io.h"
 #include "common/kv_copy.h"
+#include "common/memory.h"
 #include "msgs/level.h"
 
 #define DATA_FILE "data.mdb"
@@ -83,13 +84,13 @@ int namespace_copy (namespace_t *self, const char *path, uint64_t *index,
     return namespace_copy_unless (self, path, NULL, index, err);
 }
 
-int namespace_copy_unless (namespace_t *self, const char *path,
-                           const atomic_int *cancel, uint64_t *index, dfs_error_t *err)
+static int copy_to (kv_t *kv, const char *path, const atomic_int *cancel,
+                    uint64_t *index, dfs_error_t *err)
 {
     int fd = io_open (path, O_WRONLY | O_CREAT | O_TRUNC, 0600, err);
     if (fd < 0)
         return fd;
-    int code = kv_copy (self->view.kv, fd, cancel, err);
+    int code = kv_copy (kv, fd, cancel, err);
     if (code == DFS_OK)
         code = io_fsync (fd, err);
     io_close (fd);
@@ -98,6 +99,24 @@ int namespace_copy_unless (namespace_t *self, const char *path,
     if (code < 0) /* on a full disk, what there is of it takes the rest */
         io_unlink (path, NULL);
     return code;
+}
+
+int namespace_copy_unless (namespace_t *self, const char *path,
+                           const atomic_int *cancel, uint64_t *index, dfs_error_t *err)
+{
+    return copy_to (self->view.kv, path, cancel, index, err);
+}
+
+int namespace_copy_from (const char *dir, const char *path, uint64_t *index,
+                         dfs_error_t *err)
+{
+    char *where = memory_printf ("%s/namespace", dir);
+    kv_t *kv = kv_open (where, table_names, T_COUNT, KV_MAP_DISK, KV_READONLY, err);
+    const int rc = kv ? copy_to (kv, path, NULL, index, err) : err->code;
+
+    kv_close (&kv);
+    free (where);
+    return rc;
 }
 
 int namespace_put (const char *dir, const char *path, dfs_error_t *err)

@@ -202,6 +202,13 @@ typedef struct dir_called {
     char name[256];
 } dir_called_t;
 
+/* The state of undo.c. */
+typedef struct undo {
+    uint8_t *data;
+    size_t len, cap; /* LEN is 0 if the operation has written nothing */
+    uint64_t counters[C_COUNT];
+} undo_t;
+
 struct namespace_reader;
 
 struct namespace
@@ -218,6 +225,8 @@ struct namespace
     unsigned __int128 sum;
     record_scan_t scan;
     uncommitted_t uncommitted;
+    undo_t undo;
+    uint64_t rolled_back;             /* the last entry whose operation was undone */
     uint64_t counters[C_COUNT];       /* those that the level lacks are 0 */
     atomic_uint level;                /* in force */
     dir_called_t called[DIRS_CALLED]; /* by number, modulo that */

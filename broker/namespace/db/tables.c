@@ -6,6 +6,7 @@
 #include "broker/namespace/db/format_level.h"
 #include "broker/namespace/db/state_hash.h"
 #include "broker/namespace/db/tables.h"
+#include "broker/namespace/db/undo.h"
 #include "common/memory.h"
 #include "msgs/level.h"
 #include "msgs/operation.h"
@@ -259,9 +260,9 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
     unsigned __int128 delta = state_hash_record (table, key, key_len, value, len);
     if (how == PUT_LAST)
         flags |= MDB_APPEND;
+    const void *old = NULL;
+    size_t old_len = 0;
     if (how == PUT_ANY) {
-        const void *old;
-        size_t old_len;
         int rc = table_fetch (view, table, key, key_len, &old, &old_len, err);
         if (rc < 0)
             return rc;
@@ -270,6 +271,7 @@ int table_store (op_t *op, enum table table, const void *key, size_t key_len,
             flags = MDB_CURRENT; /* the fetch left the cursor there */
         }
     }
+    undo_note (ns, table, key, key_len, old, old_len);
     note_write (ns, table, key, key_len, delta);
     MDB_val k = borrow (key, key_len);
     MDB_val v = borrow (value, len);
@@ -318,6 +320,7 @@ int table_del (op_t *op, enum table table, const void *key, size_t key_len,
     if (rc == 0)
         return table_broken (op->view, err, DFS_EDAMAGED, table,
                              "the record to delete is missing");
+    undo_note (op->ns, table, key, key_len, old, len);
     note_write (op->ns, table, key, key_len,
                 -state_hash_record (table, key, key_len, old, len));
     rc = kv_cursor_del (op->view->cursors[table]);

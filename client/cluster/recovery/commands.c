@@ -18,6 +18,8 @@ const tool_verb_t recovery_verbs[] = {
          "brokers and start all reachable nodes. Changes that only the lost brokers "
          "had are lost. The command refuses while a quorum has its metadata. Run it "
          "again after an interruption, or when a lost host returns.\n\n"
+         "Damaged metadata and damaged backups are reported and skipped. If a log "
+         "entry fails on every broker, name it with --before.\n\n"
          "An encrypted backup needs the master key on the broker's host, or "
          "--recovery-key.",
      .details =

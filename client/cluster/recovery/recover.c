@@ -24,6 +24,8 @@
 typedef struct recovery {
     bool apply;
     const char *from;
+    uint64_t before;
+    bool rejected; /* the source has turned out to be unusable */
     key_list_t keys;
     nodes_t *nodes;
     sources_t sources;
@@ -37,13 +39,11 @@ static const char *name_of (const finding_t *found)
     return found->node->config->name;
 }
 
-/* Returns true if the broker has metadata from before the recovery. */
+/* Returns true if the broker has unusable files, or files from before the recovery. */
 static bool is_outdated (const recovery_t *self, const finding_t *broker)
 {
-    /* A broker that waits for a copy of the metadata has only its log. */
-    const bool has_log = broker->has_files && broker->state == FOUND_CHECKED;
-
-    return broker != self->first && (broker->index || (self->source && has_log)) &&
+    return broker != self->first && broker->has_files &&
+           broker->state == FOUND_CHECKED &&
            (self->source || broker->incarnation < self->first->incarnation);
 }
 
@@ -55,7 +55,8 @@ static bool is_unfinished (recovery_t *self)
 
     self->first = self->sources.broker;
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
-        unfinished |= is_outdated (self, &self->sources.all[i]);
+        unfinished |=
+            self->sources.all[i].index && is_outdated (self, &self->sources.all[i]);
     return unfinished && self->first->incarnation > 1;
 }
 
@@ -90,20 +91,22 @@ static int make_plan (recovery_t *self, dfs_error_t *err)
 {
     const sources_t *sources = &self->sources;
 
+    self->source = self->first = NULL;
     if (sources->has_quorum && is_unfinished (self))
         return DFS_OK;
-    if (sources->has_quorum || (sources->has_leader && self->from))
-        return fail (err, DFS_EEXIST,
-                     "a quorum of the brokers still has its metadata, so no recovery "
-                     "is needed: start these brokers, and replace the others");
     for (size_t i = self->nodes->cluster->n_brokers; i-- > 0;)
         if (sources->all[i].state == FOUND_CHECKED)
             self->first = &sources->all[i];
-        else if (sources->all[i].state == FOUND_ERROR && !self->from)
+        else if (sources->all[i].state == FOUND_ERROR && !self->from &&
+                 !sources->has_quorum)
             return fail (err, DFS_ESYS,
                          "cannot check whether broker %s still has metadata: fix the "
                          "error above, or name the source with --from",
                          name_of (&sources->all[i]));
+    if (sources->has_quorum || sources->has_leader)
+        return fail (err, DFS_EEXIST,
+                     "a quorum of the brokers still has its metadata, so no recovery "
+                     "is needed: start these brokers, and replace the others");
     if (!self->first)
         return fail (err, DFS_EUNAVAIL,
                      "no broker's host is usable: prepare one under its old name, and "
@@ -111,11 +114,19 @@ static int make_plan (recovery_t *self, dfs_error_t *err)
     const int rc = choose_source (self, err);
     if (rc == DFS_OK && self->source && self->source->incarnation)
         self->first = self->source;
+    if (rc == DFS_OK && self->source && self->source->fault == FAULT_ENTRY)
+        return fail (err, DFS_ECONFLICT,
+                     "log entry %" PRIu64
+                     " cannot be applied: to give up this entry and "
+                     "all later ones, add '--before %" PRIu64 "'",
+                     self->source->index + 1, self->source->index + 1);
     return rc;
 }
 
 static void print_plan (const recovery_t *self)
 {
+    bool damaged = false;
+
     tool_say ("plan:\n");
     if (!self->source)
         tool_say ("  keep the recovered metadata of broker %s\n",
@@ -126,6 +137,7 @@ static void print_plan (const recovery_t *self)
                   name_of (self->source));
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++) {
         const finding_t *broker = &self->sources.all[i];
+        damaged |= broker->fault == FAULT_NAMESPACE || broker->fault == FAULT_LOG;
         if (broker != self->first)
             tool_say ("  %s broker %s\n",
                       broker->state != FOUND_CHECKED ? "continue without"
@@ -138,6 +150,9 @@ static void print_plan (const recovery_t *self)
         tool_say ("any change after version %" PRIu64 " will be lost, even if a broker "
                   "that has it returns\n",
                   self->source->index);
+    if (self->source && damaged && self->nodes->cluster->n_brokers > 1 && !self->apply)
+        tool_say ("brokers repair most damage without any loss when they start, so try "
+                  "'dfs-cluster start' first\n");
     if (!self->apply)
         tool_say ("nothing was changed; if the missing brokers cannot be brought back, "
                   "run the command again with --apply\n");
@@ -162,9 +177,9 @@ static nodes_t *choose (recovery_t *self, const char *role, const finding_t *one
 
 /* Takes INPUT, which is a shell command or NULL. */
 static int run_step (recovery_t *self, const finding_t *broker, const char *options,
-                     char *input)
+                     uint64_t before, char *input)
 {
-    remote_t host = sources_step (self->nodes, broker->node, options);
+    remote_t host = sources_step (self->nodes, broker->node, options, before);
 
     host.input = input;
     const int status = hosts_run (&host, 1, 0);
@@ -180,15 +195,22 @@ static int restore_backup (recovery_t *self)
 
     if (self->keys.n && !(keys = recover_record_of_keys (&self->keys, &err)))
         return tool_fail (NULL, &err);
-    remote_t from = sources_step (self->nodes, self->source->node, "--read");
+    remote_t from =
+        sources_step (self->nodes, self->source->node,
+                      self->source->previous ? "--read --previous" : "--read", 0);
     char *read = remote_shell (from.host, from.command);
     char *input = memory_printf ("cat %s && (%s)", keys ? keys : "/dev/null", read);
-    snprintf (options, sizeof options, "--write %" PRIu64 "%s%s", self->source->index,
-              keys ? " --with-keys" : "", self->first->has_files ? " --set-aside" : "");
+    snprintf (options, sizeof options, "--write %" PRIu64 "%s%s",
+              self->source->ends[self->source->previous], keys ? " --with-keys" : "",
+              self->first->has_files ? " --set-aside" : "");
     free (keys);
     free (read);
     remote_clear (&from);
-    return run_step (self, self->first, options, input);
+    const int status =
+        run_step (self, self->first, options, self->sources.before, input);
+    /* Only this step can verify the content of an encrypted backup. */
+    self->rejected = sources_reject (&self->sources, self->source, status);
+    return status;
 }
 
 /* Creates the new log if necessary, and starts the brokers that have it. */
@@ -199,9 +221,13 @@ static int start_quorum (recovery_t *self)
     if (self->source)
         status = lifecycle_stop (choose (self, "broker", NULL), LIFECYCLE_STOP_MS);
     if (self->source && status == 0)
-        status = self->source == self->first
-                     ? run_step (self, self->first, "--sole-voter", NULL)
-                     : restore_backup (self);
+        status =
+            self->source == self->first
+                ? run_step (self, self->first, "--sole-voter",
+                            self->source->fault == FAULT_LOG ? self->source->index + 1
+                                                             : self->sources.before,
+                            NULL)
+                : restore_backup (self);
     choose (self, NULL, self->first);
     for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++)
         self->nodes->all[i].chosen |=
@@ -217,7 +243,7 @@ static int readmit (recovery_t *self, dfs_t *dfs, const finding_t *broker)
     if (is_outdated (self, broker) && !self->source)
         status = lifecycle_stop (nodes, LIFECYCLE_STOP_MS);
     if (is_outdated (self, broker) && status == 0)
-        status = run_step (self, broker, "--set-aside", NULL);
+        status = run_step (self, broker, "--set-aside", 0, NULL);
     if (status == 0)
         status = brokers_admit (dfs, nodes, name_of (broker));
     if (status == 0)
@@ -289,7 +315,7 @@ static int recover (recovery_t *self)
 {
     dfs_error_t err = {0};
 
-    sources_find (&self->sources, self->nodes);
+    self->rejected = false;
     const int rc = make_plan (self, &err);
     if (rc == DFS_EEXIST && !self->apply) {
         tool_say ("%s\n", err.text);
@@ -303,7 +329,10 @@ static int recover (recovery_t *self)
                      ? sources_check_backup (&self->sources, self->source)
                      : 0;
     if (status != 0) {
-        tool_error (NULL, "cannot use this backup: name another source with --from");
+        self->rejected = sources_reject (&self->sources, self->source, status);
+        if (!self->rejected)
+            tool_error (NULL,
+                        "cannot use this backup: name another source with --from");
         return status;
     }
     print_plan (self);
@@ -313,7 +342,7 @@ static int recover (recovery_t *self)
     if (status == 0) {
         io_unlink (self->begun, NULL);
         print_next_steps (self);
-    } else
+    } else if (!self->rejected)
         tool_error (NULL, "the recovery is incomplete: fix the error, then run the "
                           "same command to resume");
     return status;
@@ -329,8 +358,12 @@ static int coordinate (recovery_t *self, const char *key_file)
     if ((key_file && key_list_read (&self->keys, key_file, &err) < 0) ||
         (self->apply && (lock = reconfigure_lock (cluster, &err)) < 0))
         status = tool_fail (NULL, &err);
-    else
-        status = recover (self);
+    else {
+        sources_find (&self->sources, self->nodes, self->before);
+        do
+            status = recover (self);
+        while (self->rejected);
+    }
     if (lock >= 0)
         close (lock);
     key_list_clear (&self->keys);
@@ -346,14 +379,15 @@ enum step {
     STEP_READ,
     STEP_WRITE,
     STEP_INSPECT,
+    STEP_REPLAY,
     STEP_SOLE_VOTER
 };
 
 typedef struct recover_args {
-    bool apply, dry_run, here, with_keys, set_aside;
+    bool apply, dry_run, here, with_keys, set_aside, previous;
     const char *from, *key_file;
     enum step step;
-    uint64_t index;
+    uint64_t index, before;
 } recover_args_t;
 
 static void parse_write (const tool_value_t *value)
@@ -373,6 +407,8 @@ const tool_option_t recover_options[] = {
      "use the metadata of this broker or worker, and skip brokers that cannot be "
      "checked",
      TOOL_TEXT (recover_args_t, from)},
+    {0, "before", "ENTRY", "give up this log entry and all later ones",
+     TOOL_NUMBER (recover_args_t, before, 2, INT64_MAX)},
     {0, "recovery-key", "FILE",
      "open an encrypted backup with the recovery key in FILE, and replace the master "
      "key if it is lost",
@@ -385,6 +421,8 @@ const tool_option_t recover_options[] = {
     {0, "write", "VERSION", NULL, TOOL_CALL (recover_args_t, parse_write)},
     {0, "with-keys", NULL, NULL, TOOL_FLAG (recover_args_t, with_keys)},
     {0, "inspect", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_INSPECT)},
+    {0, "test-replay", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_REPLAY)},
+    {0, "previous", NULL, NULL, TOOL_FLAG (recover_args_t, previous)},
     {0, "sole-voter", NULL, NULL, TOOL_SET (recover_args_t, step, STEP_SOLE_VOTER)},
     {0, "set-aside", NULL, NULL, TOOL_FLAG (recover_args_t, set_aside)},
     {0},
@@ -393,21 +431,25 @@ const tool_option_t recover_options[] = {
 int verb_recover (tool_call_t *call)
 {
     const recover_args_t *args = TOOL_ARGS (call, recover_args_t);
-    recovery_t self = {.apply = args->apply && !args->dry_run, .from = args->from};
+    const uint64_t before = args->before;
+    const char *name = args->previous ? "names.previous" : "names";
+    recovery_t self = {
+        .apply = args->apply && !args->dry_run, .from = args->from, .before = before};
     const enum step step = args->step;
     const bool changes_node = args->set_aside || step == STEP_SOLE_VOTER;
     tool_operands (call, changes_node ? 2 : 1, step || args->set_aside ? INT32_MAX : 1);
     nodes_t *nodes = self.nodes =
         nodes_new (call->operands[0], call->operands + 1, call->n - 1, args->here);
     const int status =
-        step == STEP_SCAN    ? recover_scan (nodes)
-        : step == STEP_CHECK ? recover_check (nodes)
-        : step == STEP_READ  ? recover_read (nodes)
-        : step == STEP_WRITE
-            ? recover_write (nodes, args->index, args->with_keys, args->set_aside)
-        : step == STEP_INSPECT    ? recover_run_broker (nodes, "--inspect")
-        : step == STEP_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter")
-        : args->set_aside         ? recover_run_broker (nodes, "--set-aside")
+        step == STEP_SCAN         ? recover_scan (nodes)
+        : step == STEP_CHECK      ? recover_check (nodes, name, before)
+        : step == STEP_READ       ? recover_read (nodes, name)
+        : step == STEP_WRITE      ? recover_write (nodes, args->index, args->with_keys,
+                                                   args->set_aside, before)
+        : step == STEP_INSPECT    ? recover_run_broker (nodes, "--inspect", 0)
+        : step == STEP_REPLAY     ? recover_run_broker (nodes, "--replay", before)
+        : step == STEP_SOLE_VOTER ? recover_run_broker (nodes, "--sole-voter", before)
+        : args->set_aside         ? recover_run_broker (nodes, "--set-aside", 0)
                                   : coordinate (&self, args->key_file);
     nodes_destroy (&nodes);
     return status;

@@ -9,21 +9,22 @@
 #include "msgs/crypto/key_list.h"
 
 /* Each function prints its errors on stderr, and returns an exit status. */
-/* Prints "NODE names INDEX" for each worker that has a metadata backup, and "NODE log
- * 0" for each broker that has metadata. */
+/* Prints "NODE names INDEX" for each worker that has a metadata backup, "NODE previous
+ * INDEX" for its earlier generation, and "NODE log 0" for each broker that has files.
+ */
 int recover_scan (const nodes_t *nodes);
-/* Verifies the backup of the chosen worker, and prints the output of "dfs-broker
- * --check-backup". */
-int recover_check (const nodes_t *nodes);
-/* Writes the backup of the chosen worker to stdout. */
-int recover_read (const nodes_t *nodes);
+/* Verifies the backup NAME of the chosen worker, and prints the output of "dfs-broker
+ * --check-backup". Here and below, BEFORE is the first log entry to leave out, or 0. */
+int recover_check (const nodes_t *nodes, const char *name, uint64_t before);
+/* Writes the backup NAME of the chosen worker to stdout. */
+int recover_read (const nodes_t *nodes, const char *name);
 /* Labels the data directory of the chosen broker as new, and restores the backup on
  * stdin into it. The backup must end at the log entry INDEX. With WITH_KEYS, a key
  * record precedes it. SET_ASIDE accepts existing metadata. */
-int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys,
-                   bool set_aside);
+int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside,
+                   uint64_t before);
 /* Runs dfs-broker for the chosen broker, with the already quoted OPTIONS. */
-int recover_run_broker (const nodes_t *nodes, const char *options);
+int recover_run_broker (const nodes_t *nodes, const char *options, uint64_t before);
 
 /* The recovery keys travel to the broker's host as a *key record* of a fixed length,
  * and are never written to a disk. The next two functions return the path of a file in

@@ -36,16 +36,19 @@ static uint64_t index_of (const char *path)
     return found.index;
 }
 
-/* Returns the path of the newest backup on the disks of a worker, or NULL. The caller
- * frees the result. */
-static char *find_backup (const cluster_node_t *node, uint64_t *index)
+/* Returns the path of the newest backup NAME on the disks of a worker, or NULL. The
+ * caller frees the result. */
+static char *find_backup (const cluster_node_t *node, const char *name, uint64_t *index)
 {
     char *best = NULL;
 
     *index = 0;
     for (size_t i = 0; i < node->n_data; i++) {
-        char *path = node_path (node->data[i], "names", "");
+        char *path = node_path (node->data[i], name, "");
         uint64_t found = index_of (path);
+        if (!found && access (path, F_OK) == 0)
+            tool_error (node->name, "warning: the backup %s is damaged or unreadable",
+                        path);
         if (found > *index) {
             free (best);
             best = path;
@@ -59,8 +62,8 @@ static char *find_backup (const cluster_node_t *node, uint64_t *index)
 /* Returns true unless the broker certainly has no metadata. */
 static bool has_log (const cluster_node_t *node)
 {
-    static const char *const names[] = {"namespace/data.mdb", "restore.ready",
-                                        "restore.install"};
+    static const char *const names[] = {"namespace/data.mdb", "journal",
+                                        "restore.ready", "restore.install"};
     bool exists = false;
 
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
@@ -83,9 +86,13 @@ int recover_scan (const nodes_t *nodes)
             printf ("%s log 0\n", node->config->name);
         if (strcmp (node->role, "worker") != 0)
             continue;
-        char *path = find_backup (node->config, &index);
+        char *path = find_backup (node->config, "names", &index);
         if (path)
             printf ("%s names %" PRIu64 "\n", node->config->name, index);
+        free (path);
+        path = find_backup (node->config, "names.previous", &index);
+        if (path)
+            printf ("%s previous %" PRIu64 "\n", node->config->name, index);
         free (path);
     }
     return 0;
@@ -100,7 +107,7 @@ static const node_t *chosen_node (const nodes_t *nodes)
 }
 
 /* Runs dfs-broker with the already quoted ARGS, and forwards its output. */
-static int run_broker (const char *args)
+static int run_broker (const char *args, uint64_t before)
 {
     dfs_error_t err = {0};
     char *program = program_find ("broker", &err);
@@ -109,7 +116,9 @@ static int run_broker (const char *args)
     if (!program)
         return tool_fail (NULL, &err);
     char *quoted = tool_quoted (program);
-    run.command = memory_printf ("exec %s %s", quoted, args);
+    run.command =
+        before ? memory_printf ("exec %s %s --before %" PRIu64, quoted, args, before)
+               : memory_printf ("exec %s %s", quoted, args);
     remote_run (&run, 1, 0);
     if (run.out_len)
         fwrite (run.out, 1, run.out_len, stdout);
@@ -122,17 +131,17 @@ static int run_broker (const char *args)
     return status;
 }
 
-int recover_check (const nodes_t *nodes)
+int recover_check (const nodes_t *nodes, const char *name, uint64_t before)
 {
     const node_t *node = chosen_node (nodes);
     uint64_t index;
-    char *path = node ? find_backup (node->config, &index) : NULL, *args = NULL;
+    char *path = node ? find_backup (node->config, name, &index) : NULL, *args = NULL;
 
     if (!path)
         return TOOL_EXIT_FAILED;
     char *quoted = tool_quoted (path);
     args = memory_printf ("--check-backup %s", quoted);
-    int status = run_broker (args);
+    int status = run_broker (args, before);
     free (args);
     free (quoted);
     free (path);
@@ -154,12 +163,12 @@ static int copy (int from, int to, dfs_error_t *err)
     return n < 0 ? fail_errno (err, "cannot read the metadata backup") : 0;
 }
 
-int recover_read (const nodes_t *nodes)
+int recover_read (const nodes_t *nodes, const char *name)
 {
     const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
     uint64_t index;
-    char *path = node ? find_backup (node->config, &index) : NULL;
+    char *path = node ? find_backup (node->config, name, &index) : NULL;
     int fd = path ? io_open (path, O_RDONLY, 0, &err) : DFS_ENOENT;
     int rc = fd < 0 ? fd : copy (fd, STDOUT_FILENO, &err);
 
@@ -169,7 +178,7 @@ int recover_read (const nodes_t *nodes)
     return rc < 0 ? tool_fail (node ? node->config->name : NULL, &err) : 0;
 }
 
-int recover_run_broker (const nodes_t *nodes, const char *options)
+int recover_run_broker (const nodes_t *nodes, const char *options, uint64_t before)
 {
     const node_t *node = chosen_node (nodes);
 
@@ -178,13 +187,14 @@ int recover_run_broker (const nodes_t *nodes, const char *options)
     char *config = tool_quoted (nodes->cluster->path);
     char *args = memory_printf ("--config %s --node %s --quiet %s", config,
                                 node->config->name, options);
-    int status = run_broker (args);
+    int status = run_broker (args, before);
     free (args);
     free (config);
     return status;
 }
 
-int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside)
+int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool set_aside,
+                   uint64_t before)
 {
     const node_t *node = chosen_node (nodes);
     dfs_error_t err = {0};
@@ -214,7 +224,7 @@ int recover_write (const nodes_t *nodes, uint64_t index, bool with_keys, bool se
         memory_printf ("--restore %s%s%s%s", file, keys ? " --recovery-key " : "",
                        keys ? keys : "", set_aside ? " --set-aside" : "");
     int status = rc < 0 ? tool_fail (node->config->name, &err)
-                        : recover_run_broker (nodes, options);
+                        : recover_run_broker (nodes, options, before);
     free (options);
     if (fd >= 0)
         close (fd);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MPL-2.0 */
-/* Scans all hosts in parallel, and then inspects each broker that has files. */
+/* Scans all hosts in parallel, and then inspects each broker that has files. Unless
+ * the brokers are serving, each one also replays its log, to show whether it could. */
 #include "client/cluster/recovery/sources.h"
 
 #include <inttypes.h>
@@ -8,21 +9,26 @@
 #include <string.h>
 
 #include "client/cluster/hosts.h"
-#include "client/lib/dfs_admin.h"
+#include "client/lib/dfs.h"
 #include "client/tool/output.h"
 #include "client/tool/tool.h"
 #include "common/memory.h"
 #include "common/net/resolve.h"
 #include "common/net/tcp_probe.h"
+#include "msgs/backup/backup.h"
 
 #define VERB "resurrect" /* hosts with an earlier release know only this name */
 enum { SCAN_MS = 600000, LEADER_MS = 5000, PROBE_MS = 2000 };
-enum { STATUS_NOT_FOUND = 3, STATUS_NO_PROGRAM = 127 };
+enum { STATUS_NOT_FOUND = 3, STATUS_DAMAGED = 7, STATUS_NO_PROGRAM = 127 };
 
-remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options)
+remote_t sources_step (nodes_t *nodes, const node_t *node, const char *options,
+                       uint64_t before)
 {
+    char limited[160];
     size_t n;
 
+    snprintf (limited, sizeof limited, "%s --before %" PRIu64, options, before);
+    options = before ? limited : options;
     for (size_t i = 0; i < nodes->n; i++)
         nodes->all[i].chosen = &nodes->all[i] == node;
     if (node->local)
@@ -81,7 +87,9 @@ static void read_scan (finding_t *found, const remote_t *host)
             continue;
         found->has_files |= strncmp (line + len, " log ", 5) == 0;
         if (strncmp (line + len, " names ", 7) == 0)
-            found->index = strtoull (line + len + 7, NULL, 10);
+            found->ends[0] = strtoull (line + len + 7, NULL, 10);
+        if (strncmp (line + len, " previous ", 10) == 0)
+            found->ends[1] = strtoull (line + len + 10, NULL, 10);
     }
 }
 
@@ -105,23 +113,45 @@ static void scan_hosts (sources_t *self)
     hosts_free (&all, n);
 }
 
-static void inspect (nodes_t *nodes, finding_t *found)
+static void read_inspection (finding_t *found, const remote_t *host)
 {
-    remote_t host = sources_step (nodes, found->node, "--inspect");
+    const char *voters = text_after (host, " voters=");
 
-    remote_run (&host, 1, SCAN_MS);
-    print_errors (&host);
-    const char *voters = text_after (&host, " voters=");
-    if (host.status != 0 || !*voters)
+    *found = (finding_t){.node = found->node, .has_files = true};
+    if (host->status == STATUS_DAMAGED)
+        found->fault = FAULT_NAMESPACE;
+    else if (host->status != 0 || !*voters)
         found->state = FOUND_ERROR;
     else {
-        found->incarnation = number_after (&host, " incarnation=");
-        found->term = number_after (&host, " term=");
-        found->index = number_after (&host, " version=");
-        found->time_ns = number_after (&host, " time_ns=");
-        found->superseded = number_after (&host, " superseded=");
+        found->fault = number_after (host, " entry_fails=")   ? FAULT_ENTRY
+                       : number_after (host, " log_damaged=") ? FAULT_LOG
+                                                              : FAULT_NONE;
+        found->incarnation = number_after (host, " incarnation=");
+        found->term = found->fault == FAULT_LOG ? 0 : number_after (host, " term=");
+        found->index = number_after (host, " version=");
+        found->time_ns = number_after (host, " time_ns=");
+        found->superseded = number_after (host, " superseded=");
         snprintf (found->voters, sizeof found->voters, ",%.*s,",
                   (int)strcspn (voters, "\n"), voters);
+    }
+}
+
+static void inspect (const sources_t *self, finding_t *found, bool replay)
+{
+    const uint64_t before = replay ? self->before : 0;
+    remote_t host = sources_step (self->nodes, found->node,
+                                  replay ? "--test-replay" : "--inspect", before);
+
+    remote_run (&host, 1, replay ? 0 : SCAN_MS);
+    if (replay && !before && host.status == TOOL_EXIT_USAGE)
+        tool_error (found->node->config->name,
+                    "warning: the release on this host cannot verify the metadata");
+    else if (before && host.status == STATUS_NOT_FOUND)
+        *found =
+            (finding_t){.node = found->node, .has_files = true, .fault = FAULT_TOO_NEW};
+    else {
+        print_errors (&host);
+        read_inspection (found, &host);
     }
     remote_clear (&host);
 }
@@ -147,43 +177,54 @@ static void print_broker (const finding_t *found)
     char when[64];
 
     if (found->index)
-        tool_say ("broker %s: %smetadata up to version %" PRIu64 ", last changed %s\n",
+        tool_say ("broker %s: %smetadata up to version %" PRIu64
+                  ", last changed %s%s\n",
                   name, found->superseded ? "superseded " : "", found->index,
-                  out_time_zone (found->time_ns, when, sizeof when));
+                  out_time_zone (found->time_ns, when, sizeof when),
+                  found->fault == FAULT_ENTRY ? "; the next log entry fails"
+                  : found->fault == FAULT_LOG ? "; its log is damaged"
+                                              : "");
     else
         tool_say ("broker %s: %s\n", name,
-                  found->state == FOUND_CHECKED ? "no metadata"
-                  : found->state == FOUND_ERROR ? "the check failed"
-                                                : "its host is unreachable");
+                  found->fault == FAULT_NAMESPACE ? "its metadata is damaged"
+                  : found->fault == FAULT_TOO_NEW
+                      ? "its metadata already includes that entry"
+                  : found->state == FOUND_CHECKED ? "no metadata"
+                  : found->state == FOUND_ERROR   ? "the check failed"
+                                                  : "its host is unreachable");
 }
 
 /* Brokers may be serving although ssh does not reach their hosts. */
 static bool has_leader (const cluster_t *cluster)
 {
-    dfs_status_t status = {0};
+    dfs_stat_t root = {0};
     dfs_error_t err = {0};
     dfs_t *dfs = dfs_open (
         &(dfs_options_t){.config = cluster->path, .timeout_ms = LEADER_MS}, &err);
-    const bool leads = dfs && dfs_status (dfs, &status, &err) == 0;
+    const bool leads = dfs && dfs_stat (dfs, "/", false, &root, &err) == 0;
 
-    dfs_status_clear (&status);
+    dfs_stat_clear (&root);
     dfs_close (&dfs);
     return leads;
 }
 
 static bool has_quorum (const sources_t *self)
 {
+    const finding_t *end = self->all + self->nodes->cluster->n_brokers, *newest = NULL;
     size_t voters = 0, present = 0;
 
-    if (!self->broker || self->broker->superseded)
+    for (const finding_t *found = self->all; found < end; found++)
+        if (found->index && !found->fault &&
+            (!newest || sources_is_newer (found, newest)))
+            newest = found;
+    if (!newest || !self->broker || newest->superseded)
         return false;
-    for (const char *c = self->broker->voters + 1; *c; c++)
+    for (const char *c = newest->voters + 1; *c; c++)
         voters += *c == ',';
-    for (size_t i = 0; i < self->nodes->cluster->n_brokers; i++) {
-        const finding_t *found = &self->all[i];
+    for (const finding_t *found = self->all; found < end; found++) {
         char *word = memory_printf (",%s,", found->node->config->name);
-        present += found->incarnation == self->broker->incarnation &&
-                   !found->superseded && strstr (self->broker->voters, word) &&
+        present += found->incarnation == self->broker->incarnation && !found->fault &&
+                   !found->superseded && strstr (newest->voters, word) &&
                    strstr (found->voters, word);
         free (word);
     }
@@ -196,11 +237,32 @@ bool sources_is_newer (const finding_t *a, const finding_t *b)
         return a->index > b->index;
     if (a->incarnation != b->incarnation)
         return a->incarnation > b->incarnation;
-    return a->term != b->term ? a->term > b->term : a->index > b->index;
+    return a->term && b->term && a->term != b->term ? a->term > b->term
+                                                    : a->index > b->index;
 }
 
-void sources_find (sources_t *self, nodes_t *nodes)
+static void rank (sources_t *self)
 {
+    self->broker = self->backup = NULL;
+    for (size_t i = 0; i < self->nodes->n; i++) {
+        finding_t *found = &self->all[i];
+        const finding_t **best = &self->broker;
+        if (i >= self->nodes->cluster->n_brokers) {
+            found->previous = found->ends[1] > found->ends[0];
+            found->index = found->ends[found->previous];
+            if (self->before && found->index >= self->before)
+                found->index = self->before - 1;
+            best = &self->backup;
+        }
+        if (found->index && (!*best || sources_is_newer (found, *best)))
+            *best = found;
+    }
+    self->has_quorum = !self->before && has_quorum (self);
+}
+
+void sources_find (sources_t *self, nodes_t *nodes, uint64_t before)
+{
+    const size_t n = nodes->cluster->n_brokers;
     bool may_run = false;
 
     *self = (sources_t){.nodes = nodes,
@@ -208,30 +270,47 @@ void sources_find (sources_t *self, nodes_t *nodes)
     for (size_t i = 0; i < nodes->n; i++)
         self->all[i].node = &nodes->all[i];
     scan_hosts (self);
-    for (size_t i = 0; i < nodes->n; i++) {
-        finding_t *found = &self->all[i];
-        const finding_t **best = &self->backup;
-        if (i < nodes->cluster->n_brokers) {
-            if (found->has_files)
-                inspect (nodes, found);
-            else if (found->state == FOUND_UNREACHABLE)
-                probe (found);
-            print_broker (found);
-            may_run |= found->state == FOUND_ERROR;
-            best = &self->broker;
-        }
-        if (found->index && (!*best || sources_is_newer (found, *best)))
-            *best = found;
+    for (finding_t *found = self->all; found < self->all + n; found++) {
+        if (found->has_files)
+            inspect (self, found, false);
+        else if (found->state == FOUND_UNREACHABLE)
+            probe (found);
+        may_run |= found->state == FOUND_ERROR || found->fault;
     }
-    self->has_quorum = has_quorum (self);
-    self->has_leader = !self->has_quorum && may_run && has_leader (nodes->cluster);
+    rank (self);
+    self->has_leader = (self->has_quorum || may_run) && has_leader (nodes->cluster);
+    /* A repeated command must not undo the recovery that has left the entry behind. */
+    if (!self->broker ||
+        self->broker->index / BACKUP_INDEX_JUMP <= before / BACKUP_INDEX_JUMP)
+        self->before = self->has_leader ? 0 : before;
+    for (finding_t *found = self->all; found < self->all + n; found++) {
+        if (found->has_files && !self->has_leader)
+            inspect (self, found, true);
+        print_broker (found);
+    }
+    rank (self);
+}
+
+bool sources_reject (sources_t *self, const finding_t *worker, int status)
+{
+    if (status != STATUS_DAMAGED && !(self->before && status == STATUS_NOT_FOUND))
+        return false;
+    tool_error (
+        worker->node->config->name,
+        "warning: cannot use the %sbackup on this worker; trying the next source",
+        worker->previous ? "earlier " : "");
+    self->all[worker - self->all].ends[worker->previous] = 0;
+    rank (self);
+    return true;
 }
 
 /* The worker's host gets no key, so only the checksums of an encrypted backup are
  * verified. */
 int sources_check_backup (const sources_t *self, const finding_t *worker)
 {
-    remote_t host = sources_step (self->nodes, worker->node, "--check");
+    remote_t host = sources_step (self->nodes, worker->node,
+                                  worker->previous ? "--check --previous" : "--check",
+                                  self->before);
     char when[64];
     size_t n = 0;
 
@@ -246,10 +325,11 @@ int sources_check_backup (const sources_t *self, const finding_t *worker)
     const int status = host.answered ? host.status : TOOL_EXIT_FAILED;
     if (status == 0)
         tool_say ("%s metadata backup: %s, on worker %s (workers with a backup: %zu)\n",
-                  worker == self->backup ? "newest" : "chosen", summary,
-                  worker->node->config->name, n);
-    else
-        print_errors (&host);
+                  worker->previous         ? "earlier generation of the"
+                  : worker == self->backup ? "newest"
+                                           : "chosen",
+                  summary, worker->node->config->name, n);
+    print_errors (&host);
     free (summary);
     remote_clear (&host);
     return status;

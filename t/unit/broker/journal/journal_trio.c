@@ -146,13 +146,11 @@ static int copy_state (const char *path, uint64_t *index, void *arg, dfs_error_t
     return DFS_OK;
 }
 
-static int check_state (const char *path, uint64_t index, void *arg, dfs_error_t *err)
+static int check_state (const journal_copy_t *copy, void *arg, dfs_error_t *err)
 {
     node_t *node = arg;
-    (void)path;
-    (void)index;
     pthread_mutex_lock (&trio.lock);
-    bool refuses = node->refuses;
+    bool refuses = node->refuses && !copy->own;
     node->refused += refuses;
     pthread_cond_broadcast (&trio.changed);
     pthread_mutex_unlock (&trio.lock);

@@ -166,6 +166,8 @@ Dfs__OpResult *ns_apply_entry (ns_fixture_t *fx, Dfs__Entry *entry)
     if (rc < 0)
         print_message ("# apply: %s: %s\n", dfs_error_name (rc), err.text);
     assert_int_equal (rc, 0);
+    assert_int_equal (fx->ns->rolled_back,
+                      0); /* an operation checks before it writes */
     const operation_t *row = operation_of (entry->op);
     unsigned undeclared = row ? fx->ns->lock_effects & ~row->locks : 0;
     if (undeclared)

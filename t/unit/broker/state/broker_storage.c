@@ -564,7 +564,9 @@ static void installed_states (void **state)
     snprintf (file, sizeof file, "%s/state.part", to.dir);
     assert_int_equal (storage_copy (from.storage, file, &index, &err), DFS_OK);
     assert_int_equal (index, 2);
-    assert_int_equal (storage_check (to.storage, file, 3, &err), DFS_EDAMAGED);
+    assert_int_equal (
+        storage_check (to.storage, &(journal_copy_t){.path = file, .index = 3}, &err),
+        DFS_EDAMAGED);
     assert_int_equal (storage_install (to.storage, file, 3, &err), DFS_EDAMAGED);
     snprintf (command, sizeof command, "echo nothing > %s/no.mdb", to.dir);
     assert_int_equal (system (command), 0);
@@ -584,7 +586,9 @@ static void installed_states (void **state)
     assert_non_null (other.storage);
     snprintf (file, sizeof file, "%s/state.part", other.dir);
     assert_int_equal (storage_copy (from.storage, file, &index, &err), DFS_OK);
-    assert_int_equal (storage_check (other.storage, file, 2, &err), DFS_ECLUSTER);
+    assert_int_equal (storage_check (other.storage,
+                                     &(journal_copy_t){.path = file, .index = 2}, &err),
+                      DFS_ECLUSTER);
     assert_int_equal (storage_install (other.storage, file, 2, &err), DFS_ECLUSTER);
     assert_int_equal (totals_with (&other), 0);
     storage_gone (&other);
