@@ -91,11 +91,6 @@ static operation_content_t content_upload (const Dfs__OpUploadDrop *drop)
     return (operation_content_t){.upload = drop->upload};
 }
 
-static operation_content_t content_setattr (const Dfs__OpSetattr *setattr)
-{
-    return (operation_content_t){.reassigns = setattr->has_policy};
-}
-
 operation_content_t operation_content (const Dfs__Op *op)
 {
 #define CONTENT(NAME, field, level, sender, check, admit, content, ...)                \

@@ -52,7 +52,6 @@ typedef struct operation_content {
     uint64_t inline_bytes;
     uint32_t policy;  /* under which the chunks were placed; 0: the default */
     uint64_t upload;  /* that the operation ends, or 0 */
-    bool reassigns;   /* existing chunks get another policy */
     bool needs_key;   /* the client must have looked up the key of the destination */
     bool key_checked; /* it says that it has */
     bool encrypted;

@@ -62,7 +62,7 @@
        content_none, cost_removal, need_unlink, LOCKS_RETIRE, \
        CATALOG_STAYS, op_unlink, not_audited) \
     X (SETATTR, setattr, 1, BY_CLIENT, check_setattr, admit_all, \
-       content_setattr, cost_request, need_setattr, LOCKS_RETIRE | LOCKS_REWRITE, \
+       content_none, cost_request, need_setattr, LOCKS_RETIRE | LOCKS_REWRITE, \
        CATALOG_STAYS, op_setattr, audit_setattr) \
     X (RELEASE, release, 2, BY_CLIENT, check_release, admit_all, \
        content_none, cost_release, need_nothing, LOCKS_RETIRE, \

@@ -39,6 +39,7 @@ enum event_type {
                    listing is stored (core_waits) */
     /* of the log */
     EVENT_EFFECTS,   /* effects: of entries that were applied, before all else */
+    EVENT_REGROUPED, /* regrouped: an entry has moved these chunks to other groups */
     EVENT_PROPOSED,  /* proposed: what became of ACTION_PROPOSE */
     EVENT_CONFIRMED, /* confirmed: a majority shares the state after that entry */
     /* of an operator */
@@ -194,7 +195,6 @@ typedef struct event_committed {
     const copykey_t *keys;
     size_t n;
     uint64_t upload; /* that ended with it, committed whole or dropped; 0: none */
-    bool policy;     /* files may have another one now: every chunk is looked at */
 } event_committed_t;
 
 typedef struct event_piece {
@@ -242,6 +242,11 @@ typedef struct event_effects {
     size_t n;
 } event_effects_t;
 
+typedef struct event_regrouped {
+    const copykey_t *keys;
+    size_t n;
+} event_regrouped_t;
+
 typedef struct event_proposed {
     uint64_t token;
     int code;
@@ -273,6 +278,7 @@ typedef struct event {
         event_cancel_t cancel;
         event_verify_t verify;
         event_effects_t effects;
+        event_regrouped_t regrouped;
         event_proposed_t proposed;
         uint64_t confirmed; /* a log index */
         copykey_t hot; /* of the chunk or one of its shards */

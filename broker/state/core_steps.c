@@ -2,8 +2,11 @@
 /* Drives the core on the storage thread, which also owns the tables that the core
  * queries (lookup_core.c). Events arrive from the reactor, and the resulting actions
  * are mailed back to it. The time that the core sees never goes backward. */
-#include "broker/state/storage_private.h"
+#include <stdlib.h>
+
+#include "broker/state/groups.h"
 #include "common/hash/digest.h"
+#include "common/memory.h"
 
 static void step (storage_t *self, event_t *event)
 {
@@ -87,13 +90,30 @@ void steps_prefetch (storage_t *self, job_t *job)
         message_tell (opened->results[pieces[i].piece - first], sender, senders[i]);
 }
 
-void steps_effects (storage_t *self)
+static void step_effects (storage_t *self)
 {
     event_t event = {.type = EVENT_EFFECTS};
 
     event.u.effects.n = namespace_effects (self->tables.ns, &event.u.effects.items);
     if (event.u.effects.n > 0)
         step (self, &event);
+}
+
+void steps_follow_entry (storage_t *self, uint64_t index)
+{
+    const copykey_t *keys;
+    const size_t changed = namespace_changed_chunks (self->tables.ns, &keys);
+    copykey_t *moved =
+        changed && self->epoch.leader ? memory_zalloc (changed * sizeof *moved) : NULL;
+    const size_t n = groups_follow_entry (&self->tables, moved);
+
+    if (index > self->told_effects) { /* a full disk can make an entry apply twice */
+        self->told_effects = index;
+        step_effects (self);
+    }
+    if (moved && n > 0)
+        step (self, &(event_t){.type = EVENT_REGROUPED, .u.regrouped = {moved, n}});
+    free (moved);
 }
 
 void steps_tell (storage_t *self)

@@ -69,26 +69,34 @@ int groups_filing (tables_t *tables, const copykey_t *key, locations_filing_t *o
     return DFS_OK;
 }
 
-void groups_refile (tables_t *tables, const copykey_t *key)
+bool groups_refile (tables_t *tables, const copykey_t *key)
 {
     const copykey_t chunk = copykey_chunk (key);
     locations_filing_t filing;
     dfs_error_t err;
+    int rc = groups_filing (tables, &chunk, &filing, &err);
 
-    if (groups_filing (tables, &chunk, &filing, &err) < 0 ||
-        locations_file (tables->locations, &chunk, &filing, &err) < 0)
+    if (rc == DFS_OK)
+        rc = locations_file (tables->locations, &chunk, &filing, &err);
+    if (rc < 0)
         groups_doubt (tables);
+    return rc != 0;
 }
 
-void groups_follow_entry (tables_t *tables)
+size_t groups_follow_entry (tables_t *tables, copykey_t *moved)
 {
     const copykey_t *keys;
     const size_t n = namespace_changed_chunks (tables->ns, &keys);
+    size_t n_moved = 0;
 
-    for (size_t i = 0; i < n; i++)
-        groups_refile (tables, &keys[i]);
+    for (size_t i = 0; i < n; i++) {
+        if (moved)
+            moved[n_moved] = copykey_chunk (&keys[i]);
+        n_moved += groups_refile (tables, &keys[i]);
+    }
     locations_set_applied (tables->locations, namespace_applied (tables->ns));
     groups_touch (tables);
+    return n_moved;
 }
 
 int groups_read (tables_t *tables, uint32_t from, core_group_t *out, dfs_error_t *err)

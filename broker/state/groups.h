@@ -21,11 +21,13 @@ void groups_doubt (tables_t *tables);
 /* Computes where the chunk KEY belongs. */
 int groups_filing (tables_t *tables, const copykey_t *key, locations_filing_t *out,
                    dfs_error_t *err);
-/* Moves the chunk of KEY to its group. It must follow every report about the chunk. */
-void groups_refile (tables_t *tables, const copykey_t *key);
+/* Moves the chunk of KEY to its group. It must follow every report about the chunk.
+ * Returns false if the chunk was in the right place already. */
+bool groups_refile (tables_t *tables, const copykey_t *key);
 /* Refiles the chunks that the last log entry has changed. It must follow every entry.
- */
-void groups_follow_entry (tables_t *tables);
+ * Returns the number of chunks that have moved. Unless MOVED is NULL, it receives their
+ * keys, and needs space for all of namespace_changed_chunks. */
+size_t groups_follow_entry (tables_t *tables, copykey_t *moved);
 /* Implements `group` of core/facts.h. */
 int groups_read (tables_t *tables, uint32_t from, core_group_t *out, dfs_error_t *err);
 

@@ -117,11 +117,7 @@ static int apply_entries (storage_t *self, const mail_entries_t *mail,
                              out->arena, &result, err) < 0)
             return namespace_entry_failed (e->index, err);
         self->growth += storage_growth (e->len);
-        groups_follow_entry (&self->tables);
-        if (e->index > self->told_effects) /* else it is applied again */
-            steps_effects (self);
-        self->told_effects =
-            e->index > self->told_effects ? e->index : self->told_effects;
+        steps_follow_entry (self, e->index);
         add_touched (self, mail->n, out);
         if (e->cookie == 0) {
             if (namespace_directory (self->tables.ns))

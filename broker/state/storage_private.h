@@ -116,8 +116,9 @@ void selfcheck_save (struct selfcheck *self);
 
 /* core_steps.c. An event from the reactor; MAIL is taken. */
 void steps_take (storage_t *self, mail_event_t *mail);
-/* The core hears of what an entry did before anything else is asked of it. */
-void steps_effects (storage_t *self);
+/* Refiles the chunks of the entry INDEX, which has just been applied, and reports its
+ * effects to the core. It must precede any other step. */
+void steps_follow_entry (storage_t *self, uint64_t index);
 /* Nothing else needs the tables: the core may. */
 void steps_idle (storage_t *self);
 /* The reactor gets what the core wants done. */

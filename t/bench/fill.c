@@ -195,7 +195,7 @@ static void apply (fill_t *self, Dfs__Op *op)
                             self->arena, &result, &self->err));
     if (result->code < 0)
         die (dfs_error_text (result->code));
-    groups_follow_entry (&self->tables);
+    groups_follow_entry (&self->tables, NULL);
 }
 
 static void commit_file (fill_t *self, copykey_t *key)

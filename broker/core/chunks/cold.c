@@ -3,6 +3,8 @@
  * when a chunk was first stored. */
 #include "broker/core/chunks/cold.h"
 
+#include "broker/core/chunks/chunks.h"
+
 #define DAY      (24 * 3600 * SEC)
 #define HOT_DAYS 3 /* of the last 8 */
 
@@ -110,4 +112,20 @@ bool cold_is_unread (const core_t *core, const core_verified_t *rows, uint32_t n
         days |= ago < 8 ? rows[i].read_days << ago : 0;
     }
     return __builtin_popcount (days & 0xff) < HOT_DAYS;
+}
+
+bool cold_any_reassigned (core_t *core, const copykey_t *keys, size_t n)
+{
+    core_chunk_t found;
+
+    for (size_t i = 0; i < n; i++) {
+        const chunk_t *chunk = chunks_find (core, &keys[i]);
+
+        if (chunk && !list_empty (&chunk->pins))
+            continue;
+        if (facts_chunk (core, &keys[i], &found) != DFS_OK ||
+            (found.refs > 0 && found.n_dropped + found.n_shards_dropped == 0))
+            return true;
+    }
+    return false;
 }

@@ -106,6 +106,15 @@ void convert_worker_changed (core_t *core, const worker_t *worker)
         pass_soon (core);
 }
 
+void convert_regrouped (core_t *core, const event_t *event)
+{
+    const event_regrouped_t *regrouped = &event->u.regrouped;
+
+    if (shortest_delay (core) != UINT64_MAX &&
+        cold_any_reassigned (core, regrouped->keys, regrouped->n))
+        convert_wake (core);
+}
+
 /* --- one chunk --- */
 
 /* Returns whether the workers could take a stripe with the code of FOUND now. */
@@ -361,8 +370,6 @@ void convert_committed (core_t *core, const event_t *event)
     convert_t *self = core->convert;
     core_chunk_t found;
 
-    if (committed->policy)
-        convert_wake (core);
     if (!core->leader || committed->n == 0 || shortest_delay (core) > 0)
         return;
     for (size_t i = 0; i < committed->n && self->n_fresh < FRESH_MAX; i++) {

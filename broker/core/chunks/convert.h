@@ -14,6 +14,8 @@ extern const core_part_t convert_part;
 void convert_wake (core_t *core);
 /* Requests a scan if the change of WORKER may allow a conversion that was blocked. */
 void convert_worker_changed (core_t *core, const worker_t *worker);
+/* Requests a scan if a log entry has changed the policies of stored chunks. */
+core_event_f convert_regrouped;
 /* Queues the committed chunks whose policies ask for a conversion at once. */
 core_event_f convert_committed;
 /* Converts a cold chunk back to replicas, unless its policies ignore reads. */

@@ -116,14 +116,10 @@ static void check_claims (core_t *core)
             add_check (core->backlog, &chunk->key);
 }
 
-void backlog_committed (core_t *core, const event_t *event)
+void backlog_regrouped (core_t *core, const event_t *event)
 {
-    const event_committed_t *committed = &event->u.committed;
-
-    if (members_in_state (core, WORKER_DRAINING) == 0 && map_count (core->policies) < 2)
-        return;
-    for (size_t i = 0; i < committed->n; i++)
-        backlog_check (core, &committed->keys[i]);
+    for (size_t i = 0; i < event->u.regrouped.n; i++)
+        backlog_check (core, &event->u.regrouped.keys[i]);
 }
 
 static void check_chunk (core_t *core, const copykey_t *key)
@@ -140,6 +136,7 @@ static void check_chunk (core_t *core, const copykey_t *key)
     const enum urgency urgency = health_urgency (&health);
 
     core->any_lost |= health_is_lost (&health);
+    core->backlog->skipped |= health.weak; /* only the rounds retry weak stripes */
     if ((chunk && chunk->job) || health.urgent ||
         (urgency != URGENCY_NONE && admits (core, urgency)))
         repair_schedule (core, chunks_get (core, &found.key), &found);

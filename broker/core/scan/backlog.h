@@ -12,9 +12,8 @@ extern const core_part_t backlog_part;
 
 /* Queues KEY for a check in a batch at the end of the step. */
 void backlog_check (core_t *core, const copykey_t *key);
-/* Checks newly committed chunks. They may have replicas on a draining worker, or a
- * policy that requires more replicas than the upload created. */
-core_event_f backlog_committed;
+/* Checks the chunks that a log entry has moved to other groups. */
+core_event_f backlog_regrouped;
 /* Checks the chunks of running uploads if WORKER may have lost replicas of them. */
 void backlog_worker_changed (core_t *core, const worker_t *worker, int before);
 /* Starts a round in the place of the running one. URGENCIES has a bit for each urgency

@@ -247,13 +247,10 @@ static bool domains_short (core_t *core)
     return false;
 }
 
-void damage_committed (core_t *core, const event_t *event)
+void damage_regrouped (core_t *core, const event_t *event)
 {
-    const event_committed_t *committed = &event->u.committed;
-
-    core->any_lost |= committed->policy;
-    if (committed->n > 0 && core->damage->shown.groups >= WALK_PAGE &&
-        domains_short (core))
+    (void)event;
+    if (core->damage->shown.groups >= WALK_PAGE && domains_short (core))
         schedule_paced (core, false);
 }
 

@@ -13,7 +13,7 @@ extern const core_part_t damage_part;
 /* Schedules the first count of a new leader. */
 void damage_begin (core_t *core);
 void damage_worker_changed (core_t *core, const worker_t *worker, int before);
-core_event_f damage_committed;
+core_event_f damage_regrouped;
 /* Counts one page of groups if a count is due. It runs at the end of each step. */
 void damage_flush (core_t *core);
 /* Brings the counts up to date between two steps, if the groups fit in one page. With

@@ -342,8 +342,8 @@ int pending_propose_internal (links_t *links, const ProtobufCMessage *op, job_t 
         change->requester = cause;
         cause->refs++;
     }
-    change->job_step = kind == &dfs__op_job_step__descriptor;
-    change->directory = !change->job_step && kind != &dfs__op_prune__descriptor &&
+    change->directory = kind != &dfs__op_job_step__descriptor &&
+                        kind != &dfs__op_prune__descriptor &&
                         kind != &dfs__op_expire__descriptor &&
                         kind != &dfs__op_session_expire__descriptor;
     propose_now (links, change, op);
@@ -385,11 +385,7 @@ static void report_committed (links_t *links, const pending_change_t *change,
                                      .n = change->n_keys,
                                      .upload = done ? change->upload : 0}};
 
-    /* Staged pages may now be under another policy. */
-    event.u.committed.policy =
-        done && (change->policy ||
-                 (change->upload && (links->registry->directory->n_policies > 1)));
-    if (change->n_keys > 0 || event.u.committed.upload || event.u.committed.policy)
+    if (change->n_keys > 0 || event.u.committed.upload)
         links_step (links, &event);
 }
 
@@ -416,10 +412,6 @@ bool pending_applied (links_t *links, const mail_applied_t *mail)
              * again, in an endless loop. */
             more_work |= !refused;
             directory |= change->directory && (!refused || result->code == DFS_EEXIST);
-            /* The last step of a recount names the file whose chunks changed policy. */
-            change->policy = change->job_step && result->has_inode;
-            if (change->policy)
-                report_committed (links, change, result);
         }
         complete (links, change, result, mail->rows[i].index);
     }

@@ -30,7 +30,6 @@ void change_collect_chunks (pending_change_t *change, const Dfs__Op *op,
 
     *policy = content.policy;
     change->upload = content.upload;
-    change->policy = content.reassigns;
     for (size_t i = 0; i < content.n_ranges; i++)
         n += content.ranges[i]->n_extents;
     if (n == 0)

@@ -31,8 +31,6 @@ typedef struct pending_change {
     bool seed;                 /* initializes the cluster */
     bool directory;            /* the registry must be refreshed afterward */
     bool member;               /* changes members, users or policies */
-    bool policy;               /* assigns another policy to files */
-    bool job_step;             /* is an OpJobStep */
     bool attr;                 /* the client wants the resulting attributes */
     enum preview preview;      /* see pending_flush */
     bool submitted;            /* counts in pending_t.submitted */

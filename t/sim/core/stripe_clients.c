@@ -57,6 +57,7 @@ static void commit (site_t *self, const site_task_t *task)
     chunk->freed = chunk->condemned = 0;
     site_check_restorable (self, task->chunk);
     site_feed (self, (event_t){.type = EVENT_EFFECTS, .u.effects = {&lifted, marked}});
+    site_feed (self, (event_t){.type = EVENT_REGROUPED, .u.regrouped = {&key, 1}});
     site_feed (self, (event_t){.type = EVENT_COMMITTED,
                                .u.committed = {.session = SESSION,
                                                .keys = &key,

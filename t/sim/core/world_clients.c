@@ -363,6 +363,8 @@ static void committed (world_t *self, void *arg)
         return;
     }
     world_take_file (self, c);
+    world_feed (self,
+                &(event_t){.type = EVENT_REGROUPED, .u.regrouped = {keys, client->n}});
     event.u.committed =
         (event_committed_t){.session = client->session, .keys = keys, .n = client->n};
     world_feed (self, &event);

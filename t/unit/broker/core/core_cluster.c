@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MPL-2.0 */
+#include "broker/core/chunks/convert.h"
 #include "t/unit/broker/core/core_cluster.h"
 
 #include <stdio.h>
@@ -417,7 +418,9 @@ void cluster_make (cluster_core_t *self, const core_config_t *config, size_t n,
 
 void cluster_look (cluster_core_t *self)
 {
-    cluster_step (self, (event_t){.type = EVENT_COMMITTED, .u.committed.policy = true});
+    self->core->any_lost = true;
+    convert_wake (self->core);
+    cluster_step (self, (event_t){.type = EVENT_TICK});
 }
 
 void cluster_free (cluster_core_t *self)

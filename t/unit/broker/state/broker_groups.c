@@ -106,7 +106,7 @@ static void next_entry (groups_fixture_t *self, uint64_t seed)
         ns_prune (ns, ns->time, 100);
     else
         reclaim (ns, &rng);
-    groups_follow_entry (&self->tables);
+    groups_follow_entry (&self->tables, NULL);
 }
 
 /* --- reports --- */
@@ -279,7 +279,7 @@ static void editing_a_policy_moves_no_chunk (void **state)
     core_group_t before, after;
 
     assert_ok (ns_put (self->ns, "c", "/f", "abc"));
-    groups_follow_entry (&self->tables);
+    groups_follow_entry (&self->tables, NULL);
     assert_int_equal (self->facts.group (self->facts.arg, 1, &before), 1);
     assert_int_equal (before.chunks, 3);
     assert_int_equal (before.sample.replicas, 2);
